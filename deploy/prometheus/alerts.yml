@@ -24,6 +24,13 @@ groups:
         annotations:
           summary: "{{ $value }} pins have fewer good copies than their minimum"
           description: Run "ipfs-cluster-ctl health copies --list". They are repaired unasked only if disable_repinning is false.
+      - alert: ClusterPlacementRuleBroken
+        expr: min(ipfscluster_pins_by_rule_problem{state="breaking"}) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} pins have a copy on a peer that their placement rule forbids"
+          description: Run "ipfs-cluster-ctl health copies --list", and then "ipfs-cluster-ctl repair".
       - alert: ClusterPinsUnavailable
         expr: min(ipfscluster_pins_by_health{state="unavailable"}) > 0
         for: 5m

@@ -37,6 +37,7 @@ internal static class AddCommand
             Option.Text("Remove the pin after this time, such as 72h", "expire-in"),
             Option.Texts("Attach KEY=VALUE to the pin; repeat for more", "metadata"),
             Option.Text("Names or IDs of the peers to prefer, with commas", "allocations", "allocs"),
+            .. PinOptionArguments.RuleOptions,
             Option.Boolean("Split the content into shards, so that no peer has to hold all of it", "shard"),
             Option.Text("With --shard, the size of a shard, such as 1GB", "shard-size") with { Default = "100MiB" },
             Option.Boolean("Store the blocks without a pin; garbage collection can remove them", "no-pin"),

@@ -24,7 +24,8 @@ internal static class CopyCommands
             known to be damaged, and its peer and IPFS daemon respond.
 
               healthy      the good copies reach the minimum (for factor -1: all peers)
-              misplaced    they do, but one is being moved or all share a region
+              misplaced    they do, but one is being moved or breaks the placement rule,
+                           or all share a region
               degraded     there are fewer
               unavailable  there is none
               pending      there has never been one, and the peers are fetching

@@ -25,6 +25,7 @@ internal static class PinCommands
             Option.Integer("Fewest copies to accept; -1: all peers, 0: as configured", "replication-min", "rmin"),
             Option.Integer("Copies to aim for; -1: all peers, 0: as configured", "replication-max", "rmax"),
             Option.Text("Names or IDs of the peers to prefer, with commas", "allocations", "allocs"),
+            .. PinOptionArguments.RuleOptions,
             Option.Text("Name of the pin, shown in lists", "name", "n"),
             Option.Text("recursive keeps all blocks, direct only the root", "mode") with { Default = "recursive" },
             Option.Text("Remove the pin after this time, such as 72h", "expire-in"),

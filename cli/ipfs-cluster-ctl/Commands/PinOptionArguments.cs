@@ -9,6 +9,13 @@ namespace Cluster.Ctl.Commands;
 /// <summary>Reads the options of a pin that <c>add</c> and the <c>pin</c> commands share.</summary>
 internal static class PinOptionArguments
 {
+    /// <summary>The options that state a placement rule.</summary>
+    public static Option[] RuleOptions { get; } =
+    [
+        Option.Texts("Keep copies only on peers with this TAG=VALUE; none ends that", "only"),
+        Option.Texts("Keep at most one copy for each value of this tag; none ends that", "one-per"),
+    ];
+
     /// <summary>Returns the time that <c>--expire-in</c> names; zero without it.</summary>
     public static GoTime ParseExpiry(Invocation invocation, CtlContext context)
     {
@@ -20,12 +27,19 @@ internal static class PinOptionArguments
             : throw new CommandException(string.Empty, $"--expire-in cannot be \"{text}\". {UsageAdvice.ForDuration(text)}");
     }
 
-    /// <summary>Returns the entries of <c>--metadata</c>; null without any.</summary>
-    public static Metadata? ParseMetadata(Invocation invocation) => invocation.GetStrings("metadata") is { Count: > 0 } entries
-        ? Metadata.From(entries.Select(entry => entry.Split('=', 2) is [var key, var value]
+    /// <summary>Returns the entries of <c>--metadata</c> and those of the placement rule; null without any.</summary>
+    public static Metadata? ParseMetadata(Invocation invocation)
+    {
+        var entries = invocation.GetStrings("metadata").Select(entry => entry.Split('=', 2) is [var key, var value]
             ? KeyValuePair.Create(key, value)
-            : throw new CommandException(string.Empty, $"--metadata cannot be \"{entry}\". Write KEY=VALUE, and repeat it for more.")))
-        : null;
+            : throw new CommandException(string.Empty, $"--metadata cannot be \"{entry}\". Write KEY=VALUE, and repeat it for more."))
+            .ToList();
+        if (invocation.IsGiven("only"))
+            entries.Add(new(PlacementKeys.Only, string.Join(',', invocation.GetStrings("only"))));
+        if (invocation.IsGiven("one-per"))
+            entries.Add(new(PlacementKeys.OnePer, string.Join(',', invocation.GetStrings("one-per"))));
+        return entries.Count > 0 ? Metadata.From(entries) : null;
+    }
 
     /// <summary>Returns the value of <c>--mode</c>. As in v1.1.6, an unknown one means recursive.</summary>
     public static async Task<PinMode> ParseModeAsync(Invocation invocation)

@@ -15,7 +15,7 @@ internal static class CopyOutput
         degraded    {summary.Pins.Degraded,9}
         unavailable {summary.Pins.Unavailable,9}
         pending     {summary.Pins.Pending,9}
-
+        {FormatRules(summary.Pins)}
         Copies by peer:
         {Sort(summary.Peers.Select(FormatPeer))}
         """;
@@ -26,11 +26,19 @@ internal static class CopyOutput
         : Sort(summary.Peers.Where(peer => peer.Error.Length > 0).Select(FormatPeer));
 
     public static string FormatPin(CountedPin pin) =>
-        Join(pin.Cid, pin.Name, FormatState(pin.Health, string.Empty), FormatCount(pin.Good, pin.Needed))
-        + Sort(pin.Copies.Select(FormatCopy));
+        Join(pin.Cid, pin.Name, FormatState(pin.Health, string.Empty), FormatCount(pin.Good, pin.Needed), pin.Rule)
+        + Sort(pin.Copies.Select(FormatCopy))
+        + string.Concat(pin.RuleProblems.Select(problem => "    " + Join(problem)));
 
     public static string FormatCount(int good, int needed) =>
         good > needed ? $"{good} copies (min {needed})" : $"{good} of {needed} copies";
+
+    private static string FormatRules(PinHealthCounts pins) => pins.BreakingRule + pins.LimitedByRule == 0 ? string.Empty : $"""
+
+        Pins with a copy that breaks their placement rule: {pins.BreakingRule}
+        Pins whose placement rule admits too few peers: {pins.LimitedByRule}
+
+        """;
 
     private static string FormatCopy(CountedCopy copy)
     {

@@ -44,6 +44,7 @@ internal static class PeerErrors
         ErrorCause.CidDenied => "An administrator sees the reason with \"deny ls\", and can allow the CID again with \"deny rm\".",
         ErrorCause.NotPinned => "\"pin ls\" lists the pins, and \"pin ls --removed\" those that were unpinned.",
         ErrorCause.NotEnoughPeers => "Ask for fewer copies with --rmin, or add a peer. \"peers ls\" shows which are offline or full.",
+        ErrorCause.PlacementRule => "Change the rule or the copies, or add a peer. \"health metrics tag:NAME\" shows a tag of all peers.",
         ErrorCause.InvalidReplication => "Give --rmin from 1 to the value of --rmax, or -1 for both.",
         ErrorCause.ExpiryInPast => "--expire-in needs a time in the future, such as 72h.",
         ErrorCause.PeerNotRemovable => "In CRDT mode, run \"peers drain NAME --wait\" and then stop the peer.",

@@ -62,9 +62,14 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
         // No request of the user would account for such blocks.
         if (owner is not null && (parameters.Shard || parameters.NoPin))
             throw new Status(StatusCode.PermissionDenied, $"{Denials.Forbidden}the role pin cannot add in shards or without a pin").ToException(ErrorCause.Forbidden);
+        bool hasRule = Model.PlacementKeys.AreIn(parameters.Options.Metadata);
+        if (hasRule && parameters.Shard)
+            throw new AddException("content that is stored in shards cannot have a placement rule") { IsMistake = true };
         await GetLocalPeerIdAsync(cancellationToken).ConfigureAwait(false);
         var request = new BlockAllocateRequest { Cid = root.ToByteString(), Options = parameters.Options.ToMessage() };
         request.Preferred.Add(PreferredPeers);
+        // The contacted peer becomes a holder, so the rule must admit it.
+        if (hasRule && parameters.Local && request.Options.UserAllocations.Count == 0) request.Options.UserAllocations.Add(_localPeer);
         request.Size = parameters.Shard ? (long)Math.Min((ulong)parameters.Length, parameters.Options.ShardSize) : parameters.Length;
         BlockAllocateResponse response = await peer.AllocateBlocksAsync(request, cancellationToken).ConfigureAwait(false);
         if (owner is not null) Meter = new UploadMeter(owner, response.HasRemainingBytes ? response.RemainingBytes : long.MaxValue, peer.UploadedBytes);

@@ -128,6 +128,9 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
     {
         var request = new BlockAllocateRequest { Cid = pin.Cid, Options = pin.Options };
         request.Excluded.Add(upload.Failures.Select(static failure => failure.Peer));
+
+        // The substitutes must fit the peers that have the blocks, by region and by the placement rule.
+        request.Preferred.Add(upload.Peers.Except(request.Excluded));
         BlockAllocateResponse candidates;
         try
         {

@@ -40,8 +40,9 @@ public sealed class RestErrors : ApiErrors
         _ => 500,
     };
 
-    /// <summary>A lack of peers is the client's mistake only if it has chosen the number of copies.</summary>
+    /// <summary>A lack of peers is the client's mistake only if it has chosen the number or the places of the copies.</summary>
     private static bool AsksForTooManyCopies(RequestContext context, ErrorCause cause) =>
-        cause == ErrorCause.NotEnoughPeers
-        && (context.Query.Get("replication") is not ("" or "0") || context.Query.Get("replication-min") is not ("" or "0"));
+        cause == ErrorCause.PlacementRule
+        || (cause == ErrorCause.NotEnoughPeers
+            && (context.Query.Get("replication") is not ("" or "0") || context.Query.Get("replication-min") is not ("" or "0")));
 }

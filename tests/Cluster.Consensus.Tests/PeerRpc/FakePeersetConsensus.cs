@@ -16,7 +16,7 @@ internal sealed class FakePeersetConsensus(IConsensus inner, PeerId self) : ICon
     public bool HasExplicitPeerset { get; init; }
 
     /// <summary>The kinds of operations that the members understand. By default one member is of the first release.</summary>
-    public IReadOnlySet<StateOperationKind> Kinds { get; init; } = OperationKinds.Current.Assumed;
+    public IReadOnlySet<StateOperationKind> Kinds { get; set; } = OperationKinds.Current.Assumed;
 
     /// <summary>Thrown by the removal of a peer; with null it succeeds.</summary>
     public Exception? RemovalError { get; set; } =

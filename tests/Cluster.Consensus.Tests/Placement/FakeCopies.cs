@@ -24,6 +24,11 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
 
     public ulong Size { get; set; } = 100 << 20;
 
+    /// <summary>The number of copies for which each peer has room.</summary>
+    public ulong Room { get; set; } = 50;
+
+    public Func<Pin, bool> BreaksRule { get; set; } = _ => false;
+
     public ulong Fetched { get; set; }
 
     /// <summary>The peers that got a request for confirmations.</summary>
@@ -53,6 +58,7 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
             var count = new CopyCount(health, good.Count, needed, elsewhere, isOnLeaving, copies.Any(CopyFacts.IsFaulty))
             {
                 LosesLastCopy = isOnLeaving && elsewhere == 0,
+                BreaksRule = BreaksRule(pin),
                 LacksAllocations = copies.Count < needed,
             };
             lastCopies += count.LosesLastCopy ? 1 : 0;
@@ -81,7 +87,7 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
         Task.FromResult<IReadOnlyList<bool?>>([.. pins.Select(_ => Pinned.GetValueOrDefault(peer))]);
 
     public Task<V1.RepoStatResponse?> GetRepoStatAsync(PeerId peer, CancellationToken cancellationToken) =>
-        Task.FromResult<V1.RepoStatResponse?>(new() { StorageMax = 50 * Size });
+        Task.FromResult<V1.RepoStatResponse?>(new() { StorageMax = Room * Size });
 
     public void Link(PeerId peer) => Linked.Add(peer);
 

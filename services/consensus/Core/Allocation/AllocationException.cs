@@ -1,4 +1,5 @@
 using Cluster.Contracts;
+using Libp2p;
 
 namespace Cluster.Consensus.Allocation;
 
@@ -21,4 +22,7 @@ public sealed class AllocationException : Exception
 
     /// <summary>The cause that clients get.</summary>
     public ErrorCause Cause { get; init; }
+
+    /// <summary>The holders that a placement rule has admitted, which are too few.</summary>
+    public IReadOnlyList<PeerId> Found { get; init; } = [];
 }

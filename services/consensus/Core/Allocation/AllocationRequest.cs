@@ -11,6 +11,9 @@ public sealed record AllocationRequest(ReplicationFactors Replication)
     /// <summary>Decides between equal peers; undefined while the root of an add is unknown.</summary>
     public Cid Cid { get; init; }
 
+    /// <summary>The placement rule of the pin.</summary>
+    public PlacementRule Rule { get; init; } = PlacementRule.None;
+
     /// <summary>The stored allocations of the CID; empty for a new pin and for one that was everywhere.</summary>
     public IReadOnlyList<PeerId> Current { get; init; } = [];
 

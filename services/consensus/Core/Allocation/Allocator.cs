@@ -34,29 +34,46 @@ public static class Allocator
         // In the order in which they are stored. A peer needs room for a new copy, not for one that it has.
         PeerId[] valid =
             [.. request.Current.Where(peer => IsAllowed(request, peer) && (metrics.Has(peer) || request.IsServing?.Invoke(peer) == true))];
+        var misplaced = request.Rule.IsNone ? [] : request.Rule.FindMisplaced(valid.Union(request.Current));
+        if (misplaced.Length > 0)
+            valid = [.. valid.Except(misplaced)];
         if (valid.Length > maximum)
             return Keep(valid, maximum, metrics);
-        if (valid.Length >= minimum)
+        if (valid.Length >= minimum && misplaced.Length == 0)
             return request.Current;
 
         var (needed, wanted) = (minimum - valid.Length, maximum - valid.Length);
         var available = priority.Count + candidates.Count;
-        if (available < needed)
+        if (available < needed && request.Rule.IsNone)
             throw NotEnoughPeers(needed, wanted, available);
         var seed = request.Cid.IsDefined ? PartitionTree.Hash(0, request.Cid.Bytes) : (ulong)random.NextInt64();
-        List<PeerId> allocations = [.. valid];
-        PartitionTree.Fill(allocations, maximum, priority, metrics, seed);
-        PartitionTree.Fill(allocations, maximum, candidates, metrics, seed);
+
+        // A pin that has its minimum keeps its number of holders, and only the misplaced ones are replaced.
+        var formerCount = Math.Min(request.Current.Count, maximum);
+        List<PeerId> allocations = needed > 0 ? [.. valid] : [.. valid.Union(request.Current).Except(misplaced).Take(maximum)];
+        var count = needed > 0 ? maximum : formerCount;
+        Fill(allocations, count, priority, metrics, seed, request.Rule);
+        Fill(allocations, count, candidates, metrics, seed, request.Rule);
+        if (allocations.Count < minimum)
+        {
+            var text = $"cannot store {(minimum == 1 ? "a copy" : $"{minimum} copies")} under the rule \"{request.Rule}\"";
+            throw new AllocationException(text) { Cause = ErrorCause.PlacementRule, Found = allocations };
+        }
+
+        // A misplaced copy stays if no peer can replace it.
+        allocations.AddRange(misplaced.Take(formerCount - allocations.Count));
         return allocations;
     }
 
     /// <summary>Returns up to <paramref name="count"/> new holders, first from the regions with the fewest survivors.</summary>
     public static IReadOnlyList<PeerId> Choose(
-        Cid cid, IReadOnlyCollection<PeerId> survivors, int count, PeerMetrics metrics, Func<PeerId, bool>? isCandidate = null)
+        Cid cid, IReadOnlyCollection<PeerId> survivors, int count, PeerMetrics metrics, Func<PeerId, bool>? isCandidate = null,
+        PlacementRule? rule = null)
     {
         List<PeerId> candidates = [.. metrics.Peers.Where(peer => !survivors.Contains(peer) && isCandidate?.Invoke(peer) != false)];
         List<PeerId> holders = [.. survivors];
-        PartitionTree.Fill(holders, holders.Count + Math.Min(count, candidates.Count), candidates, metrics, PartitionTree.Hash(0, cid.Bytes));
+        var total = holders.Count + Math.Min(count, candidates.Count);
+        Fill(holders, total, candidates, metrics, PartitionTree.Hash(0, cid.Bytes), rule ?? PlacementRule.None);
         return holders[survivors.Count..];
     }
 
@@ -74,6 +91,21 @@ public static class Allocator
         }
 
         return [.. holders.Intersect(kept)];
+    }
+
+    private static void Fill(List<PeerId> holders, int count, List<PeerId> candidates, PeerMetrics metrics, ulong seed, PlacementRule rule)
+    {
+        if (rule.IsNone)
+        {
+            PartitionTree.Fill(holders, count, candidates, metrics, seed);
+            return;
+        }
+
+        // Each choice can rule further candidates out.
+        while (holders.Count < count && candidates.FindAll(IsAdmitted) is [_, ..] admitted)
+            PartitionTree.Fill(holders, holders.Count + 1, admitted, metrics, seed);
+
+        bool IsAdmitted(PeerId peer) => !holders.Contains(peer) && rule.Admits(peer, holders);
     }
 
     private static bool IsAllowed(AllocationRequest request, PeerId peer) =>

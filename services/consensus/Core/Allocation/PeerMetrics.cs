@@ -1,3 +1,4 @@
+using Cluster.Consensus.Metrics;
 using Cluster.Model;
 using Libp2p;
 
@@ -25,13 +26,17 @@ public sealed class PeerMetrics
     /// <summary>The peers that can be allocated to: those with a metric of every required name.</summary>
     public IReadOnlyCollection<PeerId> Peers => _complete;
 
+    /// <summary>The tags that placement rules rely on. They are looked up on demand, so pins without a rule pay nothing.</summary>
+    public TagLookup Tags { get; private init; } = static (_, _) => default;
+
     internal bool IsUsable { get; }
 
     /// <summary>Uses the latest metric of every peer and name: later ones in the list replace earlier ones. Invalid and expired ones are ignored.</summary>
     /// <param name="metrics">In order of reception.</param>
     /// <param name="allocateBy">Names of metrics, in order of partitioning.</param>
     /// <param name="now">Time for the expiry.</param>
-    public static PeerMetrics Create(IEnumerable<Metric> metrics, IReadOnlyList<string> allocateBy, GoTime now)
+    /// <param name="tags">The tags of the peers; null if none are known.</param>
+    public static PeerMetrics Create(IEnumerable<Metric> metrics, IReadOnlyList<string> allocateBy, GoTime now, TagLookup? tags = null)
     {
         ArgumentNullException.ThrowIfNull(metrics);
         ArgumentNullException.ThrowIfNull(allocateBy);
@@ -46,7 +51,7 @@ public sealed class PeerMetrics
             own[index] = metric.IsDiscarded(now) ? null : metric;
         }
 
-        return new(latest, allocateBy);
+        return tags is null ? new(latest, allocateBy) : new(latest, allocateBy) { Tags = tags };
     }
 
     /// <summary>Returns a peer's value of the first tag to allocate by, also if it is full; empty without tags, null if unknown.</summary>

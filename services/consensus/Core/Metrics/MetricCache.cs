@@ -66,6 +66,7 @@ public sealed class MetricCache(TimeProvider clock)
     private readonly Dictionary<PeerId, PingValue> _pings = [];
     private readonly Dictionary<PeerId, long> _daemonsAnswered = [];
     private readonly Dictionary<PeerId, DateTimeOffset> _lastSeen = [];
+    private readonly TagMemory _tags = new(clock);
     private readonly DateTimeOffset _startedAt = clock.GetUtcNow();
     private Dictionary<PeerId, RememberedPeer> _remembered = [];
     private (DateTimeOffset Time, long Timestamp) _storedAt = (clock.GetUtcNow(), clock.GetTimestamp());
@@ -171,6 +172,20 @@ public sealed class MetricCache(TimeProvider clock)
         }
     }
 
+    /// <summary>Returns a tag as a peer states it. An untrusted peer can state anything.</summary>
+    public PeerTag FindTag(PeerId peer, string name)
+    {
+        lock (_lock)
+            return _tags.Find(peer, name);
+    }
+
+    /// <summary>Returns the lookup for placement rules, in which an untrusted peer has no tags.</summary>
+    public TagLookup GetTrustedTags(Func<PeerId, bool> isTrusted) =>
+        (peer, name) => isTrusted(peer) ? FindTag(peer, name) : PeerTag.Lacking;
+
+    /// <summary>Returns the name of a peer for a message, or its ID if it has none.</summary>
+    public string GetDisplayName(PeerId peer) => PingOf(peer).PeerName is { Length: > 0 } name ? $"\"{name}\"" : peer.ToString();
+
     /// <summary>Returns the time since which no ping of a peer has arrived; null while its last one is valid.</summary>
     public DateTimeOffset? GetSilentSince(PeerId peer)
     {
@@ -220,6 +235,7 @@ public sealed class MetricCache(TimeProvider clock)
     private void Store(Metric metric)
     {
         FollowClock();
+        _tags.Observe(metric);
         if (metric is { Valid: true, Name: "freespace" or "reposize" } && (_daemonsAnswered.Count < MaxMetrics || _daemonsAnswered.ContainsKey(metric.Peer)))
             _daemonsAnswered[metric.Peer] = metric.Expire;
         var key = (metric.Name, metric.Peer);

@@ -89,7 +89,14 @@ internal sealed class ContentRestorer(
     {
         using var snapshot = consensus.State.CreateSnapshot();
         var rule = new SavedPinRule(snapshot, consensus.State.Sites.Current, options, planner.DefaultReplication, GoTime.Now(timeProvider));
-        return rule.Decide(RestoreInput.Parse(lines));
+        var claims = rule.Decide(RestoreInput.Parse(lines));
+
+        // The placement rule that the content has today outranks the saved one.
+        return claims.Existing is not { } existing ? claims : claims with
+        {
+            Pin = planner.KeepRule(claims.IsClaim ? claims.Pin : PlacementKeys.Apply(claims.Pin), given: null, existing),
+            Requests = [.. claims.Requests.Select(request => planner.ConfineToRule(request, existing))],
+        };
     }
 
     private MissingClaims DecideOrFail(ByteString lines, Api.RestoreOptions options)
@@ -132,7 +139,7 @@ internal sealed class ContentRestorer(
     private void ThrowIfTooFewPeers(Pin pin, Pin? existing)
     {
         var view = placement.CreateView();
-        var available = allocator.GetMetrics().Peers.Where(view.CanReceive).Union(existing?.Allocations ?? []).Count();
+        var available = view.GetRule(pin).Extend(existing?.Allocations ?? [], view.Metrics.Peers.Where(view.CanReceive)).Count;
         if (available < pin.Options.Replication.Minimum)
         {
             var text = $"it needs {pin.Options.Replication.Minimum} peers, and only {available} can take a copy";

@@ -13,8 +13,8 @@ namespace Cluster.Consensus.Copies;
 internal sealed class CopyApiService(CopyQueries copies, ClusterScrubApiService scrubs, IConsensus consensus)
     : CopyService.CopyServiceBase
 {
-    public override async Task<CountCopiesResponse> CountCopies(CountCopiesRequest request, ServerCallContext context) =>
-        CopyMapper.ToMessage(await copies.CountAsync(new V1.CountCopiesRequest(), context.CancellationToken));
+    public override Task<CountCopiesResponse> CountCopies(CountCopiesRequest request, ServerCallContext context) =>
+        copies.CountForApiAsync(new V1.CountCopiesRequest(), context.CancellationToken);
 
     public override async Task<CheckStopResponse> CheckStop(CheckStopRequest request, ServerCallContext context)
     {
@@ -42,7 +42,7 @@ internal sealed class CopyApiService(CopyQueries copies, ClusterScrubApiService 
         var response = new ListCopiesResponse();
         var filler = new PageFiller<CountedPin>(response.Pins, request.PageSize, pin => pin.Cid);
         await copies.ListAsync(
-            query, page => Task.FromResult(page.Pins.Select(CopyMapper.ToMessage).All(filler.TryAdd)), context.CancellationToken);
+            query, page => Task.FromResult(copies.ToApi(page.Pins).All(filler.TryAdd)), context.CancellationToken);
         response.NextPageToken = filler.NextToken;
         return response;
     }
@@ -51,12 +51,12 @@ internal sealed class CopyApiService(CopyQueries copies, ClusterScrubApiService 
         StreamCopiesRequest request, IServerStreamWriter<StreamCopiesResponse> responseStream, ServerCallContext context) =>
         copies.ListAsync(CreateQuery(request.StoppingPeers), async page =>
         {
-            await responseStream.WriteAsync(new() { Pins = { page.Pins.Select(CopyMapper.ToMessage) } }, context.CancellationToken);
+            await responseStream.WriteAsync(new() { Pins = { copies.ToApi(page.Pins) } }, context.CancellationToken);
             return true;
         }, context.CancellationToken);
 
     public override async Task<CountedPin> GetCopies(GetCopiesRequest request, ServerCallContext context) =>
-        CopyMapper.ToMessage(await copies.GetAsync(await ChooseCidAsync(request.Cid, context), context.CancellationToken));
+        copies.ToApi(await copies.GetAsync(await ChooseCidAsync(request.Cid, context), context.CancellationToken)).Single();
 
     public override Task<ScrubReport> StartScrub(StartScrubRequest request, ServerCallContext context) =>
         ScrubAsync(request.Cid, request.Peer, start: true, context);

@@ -7,6 +7,7 @@ using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
 using Google.Protobuf;
 using Libp2p;
+using Api = Cluster.Contracts.Api.V1;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Copies;
@@ -20,16 +21,33 @@ public sealed class CopyQueries(
 
     private readonly SharedCount _refreshedCount = new(census, new CensusQuery { Refresh = true });
 
-    public async Task<V1.CountCopiesResponse> CountAsync(V1.CountCopiesRequest request, CancellationToken cancellationToken)
+    public async Task<V1.CountCopiesResponse> CountAsync(V1.CountCopiesRequest request, CancellationToken cancellationToken) =>
+        ToMessage(await SummarizeAsync(request, cancellationToken));
+
+    /// <summary>Counts for the public API, which has figures that the released internal contract lacks.</summary>
+    public async Task<Api.CountCopiesResponse> CountForApiAsync(V1.CountCopiesRequest request, CancellationToken cancellationToken)
     {
         var summary = await SummarizeAsync(request, cancellationToken);
-        return new V1.CountCopiesResponse
+        var count = CopyMapper.ToMessage(ToMessage(summary));
+        (count.Pins.BreakingRule, count.Pins.LimitedByRule) = (summary.BreakingRule, summary.LimitedByRule);
+        return count;
+    }
+
+    /// <summary>Converts counted pins for the public API, and adds the state of their placement rules.</summary>
+    public IEnumerable<Api.CountedPin> ToApi(params IEnumerable<V1.CountedPin> pins)
+    {
+        var rules = new RuleAudit(consensus, metrics, timeProvider);
+        foreach (var pin in pins)
         {
-            Pins = { summary.Pins.ToDictionary(pins => (int)pins.Key, pins => pins.Value) },
-            LastCopies = summary.LastCopies,
-            Verifying = summary.Verifying,
-            Peers = { summary.Peers.Select(ToMessage) },
-        };
+            var message = CopyMapper.ToMessage(pin);
+            if (rules.Judge(consensus.State.Find(pin.Cid.ToCid())) is { } verdict)
+            {
+                message.Rule = verdict.Rule.ToString();
+                message.RuleProblems.Add(pin.Health == PinHealth.Healthy ? [] : rules.Describe(verdict, pin.Needed));
+            }
+
+            yield return message;
+        }
     }
 
     /// <summary>Passes pages of pins to a function, until that returns false.</summary>
@@ -141,6 +159,14 @@ public sealed class CopyQueries(
             Filter = peers.Length > 0 ? null : static count => count.Health != PinHealth.Healthy,
         };
     }
+
+    private V1.CountCopiesResponse ToMessage(CensusSummary summary) => new()
+    {
+        Pins = { summary.Pins.ToDictionary(pins => (int)pins.Key, pins => pins.Value) },
+        LastCopies = summary.LastCopies,
+        Verifying = summary.Verifying,
+        Peers = { summary.Peers.Select(ToMessage) },
+    };
 
     private V1.NamedPeer ToMessage(PeerId peer) =>
         new() { Id = peer.ToByteString(), Name = peer == local.Id ? local.Name : metrics.PingOf(peer).PeerName };

@@ -61,8 +61,16 @@ public sealed class ClusterFigures(
     private IReadOnlyList<PeerId> Allocate(PinOptions options)
     {
         var (view, metrics) = (placement.CreateView(), allocator.GetMetrics());
-        PeerId[] candidates = [.. metrics.Peers.Where(view.CanReceive)];
-        var request = new AllocationRequest(options.Replication) { Priority = options.UserAllocations ?? [], Eligible = view.CanReceive };
-        return candidates.Length < options.Replication.Minimum ? candidates : Allocator.Allocate(request, metrics, Random.Shared);
+        var rule = view.GetRule(Pin.WithOptions(default, options));
+
+        // With a minimum of 1 the allocator returns as many peers as it finds, and the caller sees whether they are enough.
+        var request = new AllocationRequest(options.Replication with { Minimum = 1 })
+        {
+            Priority = options.UserAllocations ?? [],
+            Eligible = view.CanReceive,
+            Rule = rule,
+        };
+        var hasCandidate = metrics.Peers.Any(peer => view.CanReceive(peer) && rule.Admits(peer, []));
+        return hasCandidate ? Allocator.Allocate(request, metrics, Random.Shared) : [];
     }
 }

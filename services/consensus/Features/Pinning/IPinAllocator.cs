@@ -18,6 +18,9 @@ public interface IPinAllocator
     /// <summary>Allocates for a caller that will try again. Returns null, and logs nothing, if there are not enough peers.</summary>
     IReadOnlyList<PeerId>? TryAllocate(Pin pin, Pin? existing);
 
+    /// <summary>Returns the placement rule of a pin, with the tags of the trusted peers.</summary>
+    PlacementRule GetRule(Pin? pin);
+
     /// <summary>Returns the latest metrics, with the reserved space subtracted.</summary>
     PeerMetrics GetMetrics();
 

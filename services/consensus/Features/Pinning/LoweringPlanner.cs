@@ -42,6 +42,8 @@ public sealed class LoweringPlanner(
         var kept = planned.Options.UserAllocations?.Any(chosen.Contains) == true
             ? chosen
             : Allocator.Keep([.. chosen, .. others.Where(IsGood)], chosen.Length, metrics, IsGood);
+        if (!kept.Except(chosen).All(peer => allocator.GetRule(planned).Admits(peer, kept)))
+            kept = chosen;
 
         var lacking = planned.Options.Replication.Minimum - kept.Count(IsGood);
         PeerId[] dropped = [.. chosen.Concat(others).Except(kept)];

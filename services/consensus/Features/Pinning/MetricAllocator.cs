@@ -14,6 +14,7 @@ public sealed class MetricAllocator(
     // The sorted metrics are reused for many pins; new metrics arrive every few seconds at most.
     private readonly Lock _lock = new();
     private readonly SpaceReservations _reservations = new(clock);
+    private readonly TagLookup _tags = metrics.GetTrustedTags(consensus.IsTrusted);
     private long _meanSize;
     private PeerMetrics? _sorted;
     private (long Version, long Second) _sortedAt;
@@ -33,6 +34,11 @@ public sealed class MetricAllocator(
         try
         {
             return Allocate(request, existing, size);
+        }
+        catch (AllocationException e) when (e.Cause == Contracts.ErrorCause.PlacementRule)
+        {
+            var text = $"{e.Message}: {request.Rule.DescribeShortage(e.Found, metrics)}";
+            throw new ClusterException(ClusterErrorKind.ResourceExhausted, e.Cause, text, e);
         }
         catch (AllocationException e)
         {
@@ -54,9 +60,13 @@ public sealed class MetricAllocator(
         }
     }
 
+    /// <inheritdoc/>
+    public PlacementRule GetRule(Pin? pin) => PlacementRule.Read(pin, _tags);
+
     private AllocationRequest CreateRequest(Pin pin, Pin? existing, IReadOnlyCollection<PeerId> excluded) => new(pin.Options.Replication)
     {
         Cid = pin.Cid,
+        Rule = GetRule(pin),
         Current = existing is { LeavingPeers.Count: > 0 }
             ? [.. existing.Allocations!.Except(existing.LeavingPeers)]
             : existing?.Allocations ?? [],
@@ -89,7 +99,7 @@ public sealed class MetricAllocator(
         [
             .. metrics.Latest("ping").Select(ping => ping.Peer).Except(request.Current)
                 .Where(peer => metrics.PingOf(peer).IsFull && IsEligible(peer))
-                .Select(peer => metrics.PingOf(peer).PeerName is { Length: > 0 } name ? $"\"{name}\"" : peer.ToString())
+                .Select(metrics.GetDisplayName)
                 .Order(StringComparer.Ordinal),
         ];
         if (names.Count == 0)
@@ -159,7 +169,7 @@ public sealed class MetricAllocator(
             {
                 // Metrics such as tags say nothing of the IPFS daemon.
                 var usable = settings.AllocateBy.SelectMany(metrics.Latest).Where(metric => !metrics.PingOf(metric.Peer).HasNoDaemon);
-                _sorted = PeerMetrics.Create(_reservations.Subtract(usable), settings.AllocateBy, now);
+                _sorted = PeerMetrics.Create(_reservations.Subtract(usable), settings.AllocateBy, now, _tags);
                 _sortedAt = at;
             }
 

@@ -149,7 +149,7 @@ public sealed class OwnedPinPlanner
         var same = replaced?.HeldCid == request.Cid ? replaced : null;
         var addedBytes = Math.Max(0, request.Size - Math.Max(paid.WholeBytes, same?.Size ?? 0));
         var isUploadedInPart = paid.UploadedBytes > 0 && paid.UploadedBytes < paid.WholeBytes;
-        request = request with
+        request = _planner.ConfineToRule(request, existing) with
         {
             Size = Math.Max(request.Size, Math.Max(paid.UploadedBytes, same?.Size ?? 0)),
             RetainedSize = isUploadedInPart ? paid.WholeBytes : same?.RetainedSize ?? 0,
@@ -197,6 +197,7 @@ public sealed class OwnedPinPlanner
     {
         if (pin is not { Type: PinType.Data, MaxDepth: PinDepth.Recursive } || pin.Options.UserAllocations is { Count: > 0 })
             throw Forbidden("the role pin cannot choose peers, shards or the direct mode");
+        PinPlanner.ThrowIfRequestHasRule(pin.Options.Metadata);
         var (wanted, defaults, max) = (pin.Options.Replication, _planner.DefaultReplication, user.MaxReplication);
         if (max > 0)
         {

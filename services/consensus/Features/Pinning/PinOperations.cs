@@ -86,7 +86,9 @@ public sealed class PinOperations
     {
         if (receivers is not { Count: > 0 } || !Array.Exists(write.Operations, IsPlacedHold))
             return write;
-        if (_consensus.State.Find(write.Pin.Cid) is not { } existing)
+
+        // A rule may not admit the receivers, so the batch alone adds them, as leaving peers if need be.
+        if (_consensus.State.Find(write.Pin.Cid) is not { } existing || _pins.HasRule(existing))
             return write with { Receivers = receivers };
         var operations = Array.ConvertAll(write.Operations, each => IsPlacedHold(each) ? Widen(each) : each);
         return write with { Receivers = receivers, Operations = operations };

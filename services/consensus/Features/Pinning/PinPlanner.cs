@@ -12,7 +12,8 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Consensus.Pinning;
 
 /// <summary>Plans pins: defaults, merge with the existing pin, validation, allocation. Does not change the state; the caller commits the result.</summary>
-public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterOptions settings, TimeProvider clock, ILogger logger)
+public sealed partial class PinPlanner(
+    PinStore state, IPinAllocator allocator, ClusterOptions settings, TimeProvider clock, ILogger logger)
 {
     private static readonly IReadOnlyCollection<PeerId> NoPeers = [];
 
@@ -31,6 +32,7 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         ThrowIfNotPinnable(requested.Cid);
         var existing = state.Find(requested.Cid);
         var requests = existing is null && state.Requests.Totals.Unpinned == 0 ? RequestTally.Empty : state.Requests.GetTally(requested.Cid);
+        var given = requested.Options;
 
         if (requested is { Type: PinType.Data, Options.PinUpdate.IsDefined: true } && state.Find(requested.Options.PinUpdate) is { } source
             && (source.Type, existing?.Type) is (PinType.Meta, _) or (PinType.Data, PinType.Meta))
@@ -45,7 +47,13 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         var isUpdate = requested.Options.PinUpdate.IsDefined && (requested.Options.PinUpdate != requested.Cid || existing is { Type: PinType.Data });
         if (isUpload && !isUpdate && existing is not null)
             requested = KeepStrength(requested, existing);
-        var pin = isUpdate ? PlanUpdate(requested, existing, requests) : Plan(requested, existing, requests);
+        if (!isUpdate)
+        {
+            requested = KeepRule(requested, given.Metadata, existing, mayChangeFactors: isUpload || given.Replication == default);
+            ThrowIfRuleIsInvalid(requested, requests);
+        }
+
+        var pin = isUpdate ? ObeyRule(PlanUpdate(requested, existing, requests), existing) : Plan(requested, existing, requests);
 
         // The mark of requests is bookkeeping. Copied into a claim for the CID that it names, it would have the pin removed.
         if (RequestedContent.IsMarked(pin) || isUpdate)
@@ -63,7 +71,7 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         var pin = requested with { Options = requested.Options with { Replication = factors } };
         if (existing is not null)
             pin = factors == existing.Options.Replication ? pin with { Allocations = existing.Allocations, LeavingPeers = existing.LeavingPeers } : pin with { Allocations = [] };
-        pin = Plan(pin, existing, RequestTally.Empty);
+        pin = Plan(KeepRule(pin, given: null, existing), existing, RequestTally.Empty);
         LogPinning(pin);
         return pin;
     }
@@ -129,6 +137,8 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
             pin = PlaceBesideRequests(pin, existing, requests);
         else if (pin.Type != PinType.Meta && pin.Allocations is null or { Count: 0 })
             pin = Allocate(pin, existing);
+        else
+            pin = ObeyRule(pin, existing);
         var chosen = existing is { HasUserAllocations: true } ? existing.Allocations : null;
         return IsAllocatedToAny(pin, pin.Options.UserAllocations) || IsAllocatedToAny(pin, chosen) ? pin with { HasUserAllocations = true } : pin;
     }
@@ -137,13 +147,16 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
 
     private Pin Allocate(Pin pin, Pin? existing) => WithAllocations(pin, existing, allocator.Allocate(pin, existing, NoPeers));
 
-    private static Pin WithAllocations(Pin pin, Pin? existing, IReadOnlyList<PeerId> allocations)
+    private Pin WithAllocations(Pin pin, Pin? existing, IReadOnlyList<PeerId> allocations)
     {
-        if (existing is not { LeavingPeers.Count: > 0 } || pin.IsOnAllPeers)
+        // Holders that a rule replaces leave as in a move, when the others have confirmed their copies.
+        var isReplacing = existing is not null && allocator.GetRule(pin).FindMisplaced(existing.Allocations ?? []) is not [];
+        var former = isReplacing ? existing!.Allocations : existing?.LeavingPeers;
+        if (former is not { Count: > 0 } || pin.IsOnAllPeers)
             return pin with { Allocations = allocations };
 
         // A move in progress goes on: its leaving peers may have the only copies.
-        PeerId[] leaving = [.. existing.LeavingPeers.Except(allocations)];
+        PeerId[] leaving = [.. former.Except(allocations)];
         return pin with { Allocations = [.. allocations, .. leaving], LeavingPeers = leaving };
     }
 
@@ -157,7 +170,7 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
     {
         ThrowIfFollower();
         var existing = requested.Cid.IsDefined ? state.Find(requested.Cid) : null;
-        var pin = WithDefaults(requested);
+        var pin = WithDefaults(KeepRule(requested, requested.Options.Metadata, existing));
         var now = GoTime.Now(clock);
         var wrong = pin.Cid.IsDefined ? PinRejection.Find(pin, existing, now) : PinRejection.FindInOptions(pin.Options, now);
         if (wrong is not null)
@@ -173,6 +186,7 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
     public PinOptions CompleteOptions(Pin requested)
     {
         ThrowIfFollower();
+        ThrowIfRuleIsInvalid(requested);
         var pin = WithDefaults(requested);
         return PinRejection.FindInOptions(pin.Options, GoTime.Now(clock)) is { } wrong
             ? throw wrong.ToException(ClusterErrorKind.InvalidArgument)
@@ -213,8 +227,12 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
             pin = pin with { MaxDepth = depth, Options = pin.Options with { Mode = PinMode.Recursive } };
         if (target is not null && target.Type != pin.Type)
             throw (PinRejection.Find(pin, target, now) ?? new(ErrorCause.Unspecified, "this pin type cannot be updated")).ToException();
+        pin = KeepRule(pin, options.Metadata, target);
+        ThrowIfRuleIsInvalid(pin, requests);
         if (requests.Count > 0)
             return PlaceBesideRequests(pin, target, requests);
+        if (source.IsOnAllPeers && !pin.IsOnAllPeers)
+            return Place(pin, target);
 
         // The source has the holders that its requests need, which the new version does not have.
         return source.Options.Replication == shown.Options.Replication ? pin : Place(pin, shown);

@@ -48,6 +48,9 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
     /// <param name="oldVersion">The pin of the version that the request replaces; null if there is none.</param>
     internal PlannedWrite Plan(PinningRequest request, Pin requested, Pin? existing, Pin? oldVersion)
     {
+        PinPlanner.ThrowIfRequestHasRule(request.Meta);
+        request = planner.ConfineToRule(request, existing);
+
         // A new version goes to the holders of the old one, which have most of its blocks.
         var old = oldVersion is { Type: PinType.Data } && oldVersion.Cid != request.Cid ? oldVersion : null;
         var holders = old?.Allocations?.Except(old.LeavingPeers).ToArray() ?? [];
@@ -75,6 +78,10 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
                 PinUpdate = isOwned ? default : old?.Cid ?? default,
             },
         };
+
+        // A user must not put a rule on content of its choice, so only an administrator's new version inherits one.
+        if (!isOwned && existing is null && !content.IsOnAllPeers)
+            content = PlacementKeys.Apply(content, old?.Options.Metadata);
         return CreateWrite(request, planner.PlanHold(isMetered ? content : RequestedContent.Mark(content), existing));
     }
 

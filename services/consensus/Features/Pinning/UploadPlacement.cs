@@ -23,7 +23,10 @@ public sealed class UploadPlacement(IPinAllocator allocator) : IUploadPlacement
         // An upload does not overrule the peers that an administrator has chosen. Its receivers then leave when those confirm.
         var preferred = planned.HasUserAllocations ? [.. holders.Take(maximum)] : receivers;
         var metrics = allocator.GetMetrics();
-        var staying = Allocator.Keep([.. holders.Union(receivers).OrderByDescending(metrics.Has)], maximum, metrics, preferred.Contains);
+
+        // The CID of an upload is known only at its end, so its blocks may have gone to peers that the rule of that CID does not admit.
+        var admitted = allocator.GetRule(planned).Extend(holders, receivers);
+        var staying = Allocator.Keep([.. admitted.OrderByDescending(metrics.Has)], maximum, metrics, preferred.Contains);
         PeerId[] allocations = [.. allocated.Where(peer => staying.Contains(peer) || MayHaveCopy(peer)).Union(receivers)];
         return planned with { Allocations = allocations, LeavingPeers = [.. allocations.Except(staying)] };
 

@@ -15,6 +15,7 @@ internal sealed class BlockAllocator(PinOperations operations, PinPlanner planne
         long? remainingBytes = null;
         if (scope.Owner is { } owner)
             (pin, remainingBytes) = operations.Owned.PlanUpload(owner, pin);
+        planner.ThrowIfRuleIsInvalid(pin);
         var response = new V1.BlockAllocateResponse { ReplicationFactorMin = planner.GetMinCopies(pin) };
         if (remainingBytes is { } bytes)
             response.RemainingBytes = bytes;

@@ -16,13 +16,15 @@ internal sealed class CensusMetricsWorker : IWorker, IDisposable
     private readonly TimeProvider _time;
     private readonly Meter _meter = new("Cluster.Consensus");
     private readonly Signal _scraped = new();
-    private volatile Measurement<long>[] _measurements = [];
+    private volatile CensusSummary? _summary;
     private TimeSpan _lastDuration;
 
     public CensusMetricsWorker(ICopyCensus census, TimeProvider time)
     {
         (_census, _time) = (census, time);
         _meter.CreateObservableGauge("ipfscluster_pins_by_health", Observe, description: "Number of pins by the state of their copies");
+        _meter.CreateObservableGauge(
+            "ipfscluster_pins_by_rule_problem", ObserveRules, description: "Number of pins that do not meet their placement rule");
     }
 
     public string Name => "census-metrics";
@@ -37,16 +39,15 @@ internal sealed class CensusMetricsWorker : IWorker, IDisposable
     {
         using var deadline = new Deadline(MaxDuration, _time, cancellationToken);
         var start = _time.GetTimestamp();
-        Measurement<long>[] counted = [];
+        CensusSummary? counted = null;
         try
         {
-            var summary = await _census.TakeAsync(new CensusQuery(), null, deadline.Token);
-            counted = [.. summary.Pins.Select(pins => Measure(pins.Key.ToString(), pins.Value))];
+            counted = await _census.TakeAsync(new CensusQuery(), null, deadline.Token);
         }
         finally
         {
             // After a failure the gauge has no value rather than an old one.
-            _measurements = counted;
+            _summary = counted;
             _lastDuration = _time.GetElapsedTime(start);
         }
 
@@ -60,8 +61,11 @@ internal sealed class CensusMetricsWorker : IWorker, IDisposable
     internal IEnumerable<Measurement<long>> Observe()
     {
         _scraped.Set();
-        return _measurements;
+        return _summary?.Pins.Select(static pins => Measure(pins.Key.ToString(), pins.Value)) ?? [];
     }
+
+    private IEnumerable<Measurement<long>> ObserveRules() =>
+        _summary is { } summary ? [Measure("breaking", summary.BreakingRule), Measure("limited", summary.LimitedByRule)] : [];
 
     private static Measurement<long> Measure(string health, long pins) =>
         new(pins, new KeyValuePair<string, object?>("state", health.ToLowerInvariant()));

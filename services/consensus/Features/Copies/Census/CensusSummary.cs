@@ -11,6 +11,12 @@ public sealed record CensusSummary(IReadOnlyDictionary<PinHealth, long> Pins, lo
     /// <summary>After a <see cref="StopCheck"/>, the number of last copies for which another copy is still being verified.</summary>
     public long Verifying { get; init; }
 
+    /// <summary>The number of pins with <see cref="CopyCount.BreaksRule"/>.</summary>
+    public long BreakingRule { get; init; }
+
+    /// <summary>The number of pins that are not healthy, and whose placement rule admits fewer peers than their minimum.</summary>
+    public long LimitedByRule { get; init; }
+
     /// <summary>
     /// The peers that may have a copy and have not said which: known members, allocated and draining peers without a complete report.
     /// It is empty after a count that has ended with the holders (<see cref="CensusQuery.StartsWithHolders"/>).

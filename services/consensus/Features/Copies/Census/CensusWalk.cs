@@ -13,7 +13,8 @@ namespace Cluster.Consensus.Census;
 /// not reached it yet, counts its copies, and visits it if the query selects it.
 /// </summary>
 internal sealed class CensusWalk(
-    CopyCounter counter, ReportStreams streams, CensusQuery query, Standing standing, Func<PinCensus, ValueTask<bool>>? visit)
+    CopyCounter counter, RuleAudit rules, ReportStreams streams, CensusQuery query, Standing standing,
+    Func<PinCensus, ValueTask<bool>>? visit)
 {
     private static readonly Func<PeerId, bool> NoPeer = static _ => false;
 
@@ -81,7 +82,7 @@ internal sealed class CensusWalk(
         var pin = new PinRecordView(record);
         if (pin.Type == PinType.Meta)
             return _faultyRoots.Count > 0 ? CountAndSelectRoot(PinRecord.Read(record)) : null;
-        var count = counter.Count(pin, knewAllocation);
+        var count = counter.Count(pin, knewAllocation, PlacementKeys.MayBeIn(record) ? rules.Judge(PinRecord.Read(record)) : null);
         var isSelected = visit is not null
             && (query.Filter is null || query.Filter(count))
             && (query.States is null || counter.HasCopy(query.States));

@@ -50,8 +50,9 @@ public sealed class CopyCensus(
         };
         await using var streams = new ReportStreams(_source, request, SendsPings, cancellationToken);
         var reports = CreateReports(members, members, query);
+        var rules = new RuleAudit(consensus, metrics, timeProvider);
         if (query.StartsWithHolders && cids is not null && await TryAskHoldersAsync(cids, reports, AskAsync) is { } pins)
-            return await new CensusWalk(new CopyCounter(reports), streams, query, Standing.Minority, visit).CountAsync(pins);
+            return await new CensusWalk(new CopyCounter(reports), rules, streams, query, Standing.Minority, visit).CountAsync(pins);
 
         var quorum = await knownMembers.GetQuorumAsync(cancellationToken);
         var others = CreateReports(before.GetAllocatedPeers().Union(query.Leaving).Except(members), members, query);
@@ -68,7 +69,7 @@ public sealed class CopyCensus(
             UnknownUntil = GetUnknownUntil(reports, quorum),
         };
         var answered = reports.Where(static report => report.HasAnswered).Select(static report => report.Peer);
-        var walk = new CensusWalk(counter, streams, query, knownMembers.GetStanding(quorum, answered), visit);
+        var walk = new CensusWalk(counter, rules, streams, query, knownMembers.GetStanding(quorum, answered), visit);
         var checksRoots = cids is null && (visit is null || query.VisitsRoots);
         var faultyRoots = checksRoots ? await roots.FindFaultsAsync(after, cancellationToken) : [];
         var summary = cids is null

@@ -15,6 +15,9 @@ public readonly record struct CopyCount(PinHealth Health, int Good, int Needed, 
     /// <summary>Whether a leaving peer that is not allocated may retain a copy, because its report is missing or incomplete.</summary>
     public bool MayBeRetained { get; init; }
 
+    /// <summary>Whether a holder is known to break the placement rule of the pin.</summary>
+    public bool BreaksRule { get; init; }
+
     /// <summary>Whether fewer peers are allocated than the minimum. Retained copies can hide that, and are never released then.</summary>
     public bool LacksAllocations { get; init; }
 }

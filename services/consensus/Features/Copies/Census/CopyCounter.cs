@@ -21,6 +21,8 @@ public sealed class CopyCounter
     private readonly List<Holder> _involved = [];
 
     private long _lastCopies;
+    private long _breakingRule;
+    private long _limitedByRule;
 
     /// <param name="reports">One for each member, allocated peer and leaving peer, after its first page.</param>
     public CopyCounter(IReadOnlyList<PeerReport> reports)
@@ -61,14 +63,16 @@ public sealed class CopyCounter
     /// <summary>Counts the pin of the last <see cref="Seek"/>.</summary>
     /// <param name="pin">Its record.</param>
     /// <param name="isCovered">Returns whether a peer that does not list the pin has a good copy; null if that holds for all.</param>
-    public CopyCount Count(in PinRecordView pin, Func<PeerId, bool>? isCovered)
+    /// <param name="rule">The state of its placement rule; null if it has none.</param>
+    public CopyCount Count(in PinRecordView pin, Func<PeerId, bool>? isCovered, RuleVerdict? rule)
     {
         MarkAllocations(pin);
         var mayBeRetained = ReadCopies(pin, isCovered);
         var good = CountDaemons(static holder => holder.State is CopyState.Good or CopyState.Retained);
         var reliable = CountDaemons(static holder => holder.IsReliable);
         var needed = Math.Max(1, pin.Replication.IsAllPeers ? _memberDaemons : pin.Replication.Minimum);
-        var health = GetHealth(pin, good, needed);
+        var health = GetHealth(pin, good, needed, rule);
+        var breaksRule = rule is { Misplaced.Count: > 0 };
         var isOnLeaving = _involved.Exists(static holder => holder.Report.IsLeaving);
         var hasFault = _involved.Exists(static holder => holder.IsAllocated && holder.IsFaulty);
 
@@ -77,10 +81,13 @@ public sealed class CopyCounter
             && (mayBeRetained || _involved.Exists(static holder => holder.Report.IsLeaving && holder.State != CopyState.Failed));
         _pinsByHealth[(int)health]++;
         _lastCopies += losesLastCopy ? 1 : 0;
+        _breakingRule += breaksRule ? 1 : 0;
+        _limitedByRule += health != PinHealth.Healthy && rule?.Possible.Count < needed ? 1 : 0;
         return new CopyCount(health, good, needed, reliable, isOnLeaving, hasFault)
         {
             LosesLastCopy = losesLastCopy,
             MayBeRetained = mayBeRetained,
+            BreaksRule = breaksRule,
             LacksAllocations = health == PinHealth.Misplaced && _involved.Count(static holder => holder.IsAllocated) < needed,
         };
     }
@@ -129,7 +136,7 @@ public sealed class CopyCounter
             holder.Report.Peer, holder.Report.Presence, holder.Report.Error,
             holder.Copies.ContainsAnyExcept(0) ? States.ToDictionary(state => state, state => holder.Copies[(int)state]) : NoCopies));
         var pins = Healths.ToDictionary(health => health, health => _pinsByHealth[(int)health]);
-        return new(pins, _lastCopies, [.. peers]);
+        return new(pins, _lastCopies, [.. peers]) { BreakingRule = _breakingRule, LimitedByRule = _limitedByRule };
     }
 
     // Another peer may send any number.
@@ -196,14 +203,15 @@ public sealed class CopyCounter
         return count;
     }
 
-    private PinHealth GetHealth(in PinRecordView pin, int good, int needed)
+    private PinHealth GetHealth(in PinRecordView pin, int good, int needed, RuleVerdict? rule)
     {
         if (good == 0)
             return IsFirstFetch(pin) ? PinHealth.Pending : PinHealth.Unavailable;
         if (good < needed)
             return PinHealth.Degraded;
         var isRetained = _involved.Exists(static holder => !holder.IsAllocated);
-        return isRetained || IsNeedlesslyInOneRegion(pin) ? PinHealth.Misplaced : PinHealth.Healthy;
+        var isInWrongPlace = rule is null ? IsNeedlesslyInOneRegion(pin) : rule.Misplaced.Count > 0;
+        return isRetained || isInWrongPlace ? PinHealth.Misplaced : PinHealth.Healthy;
     }
 
     /// <summary>Returns whether a pin without a copy is being fetched, and nothing suggests that it ever had one.</summary>

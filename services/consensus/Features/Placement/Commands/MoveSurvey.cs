@@ -52,7 +52,7 @@ public sealed class MoveSurvey(
         var view = placement.CreateView() with { Repairs = true };
         var isInForce = placement.FindJob(ClusterJobType.Repair) is not null;
         var report = new MoveReportBuilder(census, isInForce);
-        var faultyPins = new CensusQuery { Filter = static count => count.HasFault || count.Good < count.Needed };
+        var faultyPins = new CensusQuery { Filter = static count => count.HasFault || count.BreaksRule || count.Good < count.Needed };
         await WalkAsync(faultyPins, report, pin => MoveStatus.FromRepair(pin, view), cancellationToken);
         return await report.BuildAsync(isInForce, cancellationToken);
     }

@@ -1,3 +1,4 @@
+using Cluster.Consensus.Allocation;
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
@@ -70,6 +71,7 @@ public sealed class PlacementCommands(
                 throw Reject($"{peer} takes no copies: it is unknown, down, full, draining, in maintenance or excluded by the settings");
         }
 
+        view.GetRule(pin).ThrowIfNotAdmitted(targets);
         var write = ReplicaPlanner.PlanMove(pin, targets) with { HasUserAllocations = true };
         if ((await reallocator.CommitAsync([write], cancellationToken)).Count == 0
             && consensus.State.Find(cid)?.GetStayingPeers().ToHashSet().SetEquals(targets) != true)

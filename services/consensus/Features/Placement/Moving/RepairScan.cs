@@ -70,7 +70,7 @@ internal sealed class RepairScan(ICopyCensus census)
     {
         if (count.Health is PinHealth.Degraded or PinHealth.Unavailable)
             return count.Good;
-        return count.HasFault || count.IsOnLeaving || count.LacksAllocations ? LastLevel : null;
+        return count.HasFault || count.IsOnLeaving || count.LacksAllocations || count.BreaksRule ? LastLevel : null;
     }
 
     /// <summary>Returns whether a pin belongs to the current walk, and notes the level of one that belongs to a later walk.</summary>

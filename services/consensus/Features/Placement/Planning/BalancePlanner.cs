@@ -61,6 +61,7 @@ public sealed class BalancePlanner
             return null;
         }
 
+        var rule = view.GetRule(pin);
         var minRegions = view.Metrics.CountRegions(holders) + (addsRegion ? 1 : 0);
         var size = census.GetSize() is > 0 and var known ? known : _meanSize;
         var targets = _usage.Values
@@ -71,7 +72,7 @@ public sealed class BalancePlanner
             foreach (var target in targets.Where(target => addsRegion || Evens(source, target, size)))
             {
                 PeerId[] after = [.. holders.Where(peer => peer != source.Peer), target.Peer];
-                if (view.Metrics.CountRegions(after) < minRegions)
+                if (view.Metrics.CountRegions(after) < minRegions || !rule.Admits(target.Peer, after))
                     continue;
                 _usage[source.Peer] = source with { Used = source.Used - size };
                 _usage[target.Peer] = target with { Used = target.Used + size, Free = target.Free - size };

@@ -13,8 +13,6 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
     /// <summary>Nothing is left to do. The contract has no stage for that, because reports leave such pins out.</summary>
     public static readonly MoveStatus Completed = new(MoveStage.Unspecified);
 
-    private static readonly MoveStatus NoRoom = Block("no other peer can take a copy; add a peer or lower the replication factor");
-
     private static readonly MoveStatus NoMajority =
         Block("this peer reaches no majority of the known members; start the others, or drain those that are gone for good");
 
@@ -48,9 +46,11 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
         if (census.Pin.IsOnAllPeers || (census.Count.Health == PinHealth.Pending && !census.Count.HasFault))
             return Completed;
         var status = FromMove(census, view);
+        if (census.Count.BreaksRule)
+            return status == Completed ? NoRoom(census, view) : status;
         return status.Stage == MoveStage.Queued ? status
             : census.Count.Good >= census.Count.Needed ? Completed
-            : status.Stage is MoveStage.Fetching or MoveStage.Blocked ? status : NoRoom;
+            : status.Stage is MoveStage.Fetching or MoveStage.Blocked ? status : NoRoom(census, view);
     }
 
     /// <summary>Returns the progress of a pin towards the holders that stay.</summary>
@@ -93,7 +93,11 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
         if (status.Stage == MoveStage.Blocked || status.Move is { Receivers.Count: > 0 })
             return status;
         if ((status.Move?.Write.Result ?? census.Pin).GetStayingPeers().Contains(peer))
-            return status.Stage == MoveStage.Fetching && census.Count.LosesLastCopy && census.Copies.Count > 1 ? status : NoRoom;
+        {
+            var awaitsOtherCopy = status.Stage == MoveStage.Fetching && census.Count.LosesLastCopy && census.Copies.Count > 1;
+            return awaitsOtherCopy ? status : NoRoom(census, view);
+        }
+
         if (status != Completed)
             return status;
         return census.Count.GoodElsewhere < census.Count.Needed
@@ -103,6 +107,10 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
 
     private static bool NeedsMajority(PinCensus census, PlacementView view) => census.Pin.LeavingPeers.Count > 0
         || census.Pin.GetStayingPeers().Any(peer => view.Draining.Contains(peer) || census.GetCopy(peer).State == CopyState.Absent);
+
+    private static MoveStatus NoRoom(PinCensus census, PlacementView view) => Block(view.GetRule(census.Pin) is { IsNone: false } rule
+        ? $"no other peer can take a copy under the rule \"{rule}\"; add such a peer, change the rule or lower the replication factor"
+        : "no other peer can take a copy; add a peer or lower the replication factor");
 
     private static MoveStatus Block(string obstacle) => new(MoveStage.Blocked, Obstacle: obstacle);
 

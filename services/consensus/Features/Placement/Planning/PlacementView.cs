@@ -1,6 +1,7 @@
 using Cluster.Consensus.Allocation;
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Replication;
+using Cluster.Model;
 using Ipld;
 using Libp2p;
 
@@ -33,6 +34,9 @@ public sealed record PlacementView(PeerMetrics Metrics)
 
     /// <summary>Returns whether a faulty copy has had its time to recover.</summary>
     public Func<Cid, PeerCopy, bool> IsOverdue { get; init; } = static (_, _) => true;
+
+    /// <summary>Returns the placement rule of a pin.</summary>
+    public PlacementRule GetRule(Pin pin) => PlacementRule.Read(pin, Metrics.Tags);
 
     /// <summary>Returns whether a peer may get new copies.</summary>
     public bool CanReceive(PeerId peer) =>

@@ -13,7 +13,7 @@ namespace Cluster.Consensus.Placement;
 /// </summary>
 public static class ReplicaPlanner
 {
-    /// <summary>Returns the move that replaces lost and draining holders as far as there is room; null if nothing can be gained.</summary>
+    /// <summary>Returns the move that replaces lost, draining and misplaced holders if there is room; null if nothing is gained.</summary>
     public static Move? Plan(PinCensus census, PlacementView view)
     {
         var (minimum, maximum) = census.Pin.Options.Replication;
@@ -54,16 +54,18 @@ public static class ReplicaPlanner
         var minimum = pin.Options.Replication.Minimum;
         var holders = pin.GetStayingPeers();
         var lost = LostHolderRule.FindLost(census, holders, view);
-        var sound = holders.Except(lost).Except(view.Draining).ToArray();
-        var needsMove = IsMoving(pin, view) || sound.Length < minimum || holders.Any(view.IsRemoved);
+        var usable = holders.Except(lost).Except(view.Draining).ToArray();
+        var misplaced = view.GetRule(pin).FindMisplaced(usable.OrderByDescending(peer => census.GetCopy(peer).IsGood()));
+        var sound = usable.Except(misplaced).ToArray();
+        var needsMove = IsMoving(pin, view) || misplaced.Length > 0 || sound.Length < minimum || holders.Any(view.IsRemoved);
         if (!needsMove)
             return null;
 
-        var wanted = CountWantedHolders(pin, sound, view);
-        var lacksHolders = lost.Length > 0 || holders.Length < minimum;
+        var wanted = CountWantedHolders(pin, usable, view);
+        var lacksHolders = lost.Length > 0 || misplaced.Length > 0 || holders.Length < minimum;
         var reason = lacksHolders ? MoveReason.Repair : MoveReason.Drain;
         var receivers = ChooseReceivers(pin, sound, wanted - sound.Length, view, reason);
-        var staying = FillWithFormerHolders([.. sound, .. receivers], wanted, census, lost, view);
+        var staying = FillWithFormerHolders([.. sound, .. receivers], wanted, census, lost, misplaced, view);
 
         var dropped = FindDroppable(census, lost, view).Except(staying);
         PeerId[] allocations = [.. pin.GetAllocatedPeers().Except(dropped).Union(staying)];
@@ -105,7 +107,7 @@ public static class ReplicaPlanner
     /// <summary>Chooses new holders. A repair takes any copy that it can get, but a drain needs copies that count.</summary>
     private static PeerId[] ChooseReceivers(Pin pin, PeerId[] holders, int count, PlacementView view, MoveReason reason)
     {
-        return count > 0 ? [.. Allocator.Choose(pin.Cid, holders, count, view.Metrics, IsCandidate)] : [];
+        return count > 0 ? [.. Allocator.Choose(pin.Cid, holders, count, view.Metrics, IsCandidate, view.GetRule(pin))] : [];
 
         bool IsCandidate(PeerId peer) => !pin.IsAllocatedTo(peer) && view.CanReceive(peer) && IsUseful(peer);
 
@@ -113,19 +115,23 @@ public static class ReplicaPlanner
     }
 
     /// <summary>Returns the chosen holders, and former ones in the places for which no new holder was found.</summary>
-    private static PeerId[] FillWithFormerHolders(PeerId[] chosen, int wanted, PinCensus census, PeerId[] lost, PlacementView view)
+    private static PeerId[] FillWithFormerHolders(
+        PeerId[] chosen, int wanted, PinCensus census, PeerId[] lost, PeerId[] misplaced, PlacementView view)
     {
         var pin = census.Pin;
         var allocated = pin.GetAllocatedPeers();
         var members = Array.FindAll(allocated, peer => !view.IsRemoved(peer));
 
-        // A move that finds no room is turned back to the holders with good copies.
-        var withGoodCopies = members.Except(view.Draining).Where(peer => census.GetCopy(peer).IsGood());
-        var staying = FillUp(chosen, wanted, withGoodCopies);
+        // A move that finds no room is turned back to the holders with good copies. A copy in the wrong place is
+        // better than none, so the rule only decides their order.
+        var rule = view.GetRule(pin);
+        var withGoodCopies = members.Except(view.Draining).Where(peer => census.GetCopy(peer).IsGood()).ToArray();
+        var staying = FillUp(chosen, wanted, [.. rule.Extend(chosen, withGoodCopies), .. misplaced, .. withGoodCopies]);
 
         // Below the minimum even faulty holders stay, because they may recover. A removed one stays if it may have the only copy.
         var lastResort = view.HasGoodCopy(census) ? members : allocated;
-        var bestFirst = lastResort.OrderBy(peer => pin.LeavingPeers.Contains(peer)).ThenBy(peer => lost.Contains(peer));
+        var bestFirst = lastResort.OrderBy(peer => rule.FindViolation(peer, staying) is not null)
+            .ThenBy(peer => pin.LeavingPeers.Contains(peer)).ThenBy(peer => lost.Contains(peer));
         return FillUp(staying, pin.Options.Replication.Minimum, bestFirst);
     }
 
