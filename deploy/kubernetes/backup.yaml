@@ -19,7 +19,7 @@ kind: CronJob
 metadata:
   name: ipfs-cluster-backup
 spec:
-  schedule: "0 2 * * *"
+  schedule: "0 4 * * *"
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
