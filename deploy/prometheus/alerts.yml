@@ -73,6 +73,13 @@ groups:
         annotations:
           summary: "the last complete backup is {{ $value | humanizeDuration }} old"
           description: Check the job that runs "ipfs-cluster-ctl backup create".
+      - alert: ClusterBackupAgeUnknown
+        expr: count(ipfscluster_backup_unsaved_pins) - (count(ipfscluster_backup_age_seconds) or vector(0)) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: no backup has been complete, or the last complete one is dated in the future
+          description: Check the clocks of the peers, and the job that runs "ipfs-cluster-ctl backup create".
       - alert: ClusterBackupIncomplete
         expr: max(ipfscluster_backup_unsaved_pins) > 0
         for: 10m

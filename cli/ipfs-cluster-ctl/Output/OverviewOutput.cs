@@ -1,5 +1,6 @@
 using System.Text;
 using Cluster.CommandLine;
+using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Model;
 
@@ -17,7 +18,7 @@ internal static class OverviewOutput
         text.Append("\nPeers  ").Append(overview.Peers.Count(PeerTables.IsOnline))
             .Append(" of ").Append(overview.Peers.Count).Append(" online");
         if (overview.Backup is { } backup)
-            text.Append("\nBackup ").Append(FormatBackup(backup, now));
+            text.Append("\nBackup ").Append(FormatBackup(backup, overview, now));
         if (overview.ListIndex is { } index)
             text.Append("\nIndex  ").Append(index.Percent).Append(" % built; lists of the Pinning Service API wait for it");
         foreach (var job in overview.Jobs)
@@ -50,9 +51,16 @@ internal static class OverviewOutput
         return counts.Length > 0 ? counts : $"{overview.PinCount}";
     }
 
-    private static string FormatBackup(BackupStatus backup, GoTime now) => backup.CompleteTime is { } time
-        ? $"the last complete one began {HumanReadable.Age(GoTime.FromUnix(time.Seconds), now)}"
-        : "none has been complete yet";
+    private static string FormatBackup(BackupStatus backup, Overview overview, GoTime now)
+    {
+        if (backup.CompleteTime is { } time && time.Seconds - now.UnixSeconds <= BackupLimits.MaxClockSkew.TotalSeconds)
+            return $"the last complete one began {HumanReadable.Age(GoTime.FromUnix(Math.Min(time.Seconds, now.UnixSeconds)), now)}";
+
+        // A peer leaves out a time that is in its future, but an older peer sends it.
+        var wasComplete = backup is { CompleteTime: not null } or { UnsavedCount: 0, Partial: false }
+            || overview.Problems.Any(static problem => problem.Type == ProblemType.BackupOverdue);
+        return wasComplete ? "the last complete one is dated in the future, so its age is unknown" : "none has been complete yet";
+    }
 
     private static string FormatJob(Job job, Overview overview)
     {

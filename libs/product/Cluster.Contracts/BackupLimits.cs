@@ -16,4 +16,7 @@ public static class BackupLimits
 
     /// <summary>Returns whether a block is sent with its links, because only the IPFS daemon can decode its codec.</summary>
     public static bool NeedsLinks(Cid block) => block.Codec is not (Multicodec.Raw or Multicodec.DagPb or Multicodec.DagCbor);
+
+    /// <summary>A backup that is dated further in the future than this has an unknown age.</summary>
+    public static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(5);
 }

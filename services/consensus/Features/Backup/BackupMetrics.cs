@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Cluster.Contracts;
 using Cluster.Pinset;
 
 namespace Cluster.Consensus.Backup;
@@ -10,7 +11,9 @@ public static class BackupMetrics
     {
         meter.CreateObservableGauge(
             "ipfscluster_backup_age_seconds",
-            () => Measure((long?)(timeProvider.GetUtcNow() - state.LastBackup?.Completed)?.TotalSeconds),
+            () => Measure(timeProvider.GetUtcNow() - state.LastBackup?.Completed is { } age && age >= -BackupLimits.MaxClockSkew
+                ? (long)age.TotalSeconds
+                : null),
             description: "Time since the last complete backup began");
         meter.CreateObservableGauge(
             "ipfscluster_backup_unsaved_pins",

@@ -8,21 +8,29 @@ namespace Cluster.Consensus.Figures;
 /// <summary>Derives the status of backups and their problems for the overview.</summary>
 internal static class BackupJudge
 {
-    public static BackupStatus ToStatus(V1.BackupFigures figures) => new()
+    public static BackupStatus ToStatus(V1.BackupFigures figures, DateTimeOffset now) => new()
     {
         Id = figures.Id,
         StartTime = figures.Started.ToDateTimeOffset().ToTimestamp(),
         UnsavedCount = figures.UnsavedPins,
-        CompleteTime = figures.Completed?.ToDateTimeOffset().ToTimestamp(),
+        CompleteTime = IsMisdated(figures, now) ? null : figures.Completed?.ToDateTimeOffset().ToTimestamp(),
         WarnAfter = new Duration { Seconds = figures.WarnAfterSeconds },
         Partial = figures.Partial,
         MissingLocationCount = figures.MissingLocations,
     };
 
-    public static IEnumerable<Problem> FindProblems(BackupStatus backup, DateTimeOffset now)
+    public static IEnumerable<Problem> FindProblems(V1.BackupFigures figures, DateTimeOffset now)
     {
+        var backup = ToStatus(figures, now);
         if (backup.WarnAfter.Seconds == 0)
             yield break;
+        if (IsMisdated(figures, now))
+        {
+            const string Text = "The last complete backup is dated in the future, so its age is unknown. "
+                + "Check the clocks of the peers, and create another backup.";
+            yield return Create(ProblemType.BackupOverdue, 0, Text);
+        }
+
         if (now - backup.CompleteTime?.ToDateTimeOffset() is { } age && age > backup.WarnAfter.ToTimeSpan())
         {
             var advice = "Check the job that runs \"ipfs-cluster-ctl backup create\".";
@@ -50,6 +58,9 @@ internal static class BackupJudge
             yield return Create(ProblemType.BackupIncomplete, count, $"The last backup could not save {Count(count, "pin")}. {advice}");
         }
     }
+
+    private static bool IsMisdated(V1.BackupFigures figures, DateTimeOffset now) =>
+        figures.Completed?.ToDateTimeOffset() - now > BackupLimits.MaxClockSkew;
 
     private static string Describe(TimeSpan age) => age.TotalDays >= 3 ? Count((long)age.TotalDays, "day")
         : age.TotalHours >= 1 ? Count((long)age.TotalHours, "hour")

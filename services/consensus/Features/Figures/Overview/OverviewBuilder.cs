@@ -61,8 +61,8 @@ internal sealed class OverviewBuilder(
             overview.Problems.Add(ProblemFinder.DescribeWaitingExpiry(figures.ExpiryObstacle));
         if (figures.Backup is not null)
         {
-            overview.Backup = BackupJudge.ToStatus(figures.Backup);
-            overview.Problems.Add(BackupJudge.FindProblems(overview.Backup, timeProvider.GetUtcNow()));
+            overview.Backup = BackupJudge.ToStatus(figures.Backup, timeProvider.GetUtcNow());
+            overview.Problems.Add(BackupJudge.FindProblems(figures.Backup, timeProvider.GetUtcNow()));
         }
 
         overview.Problems.Add(ProblemFinder.FindChangedMachines(figures.Peers));
