@@ -116,7 +116,7 @@ internal sealed class CtlContext(ClusterClient client, bool json, EndpointOption
 
     private async Task PrintErrorAsync(Invocation invocation, ClusterApiException failure, bool writesContent)
     {
-        var (output, error) = (invocation.Output, failure.Error);
+        var (output, error) = (invocation.Output, failure.Error with { Message = SecretText.Hide(failure.Error.Message) });
         if (writesContent || GetTableWidth(invocation) is not null)
             await FailAsync(invocation, string.Empty, PeerErrors.Describe(failure), ExitCodes.Failure);
         else if (json)

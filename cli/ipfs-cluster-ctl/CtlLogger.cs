@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using Cluster.CommandLine;
 
 namespace Cluster.Ctl;
 
@@ -7,7 +8,7 @@ namespace Cluster.Ctl;
 internal static class CtlLogger
 {
     public static void Write(TextWriter error, string level, string facility, string text, [CallerFilePath] string file = "", [CallerLineNumber] int line = 0) =>
-        error.Write(Line(level, facility, text, file, line));
+        error.Write(Line(level, facility, SecretText.Hide(text), file, line));
 
     private static string Line(string level, string facility, string text, string file, int line)
     {

@@ -18,7 +18,7 @@ public sealed class AgeTests
         var keyFile = Path.GetTempFileName();
         try
         {
-            var key = AgeKey.ParseFile(await RunAsync([], "age-keygen"));
+            var key = AgeKey.ParseFile(await RunAsync([], "age-keygen"))[0];
             await File.WriteAllTextAsync(keyFile, key.ToFileText(DateTimeOffset.UnixEpoch));
             Assert.Equal(key.Recipient + "\n", Encoding.ASCII.GetString(await RunAsync([], "age-keygen", "-y", keyFile)));
             foreach (var plain in Sizes.Append(257 * Chunk).Select(CreateContent))
@@ -112,15 +112,17 @@ public sealed class AgeTests
     {
         var text = Key.ToFileText(default).Replace("\n", " \r\n");
         foreach (var encoding in new[] { Encoding.UTF8, Encoding.Unicode })
-            Assert.Equal(Key.Recipient, AgeKey.ParseFile([.. encoding.Preamble, .. encoding.GetBytes(text)]).Recipient);
+            Assert.Equal(Key.Recipient, AgeKey.ParseFile([.. encoding.Preamble, .. encoding.GetBytes(text)])[0].Recipient);
     }
 
     [Fact]
     public void A_wrong_key_file_is_explained()
     {
         var text = Key.ToFileText(default);
-        Assert.Contains("no line that begins", Explain(Key.Recipient));
-        Assert.Contains("several keys", Explain(text + text));
+        Assert.Contains("no line that begins", Explain("password"));
+        Assert.Contains("only a recipient", Explain(Key.Recipient));
+        Assert.Contains("post-quantum", Explain(Bech32.Encode("age-secret-key-pq-", new byte[32]).ToUpperInvariant()));
+        Assert.Contains("plugin", Explain("AGE-PLUGIN-YUBIKEY-1QQQ"));
         Assert.Contains("typing error", Explain(text[..^2]));
         Assert.Contains("typing error", Explain(text.Replace("KEY-1G", "KEY-1Q")));
         Assert.Contains("itself encrypted", Explain("age-encryption.org/v1\n-> scrypt"));

@@ -196,8 +196,22 @@ public sealed class DamageTests : IDisposable
         _location.Damage(_cluster.AddLeaf("file 1"));
         var results = new List<VerifyResult>();
         for (var part = 1; part <= 3; part++)
-            results.Add(await BackupVerifier.VerifyAsync(_location.Context, null, PackSubset.Parse($"{part}/3"), default));
+            results.Add(await BackupVerifier.VerifyAsync(_location.Context, null, PackSubset.Parse($"{part}/3", new(1)), default));
         Assert.Single(results, result => !result.IsSound);
+    }
+
+    [Theory]
+    [InlineData("0.1%", 1, 30)]
+    [InlineData("50%", 30, 75)]
+    [InlineData("100%", 100, 100)]
+    public async Task A_share_of_the_packs_differs_in_each_run(string share, int min, int max)
+    {
+        await _location.CreateAsync(_cluster);
+        _location.Damage(_cluster.AddLeaf("file 1"));
+        var (subset, found) = (PackSubset.Parse(share, new(1)), 0);
+        for (var run = 0; run < 100; run++)
+            found += (await BackupVerifier.VerifyAsync(_location.Context, null, subset, default)).IsSound ? 0 : 1;
+        Assert.InRange(found, min, max);
     }
 
     [Fact]

@@ -61,7 +61,7 @@ public sealed class S3Tests : IDisposable
               endpoint_url = http://127.0.0.1:3
             """.ReplaceLineEndings("\r\n"));
 
-        var read = S3Settings.Create(name => variables.GetValueOrDefault(name));
+        var read = new AwsSettings(name => variables.GetValueOrDefault(name)).ConfigureS3();
 
         Assert.Equal((port, region, usesPaths), (new Uri(read.ServiceURL).Port, read.AuthenticationRegion, read.ForcePathStyle));
     }
@@ -87,7 +87,7 @@ public sealed class S3Tests : IDisposable
 
     private AmazonS3Client CreateClient(string secret)
     {
-        var configuration = S3Settings.Create(name => name == "AWS_ENDPOINT_URL" ? _server.Url : null);
+        var configuration = new AwsSettings(name => name == "AWS_ENDPOINT_URL" ? _server.Url : null).ConfigureS3();
         Assert.StartsWith(_server.Url, configuration.ServiceURL);
         configuration.MaxErrorRetry = 0;
         return new(new BasicAWSCredentials(SeaweedServer.AccessKey, secret), configuration);

@@ -108,7 +108,60 @@ public sealed class BackupCommandTests : IDisposable
         Assert.Contains(advice, (await RunWithKeyAsync("ls")).Error);
     }
 
+    [Fact]
+    public async Task Every_key_of_a_file_is_tried_and_the_fitting_one_also_writes()
+    {
+        var own = await File.ReadAllTextAsync(Encrypted + ".key");
+        await File.WriteAllTextAsync(Encrypted + ".key", $"AGE-SECRET-KEY-PQ-1QQ\n{Backup.AgeKey.Generate().ToFileText(default)}{own}");
+        Assert.StartsWith("Removed 1 backup", (await RunWithKeyAsync("prune", "--keep", "1")).Output);
+
+        await File.WriteAllTextAsync(Encrypted + ".key", own);
+        var verified = await RunWithKeyAsync("verify", "--read-data");
+        Assert.Equal((0, ""), (verified.Exit, verified.Error));
+    }
+
     [Theory]
+    [InlineData("create --encrypt --key-file SECRET LOCATION.new", "takes a path")]
+    [InlineData("create --encrypt --key-file RECIPIENT LOCATION.new", "takes a path")]
+    [InlineData("create --names-secret HEX LOCATION", "takes a path")]
+    [InlineData("restore --names-secret HEX LOCATION", "takes a path")]
+    [InlineData("ls SECRET", "AGE-SECRET-KEY-...")]
+    [InlineData("ls --id SECRET LOCATION", "AGE-SECRET-KEY-...")]
+    [InlineData("create --encrypt=SECRET LOCATION", "AGE-SECRET-KEY-...")]
+    [InlineData("ls sftp://me:HEX@host/path", "sftp://me:...@host/path")]
+    public async Task A_secret_in_the_wrong_place_is_refused_and_not_printed(string arguments, string advice)
+    {
+        await using var peer = new StubPeer();
+        var key = Backup.AgeKey.Generate();
+        var (secret, hex) = (key.ToFileText(default).Split('\n')[2], new string('7', 64));
+        var words = arguments.Replace("HEX", hex).Replace("SECRET", secret).Replace("RECIPIENT", key.Recipient).Split(' ');
+
+        var result = await RunAsync(["--host", peer.Host, "backup", .. words.Select(word => word.Replace("LOCATION", _location))]);
+
+        Assert.Contains(advice, result.Error);
+        Assert.DoesNotMatch($"{secret}|{hex}", result.Output + result.Error);
+        Assert.Empty(peer.Requests);
+    }
+
+    [Fact]
+    public async Task Unlimited_counts_and_shares_of_the_data_are_accepted()
+    {
+        Assert.StartsWith("Removed 0 backups and kept 2", (await RunWithKeyAsync("prune", "--keep", "unlimited")).Output);
+        Assert.Contains("A random 10% of the data was read", (await RunWithKeyAsync("verify", "--read-data-subset", "10%")).Output);
+    }
+
+    [Theory]
+    [InlineData("""{"completeTime": "2999-01-01T00:00:00Z"}""", "its age is unknown")]
+    [InlineData("{}", "its age is unknown")]
+    [InlineData("""{"partial": true}""", "none has been complete")]
+    public async Task The_summary_gives_no_age_for_a_backup_from_the_future(string backup, string text)
+    {
+        await using var peer = new StubPeer(StubPeer.Json($$"""{"verdict": "VERDICT_HEALTHY", "backup": {{backup}} }"""));
+        Assert.Contains(text, (await RunAsync("--host", peer.Host, "health", "summary")).Output);
+    }
+
+    [Theory]
+    [InlineData("verify --read-data-subset 0% LOCATION", "such as 10%")]
     [InlineData("ls ENCRYPTED", "is encrypted")]
     [InlineData("create --encrypt --key-file ENCRYPTED.new ENCRYPTED", "does not exist")]
     [InlineData("create --encrypt LOCATION.new", "needs --key-file")]

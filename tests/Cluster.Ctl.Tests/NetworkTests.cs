@@ -5,6 +5,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Cluster.Fuzzing;
+using Cluster.Outgoing;
 using Cluster.RestClient;
 using static Cluster.Ctl.Tests.StubPeer;
 

@@ -53,7 +53,7 @@ internal static class BackupCommands
                     {
                         Default = "warn",
                     },
-                    Option.Boolean("Encrypt a new location, and write the key file if it does not exist", "encrypt"),
+                    Option.Boolean("Encrypt a new location, with a new key if the key file does not exist", "encrypt"),
                     Option.Text("Put the secret of the IPNS names from this `FILE` into an encrypted backup", "names-secret"),
                     KeyFile,
                     Cache,
@@ -126,7 +126,7 @@ internal static class BackupCommands
                 [
                     Option.Text("Check only this backup", "id"),
                     Option.Boolean("Also read and hash all content", "read-data"),
-                    Option.Text("Read and hash only one `PART` of the content, from 1/12 to 12/12 for example", "read-data-subset"),
+                    Option.Text("Read and hash only a `PART` of the content, such as 1/12 to 12/12, or a random 10%", "read-data-subset"),
                     Option.Boolean("Read all content, and replace each damaged file with its good blocks", "repair"),
                     KeyFile,
                     Cache,
@@ -138,6 +138,8 @@ internal static class BackupCommands
                 Description = """
                     A backup stays if any of the --keep options keeps it. They count the backups of
                     each cluster apart, and only the days, weeks and months that have a backup.
+                    Days begin at midnight in this machine's time zone, or in that of TZ. Each
+                    number may also be "unlimited".
 
                     Example:
                       ipfs-cluster-ctl backup prune --keep-daily 14 --keep-monthly 12 /mnt/backup
@@ -145,10 +147,10 @@ internal static class BackupCommands
                 Arguments = "<location>",
                 Options =
                 [
-                    Option.Integer("Number of the newest backups that stay", "keep", "keep-last"),
-                    Option.Integer("Number of days whose newest backup stays", "keep-daily"),
-                    Option.Integer("Number of weeks whose newest backup stays", "keep-weekly"),
-                    Option.Integer("Number of months whose newest backup stays", "keep-monthly"),
+                    Option.Text("Number of the newest backups that stay", "keep", "keep-last"),
+                    Option.Text("Number of days whose newest backup stays", "keep-daily"),
+                    Option.Text("Number of weeks whose newest backup stays", "keep-weekly"),
+                    Option.Text("Number of months whose newest backup stays", "keep-monthly"),
                     Option.Text("Prune only the backups of the cluster with this `ID`", "cluster"),
                     Option.Text("Remove all backups of the cluster with this `ID`", "remove-cluster"),
                     Option.Boolean("Let a much smaller backup, or one with failed pins, displace the last good one", "force"),

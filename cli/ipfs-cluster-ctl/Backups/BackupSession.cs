@@ -96,7 +96,7 @@ internal sealed class BackupSession : IDisposable
         using var scope = _lock.EnterScope();
         _bar.Clear();
         Invocation.Output.Flush();
-        Invocation.Error.Write($"note: {TerminalText.Escape(text)}\n");
+        Invocation.Error.Write($"note: {TerminalText.Escape(SecretText.Hide(text))}\n");
     }
 
     public void Dispose()
@@ -143,6 +143,7 @@ internal sealed class BackupSession : IDisposable
     private async Task UnlockAsync(bool encrypts, CancellationToken cancellationToken)
     {
         var (path, store) = (Invocation.Text("key-file"), Context.Store);
+        SecretFiles.CheckPath("--key-file or CLUSTER_BACKUP_KEY_FILE", path);
         if (Directory.Exists(path))
             throw new BackupException($"{path} is a directory. Name the key file itself");
         if (!File.Exists(path) && await EncryptedStore.IsEncryptedAsync(store, cancellationToken))
@@ -158,7 +159,7 @@ internal sealed class BackupSession : IDisposable
         NewKey = encrypts && !Path.Exists(path) ? AgeKey.Generate() : null;
         if (NewKey is not null && Path.GetFullPath(path).StartsWith(store.Location + Path.DirectorySeparatorChar, StringComparison.Ordinal))
             throw new BackupException($"{path} is inside the location, where a key protects nothing. Give --key-file another path");
-        var encrypted = new EncryptedStore(store, NewKey ?? SecretFiles.ReadKey(path));
+        var encrypted = new EncryptedStore(store, NewKey is null ? SecretFiles.ReadKeys(path) : [NewKey]);
         await encrypted.CheckAsync(cancellationToken);
         Context = Context with { Store = encrypted };
     }

@@ -18,6 +18,7 @@ internal static class CreateCommand
         var ifMissing = session.Invocation.Text("if-missing");
         if (ifMissing is not ("warn" or "refuse" or "accept"))
             throw new CommandException("parsing arguments", "--if-missing takes warn, refuse or accept");
+        SecretFiles.CheckPath("--names-secret", session.Invocation.Text("names-secret"));
         var namesSecret = session.Invocation.Text("names-secret") is { Length: > 0 } path ? SecretFiles.ReadNamesSecret(path) : null;
 
         // This first call also shows that the peer responds and accepts the key, before the location is touched.
@@ -28,7 +29,11 @@ internal static class CreateCommand
         var isMissing = await CheckLocationAsync(session, history, ifMissing, cancellationToken);
         await history.IdentifyAsync(cancellationToken);
         if (session.NewKey is { } key)
-            SecretFiles.Create(session.Invocation.Text("key-file"), key.ToFileText(session.Ctl.Clock.GetUtcNow()));
+        {
+            var keyFile = Path.GetFullPath(session.Invocation.Text("key-file"));
+            SecretFiles.Create(keyFile, key.ToFileText(session.Ctl.Clock.GetUtcNow()));
+            session.Note($"a new key was written to {keyFile}, because that file did not exist. No other key will open this location.");
+        }
 
         var options = new CreateOptions
         {

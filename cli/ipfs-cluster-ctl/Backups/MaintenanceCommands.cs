@@ -1,6 +1,7 @@
 using Cluster.Backup;
 using Cluster.CommandLine;
 using Cluster.Ctl.Output;
+using Cluster.Model;
 
 namespace Cluster.Ctl.Backups;
 
@@ -13,8 +14,8 @@ internal static class MaintenanceCommands
         var readsData = repairs || session.Invocation.Boolean("read-data");
         var subset = !session.Invocation.IsGiven("read-data-subset") ? null
             : readsData ? throw new CommandException("parsing arguments", "--read-data and --repair read all data, so give no subset")
-            : PackSubset.Parse(session.Invocation.Text("read-data-subset"))
-                ?? throw new CommandException("parsing arguments", "--read-data-subset takes a part and the number of parts, such as 1/12");
+            : PackSubset.Parse(session.Invocation.Text("read-data-subset"), Random.Shared)
+                ?? throw new CommandException("parsing arguments", "--read-data-subset takes a part such as 1/12, or a share such as 10%");
         var result = repairs
             ? await BackupVerifier.RepairAsync(session.Context, session.Id, cancellationToken)
             : await BackupVerifier.VerifyAsync(session.Context, session.Id, readsData ? PackSubset.All : subset, cancellationToken);
@@ -31,7 +32,7 @@ internal static class MaintenanceCommands
         }
 
         if (result.IsSound && subset is not null && !session.Ctl.Json)
-            session.Print($"Part {subset.Part} of {subset.Parts} of the data was read, and is intact.");
+            session.Print($"{subset} of the data was read, and is intact.");
         if (result.IsSound)
             return;
         if (result is { ArchivedFiles: > 0, DamagedFiles: 0 })
@@ -79,7 +80,10 @@ internal static class MaintenanceCommands
         }
 
         if (result.LacksRoom)
-            throw BackupSession.CreateIncompleteError("the location is too full to finish. Free 50 MB there, and run the command again");
+        {
+            throw BackupSession.CreateIncompleteError(
+                "the location is too full to finish. Free 50 MB there or raise its quota, and run the command again");
+        }
     }
 
     private static RetentionPolicy ReadPolicy(Invocation invocation)
@@ -97,9 +101,13 @@ internal static class MaintenanceCommands
         return policy.HasRules || policy.RemovedCluster is not null ? policy : throw new CommandException(
             "parsing arguments", "give --keep, --keep-daily, --keep-weekly or --keep-monthly with the number of backups that stay");
 
-        int Count(string name) => invocation.Integer(name) is >= 0 and var count
-            ? count
-            : throw new CommandException("parsing arguments", $"--{name} must not be negative");
+        int Count(string name) => invocation.Text(name) switch
+        {
+            _ when !invocation.IsGiven(name) => 0,
+            "unlimited" => int.MaxValue,
+            var text when GoParse.TryInteger(text, out var count, out _) && count >= 0 => (int)Math.Min(count, int.MaxValue),
+            _ => throw new CommandException("parsing arguments", $"--{name} takes \"unlimited\" or a number, which must not be negative"),
+        };
     }
 
     /// <summary>The cache may be on the very disk that has to be pruned. The work is then repeated with a cache in memory.</summary>

@@ -11,6 +11,7 @@ internal static class RestoreCommand
 {
     public static async Task RunAsync(BackupSession session, CancellationToken cancellationToken)
     {
+        SecretFiles.CheckPath("--names-secret", session.Invocation.Text("names-secret"));
         var invocation = session.Invocation;
         var named = invocation.Arguments.Skip(1).Select(CidArgument.Parse).ToArray();
         var options = ReadOptions(session, isNamed: named.Length > 0);

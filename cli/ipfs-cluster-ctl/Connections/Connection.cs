@@ -1,6 +1,8 @@
 using System.Net.Sockets;
 using Cluster.CommandLine;
+using Cluster.Ctl.Commands;
 using Cluster.Model;
+using Cluster.Outgoing;
 using Cluster.RestClient;
 
 namespace Cluster.Ctl.Connections;
@@ -75,7 +77,7 @@ internal sealed record Connection(string Host, string Key, bool ForceHttp, bool 
         {
             Https = invocation.Boolean("https") || (sendsSecret && !ForceHttp),
             SkipCertificateCheck = SkipCertificateCheck,
-            Authorities = CaFile.Length > 0 ? AuthorityFile.Read(CaFile) : [],
+            Authorities = CaFile.Length > 0 ? OptionFile.Read("ca-file", CaFile, AuthorityFile.Parse) : [],
             Environment = invocation.Channels.Environment,
             Warn = text =>
             {

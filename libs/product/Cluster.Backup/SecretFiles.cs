@@ -1,15 +1,24 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using DurableFiles;
 
 namespace Cluster.Backup;
 
 /// <summary>Reads and writes the local files with a location's key and with the secret of the IPNS names.</summary>
-public static class SecretFiles
+public static partial class SecretFiles
 {
     private const int SecretDigits = 64;
 
+    /// <summary>Refuses a key that was given in place of a path. An existing file passes, since version 2.2.0 created such files.</summary>
+    /// <exception cref="BackupException">The text is a key. The message does not quote it.</exception>
+    public static void CheckPath(string option, string text)
+    {
+        if (KeyText().IsMatch(text.Trim()) && !File.Exists(text))
+            throw new BackupException($"{option} was given a key, but takes a path. Name the file that holds the secret key");
+    }
+
     /// <exception cref="BackupException">The file is missing, or holds no key.</exception>
-    public static AgeKey ReadKey(string path)
+    public static AgeKey[] ReadKeys(string path)
     {
         try
         {
@@ -49,4 +58,7 @@ public static class SecretFiles
         var bytes = new byte[AgeKey.MaxFileSize + 1];
         return bytes[..file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false)];
     }
+
+    [GeneratedRegex(@"age-(secret-key|plugin)-[\w-]{32}|^age1\w{50,}$|^ssh-\w+ AAAA|^-----BEGIN |^[0-9a-f]{64}$", RegexOptions.IgnoreCase)]
+    private static partial Regex KeyText();
 }

@@ -32,7 +32,7 @@ public static class CommandLineRunner
             // Commands report the errors that they expect. Whatever else happens (a full disk, missing rights) is one line too.
             await FlushAsync(channels.Output);
             var details = arguments.Any(static argument => argument is "--debug" or "-debug" or "-d") ? error + "\n" : string.Empty;
-            await channels.Error.WriteAsync($"error running {program.Name}: {ErrorText.Describe(error)}\n{details}");
+            await channels.Error.WriteAsync(SecretText.Hide($"error running {program.Name}: {ErrorText.Describe(error)}\n{details}"));
             return Failure;
         }
         finally
@@ -76,8 +76,8 @@ public static class CommandLineRunner
         {
             // Programs of which we have the help as a text are built with a later version of urfave/cli than the others.
             await WriteHelpForScriptsAsync(channels, program.Help is { } help
-                ? $"Incorrect Usage: {wrong}\n\n{help.AfterIncorrectUsage ?? help.Text}"
-                : $"Incorrect Usage. {wrong}\n\n{Help.ForApplication(program)}");
+                ? $"Incorrect Usage: {SecretText.Hide(wrong)}\n\n{help.AfterIncorrectUsage ?? help.Text}"
+                : $"Incorrect Usage. {SecretText.Hide(wrong)}\n\n{Help.ForApplication(program)}");
             await FailAsync(channels, parsed.Explanation ?? DescribeUnknown(parsed, program.Name, Help.GetOptions(program)));
             return program.IncorrectUsageCode;
         }
@@ -200,7 +200,7 @@ public static class CommandLineRunner
         if (parsed.Error is { } wrong)
         {
             var help = group ? Help.ForGroup(path, command) : Help.ForCommand(path, command);
-            await WriteHelpForScriptsAsync(channels, $"Incorrect Usage{(group ? '.' : ':')} {wrong}\n\n{help}");
+            await WriteHelpForScriptsAsync(channels, $"Incorrect Usage{(group ? '.' : ':')} {SecretText.Hide(wrong)}\n\n{help}");
             await FailAsync(channels, parsed.Explanation ?? DescribeUnknown(parsed, path, command.Options));
             return program.IncorrectUsageCode;
         }

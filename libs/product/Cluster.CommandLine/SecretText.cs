@@ -7,8 +7,8 @@ public static partial class SecretText
 {
     private const string Placeholder = "SECRET";
 
-    /// <summary>Hides the keys and invites in a message, wherever the user has typed them.</summary>
-    public static string Hide(string text) => KeyOrInvite().Replace(text, "${prefix}...");
+    /// <summary>Hides the keys, invites and passwords of URLs in a message, wherever the user has typed them.</summary>
+    public static string Hide(string text) => UrlPassword().Replace(KeyOrInvite().Replace(text, "${prefix}..."), "${prefix}...@");
 
     /// <summary>Returns a command line with a placeholder for the value of each secret option.</summary>
     internal static List<string> HideValues(IEnumerable<string> arguments, IEnumerable<Option> options)
@@ -26,6 +26,10 @@ public static partial class SecretText
         return shown;
     }
 
-    [GeneratedRegex(@"(?<prefix>\bcmk_|\binvite1-)[\w-]{16,}")]
+    [GeneratedRegex(@"(?<prefix>\bcmk_|\binvite1-)[\w-]{16,}|(?<prefix>(?i:AGE-SECRET-KEY-)|AGE-PLUGIN-|\bwhsec_)[\w+/=-]{32,}")]
     private static partial Regex KeyOrInvite();
+
+    /// <summary>A secret key of AWS may contain slashes. In other URLs, a slash begins the path.</summary>
+    [GeneratedRegex(@"(?<prefix>s3://\w+:)\S{1,256}@|(?<prefix>://[^\s/:]*:)[^\s/]+@")]
+    private static partial Regex UrlPassword();
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Cluster.Outgoing;
 
 namespace Cluster.RestClient;
 
@@ -10,21 +11,12 @@ internal sealed record HttpProxy(string Scheme, string Host, int Port, string? A
     /// <summary>Null where the peer is reached directly: always for this machine.</summary>
     public static HttpProxy? For(string scheme, string[] namesOfHost, int port, EndpointOptions options)
     {
-        var (environment, name) = (options.Environment, scheme == "https" ? "HTTPS_PROXY" : "HTTP_PROXY");
-        var value = Variable(environment, name);
-        if (value.Length == 0 || namesOfHost.Any(host => ProxyExclusions.Contains(Variable(environment, "NO_PROXY"), host, port)))
+        var variables = new ProxyVariables(name => options.Environment.GetValueOrDefault(name), options.Warn) { FollowsGo = true };
+        if (variables.Find(scheme, namesOfHost, port) is not var (url, login))
             return null;
-        if (!Uri.TryCreate(value.Contains("://", StringComparison.Ordinal) ? value : "http://" + value, UriKind.Absolute, out var url))
-        {
-            // Go also connects directly, so scripts may rely on that. The value is not shown because it may contain a password.
-            options.Warn?.Invoke($"{name} (or {name.ToLowerInvariant()}) is not a valid URL, so no proxy is used. "
-                + "Write it as http://HOST:PORT, and percent-encode special characters in a password.");
-            return null;
-        }
-
-        var authorization = url.UserInfo.Length == 0
+        var authorization = login is null
             ? null
-            : "Basic " + Convert.ToBase64String(Encoding.UTF8.GetBytes(Uri.UnescapeDataString(url.UserInfo)));
+            : "Basic " + Convert.ToBase64String(Encoding.UTF8.GetBytes($"{login.UserName}:{login.Password}"));
         return new HttpProxy(url.Scheme, url.IdnHost, url.Port, authorization);
     }
 
@@ -73,8 +65,4 @@ internal sealed record HttpProxy(string Scheme, string Host, int Port, string? A
         if (status.Length < 2 || status[1] != "200")
             throw new ConnectException(status.Length > 1 ? $"the proxy has answered {string.Join(' ', status[1..])}" : "malformed HTTP response");
     }
-
-    private static string Variable(IReadOnlyDictionary<string, string> environment, string name) =>
-        environment.GetValueOrDefault(name) is { Length: > 0 } upper ? upper
-        : environment.GetValueOrDefault(name.ToLowerInvariant()) ?? string.Empty;
 }

@@ -1,7 +1,7 @@
 using System.Net.Security;
 using System.Security.Authentication;
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Cluster.Outgoing;
 
 namespace Cluster.RestClient;
 
@@ -14,13 +14,14 @@ internal static class TlsHandshake
     {
         var recorded = new PrefixCapturingStream(connection);
         var encrypted = new SslStream(recorded);
+        var trust = new ServerTrust(options.Authorities);
         string? problem = null;
         var settings = new SslClientAuthenticationOptions
         {
             TargetHost = host,
             EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-                options.SkipCertificateCheck || (problem = FindProblem(certificate, chain, errors, host, options)) is null,
+                options.SkipCertificateCheck || (problem = trust.FindProblem(host, certificate, chain, errors)) is null,
         };
         try
         {
@@ -35,27 +36,6 @@ internal static class TlsHandshake
                 : ("tls: failed to verify certificate: " + (problem ?? error.Message), RequestFailure.BadCertificate);
             throw new ConnectException(text, error) { Failure = failure };
         }
-    }
-
-    private static string? FindProblem(
-        X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, string host, EndpointOptions options)
-    {
-        if (errors == SslPolicyErrors.None)
-            return null;
-        if (certificate is not X509Certificate2 leaf || chain is null)
-            return "the server has sent none";
-        if (errors != SslPolicyErrors.RemoteCertificateChainErrors)
-            return $"it is not valid for {host}";
-
-        // The policy keeps the intermediate certificates of the handshake, and the requirement that the certificate is one for servers.
-        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.CustomTrustStore.AddRange(options.Authorities);
-        if (options.Authorities.Count > 0 && chain.Build(leaf))
-            return null;
-        var status = chain.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, static (all, one) => all | one.Status);
-        return status.HasFlag(X509ChainStatusFlags.NotTimeValid) ? "it has expired or is not valid yet"
-            : (status & (X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain)) != 0 ? "its authority is not trusted"
-            : $"its chain is invalid ({status})";
     }
 
     /// <summary>Records the first received bytes, to detect a server without TLS.</summary>

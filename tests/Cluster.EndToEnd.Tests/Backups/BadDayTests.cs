@@ -88,7 +88,7 @@ public sealed class BadDayTests(ReleasedProgramsFixture released) : IClassFixtur
         await RunAsync($"pin add --wait {root}");
         await RunAsync("backup create backup");
         _folder.Write("names", [.. Enumerable.Repeat((byte)'7', 64)]);
-        Assert.Contains("a lost key", await RunAsync("backup create --encrypt --key-file key --names-secret names sealed"));
+        Assert.Contains("a new key", await RunAsync("backup create --encrypt --key-file key --names-secret names sealed"));
 
         Assert.Contains("Use a newer", await RunReleasedAsync("create sealed", exitCode: 1));
         Assert.StartsWith("Removed 1 backup and kept 2", await RunAsync("backup prune --keep 2 backup"));

@@ -15,6 +15,17 @@ public sealed class AgeKey
 
     private const string SecretPrefix = "age-secret-key-";
 
+    private static readonly (string Prefix, string Name)[] OtherKinds =
+    [
+        ("age-secret-key-pq-", "a post-quantum key"),
+        ("age-plugin-", "the identity of an age plugin"),
+        ("age1", "only a recipient, which is a public key"),
+        ("ssh-", "a public SSH key"),
+        ("-----begin openssh", "an SSH key"),
+        ("-----begin rsa", "an RSA key"),
+        ("-----begin pgp", "a PGP key"),
+    ];
+
     private readonly byte[] _secret;
 
     private AgeKey(byte[] secret)
@@ -31,8 +42,8 @@ public sealed class AgeKey
     public static AgeKey Generate() => new(RandomNumberGenerator.GetBytes(Size));
 
     /// <summary>Reads a file that <c>age-keygen</c> has written, also after an editor has changed its encoding or line ends.</summary>
-    /// <exception cref="FormatException">The file does not hold exactly one key. The message never quotes the file.</exception>
-    public static AgeKey ParseFile(ReadOnlySpan<byte> content)
+    /// <exception cref="FormatException">The file has no usable key, or a damaged one. The message never quotes the file.</exception>
+    public static AgeKey[] ParseFile(ReadOnlySpan<byte> content)
     {
         if (content.Length > MaxFileSize)
             throw new FormatException($"it is larger than {MaxFileSize / 1024} KiB, so it is not a key file");
@@ -41,13 +52,14 @@ public sealed class AgeKey
 
         var lines = TextFileDecoder.Decode(content).ToLowerInvariant()
             .Split(['\r', '\n'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return Array.FindAll(lines, static line => line.StartsWith(SecretPrefix, StringComparison.Ordinal)) switch
-        {
-            [] => throw new FormatException("it has no line that begins with AGE-SECRET-KEY-1: name a file as 'age-keygen' writes it"),
-            [var line] => new(Bech32.Decode(SecretPrefix, line, Size)
-                ?? throw new FormatException("its key is incomplete or has a typing error: compare it with your other copy")),
-            _ => throw new FormatException("it has several keys: put the key of this backup into a file of its own"),
-        };
+        AgeKey[] keys = [.. lines.Where(static line => line.StartsWith(SecretPrefix, StringComparison.Ordinal) && NameOther(line) is null)
+            .Select(static line => new AgeKey(Bech32.Decode(SecretPrefix, line, Size)
+                ?? throw new FormatException("a key in it is incomplete or has a typing error: compare it with your other copy")))];
+        if (keys.Length > 0)
+            return keys;
+        throw new FormatException(lines.Select(NameOther).OfType<string>().FirstOrDefault() is { } kind
+            ? $"it holds {kind}, but backups need a secret X25519 key, as 'age-keygen' writes it without options"
+            : "it has no line that begins with AGE-SECRET-KEY-1: name a file as 'age-keygen' writes it");
     }
 
     /// <summary>Returns the text of a key file, in the form of <c>age-keygen</c>.</summary>
@@ -61,4 +73,7 @@ public sealed class AgeKey
         var shared = new byte[Size];
         return Sodium.X25519(_secret, publicKey, shared) ? shared : throw new InvalidDataException("its header has an invalid key");
     }
+
+    private static string? NameOther(string line) =>
+        Array.Find(OtherKinds, kind => line.StartsWith(kind.Prefix, StringComparison.Ordinal)).Name;
 }

@@ -182,7 +182,7 @@ internal sealed class Archive : IDisposable
         foreach (var pack in _packs.Where(pack => RejectsArchived && pack.File!.MayBeArchived))
             pack.IsArchived = await _context.Store.IsArchivedAsync(pack.File!.Name, cancellationToken);
         if (_options.HashedPacks is { } subset)
-            await HashPacksAsync(_packs.FindAll(pack => !pack.IsArchived && subset.Contains(pack.File!.Name)), cancellationToken);
+            await HashPacksAsync(subset.Choose(_packs.FindAll(static pack => !pack.IsArchived)), cancellationToken);
 
         var byName = _packs.ToDictionary(static pack => pack.File!.Name);
         var covered = new HashSet<Pack>();

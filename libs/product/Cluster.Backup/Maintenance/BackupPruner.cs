@@ -32,7 +32,8 @@ public static class BackupPruner
     public static async Task<PruneResult> RunAsync(BackupContext context, RetentionPolicy policy, CancellationToken cancellationToken)
     {
         await ChooseAsync(context, policy, cancellationToken);
-        await using var store = await LockedStore.AcquireAsync(context, cancellationToken);
+        await using var store = new PruningStore(context);
+        await store.BeginAsync(cancellationToken);
         context = context with { Store = store };
         var (kept, old) = await ChooseAsync(context, policy, cancellationToken);
         var before = await store.ListKindAsync(FileKind.Pack, cancellationToken);
@@ -94,7 +95,7 @@ public static class BackupPruner
     /// </summary>
     private static async Task<long> RemoveAsync(
         BackupContext context,
-        LockedStore store,
+        PruningStore store,
         (StoredBackup[] Kept, StoredBackup[] Old) backups,
         bool isFull,
         CancellationToken cancellationToken)

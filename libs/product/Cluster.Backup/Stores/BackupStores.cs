@@ -11,7 +11,8 @@ public static class BackupStores
     public static IBackupStore Open(string location, TimeProvider timeProvider, Action<string> warn) => location.Split("://", 2) switch
     {
         [{ Length: > 0 } path] => new DirectoryStore(path),
-        ["s3", [not '/', ..] path] => S3Store.Open(path, new StoreRetry(timeProvider, warn)),
+        ["s3", [not '/', ..] path] =>
+            S3Store.Open(path, new AwsSettings(Environment.GetEnvironmentVariable, warn), new StoreRetry(timeProvider, warn)),
         _ => throw new BackupException($"\"{location}\" is not a location. Give a directory, or s3://BUCKET/PREFIX"),
     };
 

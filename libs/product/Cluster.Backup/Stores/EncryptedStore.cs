@@ -6,7 +6,7 @@ namespace Cluster.Backup;
 /// A location in format 2. It presents the names, sizes and bytes that the files would have in a plain location, except that the hash in a
 /// name is that of the encrypted file. The bytes of a damaged chunk read as zeros, so the blocks in other chunks survive.
 /// </summary>
-public sealed class EncryptedStore(IBackupStore store, AgeKey key) : IBackupStore
+public sealed class EncryptedStore(IBackupStore store, params AgeKey[] keys) : IBackupStore
 {
     /// <summary>It has the name of a manifest, so that an older release reads its version and refuses the location.</summary>
     internal const string Marker = "backups/00000000T000000Z-00000000.json";
@@ -16,6 +16,7 @@ public sealed class EncryptedStore(IBackupStore store, AgeKey key) : IBackupStor
     private const int MaxKeyTrials = 5;
 
     private readonly ConcurrentDictionary<string, AgeFile?> _openFiles = [];
+    private AgeKey _key = keys[0];
     private byte[]? _spare;
 
     public string Location => store.Location;
@@ -29,7 +30,7 @@ public sealed class EncryptedStore(IBackupStore store, AgeKey key) : IBackupStor
         store.ListAsync(FileNames.GetFolder(FileKind.Manifest), cancellationToken)
             .AnyAsync(static file => file.Name == Marker || GetPlainName(file.Name) is not null, cancellationToken);
 
-    /// <summary>Fails unless the location is new, or encrypted for this key.</summary>
+    /// <summary>Chooses the key for which the location is encrypted, and fails if there is none. A new location gets the first.</summary>
     public async Task CheckAsync(CancellationToken cancellationToken)
     {
         // Anyone who can write to a location could replace it with a plain one of their own, so a command with a key reads none.
@@ -47,8 +48,12 @@ public sealed class EncryptedStore(IBackupStore store, AgeKey key) : IBackupStor
             foreach (var file in (await this.ListKindAsync(kind, cancellationToken)).AsEnumerable().Reverse().Take(MaxKeyTrials))
             {
                 hasFiles = true;
-                if (await OpenAsync(file.Name, cancellationToken) is not null)
+                var head = await ReadHeadAsync(file.Name, cancellationToken);
+                if (Array.Find(keys, key => Open(key, head) is not null) is { } fitting)
+                {
+                    _key = fitting;
                     return;
+                }
             }
         }
 
@@ -80,7 +85,8 @@ public sealed class EncryptedStore(IBackupStore store, AgeKey key) : IBackupStor
         var size = (int)AgeFile.GetEncryptedSize(buffer.Length) + 1;
         var bytes = TakeBuffer(size);
         size = await store.ReadAsync(name + Suffix, 0, bytes.AsMemory(0, size), cancellationToken);
-        var (length, isDamaged) = Open(bytes.AsSpan(0, size))?.Read(0, bytes.AsSpan(AgeFile.HeadSize..size), buffer.Span) ?? (0, true);
+        var (length, isDamaged) =
+            Open(_key, bytes.AsSpan(0, size))?.Read(0, bytes.AsSpan(AgeFile.HeadSize..size), buffer.Span) ?? (0, true);
         var hash = isDamaged ? null : FileNames.Hash(bytes.AsSpan(0, size));
         Volatile.Write(ref _spare, bytes);
         return (length, hash);
@@ -95,7 +101,7 @@ public sealed class EncryptedStore(IBackupStore store, AgeKey key) : IBackupStor
     {
         var size = (int)AgeFile.GetEncryptedSize(content.Length);
         var bytes = TakeBuffer(size);
-        AgeFile.Encrypt(key, content.Span, bytes.AsSpan(0, size));
+        AgeFile.Encrypt(_key, content.Span, bytes.AsSpan(0, size));
         var hash = await store.WriteHashedAsync(each => getName(each) + Suffix, bytes.AsMemory(0, size), cancellationToken);
         Volatile.Write(ref _spare, bytes);
         return hash;
@@ -134,15 +140,19 @@ public sealed class EncryptedStore(IBackupStore store, AgeKey key) : IBackupStor
     {
         if (_openFiles.TryGetValue(name, out var file))
             return file;
-        var head = new byte[AgeFile.HeadSize];
-        var length = await store.ReadAsync(name + Suffix, 0, head, cancellationToken);
         if (_openFiles.Count >= MaxOpenFiles)
             _openFiles.Clear();
-        return _openFiles[name] = Open(head.AsSpan(0, length));
+        return _openFiles[name] = Open(_key, await ReadHeadAsync(name, cancellationToken));
+    }
+
+    private async Task<byte[]> ReadHeadAsync(string name, CancellationToken cancellationToken)
+    {
+        var head = new byte[AgeFile.HeadSize];
+        return head[..await store.ReadAsync(name + Suffix, 0, head, cancellationToken)];
     }
 
     /// <summary>Returns null if the start of a file is damaged, or is for another key.</summary>
-    private AgeFile? Open(ReadOnlySpan<byte> file)
+    private static AgeFile? Open(AgeKey key, ReadOnlySpan<byte> file)
     {
         try
         {

@@ -216,13 +216,20 @@ internal sealed class LockedStore : IBackupStore, IAsyncDisposable
         // The age of a lock is measured with the store's clock, because the clocks of two writers may differ.
         var locks = await _store.ListKindAsync(FileKind.Lock, cancellationToken);
         var own = locks.Find(file => file.Name == _name) ?? throw CreateLostError();
-        foreach (var other in locks.Where(file => file != own))
+        await ExcludeAsync(this, locks.Where(file => file != own), own.Modified, cancellationToken);
+    }
+
+    /// <summary>Deletes the stale locks among those of other writers, and fails if one is fresh.</summary>
+    internal static async Task ExcludeAsync(
+        IBackupStore store, IEnumerable<StoredFile> locks, DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        foreach (var other in locks)
         {
             LockOwner? owner;
             try
             {
                 var bytes = new byte[MaxLockSize];
-                var length = await _store.ReadAsync(other.Name, 0, bytes, cancellationToken);
+                var length = await store.ReadAsync(other.Name, 0, bytes, cancellationToken);
                 owner = JsonSerializer.Deserialize(bytes.AsSpan(0, length), BackupJson.Default.LockOwner);
             }
             catch (FileNotFoundException)
@@ -234,14 +241,14 @@ internal sealed class LockedStore : IBackupStore, IAsyncDisposable
                 owner = null;
             }
 
-            if (own.Modified - other.Modified < StaleAfter && (owner is null || !IsGone(owner)))
+            if (now - other.Modified < StaleAfter && (owner is null || !IsGone(owner)))
             {
                 var who = owner is null ? "another command" : $"the process {owner.Process} on {owner.Host}";
-                throw new BackupException(
-                    $"{Location} is locked by {who}. Try again when it has ended. The lock of a killed command expires in ten minutes");
+                throw new BackupException($"{store.Location} is locked by {who}. Try again when it has ended. "
+                    + "The lock of a killed command expires in ten minutes");
             }
 
-            await DeleteAsync(other.Name, cancellationToken);
+            await store.DeleteAsync(other.Name, cancellationToken);
         }
     }
 }

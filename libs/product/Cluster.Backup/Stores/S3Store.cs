@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using System.Security.Authentication;
 using System.Security.Cryptography;
 using Amazon.Runtime;
 using Amazon.S3;
@@ -22,11 +23,11 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
     public bool IsRemote => true;
 
     /// <summary>Opens <c>bucket/prefix</c> with the SDK's usual sources of credentials, region and endpoint.</summary>
-    public static IBackupStore Open(string path, StoreRetry retry)
+    public static IBackupStore Open(string path, AwsSettings settings, StoreRetry retry)
     {
         try
         {
-            return Open(path, new AmazonS3Client(S3Settings.Create(Environment.GetEnvironmentVariable)), retry);
+            return Open(path, new AmazonS3Client(new AwsSignIn(settings), settings.ConfigureS3()), retry);
         }
         catch (AmazonClientException error)
         {
@@ -102,11 +103,17 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
     private static bool IsTransient(Exception error) => error switch
     {
         AmazonServiceException { StatusCode: 0, InnerException: { } cause } => IsTransient(cause),
+        AmazonClientException { InnerException: AmazonClientException or AmazonServiceException or HttpRequestException } =>
+            IsTransient(error.InnerException),
         AmazonServiceException failed => (int)failed.StatusCode is 408 or 429 or (>= 500 and not 501)
             || failed.ErrorCode is "RequestTimeout" or "IncompleteBody" or "BadDigest" or "OperationAborted",
-        HttpRequestException { InnerException: System.Security.Authentication.AuthenticationException } => false,
+        HttpRequestException { InnerException: AuthenticationException } => false,
         _ => error is HttpRequestException or IOException or SocketException or TimeoutException,
     };
+
+    private static string Describe(Exception error) => error.GetBaseException() is AuthenticationException rejected
+        ? $"{rejected.Message.TrimEnd('.')}. Check the endpoint, and name a private authority in AWS_CA_BUNDLE or the profile's ca_bundle"
+        : error.Message;
 
     private async Task<bool> HasVersionsAsync(CancellationToken cancellationToken)
     {
@@ -164,12 +171,13 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
             catch (Exception error) when (error is AmazonServiceException or AmazonClientException or HttpRequestException
                 || IsTransient(error))
             {
-                var text = $"cannot {verb} {path}: {error.Message}";
+                var text = $"cannot {verb} {path}: {Describe(error)}";
                 throw (error as AmazonServiceException) switch
                 {
                     { StatusCode: HttpStatusCode.NotFound } when verb == "read" => new FileNotFoundException(text, error),
                     { ErrorCode: "InvalidObjectState" } => new ArchivedFileException(path, error),
-                    { StatusCode: HttpStatusCode.InsufficientStorage } or { ErrorCode: "QuotaExceeded" } =>
+                    { StatusCode: HttpStatusCode.InsufficientStorage }
+                        or { ErrorCode: "QuotaExceeded" or "XMinioAdminBucketQuotaExceeded" } =>
                         new IOException(text, BackupStores.NoSpace),
                     _ => IsTransient(error) ? new TransientStoreException(text, error) : new IOException(text, error),
                 };

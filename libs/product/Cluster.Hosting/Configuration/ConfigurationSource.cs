@@ -6,6 +6,7 @@ using System.Text;
 using System.Text.Json;
 using Cluster.Model;
 using Cluster.Model.Configuration;
+using Cluster.Outgoing;
 
 namespace Cluster.Hosting.Configuration;
 
@@ -28,14 +29,13 @@ internal sealed class ConfigurationSource(string folder, string url)
     /// <exception cref="ConfigurationSourceException">The URL is unavailable or invalid.</exception>
     public async Task<string> FetchAsync(CancellationToken cancellationToken)
     {
-        using var handler = new SocketsHttpHandler { ConnectCallback = ConnectAsync };
+        using var handler = OutgoingHttp.CreateHandler();
+        handler.ConnectCallback = ConnectAsync;
         using var client = new HttpClient(handler) { Timeout = FetchTimeout, MaxResponseContentBufferSize = MaxBytes };
         client.DefaultRequestHeaders.UserAgent.Add(new ProductInfoHeaderValue("ipfs-cluster", "1.1.6"));
         try
         {
-            var uri = ToUri();
-            handler.UseProxy = !uri.IsLoopback && !IsBelowLocalhost(uri.Host);
-            using var response = await client.GetAsync(uri, cancellationToken);
+            using var response = await client.GetAsync(ToUri(), cancellationToken);
             // The reader follows a byte order mark, which editors on Windows write.
             using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(cancellationToken));
             var body = await reader.ReadToEndAsync(cancellationToken);

@@ -8,7 +8,7 @@ public static class AgeTarget
 {
     /// <summary>The key for which the samples are encrypted. All its bytes are 0x42.</summary>
     public static AgeKey Key { get; } =
-        AgeKey.ParseFile(Encoding.ASCII.GetBytes(Bech32.Encode("age-secret-key-", [.. Enumerable.Repeat((byte)0x42, AgeKey.Size)])));
+        AgeKey.ParseFile(Encoding.ASCII.GetBytes(Bech32.Encode("age-secret-key-", [.. Enumerable.Repeat((byte)0x42, AgeKey.Size)])))[0];
 
     /// <summary>Decrypts a file. If it is accepted whole, reading it as a range must give the same bytes.</summary>
     public static void Fuzz(ReadOnlySpan<byte> input)
@@ -33,13 +33,13 @@ public static class AgeTarget
         AgeKey key;
         try
         {
-            key = AgeKey.ParseFile(input);
+            key = AgeKey.ParseFile(input)[0];
         }
         catch (FormatException)
         {
             return;
         }
 
-        Check.That(AgeKey.ParseFile(Encoding.UTF8.GetBytes(key.ToFileText(default))).Recipient == key.Recipient, "a key is not stable");
+        Check.That(AgeKey.ParseFile(Encoding.UTF8.GetBytes(key.ToFileText(default)))[0].Recipient == key.Recipient, "a key is not stable");
     }
 }

@@ -5,6 +5,7 @@ using System.Text;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Hosting.Workers;
+using Cluster.Outgoing;
 using Libp2p;
 
 namespace Cluster.Consensus.Events;
@@ -17,13 +18,15 @@ internal sealed class WebhookSender(PrivateKey identity, TimeProvider timeProvid
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(15);
 
-    private readonly Lazy<HttpMessageInvoker> _http = new(() => new(new SocketsHttpHandler
+    private readonly Lazy<HttpMessageInvoker> _http = new(() =>
     {
-        AllowAutoRedirect = false,
-        UseCookies = false,
-        PooledConnectionLifetime = TimeSpan.FromMinutes(5),
-        ConnectTimeout = RequestTimeout,
-    }));
+        var handler = OutgoingHttp.CreateHandler();
+        handler.AllowAutoRedirect = false;
+        handler.UseCookies = false;
+        handler.PooledConnectionLifetime = TimeSpan.FromMinutes(5);
+        handler.ConnectTimeout = RequestTimeout;
+        return new(handler);
+    });
 
     /// <summary>Returns the secret in the form for receivers.</summary>
     public string GetSecret(Webhook webhook) => "whsec_" + Convert.ToBase64String(GetKey(webhook));

@@ -1,17 +1,16 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Cluster.Ctl.Commands;
 using Cluster.Model;
 
-namespace Cluster.Ctl.Connections;
+namespace Cluster.Outgoing;
 
-/// <summary>Reads the file of <c>--ca-file</c>: any number of certificates as PEM, or one as DER, which Windows exports.</summary>
-internal static class AuthorityFile
+/// <summary>Reads a file of trusted authorities: any number of certificates as PEM, or one as DER, which Windows exports.</summary>
+public static class AuthorityFile
 {
-    /// <exception cref="CommandException">The file cannot be read, or has no certificate.</exception>
-    public static X509Certificate2Collection Read(string path) => OptionFile.Read("ca-file", path, static content =>
+    /// <exception cref="FormatException">The file has no certificate.</exception>
+    public static X509Certificate2Collection Parse(byte[] content)
     {
-        const string Advice = "Give the root certificate of the authority, as PEM or DER.";
+        const string Advice = "Give the certificate of the authority, as PEM or DER.";
         try
         {
             var certificates = new X509Certificate2Collection();
@@ -25,5 +24,5 @@ internal static class AuthorityFile
         {
             throw new FormatException($"it has no valid certificate. {Advice}", error);
         }
-    });
+    }
 }

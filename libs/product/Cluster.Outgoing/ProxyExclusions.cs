@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
 
-namespace Cluster.RestClient;
+namespace Cluster.Outgoing;
 
 /// <summary>Decides which hosts are reached without a proxy: this machine, and those that <c>NO_PROXY</c> names.</summary>
 internal static class ProxyExclusions
@@ -12,7 +12,7 @@ internal static class ProxyExclusions
     public static bool Contains(string list, string host, int port)
     {
         var address = IPAddress.TryParse(host, out var parsed) ? parsed : null;
-        return host.Equals("localhost", StringComparison.OrdinalIgnoreCase) || (address is not null && IPAddress.IsLoopback(address))
+        return Matches("localhost", host, address, port) || (address is not null && IPAddress.IsLoopback(address))
             || list.Split([',', ' '], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
                 .Any(entry => Matches(entry, host.TrimEnd('.'), address, port));
     }
