@@ -1,4 +1,4 @@
-// Stand-ins for the IPFS daemons of bench/peers, which pin everything at once. Each has its own ID, so that its copies count.
+// Stand-ins for the IPFS daemons of benchmarks, which pin and unpin at once. Each has its own ID, so that its copies count.
 //   node instant-daemons.mjs PORT...      GET /total on any of them returns the number of pins of all
 import { createHash } from 'node:crypto';
 import { createServer } from 'node:http';
@@ -34,6 +34,9 @@ function answer({ id, port, pins }, { pathname, searchParams: query }) {
       return [200, [{ RepoSize: 0, StorageMax: 1e12 }]];
     case 'pin/add':
       for (const cid of cids) pins.add(cid);
+      return [200, [{ Pins: cids }]];
+    case 'pin/rm':
+      for (const cid of cids) pins.delete(cid);
       return [200, [{ Pins: cids }]];
     case 'pin/ls':
       return listPins(pins, cids, query);

@@ -668,6 +668,8 @@ export const text = {
     noMatch: 'No removed pin matches this filter.',
     removed: 'Removed',
     remover: 'Removed by',
+    spare: 'Copies that wait for deletion',
+    spareUnknown: (peer: string, reason: string) => `${peer} is not counted: ${reason}`,
     selectPage: 'Select all on this page',
     restoreSelected: (count: number) => (count > 0 ? `Restore ${pins(count)}` : 'Restore selected'),
     start: 'Restore',

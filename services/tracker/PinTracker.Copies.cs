@@ -1,4 +1,5 @@
-using Cluster.Hosting.Workers;
+using Cluster.Contracts.Api.V1;
+using Cluster.Tracker.Deletion;
 using Cluster.Tracker.Operations;
 using Ipld;
 
@@ -6,27 +7,16 @@ namespace Cluster.Tracker;
 
 public sealed partial class PinTracker
 {
-    private long _retentions;
+    /// <summary>Number of moved or removed items that the deletion rule keeps, apart from those in their grace.</summary>
+    public long RetainedCount => Count(TrackedPinState.Retained) + Count(TrackedPinState.Deferred);
 
-    /// <summary>Number of items that stay in the IPFS daemon until other copies or later versions are whole.</summary>
-    public long RetainedCount => Count(TrackedPinState.Retained) + Count(TrackedPinState.Superseded);
-
-    /// <summary>Signal that further items are retained.</summary>
-    internal Signal Retained { get; } = new();
-
-    /// <inheritdoc cref="OperationTracker.RequestConfirmations"/>
-    internal (IReadOnlyList<Cid> Cids, Cid? Next) RequestConfirmations(TrackedPinState state, Cid? after, int limit)
+    /// <summary>Has a copy checked at once. This is safe for any copy, because the check takes back one that is still wanted.</summary>
+    public void MarkSpare(Cid cid) => ApplyInput(now =>
     {
-        (IReadOnlyList<Cid>, Cid?) page = ([], null);
-        ApplyInput(now => page = _core.RequestConfirmations(state, after, limit, now));
-        return page;
-    }
-
-    /// <inheritdoc cref="OperationTracker.Confirmed"/>
-    internal void ReportConfirmed(IReadOnlyCollection<Cid> cids) => ApplyInput(now =>
-    {
-        foreach (var cid in cids)
-            _core.Confirmed(cid, now);
+        if (_index.TryGet(cid, out var pin) && pin is { HasCopy: true, Spare: null } && !_core.IsBusy(cid))
+            _core.Marks.MarkRemoved(pin, cid, now, skipsGrace: true);
+        else
+            _core.Deletions.Enqueue(cid);
     });
 
     /// <inheritdoc cref="OperationTracker.ConfirmCopy"/>
@@ -37,19 +27,56 @@ public sealed partial class PinTracker
         return status;
     }
 
-    /// <summary>Ends the grace of removed items, and returns the number that had one.</summary>
-    internal int Purge(IReadOnlyCollection<Cid> cids)
+    /// <summary>Applies an input to the core and commits it. Returns the default value after the tracker was disposed.</summary>
+    internal T? Apply<T>(Func<OperationTracker, DateTimeOffset, T> input)
     {
-        var ended = 0;
-        ApplyInput(now => ended = cids.Count(cid => _core.Purge(cid, now)));
-        return ended;
+        T? result = default;
+        ApplyInput(now => result = input(_core, now));
+        return result;
     }
 
-    private void SignalRetentions()
+    /// <summary>Reads from the core under its lock. Returns the default value after the tracker was disposed.</summary>
+    internal T? Read<T>(Func<OperationTracker, T> query)
     {
-        if (_retentions == _core.Retentions)
-            return;
-        _retentions = _core.Retentions;
-        Retained.Set();
+        lock (_lock)
+            return _disposed ? default : query(_core);
+    }
+
+    /// <inheritdoc cref="DeletionChecks.Fail"/>
+    internal void FailChecks(IReadOnlyList<DeletionCheck> checks, string error) =>
+        ApplyInput(now => _core.Deletions.Fail(checks, error, now));
+
+    /// <summary>Makes the checks of the next waiting copies due. Returns the cursor for the next call, which is null at the end.</summary>
+    internal Cid? EnqueueWaiting(CheckLane lane, Cid? after) => Apply((_, _) =>
+    {
+        var (cids, next) = _index.PageWithoutCommit(lane.States, after, lane.BatchSize);
+        cids.ForEach(lane.Add);
+        return next;
+    });
+
+    /// <summary>Lists the copies that have waited for one of some reasons for at least a given time.</summary>
+    internal List<(Cid Cid, Obstacle Obstacle)> ListWaiting(TimeSpan time, params SpareReason[] reasons) =>
+        Read(core => core.Deletions.ListWaiting(_time.GetUtcNow() - time).Where(each => reasons.Contains(each.Obstacle.Reason)).ToList())
+        ?? [];
+
+    /// <summary>Lists all spare copies with what they wait for.</summary>
+    internal IEnumerable<(TrackedPin Pin, Obstacle Obstacle)> ListSpare()
+    {
+        HashSet<Cid> needed = [];
+        return _index.ListSpare().Chunk(SweepPage)
+            .SelectMany(page => Read(core => Array.ConvertAll(page, pin => (pin, core.Deletions.Explain(pin, needed)))) ?? []);
+    }
+
+    /// <summary>Returns a page of the removed items in a state. Those in their grace come with the oldest first.</summary>
+    /// <remarks>A tracker that is still catching up returns none. It unpins nothing, so a grace would be lost without any gain.</remarks>
+    internal IReadOnlyList<TrackedPin> PageRemoved(TrackedPinState state, TrackedPin? after, int limit) => Apply((core, _) =>
+        core.UnpinsHeld ? []
+        : state == TrackedPinState.InGrace ? _index.GetOldestInGrace(after, limit)
+        : _index.Page(state, after?.Cid, limit)) ?? [];
+
+    private void SignalChecks(CheckLane lane)
+    {
+        if (lane.Count > 0 && !_core.Deletions.AreHeld)
+            lane.Due.Set();
     }
 }

@@ -40,6 +40,7 @@ public sealed partial class PinTracker : IDisposable
     private readonly ILogger _logger;
     private readonly ILogger _operations;
     private readonly ITimer _timer;
+    private readonly TimeSpan _runningTimeOffset;
     private readonly TaskCompletionSource _fault = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private IRequestSink? _sink;
     private DateTimeOffset? _wake;
@@ -62,7 +63,8 @@ public sealed partial class PinTracker : IDisposable
         _operations = operations ?? logger;
         Settings = settings;
         Traces = new TraceContexts<Cid>(TimeSpan.FromHours(1), time);
-        _core = new OperationTracker(index, settings, index.Position.Generation);
+        _core = new OperationTracker(index, settings, index.Position.Generation, logger);
+        _runningTimeOffset = index.RunningTime - time.GetElapsedTime(0);
         _timer = time.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Sequence.Advance(index.Position.Sequence);
         _core.HoldUnpins();
@@ -402,7 +404,8 @@ public sealed partial class PinTracker : IDisposable
             }
 
             SetTimer();
-            SignalRetentions();
+            SignalChecks(_core.Deletions.Removals);
+            SignalChecks(_core.Deletions.Moves);
             SignalScrubWork();
             return committed;
         }
@@ -414,6 +417,8 @@ public sealed partial class PinTracker : IDisposable
         {
             var now = _time.GetUtcNow();
             _core.Checks.Advance(now, _time.GetElapsedTime(0));
+            if (Settings.MinRetention > TimeSpan.Zero)
+                _index.RunningTime = _runningTimeOffset + _time.GetElapsedTime(0);
             input(now);
             _index.Commit(reached is null ? null : reached with { Confirmed = _confirmed });
             NoteCompletedUnpins();

@@ -1,4 +1,5 @@
 using Cluster.Hosting;
+using Cluster.Tracker.Deletion;
 using Cluster.Tracker.HostedServices;
 using Cluster.Tracker.Services;
 using Microsoft.Extensions.DependencyInjection;
@@ -14,6 +15,7 @@ public static class Program
         service.MapGrpc<CopyReportApiService>();
         service.MapGrpc<KeptRootApiService>();
         service.MapGrpc<TrackerService>();
+        service.MapGrpc<SpareApiService>();
         service.MapGrpc<ScrubApiService>();
         service.MapGrpc<GraceApiService>();
         service.MapGrpc<SizeApiService>();
@@ -22,6 +24,7 @@ public static class Program
         service.Services.AddSingleton(parts.Reports);
         service.Services.AddSingleton(parts.KeptRoots);
         service.Services.AddSingleton(parts.Service);
+        service.Services.AddSingleton(parts.Spare);
         service.Services.AddSingleton(parts.Scrubs);
         service.Services.AddSingleton(new GraceApiService(parts.Tracker, parts.Removed));
         service.Services.AddSingleton(new SizeApiService(parts.Tracker));

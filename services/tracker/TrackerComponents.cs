@@ -1,6 +1,7 @@
 using Cluster.Contracts.V1;
 using Cluster.Tracker.Clients;
 using Cluster.Tracker.Copies;
+using Cluster.Tracker.Deletion;
 using Cluster.Tracker.Index;
 using Cluster.Tracker.Pinset;
 using Cluster.Tracker.Reconciliation;
@@ -18,7 +19,8 @@ public sealed class TrackerComponents : IDisposable
     private readonly ConnectorConnection _link;
     private readonly RecoveryScheduler _recovery;
     private readonly ScrubScheduler _scrubs;
-    private readonly ReleaseScheduler _releases;
+    private readonly CheckScheduler _removals;
+    private readonly CheckScheduler _moves;
     private readonly CopyVerifier _verifier;
     private readonly CancellationTokenSource _stopping = new();
 
@@ -50,7 +52,10 @@ public sealed class TrackerComponents : IDisposable
         var pinset = new PinsetStatuses(Tracker, state, peer);
         Service = new TrackerService(
             Tracker, statuses, pinset, new LocalStatusListing(Tracker, statuses, pinset, daemon), daemon, _verifier, time, logger, _stopping.Token);
-        _releases = new ReleaseScheduler(Tracker, new ReleaseService.ReleaseServiceClient(consensus), time, logger);
+        var findings = new FindingsReader(Tracker, consensus, connector, peer);
+        _removals = new CheckScheduler(Tracker, Tracker.Read(static core => core.Deletions.Removals)!, findings, time, logger);
+        _moves = new CheckScheduler(Tracker, Tracker.Read(static core => core.Deletions.Moves)!, findings, time, logger);
+        Spare = new SpareApiService(Tracker, findings, time);
         Copies = new CopyApiService(Tracker, _link, _verifier, time);
         Removed = new RemovedContent(Tracker, new Connector.ConnectorClient(connector), _link, time);
     }
@@ -60,6 +65,8 @@ public sealed class TrackerComponents : IDisposable
     public KeptRootApiService KeptRoots { get; }
 
     public CopyReportApiService Reports { get; }
+
+    public SpareApiService Spare { get; }
 
     public ScrubApiService Scrubs { get; }
 
@@ -82,7 +89,7 @@ public sealed class TrackerComponents : IDisposable
             _finder.RunAsync(ended.Token),
             _unpins.RunAsync(ended.Token),
             _watcher.RunAsync(ended.Token), _link.RunAsync(ended.Token), _link.WatchHealthAsync(ended.Token), _recovery.RunAsync(ended.Token),
-            _releases.RunAsync(ended.Token), _verifier.RunAsync(ended.Token),
+            _removals.RunAsync(ended.Token), _moves.RunAsync(ended.Token), _verifier.RunAsync(ended.Token),
         ];
         try
         {

@@ -1,4 +1,6 @@
 using System.Diagnostics.Metrics;
+using Cluster.Contracts.Api.V1;
+using Cluster.Tracker.Deletion;
 using Cluster.Tracker.Operations;
 
 namespace Cluster.Tracker;
@@ -8,8 +10,17 @@ internal static class TrackerMetrics
 {
     private static readonly Meter Meter = new("Cluster.Tracker");
 
-    public static void Register(PinTracker tracker)
+    public static void Register(PinTracker tracker, SpareApiService spare)
     {
+        Meter.CreateObservableGauge(
+            "ipfscluster_copies_spare", () => ByReason(spare, static groups => groups.Sum(static group => group.Copies)),
+            description: "Current number of copies that wait for deletion");
+        Meter.CreateObservableGauge(
+            "ipfscluster_copies_spare_bytes", () => ByReason(spare, static groups => groups.Sum(static group => group.SizeBytes)),
+            description: "Sum of the known sizes of copies that wait for deletion");
+        Meter.CreateObservableGauge(
+            "ipfscluster_copies_spare_oldest_seconds", () => ByReason(spare, GetOldestAge),
+            description: "Longest time for which a copy has been waiting for deletion");
         Meter.CreateObservableGauge(
             "ipfscluster_pins_pin_queued", () => Queued(tracker.Counts), description: "Current number of pins queued for pinning");
         Meter.CreateObservableGauge(
@@ -32,7 +43,7 @@ internal static class TrackerMetrics
             description: "Current number of removed pins whose content is kept for a restore");
         Meter.CreateObservableGauge(
             "ipfscluster_copies_retained", () => tracker.RetainedCount,
-            description: "Current number of copies kept until other copies or later versions are whole");
+            description: "Current number of moved or removed copies that are kept, apart from those in their grace");
         Meter.CreateObservableGauge(
             "ipfscluster_copies_retained_bytes", () => tracker.Copies.RetainedBytes, description: "Sum of the known sizes of retained copies");
         Meter.CreateObservableGauge(
@@ -42,6 +53,16 @@ internal static class TrackerMetrics
             "ipfscluster_scrub_oldest_seconds", () => (long)tracker.GetOldestCheckAge().TotalSeconds,
             description: "Longest time since a copy was fetched or hashed");
     }
+
+    private static IEnumerable<Measurement<long>> ByReason(SpareApiService spare, Func<IEnumerable<SpareGroup>, long> measure)
+    {
+        var groups = spare.Count().Groups.ToLookup(static group => group.Reason);
+        return Enum.GetValues<SpareReason>().Where(static reason => reason != SpareReason.Unspecified).Select(reason =>
+            new Measurement<long>(measure(groups[reason]), new KeyValuePair<string, object?>("reason", $"{reason}".ToLowerInvariant())));
+    }
+
+    private static long GetOldestAge(IEnumerable<SpareGroup> groups) =>
+        groups.Select(static group => TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() - group.OldestTime.Seconds).Append(0).Max();
 
     private static long Queued(QueueCounts counts) => (long)counts.PriorityQueued + counts.NormalQueued;
 }

@@ -1,3 +1,5 @@
+using Cluster.Tracker.Deletion;
+
 namespace Cluster.Tracker;
 
 /// <summary>Options of the queues.</summary>
@@ -6,7 +8,7 @@ public sealed record TrackerOptions
     /// <summary>Pins at a time, and as many unpins.</summary>
     public int ConcurrentPins { get; init; } = 10;
 
-    /// <summary>Maximum number of items in each queue.</summary>
+    /// <summary>Maximum number of items in each queue of pins.</summary>
     public int MaxPinQueueSize { get; init; } = 1_000_000;
 
     /// <summary>A pin older than this waits in the normal queue.</summary>
@@ -56,14 +58,20 @@ public sealed record TrackerOptions
     /// <summary>Time for which the content of a removed pin stays pinned.</summary>
     public TimeSpan UnpinGrace { get; init; }
 
+    /// <summary>Running time for which every spare copy stays, whatever the cluster says.</summary>
+    public TimeSpan MinRetention { get; init; }
+
+    /// <summary>The decision on a spare copy. The simulation replaces it to show that each clause is needed.</summary>
+    public Func<DeletionFacts, Obstacle?> DeletionRule { get; init; } = Deletion.DeletionRule.FindObstacle;
+
     /// <summary>Tells whether a jump of the clock is in doubt. No grace ends by itself meanwhile.</summary>
     public Func<bool> ClockMayBeAhead { get; init; } = static () => false;
 
     /// <summary>Minimum age of a copy that this peer confirms.</summary>
     public TimeSpan ReleaseDelay { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Time from a request for confirmations until they no longer allow a release.</summary>
-    public TimeSpan ConfirmationTtl { get; init; } = TimeSpan.FromMinutes(1);
+    /// <summary>Time from the start of a check until its confirmations or its round no longer allow a deletion.</summary>
+    public TimeSpan ConfirmationTtl { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Time for which a verified copy is confirmed without hashing it again.</summary>
     public TimeSpan VerificationTtl { get; init; } = TimeSpan.FromDays(1);

@@ -186,6 +186,7 @@ public sealed class SettingEffectsTests
         replicas.scrub_bytes_per_second                      effect
         replicas.unpin_history                               effect
         replicas.gc_interval                                 effect
+        replicas.min_retention                               effect
         replicas.unpin_grace                                 effect
         datastore.badger.folder                              effect
         datastore.badger.gc_discard_ratio                    explained

@@ -106,7 +106,11 @@ internal static class HealthCommands
 
     public static Command Group { get; } = new("health", "Show whether the content is safe, and check copies, connections and metrics")
     {
-        Subcommands = [HealthSummaryCommand.Command, Graph, Metrics, Alerts, Bandwidth, CopyCommands.Copies, HealthPublicCommand.Command],
+        Subcommands =
+        [
+            HealthSummaryCommand.Command, Graph, Metrics, Alerts, Bandwidth, CopyCommands.Copies, HealthSpareCommand.Command,
+            HealthPublicCommand.Command,
+        ],
         Action = HealthSummaryCommand.Command.Action,
         ActsOnTerminalOnly = true,
     };

@@ -2,7 +2,7 @@ import { ArchiveRestore, Undo2 } from 'lucide';
 import { useState } from 'preact/hooks';
 import type { Pin, RemovedPin } from '../api/schema';
 import { shortId, visible } from '../format';
-import { mayManage } from '../state/cluster';
+import { mayManage, seesCluster } from '../state/cluster';
 import { useCall } from '../state/useCall';
 import { useUrlQuery } from '../state/useUrlQuery';
 import { text } from '../text';
@@ -18,6 +18,7 @@ import { UserText } from '../ui/UserText';
 import { PinLink, Time } from '../ui/values';
 import { RestoreRecentDialog } from './RestoreRecentDialog';
 import { restorePins } from './restorePins';
+import { SpareCopies } from './SpareCopies';
 
 type Row = RemovedPin & { pin: Pin };
 
@@ -118,6 +119,7 @@ export function RemovedPinsPage() {
         </Loaded>
         <Pager pages={pages} next={list.data?.nextPageToken} />
       </div>
+      {seesCluster.value && <SpareCopies />}
     </Page>
   );
 }

@@ -29,6 +29,9 @@ public sealed record ClusterOptions
     /// <summary>The setting <c>replicas.scrub_interval</c>.</summary>
     public TimeSpan ScrubInterval { get; init; } = TimeSpan.FromDays(30);
 
+    /// <summary>The setting <c>replicas.min_retention</c>.</summary>
+    public TimeSpan MinRetention { get; init; }
+
     /// <summary>The setting <c>replicas.scrub_bytes_per_second</c>.</summary>
     public long ScrubBytesPerSecond { get; init; } = 20_000_000;
 

@@ -192,6 +192,7 @@ internal static class ConsensusRegistration
             ScrubBytesPerSecond = configuration.Replicas.ScrubBytesPerSecond,
             ConcurrentMoves = configuration.Replicas.ConcurrentMoves,
             AutoRebalance = configuration.Replicas.AutoRebalance,
+            MinRetention = configuration.Replicas.MinRetention.ToTimeSpan(),
             GcInterval = configuration.Replicas.GcInterval.ToTimeSpan(),
             LeaveOnShutdown = cluster.LeaveOnShutdown,
             PinOnlyOnTrustedPeers = cluster.PinOnlyOnTrustedPeers,

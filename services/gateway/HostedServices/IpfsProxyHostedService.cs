@@ -20,7 +20,10 @@ internal sealed class IpfsProxyHostedService(ServiceContext context, ServiceClie
         IpfsProxySection section = context.Configuration.IpfsProxy;
         try
         {
-            api = new IpfsProxyApi(peer, section, context.Loggers);
+            api = new IpfsProxyApi(peer, section, context.Loggers)
+            {
+                ForwardsOnlyReads = context.Configuration.Replicas.MinRetention > Model.GoDuration.Zero,
+            };
             ApiServerOptions options = await ApiServerOptionsFactory.FromAsync(section, new ProxyErrors(), cancellationToken).ConfigureAwait(false) with
             {
                 Fallback = api.ForwardAsync,

@@ -56,8 +56,15 @@ internal sealed class IpfsProxyApi : IAsyncDisposable
     /// <summary>The commands that the cluster executes.</summary>
     public IReadOnlyList<Route> Routes { get; }
 
+    /// <summary>Whether only the <see cref="ReadingCommands"/> are forwarded.</summary>
+    public bool ForwardsOnlyReads { get; init; }
+
     /// <summary>Forwards any other request.</summary>
-    public ValueTask ForwardAsync(RequestContext exchange) => forwarder.ForwardAsync(exchange);
+    public ValueTask ForwardAsync(RequestContext exchange)
+    {
+        if (ForwardsOnlyReads) ReadingCommands.ThrowIfOther(exchange);
+        return forwarder.ForwardAsync(exchange);
+    }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -67,7 +74,7 @@ internal sealed class IpfsProxyApi : IAsyncDisposable
     }
 
     private IEnumerable<Route> Hijack(string path, Permission permission, RequestHandler handler, Predicate<RequestContext>? condition = null) =>
-        Methods.Select(method => new Route(method, Root + path, permission, exchange => condition?.Invoke(exchange) == false ? forwarder.ForwardAsync(exchange) : HandleAsync(exchange, handler)));
+        Methods.Select(method => new Route(method, Root + path, permission, exchange => condition?.Invoke(exchange) == false ? ForwardAsync(exchange) : HandleAsync(exchange, handler)));
 
     private async ValueTask HandleAsync(RequestContext exchange, RequestHandler handler)
     {

@@ -4,6 +4,7 @@ using Cluster.Contracts.V1;
 using Cluster.Hosting.Batching;
 using Cluster.Hosting.Telemetry;
 using Cluster.Model.PinningService;
+using Cluster.Tracker.Deletion;
 using Cluster.Tracker.Operations;
 using Google.Protobuf;
 using Grpc.Core;
@@ -86,17 +87,24 @@ internal sealed class ConnectorSession : IRequestSink
 
     private static ConnectorCall CreateCall(TrackerCommand action) => action switch
     {
-        StartPin pin => new ConnectorCall { Pin = PinRequest(pin.Pin, pin.IsBatchOnly, pin.ReplacesRecursive) },
+        StartPin pin => new ConnectorCall { Pin = PinRequest(pin.Pin, pin.IsBatchOnly) },
         StartUnpin unpin => new ConnectorCall
         {
-            Unpin = new ConnectorUnpinRequest { Cid = unpin.Cid.ToByteString(), DirectOnly = unpin.DirectOnly, Release = unpin.IsRelease },
+            Unpin = new ConnectorUnpinRequest
+            {
+                Cid = unpin.Cid.ToByteString(),
+                Ticket = UnsafeByteOperations.UnsafeWrap(unpin.Permit.Ticket),
+                DirectOnly = unpin.DirectOnly,
+                KeepRoot = unpin.Permit.Check.Kind == SpareKind.Narrowed,
+                Release = unpin.Permit.Check.Kind == SpareKind.Moved,
+            },
         },
         // Depth 0 finds both kinds of pins.
         StartCheck check => new ConnectorCall { Status = new PinStatusRequest { Cid = check.Cid.ToByteString(), MaxDepth = 0 } },
         _ => throw new ArgumentException($"{action.GetType().Name} is not a request to the connector", nameof(action)),
     };
 
-    private static ConnectorPinRequest PinRequest(TrackedPin pin, bool isBatchOnly, bool replacesRecursive)
+    private static ConnectorPinRequest PinRequest(TrackedPin pin, bool isBatchOnly)
     {
         var request = new ConnectorPinRequest { Cid = pin.Cid.ToByteString(), MaxDepth = pin.MaxDepth, BatchOnly = isBatchOnly };
         var details = PinInfo.Parser.ParseFrom(pin.Details.Span);
@@ -106,7 +114,6 @@ internal sealed class ConnectorSession : IRequestSink
         if (pin.PinUpdate is { } source && !request.Metered)
             request.PinUpdate = source.ToByteString();
         request.Origins.Add(details.Origins);
-        request.ReplacesRecursive = replacesRecursive;
         request.Allocated = details.Allocations.Count > 0;
         return request;
     }

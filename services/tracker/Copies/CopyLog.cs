@@ -13,6 +13,9 @@ internal static partial class CopyLog
     [LoggerMessage(2503, LogLevel.Warning, "could not verify the copy of {Cid}: {Reason}")]
     public static partial void NotVerified(ILogger logger, Cid cid, string reason);
 
+    [LoggerMessage(2510, LogLevel.Warning, "deleting {Count} removed copies by a majority, although members have not answered: {Peers}")]
+    public static partial void DeletingByMajority(ILogger logger, int count, string peers);
+
     [LoggerMessage(2601, LogLevel.Information, "the copy of {Cid} is whole again")]
     public static partial void Healed(ILogger logger, Cid cid);
 }

@@ -26,6 +26,7 @@ public static class TrackerFactory
             PriorityPinMaxRetries = configuration.Stateless.PriorityPinMaxRetries,
             PinRecoverInterval = configuration.Cluster.PinRecoverInterval.ToTimeSpan(),
             UnpinGrace = configuration.Replicas.UnpinGrace.ToTimeSpan(),
+            MinRetention = configuration.Replicas.MinRetention.ToTimeSpan(),
             ClockMayBeAhead = () => clock.MayBeAhead,
             ReleaseDelay = configuration.Replicas.ReleaseDelay.ToTimeSpan(),
             ScrubInterval = configuration.Replicas.ScrubInterval.ToTimeSpan(),

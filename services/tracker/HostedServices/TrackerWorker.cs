@@ -8,7 +8,7 @@ public sealed class TrackerWorker(TrackerComponents parts, ServiceContext contex
     /// <inheritdoc/>
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
-        TrackerMetrics.Register(parts.Tracker);
+        TrackerMetrics.Register(parts.Tracker, parts.Spare);
         application.ApplicationStopping.Register(parts.CloseStreams);
         await base.StartAsync(cancellationToken);
     }

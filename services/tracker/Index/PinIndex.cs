@@ -160,6 +160,7 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
         }
 
         ReplaceUpdates(cid, before?.NeededVersions ?? [], after?.NeededVersions ?? []);
+        ReplaceMark(cid, before?.Spare, after?.Spare);
         ReplaceCopy(buffer, before, after);
         ReplacePiece(cid, after);
         _pending[cid] = after;
@@ -187,6 +188,7 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
         _database.Write(_batch, Durability.Buffered);
         _batch.Clear();
         _pending.Clear();
+        _pendingMarks.Clear();
         _pendingHashes.Clear();
         _hasPendingUpdates = false;
         if (_pending.Capacity > 8192)

@@ -25,9 +25,10 @@ internal static class TrackedPinCodec
     private const byte LostCopyFlag = 2;
     private const byte NoSpaceCopyFlag = 4;
 
-    // The route takes two bits of the copy's flags, which earlier releases ignore.
+    // The route and the stage each take two bits of the copy's flags, which earlier releases ignore.
     private const int RouteShift = 3;
     private const int RouteMask = 3;
+    private const int StageShift = 6;
     private const int CopyLength = 8 + 8 + 1;
     private const int FixedLength = 3 + 8 + 8;
 
@@ -56,6 +57,8 @@ internal static class TrackedPinCodec
         if (pin.NeededVersions.Count > 0)
             flags |= VersionsFlag;
         if (pin.Size > 0 || pin.CheckedAt is not null || pin.IsCheckUrgent || pin.MayBeLost || pin.LacksSpace || pin.Route != default)
+            flags |= CopyFlag;
+        if (pin.Stage != SpareStage.None)
             flags |= CopyFlag;
 
         var head = target.GetSpan(FixedLength);
@@ -96,7 +99,7 @@ internal static class TrackedPinCodec
             BinaryPrimitives.WriteInt64LittleEndian(copy, pin.Size);
             BinaryPrimitives.WriteInt64LittleEndian(copy[8..], pin.CheckedAt?.UtcTicks ?? 0);
             copy[16] = (byte)((pin.IsCheckUrgent ? UrgentCopyFlag : 0) | (pin.MayBeLost ? LostCopyFlag : 0)
-                | (pin.LacksSpace ? NoSpaceCopyFlag : 0) | (((int)pin.Route & RouteMask) << RouteShift));
+                | (pin.LacksSpace ? NoSpaceCopyFlag : 0) | (((int)pin.Route & RouteMask) << RouteShift) | ((int)pin.Stage << StageShift));
             target.Advance(CopyLength);
         }
 
@@ -174,6 +177,7 @@ internal static class TrackedPinCodec
             MayBeLost = !copy.IsEmpty && (copy[16] & LostCopyFlag) != 0,
             LacksSpace = !copy.IsEmpty && (copy[16] & NoSpaceCopyFlag) != 0,
             Route = copy.IsEmpty ? default : (FetchRoute)((copy[16] >> RouteShift) & RouteMask),
+            Stage = copy.IsEmpty ? default : (SpareStage)(copy[16] >> StageShift),
             Error = error.IsEmpty ? string.Empty : Encoding.UTF8.GetString(error),
             Details = row[at..].ToArray(),
         };

@@ -15,7 +15,7 @@ internal sealed class ActiveOperations
 
     public void Add(Operation operation)
     {
-        if (operation.Kind != OperationType.Release)
+        if (operation.Kind != OperationType.Lookup)
             _views[operation.Cid] =
                 new View(operation.Id, operation.Kind, operation.Since, operation.Attempts, operation.Priority, operation.Route);
     }

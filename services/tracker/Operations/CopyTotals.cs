@@ -56,7 +56,7 @@ public sealed class CopyTotals
 
     private ScrubQueue? Add(TrackedPin? pin, int sign)
     {
-        if (pin is { State: TrackedPinState.Retained or TrackedPinState.Superseded })
+        if (pin is { State: TrackedPinState.Retained or TrackedPinState.Deferred })
             _values[RetainedAt] += sign * pin.Size;
         if (ScrubPosition.FromPin(pin) is not { Queue: var queue })
             return null;

@@ -30,6 +30,9 @@ public interface IPinIndex
     /// <summary>Returns the copies that follow a position in its queue. Changes that are not committed may be missing.</summary>
     IReadOnlyList<TrackedPin> PageScrubQueue(ScrubPosition after, int limit);
 
+    /// <summary>Returns for how much of the tracker's running time a copy has been spare. Only a minimum retention counts it.</summary>
+    TimeSpan GetSpareTime(Cid cid);
+
     /// <summary>Time of the next retry; null if there is none.</summary>
     DateTimeOffset? NextRetry { get; }
 

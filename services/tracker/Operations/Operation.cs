@@ -1,3 +1,4 @@
+using Cluster.Tracker.Deletion;
 using Ipld;
 using FetchRoute = Cluster.Contracts.V1.FetchRoute;
 
@@ -7,12 +8,12 @@ namespace Cluster.Tracker.Operations;
 public enum OperationType : byte
 {
     Pin,
+
+    /// <summary>Deletes a spare copy whose check has passed.</summary>
     Unpin,
 
-    /// <summary>
-    /// Checks whether the IPFS daemon has an item that is allocated to others, or unpins it once they have confirmed. It stays `remote` whatever the result.
-    /// </summary>
-    Release,
+    /// <summary>Finds out whether the IPFS daemon has an item that is not allocated here.</summary>
+    Lookup,
 }
 
 /// <summary>An operation that waits or runs. There is at most one for each CID that is not cancelled.</summary>
@@ -72,14 +73,11 @@ internal sealed class Operation(ulong id, OperationType kind, Cid cid, ulong sou
     /// <summary>Whether the operation was <see cref="Waiting"/>: the request it waited for may have changed what an earlier listing showed.</summary>
     public bool WasBlocked { get; set; }
 
-    /// <summary>Whether a direct pin is to take the place of the recursive one in the IPFS daemon.</summary>
-    public bool ReplacesRecursive { get; set; }
-
     /// <summary>Number of times the request was interrupted.</summary>
     public int Returned { get; set; }
 
-    /// <summary>Time at which the confirmations for the release of a retained copy expire.</summary>
-    public DateTimeOffset ConfirmedUntil { get; set; }
+    /// <summary>The check that allows an unpin.</summary>
+    public DeletionPermit? Permit { get; set; }
 }
 
 /// <summary>An action that the tracker requests.</summary>
@@ -87,13 +85,11 @@ public abstract record TrackerCommand(ulong Id);
 
 /// <summary>Pins in the IPFS daemon.</summary>
 /// <param name="IsBatchOnly">Whether the pin runs beyond <c>concurrent_pins</c>, and so must not fetch.</param>
-/// <param name="ReplacesRecursive">Whether the pin is direct, and ends the recursive pin that the IPFS daemon has.</param>
-public sealed record StartPin(ulong Id, TrackedPin Pin, bool IsBatchOnly = false, bool ReplacesRecursive = false) : TrackerCommand(Id);
+public sealed record StartPin(ulong Id, TrackedPin Pin, bool IsBatchOnly = false) : TrackerCommand(Id);
 
 /// <summary>Unpins in the IPFS daemon.</summary>
 /// <param name="DirectOnly">Whether a recursive pin stays, because other peers have confirmed the root block only.</param>
-/// <param name="IsRelease">Whether the content stays on other peers. An upload may keep the pin then, and the result says so.</param>
-public sealed record StartUnpin(ulong Id, Cid Cid, bool DirectOnly, bool IsRelease) : TrackerCommand(Id);
+public sealed record StartUnpin(ulong Id, Cid Cid, bool DirectOnly, DeletionPermit Permit) : TrackerCommand(Id);
 
 /// <summary>Checks whether the IPFS daemon has a recursive or direct pin.</summary>
 public sealed record StartCheck(ulong Id, Cid Cid) : TrackerCommand(Id);
@@ -115,4 +111,4 @@ public readonly record struct PinStatus(TrackedPinState State, DateTimeOffset Si
 public sealed record RunningPin(int Attempts, long Bytes, long Blocks, DateTimeOffset ProgressAt, FetchRoute Route = default);
 
 /// <summary>Numbers of queued and active operations.</summary>
-public readonly record struct QueueCounts(int PriorityQueued, int NormalQueued, int UnpinQueued, int Pinning, int Unpinning, int Releasing);
+public readonly record struct QueueCounts(int PriorityQueued, int NormalQueued, int UnpinQueued, int Pinning, int Unpinning, int LookingUp);

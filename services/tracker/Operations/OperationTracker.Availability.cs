@@ -74,7 +74,7 @@ public sealed partial class OperationTracker
             if (!IsDaemonAway)
             {
                 if (_pausedUntil is not null)
-                    return _priority.Count + _normal.Count + _unpins.Count + _remoteUnpins.Count > 0 ? _pausedUntil : null;
+                    return _priority.Count + _normal.Count + _unpins.Count + _lookups.Count > 0 ? _pausedUntil : null;
                 // Without a pause only a burst leaves places free.
                 return QueuedOf(OperationType.Pin) > 0 && _runningOf[(int)OperationType.Pin] < settings.ConcurrentPins
                     ? Earlier(_nextBurstStart, _burstEnd)
@@ -92,13 +92,15 @@ public sealed partial class OperationTracker
         }
     }
 
-    private static ReadOnlySpan<OperationType> AllTypes => [OperationType.Pin, OperationType.Unpin, OperationType.Release];
+    private static ReadOnlySpan<OperationType> AllTypes => [OperationType.Pin, OperationType.Unpin, OperationType.Lookup];
+
+    private bool IsHeld(OperationType type) => UnpinsHeld && type != OperationType.Pin;
 
     private int QueuedOf(OperationType type) => type switch
     {
         OperationType.Pin => _priority.Count + _normal.Count,
         OperationType.Unpin => _unpins.Count,
-        _ => _remoteUnpins.Count,
+        _ => _lookups.Count,
     };
 
     /// <summary>Starts one operation of each type whose time has come.</summary>
@@ -106,16 +108,21 @@ public sealed partial class OperationTracker
     {
         foreach (var type in AllTypes)
         {
-            if (IsHeld(type) || now < _nextProbe[(int)type] || _runningOf[(int)type] >= settings.ConcurrentPins || !TryNext(type, out var operation))
-                continue;
-            _nextProbe[(int)type] = now + settings.ProbeInterval;
-            Start(operation, now);
+            // An unpin whose permit has expired does not start, and must not use up the probe.
+            while (!IsHeld(type) && now >= _nextProbe[(int)type] && _runningOf[(int)type] < settings.ConcurrentPins
+                && TryNext(type, out var operation))
+            {
+                Start(operation, now);
+                if (operation.Running)
+                    _nextProbe[(int)type] = now + settings.ProbeInterval;
+            }
         }
     }
 
     private void SendAgain(Operation operation, DateTimeOffset now)
     {
         var again = NewOperation(operation.Kind, operation.Cid, operation.Attempts - 1, operation.Priority, operation.Since, operation.Source);
+        again.Permit = operation.Permit;
         Cancel(operation, now);
         Add(again);
     }

@@ -38,7 +38,7 @@ public sealed partial class OperationTracker
     {
         if (index.TryGet(entry.Cid, out _))
             return;
-        QueueCheck(null, Row(entry, null, TrackedPinState.Remote, now) with { NeededVersions = [] }, now);
+        QueueLookup(null, Row(entry, null, TrackedPinState.Remote, now) with { NeededVersions = [] }, now);
         StartNext(now);
     }
 
@@ -54,7 +54,7 @@ public sealed partial class OperationTracker
     }
 
     /// <summary>Stores a row, or drops it if it says no more than the pinset.</summary>
-    private void StoreOrOmit(TrackedPin? before, TrackedPin row)
+    internal void StoreOrOmit(TrackedPin? before, TrackedPin row)
     {
         var isOmitted = row is { State: TrackedPinState.Remote, MayBePinned: false, NeededVersions: [] };
         if (isOmitted)

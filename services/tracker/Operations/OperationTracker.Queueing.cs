@@ -1,3 +1,4 @@
+using Cluster.Tracker.Deletion;
 using Ipld;
 
 namespace Cluster.Tracker.Operations;
@@ -19,11 +20,12 @@ public sealed partial class OperationTracker
                 QueuePin(pin, WithoutCopy(pin) with { MayBeLost = true }, 0, now);
                 return true;
             case TrackedPinState.UnpinError:
-                QueueUnpin(pin, pin.Cid, pin.Attempts, now);
+                Marks.OnDue(pin, now);
                 return true;
-            case TrackedPinState.Remote or TrackedPinState.Sharded when pin.MayBePinned && _remoteUnpins.Count < MaxReleases:
+            case TrackedPinState.Remote or TrackedPinState.Sharded
+                when pin is { MayBePinned: true, RetryAt: not null } && _lookups.Count < MaxLookups:
                 index.Replace(pin, pin with { RetryAt = now + settings.Backoff(pin.Attempts) });
-                Add(NewOperation(OperationType.Release, pin.Cid, pin.Attempts, false, now));
+                Add(NewOperation(OperationType.Lookup, pin.Cid, pin.Attempts, false, now));
                 return true;
             default:
                 return false;
@@ -40,7 +42,10 @@ public sealed partial class OperationTracker
         };
         if ((priority ? _priority : _normal).Count >= settings.MaxPinQueueSize)
         {
-            index.Replace(before, Full(queued, TrackedPinState.PinError, now));
+            index.Replace(before, queued with
+            {
+                State = TrackedPinState.PinError, Error = QueueFullError, LacksSpace = false, RetryAt = now + settings.Backoff(attempts),
+            });
             return;
         }
 
@@ -48,30 +53,21 @@ public sealed partial class OperationTracker
         Add(NewOperation(OperationType.Pin, row.Cid, attempts, priority, now, source));
     }
 
-    private void QueueUnpin(TrackedPin? before, Cid cid, int attempts, DateTimeOffset now)
+    internal void QueueUnpin(TrackedPin pin, DeletionPermit permit, DateTimeOffset now)
     {
-        // Nothing of the pin is left to show but the CID (recorded: http/rest/ipfs-down, `status after unpin, local`).
-        var queued = new TrackedPin
-        {
-            Cid = cid,
-            State = TrackedPinState.UnpinQueued,
-            Since = now,
-            Attempts = attempts,
-            Generation = Generation,
-            Created = before is { InPinset: false } ? before.Created : now,
-        };
-        if (_unpins.Count >= settings.MaxPinQueueSize)
-        {
-            index.Replace(before, Full(queued, TrackedPinState.UnpinError, now));
-            return;
-        }
-
-        index.Replace(before, queued);
-        Add(NewOperation(OperationType.Unpin, cid, attempts, false, now));
+        var unpin = NewOperation(OperationType.Unpin, pin.Cid, pin.Attempts, false, now);
+        unpin.Permit = permit;
+        Add(unpin);
+        StartNext(now);
     }
 
-    private TrackedPin Full(TrackedPin row, TrackedPinState state, DateTimeOffset now) =>
-        row with { State = state, Error = QueueFullError, LacksSpace = false, RetryAt = now + settings.Backoff(row.Attempts) };
+    private void QueueLookup(TrackedPin? before, TrackedPin row, DateTimeOffset now)
+    {
+        // Due once more by itself, so that neither a restart nor a full queue loses it.
+        index.Replace(before, row with { MayBePinned = true, RetryAt = now + settings.Backoff(1) });
+        if (_lookups.Count < MaxLookups)
+            Add(NewOperation(OperationType.Lookup, row.Cid, 0, false, now));
+    }
 
     private Operation NewOperation(OperationType kind, Cid cid, int attempts, bool priority, DateTimeOffset since, ulong source = 0) =>
         new(++_lastId, kind, cid, source) { Attempts = attempts, Priority = priority, Since = since };
@@ -117,14 +113,18 @@ public sealed partial class OperationTracker
     {
         var isUrgent = pin.IsCheckUrgent || Checks.SpansRestart(pin, startedAt);
         var size = pin.Size > 0 ? pin.Size : bytes;
-        index.Replace(pin, WithStateOfCopy(pin with { Since = now, Size = size, IsCheckUrgent = isUrgent, Route = route }));
-        UnpinEarlierVersions(pin, now);
+        var row = WithStateOfCopy(pin with { Since = now, Size = size, IsCheckUrgent = isUrgent, Route = route });
+        if (row is { State: TrackedPinState.Pinned, MaxDepth: 0, Stage: SpareStage.Due })
+            Marks.MarkNarrowed(pin, row, now);
+        else
+            index.Replace(pin, row);
+        Deletions.EnqueueEarlierVersions(pin);
     }
 
     private OperationQueue QueueOf(Operation operation) => operation.Kind switch
     {
         OperationType.Unpin => _unpins,
-        OperationType.Release => _remoteUnpins,
+        OperationType.Lookup => _lookups,
         _ => operation.Priority ? _priority : _normal,
     };
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Cluster.Tracker.Deletion;
 using Ipld;
 
 namespace Cluster.Tracker.Operations;
@@ -59,7 +60,7 @@ public sealed partial class OperationTracker
     /// <summary>Returns the CID of a running operation.</summary>
     public Cid? FindRunning(ulong id) => _running.TryGetValue(id, out var operation) ? operation.Cid : null;
 
-    /// <summary>A request succeeded. <paramref name="found"/> is the result of a <see cref="StartCheck"/> or a release.</summary>
+    /// <summary>A request succeeded. <paramref name="found"/> is the result of a <see cref="StartCheck"/> or of a refused unpin.</summary>
     public void Completed(ulong id, DateTimeOffset now, IpfsPinStatus found = IpfsPinStatus.Unpinned)
     {
         if (!TryGetRunning(id, out var operation))
@@ -130,13 +131,49 @@ public sealed partial class OperationTracker
                 var route = operation is { Blocks: 0, Route: 0 } ? pin.Route : operation.Route;
                 MarkPinned(pin, operation.Bytes, operation.Since, now, route);
                 break;
-            case OperationType.Unpin:
-                index.Replace(pin, null);
+            case OperationType.Unpin when found is IpfsPinStatus.Recursive or IpfsPinStatus.Direct:
+                // An upload has voided the check. The next review begins another one.
+                index.Replace(pin, pin.InPinset ? pin : pin with { State = TrackedPinState.Deferred });
                 break;
-            case OperationType.Release:
-                CompleteRelease(pin, found);
+            case OperationType.Unpin when operation.Permit!.Check.Kind == SpareKind.Narrowed:
+                index.Replace(pin, WithStateOfCopy(pin with { Stage = SpareStage.None, RetryAt = null }));
+                break;
+            default:
+                NotePresence(pin, found, isDeleted: operation.Kind == OperationType.Unpin);
                 break;
         }
+    }
+
+    /// <summary>Stores what the IPFS daemon has of an item that is not allocated here.</summary>
+    private void NotePresence(TrackedPin pin, IpfsPinStatus found, bool isDeleted)
+    {
+        var isPinned = found is IpfsPinStatus.Recursive or IpfsPinStatus.Direct;
+        if (!pin.InPinset)
+        {
+            index.Replace(pin, isPinned ? pin : null);
+            Deletions.Enqueue(pin.Cid);
+            return;
+        }
+
+        var row = (pin.IsSatisfiedBy(found) ? pin : WithoutCopy(pin)) with
+        {
+            // A retained row describes the copy, so that a root block does not count as all of a recursive pin.
+            MaxDepth = found == IpfsPinStatus.Direct ? 0 : pin.MaxDepth,
+            MayBePinned = false,
+            RetryAt = null,
+            Attempts = 0,
+            Error = string.Empty,
+            IpfsUnavailable = false,
+
+            // The blocks may have outlived their pin. The row keeps them from a garbage collection until the rule lets them go.
+            MayBeLost = pin.MayBeLost && !isPinned && !isDeleted,
+        };
+        if (pin.State == TrackedPinState.Sharded)
+            index.Replace(pin, row with { MayBePinned = isPinned });
+        else if (isPinned || row.MayBeLost)
+            Marks.MarkMoved(pin, row);
+        else
+            StoreOrOmit(pin, row with { State = TrackedPinState.Remote });
     }
 
     private void Fail(Operation operation, string error, RequestFailureKind kind, DateTimeOffset now)
@@ -144,6 +181,13 @@ public sealed partial class OperationTracker
         Forget(operation);
         if (!index.TryGet(operation.Cid, out var pin))
             return;
+        if (operation.Kind == OperationType.Lookup && !pin.InPinset)
+        {
+            // The mark stays, and its unpin shows the error if that lasts.
+            Deletions.Enqueue(pin.Cid);
+            return;
+        }
+
         var failed = pin with
         {
             State = pin.State switch
@@ -160,7 +204,7 @@ public sealed partial class OperationTracker
             LacksSpace = kind == RequestFailureKind.NoSpace,
         };
         // A remote item stays as it is, with the error (13.2).
-        index.Replace(pin, operation.Kind == OperationType.Release ? failed : failed with { Since = now });
+        index.Replace(pin, failed.State == pin.State ? failed : failed with { Since = now });
     }
 
     private TimeSpan RetryDelay(Operation operation, RequestFailureKind kind) => kind switch
@@ -245,7 +289,7 @@ public sealed partial class OperationTracker
     {
         OperationType.Pin => TryNextPin(out operation),
         OperationType.Unpin => _unpins.TryDequeue(out operation),
-        _ => _remoteUnpins.TryDequeue(out operation),
+        _ => _lookups.TryDequeue(out operation),
     };
 
     /// <summary>Priority pins first, but every so often the normal queue has its turn: v1.1.6 lets it starve.</summary>
@@ -263,9 +307,11 @@ public sealed partial class OperationTracker
 
     private void Start(Operation operation, DateTimeOffset now)
     {
-        if (!index.TryGet(operation.Cid, out var pin) || (pin.State == TrackedPinState.Retained && now >= operation.ConfirmedUntil))
+        if (!index.TryGet(operation.Cid, out var pin)
+            || (operation.Kind == OperationType.Unpin && !Deletions.IsValid(operation.Permit, pin, now)))
         {
             _byCid.Remove(operation.Cid);
+            Deletions.Enqueue(operation.Cid);
             return;
         }
 
@@ -278,12 +324,12 @@ public sealed partial class OperationTracker
         _running.Add(operation.Id, operation);
         _active.Add(operation);
         _runningOf[(int)operation.Kind]++;
-        _actions.Add(operation.Kind == OperationType.Pin
-            ? new StartPin(operation.Id, pin, operation.IsBatchOnly, operation.ReplacesRecursive && pin.MaxDepth == 0)
-            : pin.State == TrackedPinState.Remote && settings.CopyBeforeRelease ? new StartCheck(operation.Id, operation.Cid)
-            : new StartUnpin(
-                operation.Id, operation.Cid, DirectOnly: pin is { State: TrackedPinState.Retained, MaxDepth: 0 },
-                IsRelease: pin.State is TrackedPinState.Retained or TrackedPinState.Remote));
+        _actions.Add(operation.Kind switch
+        {
+            OperationType.Pin => new StartPin(operation.Id, pin, operation.IsBatchOnly),
+            OperationType.Unpin => new StartUnpin(operation.Id, pin.Cid, pin is { InPinset: true, MaxDepth: 0 }, operation.Permit!),
+            _ => new StartCheck(operation.Id, pin.Cid),
+        });
     }
 
     private bool TryGetRunning(ulong id, [NotNullWhen(true)] out Operation? operation) => _running.TryGetValue(id, out operation);

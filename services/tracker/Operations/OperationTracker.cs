@@ -1,5 +1,8 @@
+using Cluster.Hosting;
+using Cluster.Tracker.Deletion;
 using Cluster.Tracker.Evidence;
 using Ipld;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Tracker.Operations;
 
@@ -7,13 +10,13 @@ namespace Cluster.Tracker.Operations;
 /// State machine of the tracker. Does no I/O: changes of the pinset and results of the connector are inputs, requests to the IPFS daemon are returned as
 /// <see cref="TrackerCommand"/>s. Queued and active operations are in memory; completed and failed items only in the <see cref="IPinIndex"/>. Not thread-safe.
 /// </summary>
-public sealed partial class OperationTracker(IPinIndex index, TrackerOptions settings, uint generation = 0)
+public sealed partial class OperationTracker(IPinIndex index, TrackerOptions settings, uint generation = 0, ILogger? logger = null)
 {
     /// <summary>Error of an operation that found the queue full, as in v1.1.6.</summary>
     public const string QueueFullError = "pin/unpin operation queue is full. Try increasing max_pin_queue_size";
 
-    // More unpins of remote items than this need not wait in memory: their rows are due for retry anyway.
-    private const int MaxReleases = 10_000;
+    // More lookups than this need not wait in memory: their rows are due for retry anyway.
+    private const int MaxLookups = 10_000;
 
     private readonly Dictionary<Cid, Operation> _byCid = [];
     private readonly Dictionary<Cid, Operation> _ending = [];
@@ -22,10 +25,11 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
     private readonly OperationQueue _priority = new();
     private readonly OperationQueue _normal = new();
     private readonly OperationQueue _unpins = new();
-    private readonly OperationQueue _remoteUnpins = new();
+    private readonly OperationQueue _lookups = new();
     private readonly List<TrackerCommand> _actions = [];
     private readonly ActiveOperations _active = new();
     private readonly int[] _runningOf = new int[3];
+    private readonly ILogger _logger = logger ?? NullLogger.Instance;
     private ulong _lastId;
     private int _priorityStartsSinceNormal;
     private bool _connected;
@@ -37,11 +41,26 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
     /// <summary>The checks of the local copies.</summary>
     public CopyChecks Checks { get; } = new(index, settings);
 
+    /// <summary>The only source of unpins.</summary>
+    public DeletionChecks Deletions => field ??= new(index, settings, this, _logger);
+
+    public SpareMarker Marks => field ??= new(index, settings, Deletions);
+
+    /// <summary>Whether nothing is deleted, because the index or the pinset may be as old as a backup.</summary>
+    public bool UnpinsHeld { get; private set; }
+
+    /// <summary>The number of unpins that have passed their checks and wait for their turn.</summary>
+    public int PermittedUnpins => _unpins.Count;
+
     /// <summary>Whether a snapshot of the pinset is being read.</summary>
     public bool InSnapshot { get; private set; }
 
     /// <summary>Numbers of queued and active operations; cancelled requests that have not ended count as active.</summary>
-    public QueueCounts Counts => new(_priority.Count, _normal.Count, _unpins.Count, _runningOf[0] + _stalled.Count, _runningOf[1], _runningOf[2]);
+    public QueueCounts Counts => new(
+        _priority.Count, _normal.Count, (int)index.Count(TrackedPinState.UnpinQueued) - RunningRemovals,
+        _runningOf[0] + _stalled.Count, _runningOf[1], _runningOf[2]);
+
+    private int RunningRemovals => _running.Values.Count(static o => o is { Cancelled: false, Permit.Check.Kind: SpareKind.Removed });
 
     /// <summary>Time of the next call of <see cref="Tick"/>; null if none is needed.</summary>
     public DateTimeOffset? NextWake
@@ -65,21 +84,16 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         return taken;
     }
 
-    /// <summary>Continues the operations that were queued or active when the last process ended.</summary>
+    /// <summary>Continues the pins that were queued or active when the last process ended.</summary>
     public void Load(DateTimeOffset now)
     {
         Checks.Restarted(now);
         var found = new List<Operation>();
-        foreach (var state in (ReadOnlySpan<TrackedPinState>)[TrackedPinState.PinQueued, TrackedPinState.UnpinQueued])
+        Cid? after = null;
+        while (index.Page(TrackedPinState.PinQueued, after, 1000) is { Count: > 0 } page)
         {
-            var kind = state == TrackedPinState.PinQueued ? OperationType.Pin : OperationType.Unpin;
-            Cid? after = null;
-            while (index.Page(state, after, 1000) is { Count: > 0 } page)
-            {
-                foreach (var pin in page)
-                    found.Add(NewOperation(kind, pin.Cid, pin.Attempts, pin.Priority, pin.Since));
-                after = page[^1].Cid;
-            }
+            found.AddRange(page.Select(pin => NewOperation(OperationType.Pin, pin.Cid, pin.Attempts, pin.Priority, pin.Since)));
+            after = page[^1].Cid;
         }
 
         found.Sort((a, b) => a.Since.CompareTo(b.Since));
@@ -94,7 +108,7 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         ArgumentNullException.ThrowIfNull(wanted);
         index.TryGet(wanted.Cid, out var before);
         _byCid.TryGetValue(wanted.Cid, out var operation);
-        VoidConfirmations(wanted.Cid);
+        Deletions.Void(wanted.Cid);
         if (wanted.ShouldBePinnedHere && wanted.Kind != PinsetEntryType.Meta)
             TrackHeld(wanted, before, operation, now);
         else
@@ -102,7 +116,7 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         StartNext(now);
     }
 
-    /// <summary>Handles a removed entry of the pinset. Every peer whose IPFS daemon may have it unpins it.</summary>
+    /// <summary>Handles a removed entry of the pinset. Every peer whose IPFS daemon may have it marks it as spare.</summary>
     /// <param name="cid">The content.</param>
     /// <param name="now">The current time.</param>
     /// <param name="wasRemote">Whether it was allocated to others.</param>
@@ -110,26 +124,57 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
     {
         index.TryGet(cid, out var before);
         _byCid.TryGetValue(cid, out var operation);
-        VoidConfirmations(cid);
+        Deletions.Void(cid);
         if (before is { State: TrackedPinState.Sharded, MayBePinned: false })
         {
             index.Replace(before, null);
         }
         else if (before is null && wasRemote && !InSnapshot && index.Omissions.UncheckedFrom is null)
         {
-            // Only a pin made by hand since the last write of the record can be there.
+            // Only a pin made by hand since the last write of the record can be there. The lookup drops the mark if there is none.
             if (TryAcquireSingleRequest(now))
-                QueueUnpin(null, cid, 0, now);
+            {
+                Marks.MarkRemoved(null, cid, now);
+                Add(NewOperation(OperationType.Lookup, cid, 0, false, now));
+            }
         }
-        else if (operation is not { Kind: OperationType.Unpin })
+        else
         {
             Cancel(operation, now);
-            if (!TryBeginGrace(before, cid, now) && !TrySupersede(before, cid, now))
-                QueueUnpin(before, cid, before is { State: TrackedPinState.UnpinError } ? before.Attempts : 0, now);
+            Marks.MarkRemoved(before, cid, now);
         }
 
         StartNext(now);
     }
+
+    /// <summary>Handles a removal that may be a repeated one: it counts only for the pin that was submitted at that time.</summary>
+    public void UntrackIfSame(Cid cid, DateTimeOffset created, DateTimeOffset now)
+    {
+        if (index.TryGet(cid, out var pin) && pin.InPinset && pin.Created == created)
+            Untrack(cid, now);
+    }
+
+    /// <summary>Starts no further checks and unpins, because changes that are still to come may cancel them.</summary>
+    public void HoldUnpins() => UnpinsHeld = true;
+
+    /// <summary>Ends <see cref="HoldUnpins"/>.</summary>
+    public void ResumeUnpins(DateTimeOffset now)
+    {
+        UnpinsHeld = false;
+        StartNext(now);
+    }
+
+    /// <summary>Drops the rows of some removed items; the IPFS daemon keeps their pins. Returns whether there were any.</summary>
+    public bool ForgetUnpins(int limit, DateTimeOffset now)
+    {
+        var page = TrackedPin.RemovedStates.SelectMany(state => index.Page(state, null, limit)).Take(limit).ToList();
+        foreach (var pin in page)
+            Forget(pin.Cid, now);
+        return page.Count > 0;
+    }
+
+    /// <summary>Returns whether an operation for a CID is queued or running.</summary>
+    public bool IsBusy(Cid cid) => _byCid.ContainsKey(cid);
 
     /// <summary>Queues a failed or missing item again, also a failed unpin, which v1.1.6 cannot. Returns false if there is nothing to do.</summary>
     public bool Recover(Cid cid, DateTimeOffset now)
@@ -158,9 +203,13 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
             return;
         }
 
-        // A lost copy must not count. The check that becomes due retains it again if the IPFS daemon has a pin of another type.
-        if (pin is { State: TrackedPinState.Retained, IsDamaged: false } && !pin.IsSatisfiedBy(kind))
-            index.Replace(pin, pin with { State = TrackedPinState.Remote, MayBePinned = true, RetryAt = now });
+        // A retained copy counts only while it is pinned. The lookup that becomes due also finds a pin of another type.
+        if (pin is { State: TrackedPinState.Retained, IsDamaged: false } && pin.IsSatisfiedBy(kind) != pin.HasCopy)
+        {
+            Deletions.Void(cid);
+            index.Replace(pin, pin with { State = TrackedPinState.Remote, MayBePinned = true, MayBeLost = true, RetryAt = now });
+        }
+
         if (!pin.RequiresVerification)
             return;
         var state = pin.IsSatisfiedBy(kind) ? TrackedPinState.Pinned : TrackedPinState.UnexpectedlyUnpinned;
@@ -208,7 +257,8 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
     }
 
     /// <summary>The CIDs of active requests, without cancelled ones.</summary>
-    public IEnumerable<Cid> RunningCids => _running.Values.Where(o => !o.Cancelled && o.Kind != OperationType.Release).Select(o => o.Cid);
+    public IEnumerable<Cid> RunningCids => _running.Values
+        .Where(o => !o.Cancelled && o is { Kind: OperationType.Pin } or { Permit.Check.Kind: SpareKind.Removed }).Select(o => o.Cid);
 
     /// <summary>Time has passed: retries become due, cancelled requests are no longer waited for.</summary>
     public void Tick(DateTimeOffset now)
@@ -224,12 +274,8 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         // Without an IPFS daemon a retry would only fail again.
         foreach (var pin in IsDaemonAway || now < _retriesFrom ? [] : index.DueForRetry(now, 500))
         {
-            if (TryExtendGrace(pin, now))
-                continue;
-            if (pin.State == TrackedPinState.InGrace)
-                ReviewGrace(pin, now);
-            else if (pin is { State: TrackedPinState.Pinned, MaxDepth: 0 } && !_byCid.ContainsKey(pin.Cid))
-                EndNarrowing(pin, now);
+            if (pin.Spare is SpareKind.Removed or SpareKind.Narrowed)
+                Marks.OnDue(pin, now);
             else if (_byCid.ContainsKey(pin.Cid) || !Requeue(pin, now))
                 index.Replace(pin, pin with { RetryAt = pin.MayBePinned ? now + settings.Backoff(pin.Attempts) : null });
         }
@@ -269,7 +315,7 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
             if (!pin.InPinset || pin.Generation == Generation)
                 continue;
             if (_pinsetReplaced)
-                Forget(pin, now);
+                Forget(pin.Cid, now);
             else
                 Untrack(pin.Cid, now);
         }
@@ -280,12 +326,21 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         return null;
     }
 
-    private void Forget(TrackedPin pin, DateTimeOffset now)
+    /// <summary>Leaves an item in the IPFS daemon with the removed versions that it needs, because it was lost, not unpinned.</summary>
+    private void Forget(Cid item, DateTimeOffset now)
     {
-        _byCid.TryGetValue(pin.Cid, out var operation);
-        Cancel(operation, now);
-        index.Replace(pin, null);
-        ForgetEarlierVersions(pin);
+        var queued = new Stack<Cid>([item]);
+        while (queued.TryPop(out var cid))
+        {
+            if (!index.TryGet(cid, out var pin) || (cid != item && pin.InPinset))
+                continue;
+            Cancel(_byCid.GetValueOrDefault(cid), now);
+            Deletions.Void(cid);
+            index.Replace(pin, null);
+            foreach (var version in pin.NeededVersions)
+                queued.Push(version);
+        }
+
         StartNext(now);
     }
 
@@ -293,13 +348,17 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
     {
         var mayBeLost = (wanted.IsRenewed && before is not { HasCopy: true }) || Checks.MayBeLost(wanted, before, now);
         var row = Row(wanted, before, TrackedPinState.PinQueued, now) with { MayBeLost = mayBeLost };
+        var isNarrowed = row is { Kind: PinsetEntryType.Data, MaxDepth: 0 } && MayHaveRecursivePin(before);
+        if (isNarrowed)
+            row = row with { Stage = SpareStage.Due };
         if (before is null && wanted.IsListed)
         {
             index.Replace(null, WithStateOfCopy(row with { IsCheckUrgent = Checks.SpansRestart(row, now) }));
             return;
         }
 
-        if (operation is { Kind: OperationType.Pin })
+        if (operation is { Kind: OperationType.Pin }
+            && Invariant.Holds(before is { State: TrackedPinState.PinQueued }, "a pin operation has a queued row", wanted.Cid, _logger))
         {
             // Not queued again: only the options are swapped in. A running request that was sent with another depth is repeated.
             operation.RestartRequired = operation.Running && operation.StartedDepth != wanted.MaxDepth;
@@ -307,8 +366,12 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
             return;
         }
 
-        if (operation is null && TryBeginNarrowing(before, row, now))
+        if (operation is null && isNarrowed && before is { State: TrackedPinState.Pinned })
+        {
+            Marks.MarkNarrowed(before, row with { Since = before.Since }, now);
             return;
+        }
+
         if (operation is null && before is not null && IsUnchanged(before, wanted)
             && (InSnapshot || before.IsDamaged || IsReallocation(before, wanted)))
         {
@@ -325,6 +388,41 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         QueuePin(before, row, before is { State: TrackedPinState.PinError } ? before.Attempts : 0, now, wanted.Source);
     }
 
+    /// <summary>Tracks an item that is allocated to others, or a meta pin.</summary>
+    private void TrackNotHeld(PinsetEntry wanted, TrackedPin? before, Operation? operation, DateTimeOffset now)
+    {
+        var isMeta = wanted.Kind == PinsetEntryType.Meta;
+        if (!isMeta && before is null && wanted.PinUpdate is null && !_ending.ContainsKey(wanted.Cid) && !TryAcquireSingleRequest(now))
+        {
+            NoteOmitted(wanted.Sequence);
+            return;
+        }
+
+        // Shards hold all blocks of their file, and no peer would ever confirm the root for an earlier version that waits for it.
+        var row = isMeta
+            ? Row(wanted, before, TrackedPinState.Sharded, now) with { NeededVersions = [] }
+            : Row(wanted, before, TrackedPinState.Remote, now) with { MayBeLost = HasLostPin(before) };
+        Cancel(operation, now);
+
+        // An add may have pinned the content before it wrote the record again. A meta pin was never pinned.
+        var wasAbsent = before is { State: TrackedPinState.Remote or TrackedPinState.Sharded, MayBePinned: false };
+        if (!isMeta && operation is null && before is { HasCopy: true } && (before.MaxDepth != 0 || wanted.MaxDepth == 0))
+            Marks.MarkMoved(before, row);
+        else if (isMeta ? wasAbsent || before is null : wasAbsent && InSnapshot)
+            StoreOrOmit(before, row);
+        else
+            QueueLookup(before, row, now);
+    }
+
+    private static bool HasLostPin(TrackedPin? pin) => pin is { State: TrackedPinState.UnexpectedlyUnpinned }
+        or { State: TrackedPinState.Remote or TrackedPinState.Retained, MayBeLost: true };
+
+    private static bool MayHaveRecursivePin(TrackedPin? pin) => pin switch
+    {
+        { MaxDepth: 0 } => pin is { Spare: SpareKind.Narrowed } or { InPinset: true, Stage: SpareStage.Due },
+        _ => pin is { State: TrackedPinState.Pinned } or { InPinset: false },
+    };
+
     private static DateTimeOffset? Earlier(DateTimeOffset? a, DateTimeOffset? b) => a is null || b < a ? b ?? a : a;
 
     private static bool IsUnchanged(TrackedPin before, PinsetEntry wanted) =>
@@ -340,7 +438,7 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         Kind = wanted.Kind,
         MaxDepth = wanted.MaxDepth,
         PinUpdate = wanted.PinUpdate,
-        NeededVersions = GetNeededVersions(before, wanted.PinUpdate),
+        NeededVersions = index.GetNeededVersions(before, wanted.PinUpdate),
         Created = wanted.Created,
         Details = wanted.Details,
     }, before);

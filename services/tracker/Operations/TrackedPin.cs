@@ -1,3 +1,4 @@
+using Cluster.Tracker.Deletion;
 using Ipld;
 using FetchRoute = Cluster.Contracts.V1.FetchRoute;
 
@@ -6,6 +7,10 @@ namespace Cluster.Tracker.Operations;
 /// <summary>A row of the index: a CID that is allocated to this peer, or that its IPFS daemon may have.</summary>
 public sealed record TrackedPin
 {
+    /// <summary>The states of the items that are not <see cref="InPinset"/>.</summary>
+    public static IReadOnlyList<TrackedPinState> RemovedStates { get; } =
+        [TrackedPinState.InGrace, TrackedPinState.UnpinQueued, TrackedPinState.Deferred, TrackedPinState.UnpinError];
+
     public required Cid Cid { get; init; }
 
     /// <summary>Never <see cref="TrackedPinState.Pinning"/>, <see cref="TrackedPinState.Unpinning"/> or <see cref="TrackedPinState.Unpinned"/>.</summary>
@@ -70,7 +75,8 @@ public sealed record TrackedPin
     public bool MayBeLost { get; init; }
 
     /// <summary>Whether the item has a complete pin that is scrubbed, whole or damaged.</summary>
-    public bool HasCopy => State is TrackedPinState.Pinned or TrackedPinState.Retained || (State == TrackedPinState.PinError && IsDamaged);
+    public bool HasCopy => this is { State: TrackedPinState.Pinned } or { State: TrackedPinState.Retained, MayBeLost: false }
+        or { State: TrackedPinState.PinError, IsDamaged: true };
 
     /// <summary>Whether the copy is known to be damaged. The item is then never <see cref="TrackedPinState.Pinned"/>.</summary>
     public bool IsDamaged => Verification is { Damage.Length: > 0 };
@@ -80,7 +86,20 @@ public sealed record TrackedPin
 
     /// <summary>Whether the item is part of the pinset (and not only still to be unpinned).</summary>
     public bool InPinset =>
-        State is not (TrackedPinState.UnpinQueued or TrackedPinState.UnpinError or TrackedPinState.Superseded or TrackedPinState.InGrace);
+        State is not (TrackedPinState.UnpinQueued or TrackedPinState.UnpinError or TrackedPinState.Deferred or TrackedPinState.InGrace);
+
+    /// <summary>Why the copy is marked as spare; null if it is not.</summary>
+    public SpareKind? Spare => this switch
+    {
+        { InPinset: false } => SpareKind.Removed,
+        { State: TrackedPinState.Retained } => SpareKind.Moved,
+        { State: TrackedPinState.Pinned, MaxDepth: 0, RetryAt: not null } => SpareKind.Narrowed,
+        _ => null,
+    };
+
+    public SpareStage Stage { get; init; }
+
+    public bool IsInGrace => State == TrackedPinState.InGrace || (Spare == SpareKind.Narrowed && Stage == SpareStage.None);
 
     /// <summary>The earlier versions whose blocks this item may still need: the sources of all updates since it was last whole.</summary>
     public IReadOnlyList<Cid> NeededVersions { get; init; } = [];

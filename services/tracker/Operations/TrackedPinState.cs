@@ -26,11 +26,23 @@ public enum TrackedPinState : byte
     /// <summary>Allocated to others, and pinned here until they confirm their copies. Users see <see cref="Remote"/>.</summary>
     Retained = 11,
 
-    /// <summary>Removed from the pinset, and pinned here until the versions that update it are whole. Users see <see cref="Unpinned"/>.</summary>
-    Superseded = 12,
+    /// <summary>Removed from the pinset, and kept by the deletion rule for now. Users see <see cref="Unpinned"/>.</summary>
+    Deferred = 12,
 
     /// <summary>Removed from the pinset, and left in the IPFS daemon for a restore. Users see <see cref="Unpinned"/>.</summary>
     InGrace = 13,
+}
+
+/// <summary>How far a removed or narrowed copy is on its way to deletion. The numbers are stored.</summary>
+public enum SpareStage : byte
+{
+    None = 0,
+
+    /// <summary>Its grace is over. On a queued direct pin, it means that the IPFS daemon may still have a recursive one.</summary>
+    Due = 1,
+
+    /// <summary>It was purged, or its space is needed.</summary>
+    Urgent = 2,
 }
 
 /// <summary>Types of pinset entries.</summary>

@@ -30,7 +30,7 @@ public sealed class LoadObserver(PinTracker tracker, PinReconciler reconciler, T
         TrackerLog.Loading(logger, load.Read, load.Total);
 
         // No unpin starts during a snapshot, but a running one would outdate the listing.
-        if (!response.Reset || tracker.Counts is not { Unpinning: 0, Releasing: 0 })
+        if (!response.Reset || tracker.Counts.Unpinning > 0)
             return;
         using var deadline = new Deadline(ListingTimeout, timeProvider, cancellationToken);
         try

@@ -98,7 +98,7 @@ public sealed class PinReconciler(PinTracker tracker, ConnectorConnection link, 
                 }
                 else if (pin.State == TrackedPinState.Retained)
                 {
-                    if (has)
+                    if (has == pin.HasCopy)
                         continue;
                 }
                 else

@@ -17,6 +17,7 @@ public sealed class CopyApiService(PinTracker tracker, ConnectorConnection conne
     public override async Task<ConfirmCopiesResponse> ConfirmCopies(ConfirmCopiesRequest request, ServerCallContext context)
     {
         CopyLimits.ThrowIfTooMany(request.Copies.Count);
+        await tracker.Sequence.WaitAsync(request.Sequence, context.CancellationToken);
         var copies = request.Copies.Select(copy => (Cid: copy.Cid.ToCid(), copy.Direct)).ToList();
         var stop = request.Stop is { } terms
             ? new StopTerms(terms.AfterReleaseDelay, TimeSpan.FromSeconds(terms.WaitedSeconds)) { IsDrain = terms.Drain }

@@ -24,7 +24,7 @@ public static class CopyReportMapper
         var (state, error) = pin.State switch
         {
             TrackedPinState.Pinned => (CopyState.Good, string.Empty),
-            TrackedPinState.Retained => (CopyState.Retained, string.Empty),
+            TrackedPinState.Retained when pin.HasCopy => (CopyState.Retained, string.Empty),
             TrackedPinState.PinQueued => (CopyState.Waiting, pin.Error),
             TrackedPinState.PinError => (CopyState.Failed, pin.Error),
             TrackedPinState.UnexpectedlyUnpinned => (CopyState.Failed, "its IPFS daemon has lost the pin"),

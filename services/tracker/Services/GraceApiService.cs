@@ -1,6 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
-using Cluster.Tracker.Copies;
+using Cluster.Tracker.Deletion;
 using Grpc.Core;
 
 namespace Cluster.Tracker.Services;
@@ -13,7 +13,8 @@ public sealed class GraceApiService(PinTracker tracker, RemovedContent removed) 
     {
         CopyLimits.ThrowIfTooMany(request.Cids.Count);
         await tracker.Sequence.WaitAsync(request.Sequence, context.CancellationToken);
-        return new EndGraceResponse { Ended = (uint)tracker.Purge([.. request.Cids.Select(cid => cid.ToCid())]) };
+        var cids = request.Cids.Select(cid => cid.ToCid()).ToList();
+        return new EndGraceResponse { Ended = (uint)await removed.PurgeAsync(cids, context.CancellationToken) };
     }
 
     /// <inheritdoc/>

@@ -43,9 +43,9 @@ public sealed class KeptRootApiService(PinTracker tracker, PinReconciler reconci
         while (reader.MoveNext())
         {
             var pin = reader.Current;
-            var isDirect = pin.MaxDepth == 0;
+            var isDirect = pin is { MaxDepth: 0, Spare: not Deletion.SpareKind.Narrowed };
             var isMissing = pins.Has(pin.Cid, isDirect ? IpfsPinStatus.Direct : IpfsPinStatus.Recursive) == false;
-            if (KeepsBlocks(pin) && isMissing && pins.Satisfies(pin.Cid, pin.MaxDepth) != true)
+            if (KeepsBlocks(pin) && isMissing && pins.Satisfies(pin.Cid, isDirect ? 0 : -1) != true)
                 yield return isDirect ? Cid.CreateV1(Multicodec.Raw, pin.Cid.Multihash) : pin.Cid;
         }
     }

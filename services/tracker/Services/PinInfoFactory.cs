@@ -41,12 +41,12 @@ public sealed class PinInfoFactory(PinTracker tracker, ConnectorConnection link,
             info.MergeFrom(pin.Details.Span);
         info.Cid = cid.ToByteString();
         info.Status = StatusOf(view.State);
-        if (pin is { InPinset: false, State: not (TrackedPinState.Superseded or TrackedPinState.InGrace) })
+        if (pin is { InPinset: false, State: not (TrackedPinState.Deferred or TrackedPinState.InGrace) })
             info.Created = pin.Created.ToMessage();
 
         switch (view.State)
         {
-            case TrackedPinState.Unpinned or TrackedPinState.Superseded or TrackedPinState.InGrace:
+            case TrackedPinState.Unpinned or TrackedPinState.Deferred or TrackedPinState.InGrace:
                 info.Timestamp = time.GetUtcNow().ToMessage();
                 break;
             case TrackedPinState.Pinned or TrackedPinState.UnexpectedlyUnpinned:

@@ -6,6 +6,7 @@ using Cluster.Tracker.Operations;
 using Cluster.Tracker.Reconciliation;
 using Grpc.Core;
 using Ipld;
+using SpareReason = Cluster.Contracts.Api.V1.SpareReason;
 
 namespace Cluster.Tracker.Services;
 
@@ -71,6 +72,7 @@ public sealed class TrackerService(
     public override Task<QueueSizeResponse> QueueSize(Empty request, ServerCallContext context)
     {
         var counts = tracker.Counts;
+        var delayed = tracker.ListWaiting(TimeSpan.FromHours(1), SpareReason.Member, SpareReason.Upload);
         return Task.FromResult(new QueueSizeResponse
         {
             PinQueued = (ulong)(counts.PriorityQueued + counts.NormalQueued),
@@ -82,6 +84,7 @@ public sealed class TrackerService(
             UnpinErrors = (ulong)tracker.Count(TrackedPinState.UnpinError),
             UnexpectedlyUnpinned = (ulong)tracker.CountContent(TrackedPinState.UnexpectedlyUnpinned),
             Sequence = tracker.Sequence.Current,
+            PeersDelayingDeletion = { delayed.Select(static each => each.Obstacle.Peer).Where(static id => id.Length > 0).Distinct() },
         });
     }
 

@@ -119,9 +119,10 @@ public sealed class ReleaseTests : IAsyncLifetime
         var (local, other) = (_peers[0], _peers[1]);
         var calls = local.CreateCalls();
         var links = new IpfsLinkWorker(calls, local.Remote, null!, TimeProvider.System, NullLogger.Instance);
-        other.Serve(options, PeerHandler.ForCall(ConfirmationHandler.Method, new ConfirmationHandler(_tracker, links).HandleAsync));
+        var handler = new ConfirmationHandler(_tracker, other.Consensus, links, TimeProvider.System);
+        other.Serve(options, PeerHandler.ForCall(ConfirmationHandler.Method, handler.HandleAsync));
         var samples = local.Core.Create<SampleClient>(calls, local.Core.Create<FollowerSampler>(calls, options));
-        var client = new ConfirmationClient(calls, local.Remote, samples, TimeProvider.System);
+        var client = new ConfirmationClient(calls, local.Consensus, local.Remote, samples, TimeProvider.System);
         var service = new ReleaseApiService(calls, local.Consensus, options, local.Core.Daemon, client, links, TimeProvider.System);
         return Assert.Single(await service.FindObstaclesAsync([TestPeer.Cid(1)], CancellationToken.None));
     }

@@ -98,7 +98,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
     }
 
     [Fact]
-    public async Task Only_a_trusted_peer_gets_the_clock_as_big_endian_nanoseconds_before_the_position()
+    public async Task Every_peer_gets_the_clock_as_big_endian_nanoseconds_before_the_position()
     {
         var response = await server.ExchangeAsync(server.Trusted, "clock", Parse("00"));
         var time = DateTimeOffset.FromUnixTimeMilliseconds(BinaryPrimitives.ReadInt64BigEndian(response.AsSpan(1)) / 1_000_000);
@@ -106,7 +106,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
 
         // The position of an empty pinset is the length of its list of heads.
         Assert.Equal(Parse("0c 00000000"), response[..1].Concat(response[9..]));
-        await Assert.ThrowsAnyAsync<IOException>(() => server.ExchangeAsync(server.Untrusted, "clock", Parse("00")));
+        Assert.Equal(response[9..], (await server.ExchangeAsync(server.Untrusted, "clock", Parse("00")))[9..]);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Cluster.Consensus.Copies;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Tests.PeerRpc;
@@ -76,6 +77,21 @@ public sealed class MajorityClockTests
     [InlineData(-1, false)]
     public void A_jump_that_may_be_a_weekends_sleep_is_only_a_note(int hours, bool isNote) =>
         Assert.Equal(isNote, PeerNotices.DescribeClock(new(DateTimeOffset.UnixEpoch, TimeSpan.FromHours(hours)))?.IsNote);
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_round_names_the_member_whose_changes_it_could_not_merge(bool answers)
+    {
+        await using var peer = new TestPeer(
+            wrap: static inner => new FakePeersetConsensus(inner, Self) { Members = { Id(1) }, Trusted = { Id(1) } });
+        var clock = peer.Create<MajorityClock>(new FakeClockCalls(answers, [.. new byte[sizeof(long)], .. peer.Consensus.GetPosition()]));
+
+        var round = await peer.Create<RoundApiService>(clock).MakeRoundAsync(default);
+
+        Assert.Equal(answers, round.HasMajority);
+        Assert.Equal(answers ? [] : [Id(1)], round.Missing.Select(member => PeerId.FromBytes(member.Peer.Span)));
+    }
 
     private sealed class FakeClockCalls(bool isConnected, byte[] response) : FakePeerCalls
     {

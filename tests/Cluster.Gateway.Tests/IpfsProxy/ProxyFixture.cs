@@ -36,12 +36,16 @@ internal sealed class ProxyFixture : IAsyncDisposable
     public static async Task<ProxyFixture> StartAsync(
         Func<ReceivedRequest, IEnumerable<Step>?>? respond = null,
         Func<IpfsProxySection, IpfsProxySection>? configure = null,
-        IReadOnlyDictionary<string, string>? credentials = null)
+        IReadOnlyDictionary<string, string>? credentials = null,
+        bool forwardsOnlyReads = false)
     {
         var ipfs = new FakeIpfsDaemon(request => respond?.Invoke(request) ?? RespondAsKubo(request));
         FakePeer peer = await FakePeer.StartAsync();
         var section = new IpfsProxySection { NodeAddress = Multiaddr.Parse($"/ip4/127.0.0.1/tcp/{ipfs.Port}") };
-        var api = new IpfsProxyApi(peer.Client, configure?.Invoke(section) ?? section, NullLoggerFactory.Instance);
+        var api = new IpfsProxyApi(peer.Client, configure?.Invoke(section) ?? section, NullLoggerFactory.Instance)
+        {
+            ForwardsOnlyReads = forwardsOnlyReads,
+        };
         TestApiServer server = await TestApiServer.StartAsync(
             options => options with { Name = "ipfsproxy", Cors = null, Credentials = credentials, Fallback = api.ForwardAsync, Errors = new ProxyErrors() },
             null,

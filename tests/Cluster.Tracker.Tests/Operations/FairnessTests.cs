@@ -32,7 +32,7 @@ public class FairnessTests
         }
 
         var counts = bench.Tracker.Counts;
-        Assert.Equal((3, 3, 3), (counts.Pinning, counts.Unpinning, counts.Releasing));
+        Assert.Equal((3, 3, 3), (counts.Pinning, counts.Unpinning, counts.LookingUp));
         Assert.Equal((7, 7), (counts.PriorityQueued, counts.UnpinQueued));
     }
 

@@ -54,7 +54,7 @@ public sealed class GraceTests
         _peer.Untrack(1);
         _peer.Track(1, here);
         _peer.Complete(_peer.RequestOf(1), isPinned: true);
-        Assert.False(_peer.Tracker.Purge(CidOf(1), _peer.Now));
+        Assert.False(_peer.Tracker.Marks.Purge(CidOf(1)));
         _peer.Tick(Grace);
         Assert.Equal(expected, _peer.State(1));
     }
@@ -86,11 +86,11 @@ public sealed class GraceTests
         _peer.Fail(2);
         _peer.Untrack(1);
         _peer.Untrack(2);
-        Assert.True(_peer.Tracker.Purge(CidOf(1), _peer.Now));
-        _peer.RequestConfirmations(TrackedPinState.Superseded);
-        Assert.Equal(TrackedPinState.Superseded, _peer.State(1));
-        Assert.True(_peer.Tracker.Purge(CidOf(2), _peer.Now));
-        _peer.RequestConfirmations(TrackedPinState.Superseded);
+        Assert.True(_peer.Tracker.Marks.Purge(CidOf(1)));
+        _peer.RequestConfirmations();
+        Assert.Equal(TrackedPinState.Deferred, _peer.State(1));
+        Assert.True(_peer.Tracker.Marks.Purge(CidOf(2)));
+        _peer.RequestConfirmations();
         Assert.Equal((TrackedPinState.Unpinning, TrackedPinState.Unpinning), (_peer.State(1), _peer.State(2)));
     }
 

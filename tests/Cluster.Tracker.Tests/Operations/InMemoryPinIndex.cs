@@ -54,6 +54,10 @@ internal sealed class InMemoryPinIndex : IPinIndex
         _rows[cid] = after;
     }
 
+    public TimeSpan SpareTime { get; set; }
+
+    public TimeSpan GetSpareTime(Cid cid) => SpareTime;
+
     public long Count(TrackedPinState state) => _rows.Values.Count(r => r.State == state);
 
     public IReadOnlyList<TrackedPin> DueForRetry(DateTimeOffset now, int limit) =>

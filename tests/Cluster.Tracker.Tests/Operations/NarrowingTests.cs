@@ -1,3 +1,4 @@
+using Cluster.Tracker.Deletion;
 using Cluster.Tracker.Operations;
 using static Cluster.Tracker.Tests.Operations.OperationTrackerFixture;
 
@@ -28,7 +29,7 @@ public sealed class NarrowingTests
         Assert.Equal(TrackedPinState.Pinned, _peer.State(1));
 
         _peer.Tick(TimeSpan.FromSeconds(1));
-        Assert.True(Assert.IsType<StartPin>(Assert.Single(_peer.Requests).Value).ReplacesRecursive);
+        Assert.Equal(SpareKind.Narrowed, Assert.IsType<StartUnpin>(Assert.Single(_peer.Requests).Value).Permit.Check.Kind);
         _peer.Complete(1);
         _peer.Tick(Grace);
         Assert.Empty(_peer.Requests);
@@ -39,7 +40,7 @@ public sealed class NarrowingTests
     public void A_pin_that_becomes_recursive_again_is_not_replaced()
     {
         _peer.Track(1);
-        Assert.False(Assert.IsType<StartPin>(Assert.Single(_peer.Requests).Value).ReplacesRecursive);
+        Assert.IsType<StartPin>(Assert.Single(_peer.Requests).Value);
         _peer.Complete(1);
         _peer.Tick(Grace * 2);
         Assert.Empty(_peer.Requests);

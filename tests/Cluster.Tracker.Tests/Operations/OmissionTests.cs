@@ -54,6 +54,6 @@ public sealed class OmissionTests
         _peer.Complete(2);
         _peer.Track(2, here: false);
         _peer.Untrack(1, wasRemote: true);
-        Assert.Equal(TrackedPinState.Superseded, _peer.State(1));
+        Assert.Equal(TrackedPinState.Deferred, _peer.State(1));
     }
 }

@@ -211,7 +211,7 @@ public class OperationTests
         Assert.Equal((TrackedPinState.PinError, OperationTracker.QueueFullError), (bench.State(3), bench.View(3).Error));
         for (var i = 11; i <= 13; i++)
             bench.Untrack(i);
-        Assert.Equal((TrackedPinState.UnpinError, OperationTracker.QueueFullError), (bench.State(13), bench.View(13).Error));
+        Assert.Equal(TrackedPinState.UnpinQueued, bench.State(13));
         bench.Connect();
         bench.Tick(bench.Settings.Backoff(0));
         Assert.Equal(TrackedPinState.Pinning, bench.State(3));
@@ -231,18 +231,19 @@ public class OperationTests
     }
 
     [Fact]
-    public void Without_copy_before_release_a_pin_that_moves_away_is_unpinned_at_once()
+    public void A_failed_unpin_of_a_moved_copy_shows_its_error_and_is_repeated()
     {
-        var bench = new OperationTrackerFixture(new TrackerOptions { CopyBeforeRelease = false });
+        var bench = new OperationTrackerFixture();
         bench.Track(1);
         bench.Complete(1);
         bench.Track(1, here: false);
-        Assert.Equal(TrackedPinState.Remote, bench.State(1));
+        bench.Confirm(bench.RequestConfirmations());
         Assert.IsType<StartUnpin>(bench.Requests[bench.RequestOf(1)]);
         bench.Fail(1, "busy");
-        Assert.Equal((TrackedPinState.Remote, "busy"), (bench.State(1), bench.View(1).Error));
+        Assert.Equal((TrackedPinState.Retained, "busy"), (bench.State(1), bench.View(1).Error));
         Assert.False(bench.Recover(2));
         bench.Tick(bench.Settings.Backoff(1));
+        bench.Confirm(bench.RequestConfirmations());
         bench.Complete(1);
         Assert.Empty(bench.Index.Rows);
         Assert.Null(bench.Tracker.NextWake);

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Cluster.Tracker.Deletion;
 using Cluster.Tracker.Operations;
 using Ipld;
 
@@ -30,6 +31,9 @@ internal sealed class OperationTrackerFixture
 
     /// <summary>Requests that the connector has and that have not ended.</summary>
     public Dictionary<ulong, TrackerCommand> Requests { get; } = [];
+
+    /// <summary>The result of the rounds that <see cref="Take"/> makes for new marks. With null, the test runs the checks itself.</summary>
+    public Round? Round { get; set; } = new([], HasMajority: true);
 
     public HashSet<ulong> Cancelled { get; } = [];
 
@@ -76,18 +80,28 @@ internal sealed class OperationTrackerFixture
         Take();
     }
 
-    public IReadOnlyList<Cid> RequestConfirmations(TrackedPinState state = TrackedPinState.Retained)
+    /// <summary>Reviews all waiting copies, and begins the checks that need confirmations.</summary>
+    public IReadOnlyList<DeletionCheck> RequestConfirmations()
     {
-        var cids = Tracker.RequestConfirmations(state, null, int.MaxValue, Now).Cids;
+        foreach (var row in Index.Rows.Where(row => row.Spare is not null))
+            Tracker.Deletions.Enqueue(row.Cid);
         Take();
-        return cids;
+        return Tracker.Deletions.Begin(Tracker.Deletions.Moves, Now);
     }
 
-    public void Confirm(IEnumerable<Cid> cids)
+    public void Confirm(IReadOnlyList<DeletionCheck> checks)
     {
-        foreach (var cid in cids)
-            Tracker.Confirmed(cid, Now);
+        var confirmations = checks.ToDictionary(check => check.Cid, _ => (string?)null);
+        Tracker.Deletions.Conclude(checks, Find(checks) with { Confirmations = confirmations }, Now);
         Take();
+    }
+
+    /// <summary>Returns the findings of a pinset that agrees with the marks.</summary>
+    public Findings Find(IEnumerable<DeletionCheck> checks)
+    {
+        var records = checks.Where(check => check.Kind != SpareKind.Removed)
+            .Select(check => (check.Kind == SpareKind.Moved ? Wanted(0, here: false) : Wanted(0, depth: 0)) with { Cid = check.Cid });
+        return new(records.ToDictionary(record => record.Cid)) { Round = Round };
     }
 
     public void Untrack(int number, bool wasRemote = false)
@@ -138,6 +152,8 @@ internal sealed class OperationTrackerFixture
         Tracker = new OperationTracker(Index, Settings, Tracker.Generation);
         Pass(TimeSpan.Zero);
         Tracker.Load(Now);
+        foreach (var row in Index.Rows)
+            Tracker.Deletions.Enqueue(row.Cid);
         Tracker.Connected(Now);
         Take();
     }
@@ -172,6 +188,8 @@ internal sealed class OperationTrackerFixture
 
     public void Take()
     {
+        while (Round is not null && Tracker.Deletions.Begin(Tracker.Deletions.Removals, Now) is [_, ..] checks)
+            Tracker.Deletions.Conclude(checks, Find(checks), Now);
         foreach (var action in Tracker.DequeueCommands())
         {
             if (action is CancelOperation)

@@ -1,3 +1,4 @@
+using Cluster.Tracker.Deletion;
 using Cluster.Tracker.Operations;
 using static Cluster.Tracker.Tests.Operations.OperationTrackerFixture;
 
@@ -37,7 +38,7 @@ public sealed class RetentionTests
     public void A_copy_that_an_upload_keeps_is_retained_until_it_is_confirmed_again()
     {
         _peer.Confirm(_peer.RequestConfirmations());
-        Assert.True(Assert.IsType<StartUnpin>(Assert.Single(_peer.Requests).Value).IsRelease);
+        Assert.Equal(SpareKind.Moved, Assert.IsType<StartUnpin>(Assert.Single(_peer.Requests).Value).Permit.Check.Kind);
         _peer.Complete(_peer.RequestOf(1), isPinned: true);
         Assert.Equal(TrackedPinState.Retained, _peer.State(1));
         Assert.Empty(_peer.Requests);
@@ -63,7 +64,7 @@ public sealed class RetentionTests
     public void An_unpin_releases_a_copy()
     {
         _peer.Untrack(1);
-        Assert.False(Assert.IsType<StartUnpin>(Assert.Single(_peer.Requests).Value).IsRelease);
+        Assert.Equal(SpareKind.Removed, Assert.IsType<StartUnpin>(Assert.Single(_peer.Requests).Value).Permit.Check.Kind);
     }
 
     [Theory]
@@ -90,7 +91,7 @@ public sealed class RetentionTests
     {
         _peer.Disconnect();
         var requested = _peer.RequestConfirmations();
-        Assert.Equal([CidOf(1)], requested);
+        Assert.Equal([CidOf(1)], requested.Select(check => check.Cid));
         if (isReleaseQueued)
             _peer.Confirm(requested);
         if (cause == "write")
@@ -112,7 +113,7 @@ public sealed class RetentionTests
         Assert.Empty(_peer.RequestConfirmations());
         _peer.Tick(_peer.Settings.PinRecoverInterval);
         Assert.Empty(_peer.Requests);
-        Assert.Equal([CidOf(1)], _peer.RequestConfirmations());
+        Assert.Equal([CidOf(1)], _peer.RequestConfirmations().Select(check => check.Cid));
     }
 
     [Fact]

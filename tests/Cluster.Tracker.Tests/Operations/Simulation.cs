@@ -1,3 +1,4 @@
+using Cluster.Tracker.Deletion;
 using Cluster.Tracker.Operations;
 using Ipld;
 
@@ -118,7 +119,6 @@ internal sealed class Simulation
     private void ConfirmCopies()
     {
         _bench.Confirm(_bench.RequestConfirmations());
-        _bench.Confirm(_bench.RequestConfirmations(TrackedPinState.Superseded));
     }
 
     private void Change()
@@ -258,7 +258,9 @@ internal sealed class Simulation
     {
         if (action is StartCheck)
             return;
-        if (action is not StartPin pin)
+        if (action is StartUnpin { Permit.Check.Kind: SpareKind.Narrowed } narrowing)
+            _daemon[narrowing.Cid] = IpfsPinStatus.Direct;
+        else if (action is not StartPin pin)
             _daemon.Remove(OperationTrackerFixture.CidOf(action));
         else if (_daemon.GetValueOrDefault(pin.Pin.Cid) != IpfsPinStatus.Recursive)
             _daemon[pin.Pin.Cid] = pin.Pin.MaxDepth == 0 ? IpfsPinStatus.Direct : IpfsPinStatus.Recursive;
@@ -270,8 +272,8 @@ internal sealed class Simulation
         var counts = _bench.Tracker.Counts;
         Assert.InRange(counts.Pinning, 0, limit + _bench.Settings.MaxStalledPins + limit);
         Assert.InRange(counts.Unpinning, 0, limit);
-        Assert.InRange(counts.Releasing, 0, limit);
-        Assert.Equal(_bench.Requests.Count, counts.Pinning + counts.Unpinning + counts.Releasing);
+        Assert.InRange(counts.LookingUp, 0, limit);
+        Assert.Equal(_bench.Requests.Count, counts.Pinning + counts.Unpinning + counts.LookingUp);
         Assert.True(counts is { PriorityQueued: >= 0, NormalQueued: >= 0, UnpinQueued: >= 0 });
         // At most one request per CID: a pin and an unpin must not run concurrently in the IPFS daemon.
         Assert.Equal(_bench.Requests.Count, _bench.Requests.Values.Select(OperationTrackerFixture.CidOf).Distinct().Count());

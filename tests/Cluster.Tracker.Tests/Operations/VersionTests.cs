@@ -21,7 +21,7 @@ public sealed class VersionTests
     {
         _peer.Restart();
         _peer.Track(2);
-        Assert.Equal(TrackedPinState.Superseded, Review(1));
+        Assert.Equal(TrackedPinState.Deferred, Review(1));
         _peer.Complete(2);
         Assert.Equal(TrackedPinState.Unpinning, _peer.State(1));
     }
@@ -31,7 +31,7 @@ public sealed class VersionTests
     {
         _peer.Update(2, 3);
         _peer.Untrack(2);
-        Assert.Equal(TrackedPinState.Superseded, Review(1));
+        Assert.Equal(TrackedPinState.Deferred, Review(1));
         _peer.Complete(3);
         Assert.Equal((TrackedPinState.Unpinning, TrackedPinState.Unpinning), (_peer.State(1), _peer.State(2)));
     }
@@ -43,7 +43,7 @@ public sealed class VersionTests
         _peer.Complete(3);
         _peer.Update(3, 2);
         _peer.Untrack(3);
-        Assert.Equal((TrackedPinState.Superseded, TrackedPinState.Superseded), (Review(1), Review(3)));
+        Assert.Equal((TrackedPinState.Deferred, TrackedPinState.Deferred), (Review(1), Review(3)));
         _peer.Complete(2);
         Assert.Equal((TrackedPinState.Unpinning, TrackedPinState.Unpinning), (_peer.State(1), _peer.State(3)));
     }
@@ -53,7 +53,7 @@ public sealed class VersionTests
     {
         _peer.Update(1, 3);
         _peer.Complete(3);
-        Assert.Equal(TrackedPinState.Superseded, Review(1));
+        Assert.Equal(TrackedPinState.Deferred, Review(1));
     }
 
     [Fact]
@@ -61,8 +61,8 @@ public sealed class VersionTests
     {
         _peer.Update(1, 2, here: false);
         _peer.Complete(2);
-        var requested = _peer.RequestConfirmations(TrackedPinState.Superseded);
-        Assert.Equal([CidOf(2)], requested);
+        var requested = _peer.RequestConfirmations();
+        Assert.Equal([CidOf(2)], requested.Select(check => check.Cid));
         Assert.Empty(_peer.Requests);
         _peer.Confirm(requested);
         Assert.Equal(TrackedPinState.Unpinning, _peer.State(1));
@@ -96,7 +96,7 @@ public sealed class VersionTests
 
     private TrackedPinState Review(int number)
     {
-        Assert.Empty(_peer.RequestConfirmations(TrackedPinState.Superseded));
+        Assert.Empty(_peer.RequestConfirmations());
         return _peer.State(number);
     }
 }

@@ -88,7 +88,7 @@ public sealed class EarlyGraceEndTests
         await fixture.UntilAsync(next, TrackerStatus.PinError);
         fixture.State.Remove(old);
         await fixture.UntilAsync(old, TrackerStatus.Unpinned);
-        Assert.False(fixture.Tracker.CanReclaim(old));
+        Assert.False(fixture.Tracker.Read(core => core.Marks.CanReclaim(old)));
 
         fixture.Connector.Failing.Clear();
         fixture.State.Remove(next);

@@ -76,7 +76,7 @@ internal sealed class FakeState : Contracts.V1.State.StateBase
         lock (_lock)
         {
             var cids = request.Cids.Select(cid => Cid.FromBytes(cid.Span)).Where(cid => _pins.ContainsKey(cid) && _written[cid] >= request.MinSequence);
-            return Task.FromResult(new StateGetResponse { Pins = { cids.Select(cid => _pins[cid]) } });
+            return Task.FromResult(new StateGetResponse { Sequence = Sequence, Pins = { cids.Select(cid => _pins[cid]) } });
         }
     }
 

@@ -53,7 +53,9 @@ internal sealed class TrackerFixture : IAsyncDisposable
 
     public PinTracker Tracker => _parts!.Tracker;
 
-    public Cluster.Tracker.Copies.RemovedContent Removed => _parts!.Removed;
+    public Deletion.RemovedContent Removed => _parts!.Removed;
+
+    public Deletion.SpareApiService Spare => _parts!.Spare;
 
     /// <summary>Whether the tracker knows that the IPFS daemon is away.</summary>
     public bool IsDaemonAway => _parts!.IsDaemonAway;

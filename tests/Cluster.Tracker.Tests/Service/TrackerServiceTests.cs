@@ -51,6 +51,7 @@ public class TrackerServiceTests
     public async Task A_failing_remote_unpin_stays_remote()
     {
         await using var house = await TrackerFixture.OpenInStillTimeAsync(new TrackerOptions { CopyBeforeRelease = false });
+        house.Connector.Pins[C(1)] = DaemonPin.Recursive;
         house.Connector.Failing[C(1)] = "no";
         house.State.Put(FakeState.PinOf(C(1), allocations: TrackerFixture.Other));
         await TrackerFixture.UntilAsync(() => house.Connector.Unpinned.Contains(C(1)) && house.Tracker.View(C(1)).Error.Length > 0);

@@ -189,6 +189,18 @@ public static class ConfigurationLoader
             UnreadSettings = [.. UnreadSettings.FindKeys(root), .. UnreadSettings.FindVariables(configurationContext.Environment.Keys)],
             Present = components.Keys.Select(key => $"{key.Item1}.{key.Item2}").Where(known.Contains).ToHashSet(StringComparer.Ordinal),
         };
+
+        // Whoever publishes the source could turn the retention off again, so it would protect nothing.
+        if (source is not null && configuration.Replicas.MinRetention != GoDuration.Zero)
+        {
+            const string Warning = "replicas.min_retention is ignored in a downloaded configuration; set CLUSTER_REPLICAS_MINRETENTION";
+            configuration = configuration with
+            {
+                Replicas = configuration.Replicas with { MinRetention = GoDuration.Zero },
+                Log = [.. configuration.Log, new("WARN", "config", Warning)],
+            };
+        }
+
         return ApplyEnvironment(configuration, configurationContext);
     }
 

@@ -34,6 +34,9 @@ public sealed class KnownMembers
     /// <summary>For each remembered peer, the timestamp from which its silence is measured.</summary>
     private Dictionary<PeerId, long>? _silentSince;
 
+    /// <summary>Since when a majority has been without each member, including those that only allocations name.</summary>
+    private volatile Dictionary<PeerId, long> _absentSince = [];
+
     public KnownMembers(IConsensus consensus, TimeProvider timeProvider)
     {
         _consensus = consensus;
@@ -66,9 +69,15 @@ public sealed class KnownMembers
                 Forget(remembered, remembered.Keys.Where(peer => _timeProvider.GetElapsedTime(remembered[peer]) >= SilenceTtl));
             else
                 Remember(remembered, remembered.Keys);
+            _absentSince = (quorum.IsReachedBy(present) ? quorum.Members.Except(present) : [])
+                .ToDictionary(static peer => peer, peer => _absentSince.GetValueOrDefault(peer, _timeProvider.GetTimestamp()));
             return quorum;
         }
     }
+
+    /// <summary>Returns for how long a majority has been without the pings of a member, during this run of the local peer.</summary>
+    public TimeSpan GetAbsence(PeerId peer) =>
+        _absentSince.TryGetValue(peer, out var since) ? _timeProvider.GetElapsedTime(since) : default;
 
     /// <summary>Returns the standing of the local peer while it is in touch with the given peers, which include itself.</summary>
     /// <remarks>In Raft mode no write succeeds without a majority, so a plan may assume one.</remarks>

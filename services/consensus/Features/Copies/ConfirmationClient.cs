@@ -1,17 +1,19 @@
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.PeerCalls;
+using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Hosting.Workers;
 using Cluster.Model;
+using Google.Protobuf;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Copies;
 
 /// <summary>Requests confirmations of copies from a peer, which may be the local one. Thread-safe.</summary>
-public sealed class ConfirmationClient(IPeerCalls calls, IRemotePeers peers, SampleClient samples, TimeProvider timeProvider)
-    : ICopyConfirmer
+public sealed class ConfirmationClient(
+    IPeerCalls calls, IConsensus consensus, IRemotePeers peers, SampleClient samples, TimeProvider timeProvider) : ICopyConfirmer
 {
     private const int MaxConcurrentStatuses = 8;
 
@@ -56,6 +58,8 @@ public sealed class ConfirmationClient(IPeerCalls calls, IRemotePeers peers, Sam
     {
         var request = CreateRequest(pins);
         request.Stop = stop;
+        if (stop is null)
+            request.Position = ByteString.CopyFrom(consensus.GetPosition());
         var result = await calls.CallAsync(peer, ConfirmationHandler.Method, request, cancellationToken);
         if (result.Error?.Kind == PeerFailure.Unsupported)
             return await RequestStatusesAsync(peer, pins, cancellationToken);

@@ -1,4 +1,6 @@
+using Cluster.Consensus.Census;
 using Cluster.Consensus.PeerCalls;
+using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Grpc.Core;
 using Libp2p;
@@ -7,7 +9,8 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Copies;
 
 /// <summary>Has the local tracker confirm its copies for a peer that is about to release or move its own. Thread-safe.</summary>
-public sealed class ConfirmationHandler(V1.CopyService.CopyServiceClient tracker, IpfsLinkWorker links)
+public sealed class ConfirmationHandler(
+    V1.CopyService.CopyServiceClient tracker, IConsensus consensus, IpfsLinkWorker links, TimeProvider timeProvider)
 {
     private const string NotTrusted = "it does not trust this peer";
 
@@ -28,6 +31,16 @@ public sealed class ConfirmationHandler(V1.CopyService.CopyServiceClient tracker
     public async Task<V1.ConfirmCopiesResponse> HandleAsync(
         PeerId caller, V1.ConfirmCopiesRequest request, CancellationToken cancellationToken)
     {
+        // A peer that is behind could confirm a copy which a change that the caller knows has already made spare.
+        request.Sequence = 0;
+        if (!request.Position.IsEmpty)
+        {
+            if (!await consensus.TryReachAsync(request.Position.Memory, timeProvider, cancellationToken))
+                return Reject(request, "its pinset is behind");
+            using var snapshot = consensus.State.CreateSnapshot();
+            request.Sequence = snapshot.Totals.Sequence;
+        }
+
         try
         {
             var response = await tracker.ConfirmCopiesAsync(request, cancellationToken: cancellationToken);

@@ -10,7 +10,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Copies;
 
 /// <summary>The handlers of <see cref="CopyService"/>.</summary>
-internal sealed class CopyApiService(CopyQueries copies, ClusterScrubApiService scrubs, IConsensus consensus)
+internal sealed class CopyApiService(CopyQueries copies, ClusterScrubApiService scrubs, SpareReporter spare, IConsensus consensus)
     : CopyService.CopyServiceBase
 {
     public override Task<CountCopiesResponse> CountCopies(CountCopiesRequest request, ServerCallContext context) =>
@@ -57,6 +57,9 @@ internal sealed class CopyApiService(CopyQueries copies, ClusterScrubApiService 
 
     public override async Task<CountedPin> GetCopies(GetCopiesRequest request, ServerCallContext context) =>
         copies.ToApi(await copies.GetAsync(await ChooseCidAsync(request.Cid, context), context.CancellationToken)).Single();
+
+    public override Task<CountSpareCopiesResponse> CountSpareCopies(CountSpareCopiesRequest request, ServerCallContext context) =>
+        spare.CountAsync(request.ListCids, context.CancellationToken);
 
     public override Task<ScrubReport> StartScrub(StartScrubRequest request, ServerCallContext context) =>
         ScrubAsync(request.Cid, request.Peer, start: true, context);

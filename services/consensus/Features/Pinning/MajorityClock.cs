@@ -28,6 +28,9 @@ public sealed class MajorityClock(
         Request = FrameCodec.Bytes,
         Response = FrameCodec.Bytes,
         MaxStreamsPerPeer = 4,
+
+        // A peer that is not trusted needs rounds too, and the position says no more than the heads that are broadcast.
+        Access = PeerAccess.Anyone,
         Timeout = TimeSpan.FromSeconds(5),
     };
 
@@ -37,9 +40,7 @@ public sealed class MajorityClock(
     /// <inheritdoc/>
     public async Task<GoTime?> GetAgreedTimeAsync(CancellationToken cancellationToken)
     {
-        var quorum = AddConnectedDrainingPeers(await known.GetQuorumAsync(cancellationToken));
-        var pinging = metrics.Latest("ping").Select(ping => ping.Peer).ToHashSet();
-        PeerId[] asked = [.. quorum.Members.Where(peer => peer == calls.LocalPeer || pinging.Contains(peer) || calls.IsConnected(peer))];
+        var (quorum, asked, pinging) = await FindMembersAsync(cancellationToken);
         if (!quorum.IsReachedBy(asked))
             return null;
 
@@ -50,6 +51,14 @@ public sealed class MajorityClock(
         // In falling order, every time is one that all the clocks before it have reached.
         var times = votes.OfType<long>().OrderDescending().ToArray();
         return times.Length >= quorum.Size ? GoTime.FromUnix(0, times[quorum.Size - 1]) : null;
+    }
+
+    /// <summary>Merges the present changes of the known members, and returns those for which that has succeeded.</summary>
+    public async Task<(Quorum Quorum, IReadOnlyList<PeerId> Merged)> MergeAllAsync(CancellationToken cancellationToken)
+    {
+        var (quorum, asked, pinging) = await FindMembersAsync(cancellationToken);
+        var votes = await Task.WhenAll(asked.Select(peer => ReadClockAsync(peer, pinging.Contains(peer), cancellationToken)));
+        return (quorum, [.. asked.Where((_, i) => votes[i] is not null)]);
     }
 
     /// <summary>
@@ -73,6 +82,15 @@ public sealed class MajorityClock(
         var time = new byte[sizeof(long)];
         BinaryPrimitives.WriteInt64BigEndian(time, LocalVote);
         return Task.FromResult<byte[]>([.. time, .. consensus.GetPosition()]);
+    }
+
+    /// <summary>A member without pings and without a connection is not asked, because a dial would take long.</summary>
+    private async Task<(Quorum Quorum, PeerId[] Asked, HashSet<PeerId> Pinging)> FindMembersAsync(CancellationToken cancellationToken)
+    {
+        var quorum = AddConnectedDrainingPeers(await known.GetQuorumAsync(cancellationToken));
+        var pinging = metrics.Latest("ping").Select(ping => ping.Peer).ToHashSet();
+        PeerId[] asked = [.. quorum.Members.Where(peer => peer == calls.LocalPeer || pinging.Contains(peer) || calls.IsConnected(peer))];
+        return (quorum, asked, pinging);
     }
 
     /// <summary>

@@ -13,7 +13,7 @@ namespace Cluster.Consensus.Undo;
 /// <summary>Both sides of a purge: each peer ends the grace of a removed pin and forgets its record. Thread-safe.</summary>
 public sealed class PinPurger(
     IPeerCalls calls, IConsensus consensus, RemovedPinReader reader, PinPlanner planner, V1.GraceService.GraceServiceClient tracker,
-    TimeProvider timeProvider)
+    ClusterOptions options, TimeProvider timeProvider)
 {
     private const string NotTrusted = "it does not trust the contacted peer";
 
@@ -102,6 +102,10 @@ public sealed class PinPurger(
 
     private async Task<V1.EndGraceResponse> EndGraceAsync(V1.EndGraceRequest request, CancellationToken cancellationToken)
     {
+        // The error also keeps the records, which a restore needs.
+        if (options.MinRetention > TimeSpan.Zero)
+            return new V1.EndGraceResponse { Error = "it keeps removed content for replicas.min_retention" };
+
         // Lookups see a removal before the published totals do.
         using (var snapshot = consensus.State.CreateSnapshot())
             request.Sequence = snapshot.Totals.Sequence;

@@ -14,6 +14,7 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
         new("scrub_interval", SettingKind.Text),
         new("scrub_bytes_per_second", SettingKind.Integer),
         new("unpin_history", SettingKind.Text),
+        new("min_retention", SettingKind.Text),
         new("unpin_grace", SettingKind.Text),
         new("gc_interval", SettingKind.Text),
     ]);
@@ -47,6 +48,9 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
     /// <summary>Time for which the record of a removed pin can be restored.</summary>
     public GoDuration UnpinHistory { get; init; } = GoDuration.FromHours(168);
 
+    /// <summary>Running time for which this peer keeps every removed or moved copy, whatever the cluster says.</summary>
+    public GoDuration MinRetention { get; init; }
+
     /// <summary>Time for which the content of a removed pin stays pinned in the IPFS daemon.</summary>
     public GoDuration UnpinGrace { get; init; }
 
@@ -57,7 +61,7 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
     public GoDuration GcInterval { get; init; }
 
     /// <summary>Time for which removed records are kept: content in its grace needs its record too.</summary>
-    public TimeSpan HistoryTtl => (UnpinHistory > UnpinGrace ? UnpinHistory : UnpinGrace).ToTimeSpan();
+    public TimeSpan HistoryTtl => (UnpinHistory > UnpinGrace ? UnpinHistory : UnpinGrace).ToTimeSpan() + MinRetention.ToTimeSpan();
 
     static ReplicasSection ISection<ReplicasSection>.CreateDefault(LoadingContext context) => new();
 
@@ -74,6 +78,7 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
             ScrubInterval = raw.Duration("scrub_interval", "replicas", ScrubInterval),
             ScrubBytesPerSecond = raw["scrub_bytes_per_second"] as long? ?? ScrubBytesPerSecond,
             UnpinHistory = raw.Duration("unpin_history", "replicas", UnpinHistory),
+            MinRetention = raw.Duration("min_retention", "replicas", MinRetention),
             UnpinGrace = raw.Duration("unpin_grace", "replicas", UnpinGrace),
             GcInterval = raw.Duration("gc_interval", "replicas", GcInterval),
         };
@@ -83,6 +88,8 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
             throw new ConfigurationException("replicas.concurrent_moves is out of range; use 1 to 1024");
         if (section.UnpinHistory < GoDuration.Zero)
             throw new ConfigurationException("replicas.unpin_history is negative; use 0s or more");
+        if (section.MinRetention < GoDuration.Zero)
+            throw new ConfigurationException("replicas.min_retention is negative; use 0s or more");
         if (section.UnpinGrace < GoDuration.Zero)
             throw new ConfigurationException("replicas.unpin_grace is negative; use 0s or more");
         if (section.GcInterval < GoDuration.Zero)
@@ -107,6 +114,7 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
         ["scrub_interval"] = ScrubInterval.ToString(),
         ["scrub_bytes_per_second"] = ScrubBytesPerSecond,
         ["unpin_history"] = UnpinHistory.ToString(),
+        ["min_retention"] = MinRetention.ToString(),
         ["unpin_grace"] = UnpinGrace.ToString(),
         ["gc_interval"] = GcInterval.ToString(),
     };

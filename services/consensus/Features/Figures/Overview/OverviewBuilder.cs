@@ -59,6 +59,7 @@ internal sealed class OverviewBuilder(
             overview.Problems.Add(ProblemFinder.DescribeUnjoined(figures.UnjoinedAddresses));
         if (figures.ExpiryObstacle.Length > 0)
             overview.Problems.Add(ProblemFinder.DescribeWaitingExpiry(figures.ExpiryObstacle));
+        overview.Problems.Add(ProblemFinder.FindWaitingDeletions(figures.Peers, peers));
         if (figures.Backup is not null)
         {
             overview.Backup = BackupJudge.ToStatus(figures.Backup, timeProvider.GetUtcNow());

@@ -41,6 +41,19 @@ internal static class ProblemFinder
     /// <summary>Returns the problem of expired pins that wait for a majority.</summary>
     public static Problem DescribeWaitingExpiry(string obstacle) => Create(ProblemType.ExpiryWaits, null, 0, $"{obstacle}");
 
+    /// <summary>Returns a problem for each peer that has been holding up the deletions of others for an hour.</summary>
+    public static IEnumerable<Problem> FindWaitingDeletions(IEnumerable<Contracts.V1.PeerFigures> figures, IEnumerable<Peer> peers)
+    {
+        const int MaxProblems = 20;
+        var ids = figures.SelectMany(static each => each.Counts?.Queue?.PeersDelayingDeletion ?? []).Distinct();
+        foreach (var id in ids.Where(static id => Libp2p.PeerId.TryParse(id, out _, out _)).Take(MaxProblems))
+        {
+            var peer = peers.FirstOrDefault(each => each.Id == id) ?? new Peer { Id = id };
+            var advice = $"Start it, or run \"ipfs-cluster-ctl peers drain {id}\" if it is gone for good.";
+            yield return Create(ProblemType.DeletionWaits, peer, 0, $"Removed content stays until {GetName(peer)} answers. {advice}");
+        }
+    }
+
     /// <summary>Returns a problem for each peer whose automatic garbage collection is held up.</summary>
     public static IEnumerable<Problem> FindWaitingCollections(IEnumerable<Contracts.V1.PeerFigures> peers)
     {

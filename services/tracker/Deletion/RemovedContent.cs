@@ -6,9 +6,9 @@ using Cluster.Tracker.Operations;
 using Grpc.Core;
 using Ipld;
 
-namespace Cluster.Tracker.Copies;
+namespace Cluster.Tracker.Deletion;
 
-/// <summary>The content that this peer keeps for <c>replicas.unpin_grace</c>, as a source of space. Thread-safe.</summary>
+/// <summary>The content that this peer keeps after its removal, as a source of space. Thread-safe.</summary>
 public sealed class RemovedContent(
     PinTracker tracker, Connector.ConnectorClient connector, ConnectorConnection connection, TimeProvider timeProvider)
 {
@@ -16,6 +16,8 @@ public sealed class RemovedContent(
     private const int PageSize = 500;
     private const int MaxListed = 100_000;
 
+    private static readonly TimeSpan PurgeTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PurgePollInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan MeasureTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>The time that one listing may spend on requests to the IPFS daemon. The next one measures further items.</summary>
@@ -23,6 +25,19 @@ public sealed class RemovedContent(
 
     /// <summary>The sizes that were requested from the IPFS daemon, for the items of the last listing.</summary>
     private volatile Dictionary<Measurement, long> _measured = [];
+
+    /// <summary>Purges items, and returns how many were kept. It waits briefly, because a garbage collection usually follows.</summary>
+    public async Task<int> PurgeAsync(IReadOnlyList<Cid> cids, CancellationToken cancellationToken)
+    {
+        var (started, kept) = (timeProvider.GetTimestamp(), tracker.Apply((core, _) => cids.Count(core.Marks.Purge)));
+        while (timeProvider.GetElapsedTime(started) < PurgeTimeout
+            && cids.Any(cid => tracker.View(cid).Pin is { State: TrackedPinState.UnpinQueued }))
+        {
+            await Task.Delay(PurgePollInterval, timeProvider, cancellationToken);
+        }
+
+        return kept;
+    }
 
     /// <summary>Returns the sum of the sizes, or any sum that is enough.</summary>
     /// <param name="enough">The sum at which counting stops.</param>
@@ -41,7 +56,7 @@ public sealed class RemovedContent(
     public async Task<(long Count, long Bytes)> EndOldestAsync(long bytes, long repoSize, CancellationToken cancellationToken)
     {
         var needed = DropSurplus(await ListOldestAsync(bytes, repoSize, cancellationToken), bytes);
-        var count = needed.Chunk(PageSize).Sum(page => (long)tracker.Reclaim([.. page.Select(static item => item.Cid)]));
+        var count = needed.Chunk(PageSize).Sum(page => tracker.Apply((core, _) => page.LongCount(item => core.Marks.Reclaim(item.Cid))));
         return (count, needed.Sum(static item => item.Bytes));
     }
 
@@ -63,12 +78,14 @@ public sealed class RemovedContent(
 
     private async Task<List<Item>> ListOldestAsync(long enough, long repoSize, CancellationToken cancellationToken)
     {
-        var (started, estimate) = (timeProvider.GetTimestamp(), tracker.EstimateSize(repoSize));
+        // An item that cannot be measured is taken to have an equal share of the repository.
+        var (started, estimate) = (timeProvider.GetTimestamp(), Math.Max(1, repoSize / Math.Max(1, tracker.Total)));
         var (earlier, measured) = (_measured, new Dictionary<Measurement, long>());
         var ipfsUpSince = connection.Health?.Since?.ToDateTimeOffset();
         var items = new List<Item>();
         long sum = 0;
-        foreach (var pin in ReadOldest().Take(MaxListed).TakeWhile(_ => sum < enough))
+        var removed = ListReclaimable(TrackedPinState.Deferred).Concat(ListReclaimable(TrackedPinState.InGrace));
+        foreach (var pin in removed.Take(MaxListed).TakeWhile(_ => sum < enough))
         {
             // A stated size is chosen by the author of the content.
             var bytes = Math.Min(repoSize, await GetSizeAsync(pin));
@@ -93,11 +110,11 @@ public sealed class RemovedContent(
         }
     }
 
-    private IEnumerable<TrackedPin> ReadOldest()
+    private IEnumerable<TrackedPin> ListReclaimable(TrackedPinState state)
     {
-        for (var page = tracker.GetOldestInGrace(null, PageSize); page.Count > 0; page = tracker.GetOldestInGrace(page[^1], PageSize))
+        for (var page = tracker.PageRemoved(state, null, PageSize); page.Count > 0; page = tracker.PageRemoved(state, page[^1], PageSize))
         {
-            foreach (var pin in page.Where(pin => tracker.CanReclaim(pin.Cid)))
+            foreach (var pin in page.Where(pin => tracker.Read(core => core.Marks.CanReclaim(pin.Cid))))
                 yield return pin;
         }
     }

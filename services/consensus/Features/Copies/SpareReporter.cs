@@ -1,0 +1,89 @@
+using Cluster.Consensus.Figures;
+using Cluster.Consensus.PeerCalls;
+using Cluster.Consensus.Replication;
+using Cluster.Contracts.Api.V1;
+using Cluster.Hosting.PublicApi;
+using Grpc.Core;
+using Libp2p;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Copies;
+
+/// <summary>Both sides of the report of the copies that wait for deletion. Thread-safe.</summary>
+internal sealed class SpareReporter(
+    IPeerCalls calls, IConsensus consensus, KnownMembers known, PeerFiguresReader names, V1.SpareService.SpareServiceClient tracker)
+{
+    private const string NotTrusted = "it does not trust the contacted peer";
+    private const int MaxCidBytes = 2 << 20;
+    private const int MaxTextBytes = 64 << 10;
+
+    public static PeerMethod<V1.ReportSpareCopiesRequest, PeerSpareCopies> Method { get; } = new()
+    {
+        Protocol = "/cluster-micro/spare/1.0.0",
+        Request = FrameCodec.Of(V1.ReportSpareCopiesRequest.Parser),
+        Response = FrameCodec.Of(PeerSpareCopies.Parser),
+        MaxStreamsPerPeer = 4,
+        Timeout = TimeSpan.FromMinutes(1),
+        Refusal = new(NotTrusted, static _ => new() { Error = NotTrusted }, static response => response.Error == NotTrusted),
+    };
+
+    /// <summary>Collects the reports of the peerset and the known members.</summary>
+    public async Task<CountSpareCopiesResponse> CountAsync(bool listsCids, CancellationToken cancellationToken)
+    {
+        HashSet<PeerId> live = [calls.LocalPeer, .. await consensus.PeersAsync(cancellationToken)];
+        var peers = live.Union((await known.GetQuorumAsync(cancellationToken)).Members)
+            .ToDictionary(static peer => peer, peer => names.GetName(peer).ToApi());
+        var request = new V1.ReportSpareCopiesRequest { CidBytes = listsCids ? (uint)(MaxCidBytes / live.Count) : 0 };
+        var reports = await Task.WhenAll(peers.Select(async peer =>
+        {
+            var report = live.Contains(peer.Key)
+                ? await RequestAsync(peer.Key, request, cancellationToken)
+                : new PeerSpareCopies { Error = "it sends no pings" };
+            report.Peer = peer.Value;
+            foreach (var group in report.Groups)
+                group.Message = Describe(group, peers.Values.FirstOrDefault(other => other.Id == group.AwaitedPeer)?.Name);
+            return report;
+        }));
+        return new() { Peers = { reports.OrderBy(static report => report.Peer.Name, StringComparer.Ordinal) } };
+    }
+
+    public async Task<PeerSpareCopies> HandleAsync(PeerId caller, V1.ReportSpareCopiesRequest request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await tracker.ReportSpareCopiesAsync(request, cancellationToken: cancellationToken);
+        }
+        catch (RpcException error) when (!cancellationToken.IsCancellationRequested)
+        {
+            return new() { Error = error.Status.Detail };
+        }
+    }
+
+    private static string Describe(SpareGroup group, string? peerName)
+    {
+        var peer = string.IsNullOrEmpty(peerName) ? group.AwaitedPeer : peerName;
+        return group.Reason switch
+        {
+            SpareReason.Retention => "the minimum retention has not passed",
+            SpareReason.Grace => "the grace has not passed",
+            SpareReason.Update => "an unfinished update may need the blocks",
+            SpareReason.Upload => peer.Length > 0 ? $"the upload through {peer} is not settled" : "an upload is not settled",
+            SpareReason.Member => $"member {peer} has not answered",
+            SpareReason.Checking => group.Message.Length > 0 ? $"the check has failed: {group.Message}" : "the deletion is under way",
+            SpareReason.Failed => $"the unpin has failed: {group.Message}",
+            _ => group.Message,
+        };
+    }
+
+    private async Task<PeerSpareCopies> RequestAsync(PeerId peer, V1.ReportSpareCopiesRequest request, CancellationToken cancellationToken)
+    {
+        var result = await calls.CallAsync(peer, Method, request, cancellationToken);
+        if (!result.Succeeded)
+            return new() { Error = result.Error.Kind == PeerFailure.Unsupported ? "its version cannot report them" : result.Error.Message };
+
+        // The report of one peer must not make the response fail for all.
+        var isValid = result.Value.CalculateSize() <= (request.CidBytes * 1.5) + MaxTextBytes
+            && result.Value.Groups.All(static group => group.OldestTime is { Seconds: >= 0 and <= uint.MaxValue, Nanos: 0 });
+        return isValid ? result.Value : new() { Error = "its report is invalid" };
+    }
+}

@@ -1,0 +1,48 @@
+namespace Cluster.Tracker.Deletion;
+
+/// <summary>Why a copy was marked as spare.</summary>
+public enum SpareKind
+{
+    /// <summary>The pinset does not list the content.</summary>
+    Removed,
+
+    /// <summary>The pinset allocates the content to other peers.</summary>
+    Moved,
+
+    /// <summary>The pinset wants only the root block, so the blocks below it count as removed.</summary>
+    Narrowed,
+}
+
+/// <summary>What the <see cref="DeletionRule"/> knows about one copy. With the default values it keeps the copy.</summary>
+public sealed record DeletionFacts(SpareKind Kind)
+{
+    public bool IsInRetention { get; init; }
+
+    public bool IsInGrace { get; init; }
+
+    /// <summary>Whether a later version that is not whole yet may need the blocks.</summary>
+    public bool IsNeededByUpdate { get; init; }
+
+    /// <summary>Whether the record has changed during the check, or the check has taken too long.</summary>
+    public bool IsVoid { get; init; }
+
+    /// <summary>Whether the pinset, which is read at the end of the check, agrees with <see cref="Kind"/>.</summary>
+    public bool MatchesPinset { get; init; }
+
+    /// <summary>The sender of an upload whose record may still arrive. It is empty if unknown, and null without such an upload.</summary>
+    public string? UnsettledUpload { get; init; }
+
+    /// <summary>Why the allocated peers have not confirmed enough copies. It is null if they have, or if none are needed.</summary>
+    public string? Unconfirmed { get; init; }
+
+    public Round? Round { get; init; }
+
+    /// <summary>Whether the content was purged or the disk is full.</summary>
+    public bool IsUrgent { get; init; }
+}
+
+/// <summary>The result of merging the changes of all known members.</summary>
+public sealed record Round(IReadOnlyList<MissingMember> Missing, bool HasMajority);
+
+/// <summary>A member whose changes a round could not merge.</summary>
+public sealed record MissingMember(string Peer, TimeSpan Silence);

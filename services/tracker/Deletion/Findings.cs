@@ -1,0 +1,44 @@
+using Cluster.Tracker.Operations;
+using Ipld;
+
+namespace Cluster.Tracker.Deletion;
+
+/// <summary>What the connector, the other peers and the pinset have said during the check of some copies.</summary>
+/// <param name="Records">The records of those copies that the pinset lists at the end of the check.</param>
+public sealed record Findings(IReadOnlyDictionary<Cid, PinsetEntry> Records)
+{
+    public ReadOnlyMemory<byte> Ticket { get; init; }
+
+    /// <summary>The sender of each upload that is not settled.</summary>
+    public IReadOnlyDictionary<Cid, string> Unsettled { get; init; } = new Dictionary<Cid, string>();
+
+    /// <summary>The answer for each copy whose holders were asked: null if they have confirmed, and otherwise the reason.</summary>
+    public IReadOnlyDictionary<Cid, string?> Confirmations { get; init; } = new Dictionary<Cid, string?>();
+
+    public Round? Round { get; init; }
+
+    public bool IsDiskFull { get; init; }
+
+    internal DeletionFacts AddTo(DeletionFacts facts, Cid cid)
+    {
+        var record = Records.GetValueOrDefault(cid);
+        return facts with
+        {
+            MatchesPinset = facts.Kind == GetKind(record),
+            UnsettledUpload = Unsettled.GetValueOrDefault(cid),
+            Unconfirmed = record is { ShouldBePinnedHere: false } ? Confirmations.GetValueOrDefault(cid, "no holder was asked") : null,
+            Round = Round,
+            IsUrgent = facts.IsUrgent || IsDiskFull,
+        };
+    }
+
+    /// <summary>The root of a sharded file stays while it is listed, because no peer can confirm it.</summary>
+    private static SpareKind? GetKind(PinsetEntry? record) => record switch
+    {
+        null => SpareKind.Removed,
+        { Kind: PinsetEntryType.Meta } => null,
+        { ShouldBePinnedHere: false } => SpareKind.Moved,
+        { MaxDepth: 0 } => SpareKind.Narrowed,
+        _ => null,
+    };
+}

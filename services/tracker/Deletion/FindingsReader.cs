@@ -1,0 +1,94 @@
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Hosting.PublicApi;
+using Cluster.Tracker.Operations;
+using Cluster.Tracker.Pinset;
+using Google.Protobuf;
+using Grpc.Core;
+using Ipld;
+
+namespace Cluster.Tracker.Deletion;
+
+/// <summary>Makes the calls of a check. The caller's token must have the deadline of the check. Thread-safe.</summary>
+/// <remarks>A service of 2.2.0 or earlier has neither tickets nor rounds. Beside one, the check goes on without them.</remarks>
+public sealed class FindingsReader(PinTracker tracker, CallInvoker consensus, CallInvoker connector, LocalPeer peer)
+{
+    private readonly Connector.ConnectorClient _connector = new(connector);
+    private readonly RoundService.RoundServiceClient _rounds = new(consensus);
+    private readonly ReleaseService.ReleaseServiceClient _releases = new(consensus);
+    private readonly State.StateClient _state = new(consensus);
+
+    /// <summary>The number of peers that the last round has called.</summary>
+    public uint CallsPerRound { get; private set; }
+
+    /// <summary>Takes a ticket, and then collects the findings for copies that are all moved, or all removed or narrowed.</summary>
+    public async Task<Findings> CheckAsync(Cid[] cids, bool areMoved, CancellationToken cancellationToken)
+    {
+        var request = new BeginCheckRequest { Cids = { ToBytes(cids) } };
+        var uploads = await CallIfImplementedAsync(_connector.BeginCheckAsync(request, cancellationToken: cancellationToken));
+        var findings = await AskPeersAsync(cids, areMoved ? cids : [], needsRound: !areMoved, cancellationToken);
+        return findings with
+        {
+            Ticket = uploads.Ticket.Memory,
+            Unsettled = uploads.Unsettled.DistinctBy(static upload => upload.Cid).ToDictionary(
+                static upload => upload.Cid.ToCid(), static upload => upload.Sender.IsEmpty ? "" : ApiFields.FormatPeer(upload.Sender)),
+        };
+    }
+
+    /// <summary>Makes a round or requests confirmations, and reads the records afterwards.</summary>
+    public async Task<Findings> AskPeersAsync(Cid[] cids, Cid[] moved, bool needsRound, CancellationToken cancellationToken)
+    {
+        var round = needsRound ? await MakeRoundAsync(cancellationToken) : null;
+        var confirmations = await ConfirmAsync(moved, cancellationToken);
+        var records = await ReadRecordsAsync(cids, cancellationToken);
+        return new(records) { Round = round, Confirmations = confirmations, IsDiskFull = !tracker.DiskSpaceAvailable.IsCompleted };
+    }
+
+    /// <summary>Reads records, and waits until the tracker has handled all changes up to then, because they may void the check.</summary>
+    public async Task<Dictionary<Cid, PinsetEntry>> ReadRecordsAsync(Cid[] cids, CancellationToken cancellationToken)
+    {
+        Dictionary<Cid, PinsetEntry> records = [];
+        while (cids.Length > 0)
+        {
+            var page = await _state.GetAsync(new() { Cids = { ToBytes(cids) }, Paged = true }, cancellationToken: cancellationToken);
+            await tracker.Sequence.WaitAsync(page.Sequence, cancellationToken);
+            foreach (var entry in page.Pins.Select(pin => pin.ToPinsetEntry(pin.Cid.ToCid(), peer.Id.Span)))
+                records[entry.Cid] = entry;
+            cids = cids[^(int)page.Remaining..];
+        }
+
+        return records;
+    }
+
+    private static IEnumerable<ByteString> ToBytes(Cid[] cids) => cids.Select(static cid => cid.ToByteString());
+
+    private static async Task<T> CallIfImplementedAsync<T>(AsyncUnaryCall<T> call)
+        where T : new()
+    {
+        try
+        {
+            return await call;
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
+        {
+            return new T();
+        }
+    }
+
+    private async Task<Round> MakeRoundAsync(CancellationToken cancellationToken)
+    {
+        var round = await CallIfImplementedAsync(_rounds.MakeRoundAsync(new(), cancellationToken: cancellationToken));
+        CallsPerRound = round.Calls;
+        var missing = round.Missing.Select(
+            static member => new MissingMember(ApiFields.FormatPeer(member.Peer), TimeSpan.FromSeconds(member.SilentSeconds)));
+        return new([.. missing], round.HasMajority);
+    }
+
+    private async Task<Dictionary<Cid, string?>> ConfirmAsync(Cid[] cids, CancellationToken cancellationToken)
+    {
+        if (cids.Length == 0 || !tracker.Settings.CopyBeforeRelease)
+            return cids.ToDictionary(static cid => cid, static _ => (string?)null);
+        var response = await _releases.CheckReleasesAsync(new() { Cids = { ToBytes(cids) } }, cancellationToken: cancellationToken);
+        return cids.Zip(response.Confirmations, static (cid, answer) => (cid, answer.Confirmed ? null : answer.Reason)).ToDictionary();
+    }
+}

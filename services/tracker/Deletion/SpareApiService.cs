@@ -1,0 +1,81 @@
+using Cluster.Contracts;
+using Cluster.Contracts.Api.V1;
+using Cluster.Hosting.Workers;
+using Cluster.Tracker.Operations;
+using Google.Protobuf.WellKnownTypes;
+using Grpc.Core;
+using Ipld;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Tracker.Deletion;
+
+/// <summary>The contract <c>SpareService</c>.</summary>
+public sealed class SpareApiService(PinTracker tracker, FindingsReader reader, TimeProvider timeProvider) : V1.SpareService.SpareServiceBase
+{
+    private const int MaxCidBytes = 2 << 20;
+
+    // A count reads every spare row. One that took noticeable time is reused for so many times its duration.
+    private const int ReuseFactor = 50;
+
+    private static readonly TimeSpan NoticeableTime = TimeSpan.FromMilliseconds(200);
+
+    private readonly Lock _lock = new();
+    private (PeerSpareCopies? Report, long At, TimeSpan Duration) _last;
+
+    /// <inheritdoc/>
+    public override async Task<V1.JudgeUploadsResponse> JudgeUploads(V1.JudgeUploadsRequest request, ServerCallContext context)
+    {
+        CopyLimits.ThrowIfTooMany(request.Uploads.Count);
+        using var deadline = new Deadline(tracker.Settings.ConfirmationTtl, timeProvider, context.CancellationToken);
+        var keptFor = request.Uploads.GroupBy(static upload => upload.Root.ToCid(), static upload => upload.KeptSeconds)
+            .ToDictionary(static root => root.Key, static root => TimeSpan.FromSeconds(uint.CreateSaturating(root.Min())));
+        Cid[] roots = [.. keptFor.Keys];
+        var before = await reader.ReadRecordsAsync(roots, deadline.Token);
+        var moved = before.Values.Where(static record => record is { ShouldBePinnedHere: false, Kind: not PinsetEntryType.Meta });
+        var needsRound = roots.Any(root => before.GetValueOrDefault(root) is null or { MaxDepth: 0 });
+        var findings = await reader.AskPeersAsync(roots, [.. moved.Select(static record => record.Cid)], needsRound, deadline.Token);
+        var deletable = tracker.Apply((core, _) => core.Deletions.JudgeUploads(keptFor, before, findings)) ?? [];
+        return new() { Deletable = { deletable.Select(static root => root.ToByteString()) } };
+    }
+
+    /// <inheritdoc/>
+    public override Task<PeerSpareCopies> ReportSpareCopies(V1.ReportSpareCopiesRequest request, ServerCallContext context) =>
+        Task.FromResult(request.CidBytes == 0 ? Count() : Report(Math.Min(request.CidBytes, MaxCidBytes), context.CancellationToken));
+
+    /// <summary>Counts the spare copies by the reason for which they stay.</summary>
+    public PeerSpareCopies Count()
+    {
+        lock (_lock)
+        {
+            var began = timeProvider.GetTimestamp();
+            if (_last.Duration < NoticeableTime || timeProvider.GetElapsedTime(_last.At) >= _last.Duration * ReuseFactor)
+                _last = (Report(0, CancellationToken.None), began, timeProvider.GetElapsedTime(began));
+            return _last.Report!;
+        }
+    }
+
+    private PeerSpareCopies Report(long cidBytes, CancellationToken cancellationToken)
+    {
+        Dictionary<(SpareReason, string), SpareGroup> groups = [];
+        foreach (var (pin, obstacle) in tracker.ListSpare())
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            var since = new Timestamp { Seconds = (pin.Spare == SpareKind.Narrowed ? pin.Created : pin.Since).ToUnixTimeSeconds() };
+            if (!groups.TryGetValue((obstacle.Reason, obstacle.Peer), out var group))
+            {
+                group = new() { Reason = obstacle.Reason, AwaitedPeer = obstacle.Peer, Message = obstacle.Detail, OldestTime = since };
+                groups.Add((obstacle.Reason, obstacle.Peer), group);
+            }
+
+            group.Copies++;
+            group.SizeBytes += pin.Size;
+            group.OldestTime = since < group.OldestTime ? since : group.OldestTime;
+            if (cidBytes <= 0)
+                continue;
+            group.Cids.Add(pin.Cid.ToString());
+            cidBytes -= group.Cids[^1].Length;
+        }
+
+        return new() { Groups = { groups.Values.OrderBy(static group => group.Reason) } };
+    }
+}
