@@ -51,11 +51,14 @@ internal static partial class ConnectorLog
     [LoggerMessage(EventId = 3014, Level = LogLevel.Warning, Message = "could not read {File}: {Reason}. The pin of that upload stays in the IPFS daemon; the file can be deleted")]
     public static partial void JournalNotRead(ILogger logger, string file, string reason);
 
-    [LoggerMessage(EventId = 3015, Level = LogLevel.Information, Message = "unpinned the upload of {Cid}: no pin in the pinset has needed it for an hour")]
+    [LoggerMessage(EventId = 3015, Level = LogLevel.Information, Message = "unpinned the upload of {Cid}: no pin in the pinset needs it on this peer")]
     public static partial void UploadExpired(ILogger logger, Cid cid);
 
     [LoggerMessage(EventId = 3016, Level = LogLevel.Warning, Message = "could not check the pin {Cid} of an upload: {Reason}, retrying")]
     public static partial void UploadNotSwept(ILogger logger, Cid cid, string reason);
+
+    [LoggerMessage(3018, LogLevel.Warning, "could not update {File}, which protects recent uploads across a restart: {Reason}")]
+    public static partial void SenderNotWritten(ILogger logger, string file, string reason);
 
     [LoggerMessage(3017, LogLevel.Warning, "could not read an entry of {File}: {Reason}. The pin of that upload stays in the IPFS daemon")]
     public static partial void JournalSlotNotRead(ILogger logger, string file, string reason);

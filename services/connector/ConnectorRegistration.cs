@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Cluster.Connector.Clients;
+using Cluster.Connector.Deletion;
 using Cluster.Connector.Healing;
 using Cluster.Connector.HostedServices;
 using Cluster.Connector.Services;
@@ -7,7 +8,6 @@ using Cluster.Connector.Space;
 using Cluster.Connector.Stalls;
 using Cluster.Connector.Uploads;
 using Cluster.Hosting;
-using Cluster.Hosting.Clocks;
 using KuboRpc;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -32,19 +32,20 @@ internal static class ConnectorRegistration
         service.Services.AddSingleton(parts => new IpfsHealthWatcher(
             parts.GetRequiredService<KuboClient>(), parts.GetRequiredService<TimeProvider>(), logger));
         service.Services.AddSingleton<FetchGate>();
-        service.Services.AddSingleton(_ => new UploadJournal(Path.Combine(service.Context.Folder, "uploads"), logger));
+        service.Services.AddSingleton(parts =>
+            new UploadRecords(Path.Combine(service.Context.Folder, "uploads"), parts.GetRequiredService<TimeProvider>(), logger));
+        service.Services.AddSingleton(parts => ActivatorUtilities.CreateInstance<Deleter>(parts, parts.GetRequiredService<KuboClient>(), logger));
         service.Services.AddSingleton(parts => new PinKeeper(
             parts.GetRequiredService<KuboClient>(),
-            parts.GetRequiredService<UploadJournal>(),
+            parts.GetRequiredService<UploadRecords>(),
+            parts.GetRequiredService<Deleter>(),
             new PinsetClient(
                 channels.For(ServiceName.Consensus), channels.For(ServiceName.Tracker), parts.GetRequiredService<TimeProvider>()),
             parts.GetRequiredService<TimeProvider>(),
             logger,
-            parts.GetRequiredService<StallGuard>(),
-            new ClockFile(service.Context.Folder, logger).Read())
+            parts.GetRequiredService<StallGuard>())
         {
             Suspended = parts.GetRequiredService<PinSuspender>(),
-            Fetches = parts.GetRequiredService<FetchGate>(),
         });
         service.Services.AddHostedService(parts => new ConnectorWorker(
             parts.GetRequiredService<KuboClient>(),

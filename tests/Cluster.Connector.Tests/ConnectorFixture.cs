@@ -53,12 +53,13 @@ internal sealed class ConnectorFixture : IAsyncDisposable
         kubo ??= new KuboClient(new KuboOptions { Address = address }, observer);
         var health = new IpfsHealthWatcher(kubo, TimeProvider.System, NullLogger.Instance);
         var journal = Directory.CreateTempSubdirectory("uploads-").FullName;
-        pins ??= new PinKeeper(kubo, new UploadJournal(journal, NullLogger.Instance), new FakePinset(), TimeProvider.System, NullLogger.Instance);
+        var parts = new KeeperFixture(kubo, journal);
+        pins ??= parts.CreateKeeper();
         var uploads = new UploadTracker(kubo.IsPinnedAsync, TimeProvider.System);
         var service = new ConnectorService(kubo, health, observer, uploads, pins, NullLogger.Instance, stopping.Token)
         {
             ResolveTimeout = resolveTimeout ?? TimeSpan.FromSeconds(50),
-            Healer = heals ? CreateHealer(kubo, new(kubo, uploads, pins.Fetches, TimeProvider.System), journal, meter) : null,
+            Healer = heals ? CreateHealer(kubo, new(kubo, uploads, parts.Deleter, TimeProvider.System), journal, meter) : null,
         };
         var server = await GrpcTestServer.StartAsync(service);
         return new ConnectorFixture(kubo, observer, health, server, stopping, meter) { JournalFolder = journal };

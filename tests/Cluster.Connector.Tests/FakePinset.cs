@@ -1,5 +1,8 @@
 using System.Collections.Concurrent;
 using Cluster.Connector.Uploads;
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
 
@@ -9,7 +12,10 @@ internal sealed class FakePinset : IPinsetReader
 {
     public ConcurrentDictionary<Cid, PinRecord> Records { get; } = new();
 
-    public int Copies { get; set; }
+    public bool AllowsDeletion { get; set; } = true;
+
+    /// <summary>The report of every sender; null while they are off.</summary>
+    public ByteString[]? OpenUploads { get; set; } = [];
 
     public bool IsDown { get; set; }
 
@@ -19,5 +25,9 @@ internal sealed class FakePinset : IPinsetReader
     public IAsyncEnumerable<Cid> ListUnpinnedRootsAsync(CancellationToken cancellationToken) => Records.Keys.ToAsyncEnumerable()
         .Where(async (cid, token) => await GetAsync(cid, token) is { IsLocal: true });
 
-    public Task<int> CountCopiesAsync(Cid cid, CancellationToken cancellationToken) => Task.FromResult(Copies);
+    public Task<IReadOnlyList<ByteString>> SettleAsync(ByteString sender, CancellationToken cancellationToken) =>
+        Task.FromResult<IReadOnlyList<ByteString>>(OpenUploads ?? throw new RpcException(new Status(StatusCode.Unavailable, "off")));
+
+    public Task<IReadOnlyList<Cid>> JudgeAsync(JudgeUploadsRequest request, CancellationToken cancellationToken) =>
+        Task.FromResult<IReadOnlyList<Cid>>(AllowsDeletion ? [.. request.Uploads.Select(static upload => upload.Root.ToCid())] : []);
 }

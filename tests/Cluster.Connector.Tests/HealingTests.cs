@@ -5,6 +5,7 @@ using Cluster.Connector.Healing;
 using Cluster.Connector.HostedServices;
 using Cluster.Connector.Space;
 using Cluster.Connector.Uploads;
+using Cluster.Contracts;
 using Cluster.Testing.LocalIpfs;
 using Ipld;
 using KuboRpc;
@@ -25,6 +26,7 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
     private readonly UploadTracker _uploads = new(static (_, _) => Task.FromResult(true), TimeProvider.System);
     private KuboClient _kubo = null!;
     private KuboBlockRepository _repository = null!;
+    private KeeperFixture _parts = null!;
     private PinSuspender _pins = null!;
 
     public Task InitializeAsync()
@@ -169,7 +171,7 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
         Task<IReadOnlyList<(Cid Block, Cid? Pin)>> removing;
         using (await _uploads.BeginAsync(default))
         {
-            removing = _repository.RemoveAsync([leaf], default);
+            removing = _repository.RemoveAsync([new(leaf, _blocks[leaf])], default);
             await CreateKeeper().PinAsync(new KuboPinRequest { Cid = await PutAsync(Multicodec.Raw) }, null, default);
             Assert.False(removing.IsCompleted);
         }
@@ -193,11 +195,21 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
     }
 
     [KuboFact]
+    public async Task Healing_removes_no_pin_without_a_link_and_no_block_without_its_bytes()
+    {
+        var (root, loose) = (await PinAsync(Multicodec.DagPb), await PutAsync(Multicodec.Raw));
+        await _repository.UnpinAsync(new(root, false, ""), default);
+        await Assert.ThrowsAsync<InvalidKuboResponseException>(() => _repository.RemoveAsync([new(loose, new byte[1])], default));
+        Assert.NotNull(await _kubo.ReadLocalBlockAsync(loose));
+        await AssertWholeAsync(root);
+    }
+
+    [KuboFact]
     public async Task An_unpin_of_a_suspended_pin_is_final()
     {
         var root = await PinAsync(Multicodec.DagPb);
         Assert.True(await _pins.TrySuspendAsync(root, [], default));
-        await CreateKeeper().UnpinAsync(root, default);
+        await CreateKeeper().TryUnpinAsync(new() { Cid = root.ToByteString() }, default);
         await _pins.RestoreAsync(root, default);
         await AssertWholeAsync();
         Assert.Null(await _kubo.ReadLocalBlockAsync(root));
@@ -249,19 +261,12 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
     {
         var address = KuboEndpoint.Parse(ipfs.Daemon.ApiMultiaddress);
         _kubo = new KuboClient(new KuboOptions { Address = address, UnpinDisabled = unpinDisabled });
-        _repository = new KuboBlockRepository(_kubo, _uploads, _fetches, TimeProvider.System);
+        _parts = new(_kubo, Path.Combine(_folder, "uploads")) { Fetches = _fetches };
+        _repository = new KuboBlockRepository(_kubo, _uploads, _parts.Deleter, TimeProvider.System);
         _pins = new PinSuspender(_repository, new HealingJournal(_folder, NullLogger.Instance));
     }
 
-    private PinKeeper CreateKeeper()
-    {
-        var uploads = new UploadJournal(Path.Combine(_folder, "uploads"), NullLogger.Instance);
-        return new PinKeeper(_kubo, uploads, new FakePinset(), TimeProvider.System, NullLogger.Instance)
-        {
-            Suspended = _pins,
-            Fetches = _fetches,
-        };
-    }
+    private PinKeeper CreateKeeper() => _parts.CreateKeeper(suspended: _pins);
 
     /// <summary>Starts a pin of which Kubo has the root and one leaf, and returns when Kubo waits for the other leaf.</summary>
     private async Task<(Cid Root, KuboBlock Late, Task Fetching)> StartFetchAsync(PinKeeper keeper)

@@ -1,10 +1,9 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
-using Cluster.Connector.Uploads;
+using Cluster.Contracts;
 using Cluster.Testing.LocalIpfs;
 using Ipld;
 using KuboRpc;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Connector.Tests;
 
@@ -21,11 +20,10 @@ public sealed class NarrowingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsD
     {
         var address = KuboEndpoint.Parse(ipfs.Daemon.ApiMultiaddress);
         await using var kubo = new KuboClient(new KuboOptions { Address = address, UnpinDisabled = isDisabled });
-        var journal = new UploadJournal(_folder, NullLogger.Instance);
-        var pins = new PinKeeper(kubo, journal, new FakePinset(), TimeProvider.System, NullLogger.Instance);
+        var pins = new KeeperFixture(kubo, _folder).CreateKeeper();
         var root = await AddFileAsync();
 
-        await pins.MakeDirectAsync(root, default);
+        Assert.True(await pins.TryUnpinAsync(new() { Cid = root.ToByteString(), DirectOnly = true, KeepRoot = true }, default));
 
         Assert.Equal(expected, await kubo.FindPinAsync(root, maxDepth: 0));
         Assert.Equal(KuboPinStatus.Unpinned, await kubo.FindPinAsync(Cid.CreateV1(Multicodec.Raw, root.Multihash), maxDepth: 0));

@@ -2,7 +2,6 @@ using System.Threading.Channels;
 using Cluster.Connector.Uploads;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
-using Cluster.Hosting.Clocks;
 using Cluster.IpfsUploads;
 using Cluster.Testing.LocalIpfs;
 using Google.Protobuf;
@@ -28,6 +27,8 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
     private KuboClient _kubo = null!;
     private PinKeeper _pins = null!;
     private ConnectorFixture _connector = null!;
+
+    private ByteString Sender { get; set; } = Libp2p.PeerId.Parse(ipfs.Daemon.Id).ToByteString();
 
     private Cid Root => _blocks[0].Cid;
 
@@ -67,7 +68,7 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
         await UploadAsync(UploadPinning.Blocks, _blocks[..2]);
         await RestartAsync();
         Assert.True(await _connector.Client.PinStatusAsync(request) is { HasUpload: true, Pin: not DaemonPin.Recursive });
-        await _pins.UnpinAsync(Root, default);
+        Assert.True(await TryDeleteAsync(await BeginCheckAsync()));
         Assert.False((await _connector.Client.PinStatusAsync(request)).HasUpload);
     }
 
@@ -76,7 +77,7 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(false, false)]
-    public async Task A_release_waits_until_the_record_of_an_upload_has_arrived_or_is_overdue(bool wasPinned, bool arrives)
+    public async Task No_copy_goes_before_its_sender_has_reported_the_end_of_the_upload(bool wasPinned, bool restarts)
     {
         if (wasPinned)
         {
@@ -84,25 +85,56 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
             await TrackAsync();
         }
 
-        await UploadAsync(UploadPinning.Roots);
-        Assert.Equal(DaemonPin.Recursive, (await ReleaseAsync()).Status?.Pin);
-        Assert.Equal(3, await CountBlocksAsync());
-        if (arrives)
-            await TrackAsync();
-        else
-            _timeProvider.Advance(UploadPinSweeper.RecordDelay);
-        Assert.NotNull((await ReleaseAsync()).Done);
+        var upload = await UploadAsync(UploadPinning.Roots);
+        if (restarts)
+            await RestartAsync();
+        foreach (var report in new ByteString[]?[] { null, [upload.UploadId] })
+        {
+            _pinset.OpenUploads = report;
+            await PassAsync(minutes: 10_000);
+            Assert.Equal(Sender, Assert.Single((await BeginCheckAsync()).Unsettled).Sender);
+            Assert.Equal(report is null ? 1 : 0, (await _connector.Client.BeginCheckAsync(new())).Unsettled.Count);
+            Assert.False(await TryDeleteAsync(await BeginCheckAsync()));
+            Assert.Equal(3, await CountBlocksAsync());
+        }
+
+        _pinset.OpenUploads = [];
+        Assert.True(await TryDeleteAsync(await BeginCheckAsync()));
         Assert.Equal(0, await CountBlocksAsync());
+    }
+
+    [KuboTheory]
+    [InlineData("upload")]
+    [InlineData("time")]
+    [InlineData("restart")]
+    public async Task A_check_is_void_after(string cause)
+    {
+        await UploadAsync(UploadPinning.Roots);
+        await TrackAsync();
+        var check = await BeginCheckAsync();
+        await (cause == "upload" ? UploadAsync(UploadPinning.Roots) : cause == "time" ? PassAsync(minutes: 1) : RestartAsync());
+        Assert.Empty((await BeginCheckAsync()).Unsettled);
+        Assert.False(await TryDeleteAsync(check));
+        Assert.Equal(3, await CountBlocksAsync());
+    }
+
+    [KuboFact]
+    public async Task The_upload_of_an_older_peer_is_settled_by_a_record_that_allocates_it_here()
+    {
+        Sender = ByteString.Empty;
+        await UploadAsync(UploadPinning.Roots);
+        Commit(isLocal: false);
+        Assert.Single((await BeginCheckAsync()).Unsettled);
+        Commit();
+        Assert.Empty((await BeginCheckAsync()).Unsettled);
     }
 
     [KuboFact]
     public async Task A_jump_of_the_clock_does_not_shorten_the_hour_of_an_upload()
     {
         await UploadAsync(UploadPinning.Blocks);
-        var lastRun = new ClockRecord(_timeProvider.GetUtcNow());
-        await _connector.DisposeAsync();
         _timeProvider.Advance(TimeSpan.FromDays(8));
-        await StartAsync(lastRun);
+        await RestartAsync();
         await PassAsync(minutes: 59);
         Assert.Equal(3, await CountBlocksAsync());
         await PassAsync(minutes: 1);
@@ -128,9 +160,10 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
     {
         await UploadAsync(UploadPinning.Roots);
         Commit(isLocal);
+        _pinset.AllowsDeletion = false;
         await PassAsync(minutes: 90);
         Assert.True(await _kubo.IsPinnedAsync(Root));
-        Assert.Empty(UploadJournalTests.ReadStored(_folder));
+        Assert.Equal(!isLocal, UploadJournalTests.ReadStored(_folder).Any(entry => entry.Pin == Root));
     }
 
     [KuboFact]
@@ -140,6 +173,7 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
         await _connector.Client.AbortUploadAsync(first);
         Assert.Equal(3, await CountBlocksAsync());
         await _connector.Client.AbortUploadAsync(second);
+        await PassAsync(minutes: 0);
         Assert.Equal(0, await CountBlocksAsync());
     }
 
@@ -244,11 +278,10 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
     {
         await UploadAsync(UploadPinning.Blocks, _blocks[..2]);
         Commit(isLocal: false);
-        _pinset.Copies = 1;
-        await _pins.UnpinAsync(Root, default);
+        _pinset.AllowsDeletion = false;
         await PassAsync(minutes: 90);
         Assert.Equal(2, await CountBlocksAsync());
-        _pinset.Copies = 2;
+        _pinset.AllowsDeletion = true;
         await PassAsync(minutes: 1);
         Assert.Equal(0, await CountBlocksAsync());
     }
@@ -257,7 +290,7 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
     public async Task An_unpin_frees_the_parts_of_an_unfinished_DAG()
     {
         await UploadAsync(UploadPinning.Blocks, _blocks[..2]);
-        await _pins.UnpinAsync(Root, default);
+        Assert.True(await TryDeleteAsync(await BeginCheckAsync()));
         Assert.Equal(0, await CountBlocksAsync());
     }
 
@@ -270,12 +303,14 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
         {
             var claim = new UploadClaims(() => CreateEnd(UploadPinning.Roots)).Create(AnchorBuilder.CreateNode([]).Cid, isLast: true);
             Assert.Empty(await session.ClaimAsync(claim, default));
-            await _pins.UnpinAsync(Root, default);
+            await _connector.Client.UnpinAsync(new() { Cid = Root.ToByteString() });
         }
 
+        _pinset.OpenUploads = null;
         await PassAsync(minutes: 1);
         Assert.Equal(3, await CountBlocksAsync());
-        await PassAsync(minutes: 59);
+        _pinset.OpenUploads = [];
+        await PassAsync(minutes: 1);
         Assert.Equal(0, await CountBlocksAsync());
     }
 
@@ -359,10 +394,9 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
         return [AnchorBuilder.CreateNode(leaves.Select(static leaf => leaf.Cid)), .. leaves];
     }
 
-    private async Task StartAsync(ClockRecord? lastRun = null)
+    private async Task StartAsync()
     {
-        var journal = new UploadJournal(_folder, NullLogger.Instance);
-        _pins = new PinKeeper(_kubo, journal, _pinset, _timeProvider, NullLogger.Instance, lastRun: lastRun);
+        _pins = new KeeperFixture(_kubo, _folder, _timeProvider).CreateKeeper(_pinset);
         _connector = await ConnectorFixture.StartAsync(_options.Address, pins: _pins);
     }
 
@@ -372,28 +406,39 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
         await StartAsync();
     }
 
-    private Task PassAsync(int minutes)
+    private async Task PassAsync(int minutes)
     {
+        await BeginCheckAsync();
+        await _pins.Sweeper.SweepAsync(default);
         _timeProvider.Advance(TimeSpan.FromMinutes(minutes));
-        return _pins.SweepAsync(default);
+        await _pins.Sweeper.SweepAsync(default);
     }
 
-    private void Commit(bool isLocal = true) =>
-        _pinset.Records[Root] = new PinRecord(isLocal, MaxDepth: -1, MinCopies: 2, _timeProvider.GetUtcNow().ToUnixTimeSeconds());
+    private void Commit(bool isLocal = true) => _pinset.Records[Root] = new PinRecord(isLocal, MaxDepth: -1);
+
+    private async Task<BeginCheckResponse> BeginCheckAsync() =>
+        await _connector.Client.BeginCheckAsync(new() { Cids = { Root.ToByteString() } });
 
     private Task TrackAsync() => _pins.PinAsync(new KuboPinRequest { Cid = Root }, null, default);
 
-    private async Task<ConnectorCallResult> ReleaseAsync()
+    private async Task<bool> TryDeleteAsync(BeginCheckResponse check)
     {
         using var stream = _connector.Client.Calls();
-        var call = new ConnectorCall { Id = 1, Unpin = new() { Cid = Root.ToByteString(), Release = true } };
+        var call = new ConnectorCall { Id = 1, Unpin = new() { Cid = Root.ToByteString(), Ticket = check.Ticket } };
         await stream.RequestStream.WriteAsync(new ConnectorCallBatch { Calls = { call } });
         await stream.RequestStream.CompleteAsync();
-        return await stream.ResponseStream.ReadAllAsync().SelectMany(static batch => batch.Results).SingleAsync();
+        var result = await stream.ResponseStream.ReadAllAsync().SelectMany(static batch => batch.Results).SingleAsync();
+        Assert.Null(result.Error);
+        return result.Done is not null;
     }
 
-    private UploadEnd CreateEnd(UploadPinning pinning) =>
-        new() { UploadId = ByteString.CopyFrom(Guid.NewGuid().ToByteArray()), Roots = { Root.ToByteString() }, Pinning = pinning };
+    private UploadEnd CreateEnd(UploadPinning pinning) => new()
+    {
+        UploadId = ByteString.CopyFrom(Guid.NewGuid().ToByteArray()),
+        Roots = { Root.ToByteString() },
+        Pinning = pinning,
+        Sender = Sender,
+    };
 
     /// <summary>Uploads through the connector; without a pinning as v1.1.6 does.</summary>
     private async Task<AbortUploadRequest> UploadAsync(UploadPinning? pinning, KuboBlock[]? blocks = null)

@@ -19,6 +19,11 @@ public sealed class DenylistTests
         await daemon.RestartAsync();
         await Eventually.HoldsAsync(() => client.IsBlockedAsync(absent));
 
+        var other = AnchorBuilder.CreateNode([absent]);
+        await client.PutBlockAsync(other);
+        var part = Assert.Single(await client.ListStoredPartsAsync([pinned, other.Cid, absent]).ToListAsync());
+        Assert.Equal(Ipld.Cid.CreateV1(Ipld.Multicodec.Raw, other.Cid.Multihash), part);
+
         Assert.Null(await client.ReadLocalBlockAsync(pinned));
         Assert.Equal(KuboPinStatus.Recursive, await client.CheckPinAsync(pinned, direct: false));
         Assert.NotNull(await client.TryVerifyBlockedAsync(pinned, direct: false, _ => Task.CompletedTask));

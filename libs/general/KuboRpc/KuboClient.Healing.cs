@@ -27,12 +27,17 @@ public sealed partial class KuboClient
     }
 
     /// <summary>Hashes the whole repository and streams its corrupt blocks, as raw CIDs.</summary>
-    /// <param name="remove">Whether the IPFS daemon deletes them, although they are pinned.</param>
-    /// <param name="cancellationToken">Stops the work of the IPFS daemon.</param>
-    public async IAsyncEnumerable<Cid> VerifyRepoAsync(bool remove, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public IAsyncEnumerable<Cid> FindCorruptBlocksAsync(CancellationToken cancellationToken = default) =>
+        VerifyRepoAsync("repo/verify", cancellationToken);
+
+    /// <summary>Does the same, and has the IPFS daemon delete those blocks, although they are pinned.</summary>
+    public IAsyncEnumerable<Cid> RemoveCorruptBlocksAsync(CancellationToken cancellationToken = default) =>
+        VerifyRepoAsync("repo/verify?drop=true", cancellationToken);
+
+    private async IAsyncEnumerable<Cid> VerifyRepoAsync(string target, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
-        using var response = await _transport.PostAsync(remove ? "repo/verify?drop=true" : "repo/verify", timeout);
+        using var response = await _transport.PostAsync(target, timeout);
         await foreach (var value in response.ReadValuesAsync(tolerateLateError: true))
         {
             using var line = JsonFields.Parse(value);

@@ -8,15 +8,16 @@ using Ipld;
 
 namespace Cluster.Connector.Clients;
 
-/// <summary>Reads the pinset from the consensus service.</summary>
+/// <summary>Reads the pinset from the consensus service and the tracker.</summary>
 internal sealed class PinsetClient(CallInvoker consensus, CallInvoker tracker, TimeProvider timeProvider) : IPinsetReader
 {
-    // A status waits up to 15 s for other peers.
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan ListTimeout = TimeSpan.FromHours(1);
 
     private readonly State.StateClient _state = new(consensus);
     private readonly Contracts.V1.Cluster.ClusterClient _cluster = new(consensus);
+    private readonly SettlingService.SettlingServiceClient _settling = new(consensus);
+    private readonly SpareService.SpareServiceClient _spares = new(tracker);
     private ByteString? _localPeer;
 
     /// <inheritdoc/>
@@ -26,17 +27,16 @@ internal sealed class PinsetClient(CallInvoker consensus, CallInvoker tracker, T
         if (found.Pins is not [{ Type: not PinType.Meta } pin])
             return null;
         _localPeer ??= (await _cluster.IdAsync(new IdRequest(), CreateOptions(cancellationToken))).Id;
-        var minimum = pin.Options?.ReplicationFactorMin ?? 0;
-        var isLocal = minimum < 0 || pin.Allocations.Contains(_localPeer);
-        return new PinRecord(isLocal, pin.MaxDepth, Math.Max(minimum, 1), pin.Timestamp?.Seconds ?? 0);
+        return new PinRecord(pin.Options?.ReplicationFactorMin < 0 || pin.Allocations.Contains(_localPeer), pin.MaxDepth);
     }
 
     /// <inheritdoc/>
-    public async Task<int> CountCopiesAsync(Cid cid, CancellationToken cancellationToken)
-    {
-        var status = await _cluster.StatusAsync(new StatusRequest { Cid = cid.ToByteString() }, CreateOptions(cancellationToken));
-        return status.Peers.Count(static peer => peer.Status == TrackerStatus.Pinned);
-    }
+    public async Task<IReadOnlyList<ByteString>> SettleAsync(ByteString sender, CancellationToken cancellationToken) =>
+        (await _settling.SettleUploadsAsync(new() { Peer = sender }, CreateOptions(cancellationToken))).UploadIds;
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<Cid>> JudgeAsync(JudgeUploadsRequest request, CancellationToken cancellationToken) =>
+        [.. (await _spares.JudgeUploadsAsync(request, CreateOptions(cancellationToken))).Deletable.Select(static root => root.ToCid())];
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<Cid> ListUnpinnedRootsAsync([EnumeratorCancellation] CancellationToken cancellationToken)

@@ -22,7 +22,7 @@ internal sealed class BlockReplacer(IBlockRepository repository, PinSuspender pi
         {
             foreach (var holder in holders)
                 await pins.TrySuspendAsync(holder, aliases, cancellationToken);
-            var kept = await repository.RemoveAsync([.. blocks.Select(block => block.Cid)], cancellationToken);
+            var kept = await repository.RemoveAsync(blocks, cancellationToken);
             await PutAsync(blocks, cancellationToken);
             blocks = [.. blocks.Where(block => kept.Any(item => item.Block == block.Cid))];
             if (blocks.Count == 0)

@@ -21,10 +21,10 @@ public interface IBlockRepository
     /// <summary>Stores a block, unless there is one with its CID.</summary>
     Task PutAsync(KuboBlock block, CancellationToken cancellationToken);
 
-    /// <inheritdoc cref="KuboClient.RemoveBlocksAsync"/>
-    Task<IReadOnlyList<(Cid Block, Cid? Pin)>> RemoveAsync(IReadOnlyList<Cid> blocks, CancellationToken cancellationToken);
+    /// <summary>Removes the stored forms of good blocks. Returns those that stay, with the pin that holds each if it is known.</summary>
+    Task<IReadOnlyList<(Cid Block, Cid? Pin)>> RemoveAsync(IReadOnlyList<KuboBlock> blocks, CancellationToken cancellationToken);
 
-    /// <inheritdoc cref="KuboClient.VerifyRepoAsync"/>
+    /// <summary>Streams the corrupt blocks of the whole repository, and deletes them if that is requested.</summary>
     IAsyncEnumerable<Cid> VerifyAllAsync(bool remove, CancellationToken cancellationToken);
 
     /// <summary>Returns the recursive or direct pin of a CID; null if it has none.</summary>

@@ -1,4 +1,4 @@
-using Cluster.Connector.Space;
+using Cluster.Connector.Deletion;
 using Cluster.Connector.Uploads;
 using Cluster.Hosting.Workers;
 using Ipld;
@@ -6,8 +6,8 @@ using KuboRpc;
 
 namespace Cluster.Connector.Healing;
 
-/// <summary>The steps of healing as requests to Kubo. Protection is an entry in its MFS, which unlike a pin tolerates damage.</summary>
-internal sealed class KuboBlockRepository(KuboClient client, UploadTracker uploads, FetchGate fetches, TimeProvider timeProvider)
+/// <summary>The steps of healing as requests to Kubo.</summary>
+internal sealed class KuboBlockRepository(KuboClient client, UploadTracker uploads, Deleter deleter, TimeProvider timeProvider)
     : IBlockRepository
 {
     private static readonly TimeSpan FetchTimeout = TimeSpan.FromSeconds(15);
@@ -52,53 +52,40 @@ internal sealed class KuboBlockRepository(KuboClient client, UploadTracker uploa
             await client.PutBlockAsync(block, cancellationToken);
     }
 
-    public async Task<IReadOnlyList<(Cid Block, Cid? Pin)>> RemoveAsync(IReadOnlyList<Cid> blocks, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<(Cid Block, Cid? Pin)>> RemoveAsync(
+        IReadOnlyList<KuboBlock> blocks, CancellationToken cancellationToken)
     {
         // Kubo would wait for its running imports and pins, and begin no others meanwhile.
         using var withoutUploads = await uploads.BeginCollectionAsync(cancellationToken);
-        using var withoutPins = await fetches.PauseAsync(cancellationToken);
         try
         {
-            return await client.RemoveBlocksAsync(blocks, cancellationToken);
+            return await deleter.RemoveBlocksAsync(blocks, cancellationToken);
         }
         catch (KuboTimeoutException)
         {
             // The pins are too many to walk, or one of them lacks a block.
-            return [.. blocks.Select(block => (block, (Cid?)null))];
+            return [.. blocks.Select(block => (block.Cid, (Cid?)null))];
         }
     }
 
     public IAsyncEnumerable<Cid> VerifyAllAsync(bool remove, CancellationToken cancellationToken) =>
-        client.VerifyRepoAsync(remove, cancellationToken);
+        remove ? deleter.RemoveCorruptBlocksAsync(cancellationToken) : client.FindCorruptBlocksAsync(cancellationToken);
 
     public async Task<SuspendedPin?> FindPinAsync(Cid cid, CancellationToken cancellationToken) =>
         await client.GetPinNameAsync(cid, direct: false, cancellationToken) is { } recursive ? new SuspendedPin(cid, false, recursive)
         : await client.GetPinNameAsync(cid, direct: true, cancellationToken) is { } direct ? new SuspendedPin(cid, true, direct)
         : null;
 
-    public async Task ProtectAsync(SuspendedPin pin, IReadOnlyList<KuboBlock> aliases, CancellationToken cancellationToken)
-    {
-        KuboBlock[] nodes = [.. aliases, LinkDirectory.Create(aliases.Select(node => node.Cid).Prepend(pin.Cid))];
-        foreach (var node in nodes)
-            await client.PutBlockAsync(node, cancellationToken);
-        await client.LinkFileAsync(nodes[^1].Cid, $"{GetPath(pin)}/{Guid.NewGuid():N}", cancellationToken);
-        foreach (var node in nodes)
-        {
-            if (BlockDamage.FromBytes(node.Cid, await ReadAsync(node.Cid, cancellationToken)) is { } damage)
-                throw new InvalidKuboResponseException($"could not protect {pin.Cid} from garbage collection: {damage}");
-        }
-    }
+    public Task ProtectAsync(SuspendedPin pin, IReadOnlyList<KuboBlock> aliases, CancellationToken cancellationToken) =>
+        deleter.ProtectAsync(pin, aliases, cancellationToken);
 
-    public Task UnprotectAsync(SuspendedPin pin, CancellationToken cancellationToken) =>
-        client.RemoveFileAsync(GetPath(pin), cancellationToken);
+    public Task UnprotectAsync(SuspendedPin pin, CancellationToken cancellationToken) => deleter.UnprotectAsync(pin, cancellationToken);
 
-    public Task UnpinAsync(SuspendedPin pin, CancellationToken cancellationToken) => client.UnpinAsync(pin.Cid, cancellationToken);
+    public Task UnpinAsync(SuspendedPin pin, CancellationToken cancellationToken) => deleter.SuspendAsync(pin, cancellationToken);
 
     public Task PinAsync(SuspendedPin pin, CancellationToken cancellationToken)
     {
         var request = new KuboPinRequest { Cid = pin.Cid, MaxDepth = pin.IsDirect ? 0 : -1, Name = pin.Name };
-        return fetches.RunAsync(pin.Cid, interrupted => client.PinAsync(request, null, interrupted), cancellationToken);
+        return deleter.Fetches.RunAsync(pin.Cid, interrupted => client.PinAsync(request, null, interrupted), cancellationToken);
     }
-
-    private static string GetPath(SuspendedPin pin) => $"/ipfs-cluster-healing-{pin.Id:N}";
 }

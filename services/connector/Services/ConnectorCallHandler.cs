@@ -1,6 +1,4 @@
-using Cluster.Connector.HostedServices;
 using Cluster.Connector.Uploads;
-using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Grpc.Core;
 using KuboRpc;
@@ -9,8 +7,9 @@ namespace Cluster.Connector.Services;
 
 /// <summary>Handles the pins, unpins and checks of one stream of batched calls.</summary>
 /// <param name="pins">Reads and changes the pins of the IPFS daemon.</param>
-/// <param name="health">Decides whether a request failed because the IPFS daemon is away.</param>
-internal sealed class ConnectorCallHandler(PinKeeper pins, IpfsHealthWatcher health) : IDisposable
+/// <param name="isAwayAsync">Decides whether a request failed because the IPFS daemon is away.</param>
+internal sealed class ConnectorCallHandler(PinKeeper pins, Func<KuboException, CancellationToken, Task<bool>> isAwayAsync)
+    : IDisposable
 {
     /// <summary>Maximum number of calls of a stream without a result; further ones are rejected with RESOURCE_EXHAUSTED.</summary>
     public const int MaxPendingCalls = 65_536;
@@ -43,17 +42,15 @@ internal sealed class ConnectorCallHandler(PinKeeper pins, IpfsHealthWatcher hea
             switch (call.CallCase)
             {
                 case ConnectorCall.CallOneofCase.Pin when call.Pin is { ReplacesRecursive: true, MaxDepth: 0 }:
-                    await pins.MakeDirectAsync(call.Pin.Cid.ToCid(), cancellationToken);
+                    await pins.TryUnpinAsync(new() { Cid = call.Pin.Cid, KeepRoot = true }, cancellationToken);
                     return new ConnectorCallResult { Done = new Empty() };
                 case ConnectorCall.CallOneofCase.Pin:
                     await pins.PinAsync(ConnectorMapper.Pin(call.Pin), new ProgressSender(call.Id, sendInterim), cancellationToken);
                     return new ConnectorCallResult { Done = new Empty() };
-                case ConnectorCall.CallOneofCase.Unpin when call.Unpin.Release && pins.IsUploading(call.Unpin.Cid.ToCid()):
-                    var kept = new PinStatusRequest { Cid = call.Unpin.Cid };
-                    return new ConnectorCallResult { Status = await pins.GetStatusAsync(kept, cancellationToken) };
                 case ConnectorCall.CallOneofCase.Unpin:
-                    await pins.UnpinAsync(call.Unpin, cancellationToken);
-                    return new ConnectorCallResult { Done = new Empty() };
+                    return await pins.TryUnpinAsync(call.Unpin, cancellationToken)
+                        ? new ConnectorCallResult { Done = new Empty() }
+                        : new ConnectorCallResult { Status = await pins.GetStatusAsync(new() { Cid = call.Unpin.Cid }, cancellationToken) };
                 case ConnectorCall.CallOneofCase.Status:
                     return new ConnectorCallResult { Status = await pins.GetStatusAsync(call.Status, cancellationToken) };
                 default:
@@ -63,7 +60,7 @@ internal sealed class ConnectorCallHandler(PinKeeper pins, IpfsHealthWatcher hea
         catch (KuboException e)
         {
             var result = GrpcErrors.ToResult(e);
-            if (await health.IsAwayAsync(e, cancellationToken))
+            if (await isAwayAsync(e, cancellationToken))
                 result.Error.Code = (int)StatusCode.Unavailable;
             return result;
         }

@@ -71,10 +71,13 @@ public sealed class ConnectorService(
 
     /// <inheritdoc/>
     public override Task<Empty> Unpin(ConnectorUnpinRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
-    {
-        await pins.UnpinAsync(request, cancelled);
-        return EmptyResponse;
-    });
+        await pins.TryUnpinAsync(request, cancelled)
+            ? EmptyResponse
+            : throw new RpcException(new Status(StatusCode.Aborted, "the check has expired, or an upload has voided it: check again")));
+
+    /// <inheritdoc/>
+    public override Task<BeginCheckResponse> BeginCheck(BeginCheckRequest request, ServerCallContext context) =>
+        CallAsync(context, cancelled => pins.Settler.BeginCheckAsync(request, cancelled));
 
     /// <inheritdoc/>
     public override Task Calls(
@@ -271,7 +274,7 @@ public sealed class ConnectorService(
             RepoSize = stat.RepoSize,
             StorageMax = stat.StorageMax,
             WantedBytes = pins.Room.WantedBytes,
-            Unpins = observer.Unpins,
+            Unpins = observer.Unpins - pins.Deleter.CollectionUnpins,
             WaitingPins = { pins.Room.WaitingPins.GetAll().Select(ConnectorMapper.WaitingPin) },
             WaitingUploads = (uint)Admission.WaitingUploads,
         };
@@ -313,7 +316,7 @@ public sealed class ConnectorService(
     private async Task ServeCallsAsync(
         IAsyncStreamReader<ConnectorCallBatch> requests, IServerStreamWriter<ConnectorCallResultBatch> responses, CancellationToken cancellationToken)
     {
-        using var handler = new ConnectorCallHandler(pins, health);
+        using var handler = new ConnectorCallHandler(pins, health.IsAwayAsync);
         await BatchServer.ServeAsync(
             BatchAdapters.Connector, requests, responses, HandleAsync, ConnectorCallHandler.MaxPendingCalls, stopping, cancellationToken,
             logger);

@@ -12,18 +12,9 @@ internal static class LinkDirectory
     // The UnixFS data of a directory.
     private static readonly byte[] DirectoryData = [0x08, 0x01];
 
-    /// <summary>Stores a node and returns its CID. It is unique, because Kubo would not replace a damaged copy of it.</summary>
-    public static async Task<Cid> PutAsync(KuboClient client, IEnumerable<Cid> targets, CancellationToken cancellationToken)
-    {
-        var node = Create(targets);
-        await client.PutBlockAsync(node, cancellationToken);
-        return node.Cid;
-    }
-
     public static KuboBlock Create(IEnumerable<Cid> targets)
     {
-        var id = Guid.NewGuid();
-        var data = DagPbNode.Encode([.. targets.Select((cid, i) => new DagPbLink(cid, $"{i:D4}-{id:N}", 0))], DirectoryData);
+        var data = DagPbNode.Encode([.. targets.Select(static (cid, i) => new DagPbLink(cid, $"{i:D3}", 0))], DirectoryData);
         return new KuboBlock(CidPrefix.V1.Sum(Multicodec.DagPb, data), data);
     }
 }

@@ -10,9 +10,6 @@ internal static partial class SpaceLog
     [LoggerMessage(2621, LogLevel.Debug, "could not read the size of {Cid}: {Reason}")]
     public static partial void SizeUnknown(ILogger logger, Cid cid, string reason);
 
-    [LoggerMessage(EventId = 2622, Message = "could not update {Path}, which keeps unfinished fetches from garbage collection: {Reason}")]
-    public static partial void FetchesNotKept(ILogger logger, LogLevel level, string path, string reason);
-
     [LoggerMessage(2623, LogLevel.Debug, "could not read the free space of the IPFS daemon: {Reason}")]
     public static partial void RoomUnknown(ILogger logger, string reason);
 }

@@ -1,8 +1,10 @@
+using Cluster.Contracts.V1;
+using Google.Protobuf;
 using Ipld;
 
 namespace Cluster.Connector.Uploads;
 
-/// <summary>The pinset, as far as the pins of uploads depend on it.</summary>
+/// <summary>The pinset, as far as deletions depend on it.</summary>
 public interface IPinsetReader
 {
     /// <summary>Returns the record of a CID; null if it has none that makes a peer pin it.</summary>
@@ -11,13 +13,14 @@ public interface IPinsetReader
     /// <summary>Returns the roots that this peer keeps but its IPFS daemon does not pin, once the pinset has caught up.</summary>
     IAsyncEnumerable<Cid> ListUnpinnedRootsAsync(CancellationToken cancellationToken);
 
-    /// <summary>Returns the number of peers that report a CID as pinned.</summary>
-    Task<int> CountCopiesAsync(Cid cid, CancellationToken cancellationToken);
+    /// <summary>Merges the changes of a peer, and returns the IDs of the uploads that it may still commit.</summary>
+    Task<IReadOnlyList<ByteString>> SettleAsync(ByteString sender, CancellationToken cancellationToken);
+
+    /// <summary>Returns the roots whose uploads the deletion rule lets go.</summary>
+    Task<IReadOnlyList<Cid>> JudgeAsync(JudgeUploadsRequest request, CancellationToken cancellationToken);
 }
 
 /// <summary>A record of the pinset.</summary>
 /// <param name="IsLocal">Whether the local peer is to pin it.</param>
 /// <param name="MaxDepth">0 for a direct pin.</param>
-/// <param name="MinCopies">The minimum replication factor.</param>
-/// <param name="WrittenSeconds">Unix time of its last write.</param>
-public sealed record PinRecord(bool IsLocal, int MaxDepth, int MinCopies, long WrittenSeconds);
+public sealed record PinRecord(bool IsLocal, int MaxDepth);

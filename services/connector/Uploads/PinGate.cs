@@ -54,6 +54,13 @@ internal sealed class PinGate
             return _leases.TryGetValue(cid, out var leases) && leases.Exists(static lease => lease.Purpose == Purpose.Upload);
     }
 
+    /// <summary>Returns whether a removal of a CID is running.</summary>
+    public bool IsBeingRemoved(Cid cid)
+    {
+        lock (_lock)
+            return _leases.TryGetValue(cid, out var leases) && leases.Exists(static lease => lease.Purpose == Purpose.Removal);
+    }
+
     /// <summary>Interrupts running pins, then holds a CID until the result is disposed.</summary>
     /// <returns>The hold, and whether a removal is still running.</returns>
     public async Task<(IDisposable Hold, bool IsBeingRemoved)> HoldAsync(Cid cid, CancellationToken cancellationToken)

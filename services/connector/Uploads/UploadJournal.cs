@@ -1,3 +1,4 @@
+using Cluster.Hosting.Workers;
 using Ipld;
 
 namespace Cluster.Connector.Uploads;
@@ -14,9 +15,12 @@ public sealed class UploadJournal : IDisposable
     public UploadJournal(string folder, ILogger logger)
     {
         _folder = new UploadPinFolder(folder, logger);
-        foreach (var entry in _folder.ReadAll())
+        foreach (var entry in _folder.ReadAll().OrderBy(static entry => entry.Since))
             TryIndex(entry);
     }
+
+    /// <summary>Set when an entry is added.</summary>
+    public Signal Added { get; } = new();
 
     /// <summary>Number of entries.</summary>
     public int Count { get; private set; }
@@ -50,6 +54,7 @@ public sealed class UploadJournal : IDisposable
             if (!TryIndex(entry))
                 return false;
             _folder.Add(entry);
+            Added.Set();
             return true;
         }
     }

@@ -6,7 +6,7 @@ namespace Cluster.Connector.Uploads;
 /// <summary>A pin that an upload has made in the IPFS daemon, and a root for whose sake it stays.</summary>
 /// <param name="Pin">The root itself, or an anchor. An anchor has an entry for each root, and is removed with the last.</param>
 /// <param name="Root">Undefined while blocks follow.</param>
-/// <param name="Since">Time of the upload, or at which the root was last seen in the pinset.</param>
+/// <param name="Since">Time of the upload. Its age is measured by the monotonic clock instead.</param>
 public sealed record UploadPin(Cid Pin, Cid Root, DateTimeOffset Since)
 {
     /// <summary>The sender's name of the upload, in Base64; empty if it has none.</summary>

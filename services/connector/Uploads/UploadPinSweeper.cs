@@ -1,119 +1,138 @@
+using Cluster.Connector.Deletion;
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
-using Cluster.Hosting.Clocks;
+using Grpc.Core;
+using Ipld;
 using KuboRpc;
 
 namespace Cluster.Connector.Uploads;
 
-/// <summary>Ends the entries of the journal: leaves a pin to the tracker, or removes it when nothing needs it. Thread-safe.</summary>
+/// <summary>
+/// Finds the pins of uploads that the tracker will not take over. They are spare, and the deletion rule decides on them. Thread-safe.
+/// </summary>
 internal sealed class UploadPinSweeper(
-    KuboClient client, UploadJournal journal, PinGate gate, IPinsetReader pinset, ClockGuard clock, TimeProvider timeProvider,
-    ILogger logger)
+    UploadRecords uploads, Deleter deleter, IPinsetReader pinset, TimeProvider timeProvider, ILogger logger)
 {
     /// <summary>Time within which the record of an upload normally arrives.</summary>
     public static readonly TimeSpan RecordDelay = TimeSpan.FromMinutes(1);
 
-    /// <summary>Time for which blocks are kept without a record.</summary>
+    /// <summary>Running time after which blocks without a record are spare.</summary>
     public static readonly TimeSpan OrphanTtl = TimeSpan.FromHours(1);
 
-    /// <summary>Time in which a peer that was down receives the records that it has missed.</summary>
-    public static readonly TimeSpan CatchUpDelay = TimeSpan.FromMinutes(10);
+    private const int RootsPerCheck = 256;
 
-    private readonly long _started = timeProvider.GetTimestamp();
+    private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(20);
 
-    /// <summary>Ends an entry, if its time has come.</summary>
-    public async Task SweepAsync(UploadPin entry, CancellationToken cancellationToken)
+    /// <summary>For each entry, the timestamp of the first sweep after the end of its upload. Each sweep replaces the dictionary.</summary>
+    private volatile Dictionary<UploadPin, long> _seenAt = [];
+
+    public async Task RunAsync(CancellationToken cancellationToken)
     {
-        var isDue = entry.IsAbandoned || timeProvider.GetUtcNow() - entry.Since >= RecordDelay;
-        if (gate.IsHeld(entry.Pin))
-            return;
-        var record = entry.Root.IsDefined ? await pinset.GetAsync(entry.Root, cancellationToken) : null;
-
-        // An add pins recursively, so this record is an older one.
-        if (record is { MaxDepth: 0 } && entry.Pinning == UploadPinning.Roots && !IsWrittenSince(record, entry))
-            record = null;
-        if (!isDue && record is not { IsLocal: true })
-            return;
-        if (!entry.IsAnchor)
-            await SweepRootAsync(entry, record, cancellationToken);
-        else if (record is null)
-            await SweepOrphanAsync(entry, cancellationToken);
-        else
-            await SweepAnchorAsync(entry, record, cancellationToken);
-    }
-
-    // Records have whole seconds. One of the same second belongs to the add, unless that has failed.
-    private static bool IsWrittenSince(PinRecord record, UploadPin entry) =>
-        record.WrittenSeconds >= entry.Since.ToUnixTimeSeconds() + (entry.IsAbandoned || record.MaxDepth == 0 ? 1 : 0);
-
-    private async Task SweepRootAsync(UploadPin entry, PinRecord? record, CancellationToken cancellationToken)
-    {
-        using var removal = gate.BeginRemoval(entry.Pin);
-        if (removal is null || journal.Get(entry.Pin, entry.Root) != entry)
-            return;
-
-        // The tracker looks for a pin at each write of a record. An upload gives its pin no name.
-        var isTracked = record is not null && (record.IsLocal || IsWrittenSince(record, entry));
-        if (!isTracked && !client.IsUnpinDisabled && await client.GetPinNameAsync(entry.Pin, direct: false, cancellationToken) is "")
+        while (true)
         {
-            if (!entry.IsAbandoned || record is not null)
-                await AnchorAsync(entry, cancellationToken);
-            await client.TryRemovePinAsync(entry.Pin, cancellationToken);
-        }
-
-        journal.Remove(entry.Pin, entry.Root);
-    }
-
-    /// <summary>Pins an anchor in place of a root: a user who pins the same CID by hand changes nothing that could be noticed.</summary>
-    private async Task AnchorAsync(UploadPin entry, CancellationToken cancellationToken)
-    {
-        var anchor = AnchorBuilder.CreateNode([entry.Root]);
-        using var hold = (await gate.HoldAsync(anchor.Cid, cancellationToken)).Hold;
-        journal.TryAdd(entry with { Pin = anchor.Cid });
-        await client.PutBlocksAsync(new[] { anchor }.ToAsyncEnumerable(), cancellationToken).CountAsync(cancellationToken);
-        await client.PinAsync(new KuboPinRequest { Cid = anchor.Cid }, null, cancellationToken);
-    }
-
-    private async Task SweepOrphanAsync(UploadPin entry, CancellationToken cancellationToken)
-    {
-        var hasExpired = clock.GetSafeTime() - entry.Since >= OrphanTtl && timeProvider.GetElapsedTime(_started) >= CatchUpDelay;
-        if ((hasExpired || entry.IsAbandoned) && await TryReleaseAsync(entry, cancellationToken) && hasExpired)
-            ConnectorLog.UploadExpired(logger, entry.Root.IsDefined ? entry.Root : entry.Pin);
-    }
-
-    private async Task SweepAnchorAsync(UploadPin entry, PinRecord record, CancellationToken cancellationToken)
-    {
-        var isPinned = record.IsLocal
-            ? await client.FindPinAsync(entry.Root, record.MaxDepth, cancellationToken) != KuboPinStatus.Unpinned
-            : await pinset.CountCopiesAsync(entry.Root, cancellationToken) >= record.MinCopies;
-        if (!isPinned)
-        {
-            // The record may be missing for a while later, when the pinset is fetched anew.
-            if (timeProvider.GetUtcNow() - entry.Since >= CatchUpDelay)
-                journal.Update([entry], current => current with { Since = timeProvider.GetUtcNow() });
-        }
-        else if (entry.Pinning != UploadPinning.Candidates)
-        {
-            await TryReleaseAsync(entry, cancellationToken);
-        }
-        else if (IsWrittenSince(record, entry))
-        {
-            // This candidate was the root.
-            foreach (var candidate in journal.GetAll().Where(other => other.Pin == entry.Pin))
-                await TryReleaseAsync(candidate, cancellationToken);
-        }
-        else
-        {
-            await SweepOrphanAsync(entry, cancellationToken);
+            var delay = uploads.Journal.Count > 0 ? MaxInterval - MinInterval : Timeout.InfiniteTimeSpan;
+            await uploads.Journal.Added.WhenSet.WaitAsync(delay, timeProvider, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(MinInterval, timeProvider, cancellationToken);
+            uploads.Journal.Added.Reset();
+            await SweepAsync(cancellationToken);
         }
     }
 
-    /// <summary>Removes an entry, and returns whether its anchor was unpinned with it.</summary>
-    private async Task<bool> TryReleaseAsync(UploadPin entry, CancellationToken cancellationToken)
+    /// <summary>Sweeps the whole journal.</summary>
+    public Task SweepAsync(CancellationToken cancellationToken)
     {
-        if (journal.TryRemoveShared(entry))
-            return false;
-        var wasPinned = await client.TryRemovePinAsync(entry.Pin, cancellationToken);
-        journal.Remove(entry.Pin, entry.Root);
-        return wasPinned;
+        var ended = uploads.Journal.GetAll().Where(entry => !uploads.Gate.IsHeld(entry.Pin)).ToList();
+        _seenAt = ended.Select(GetKey).Distinct().ToDictionary(key => key, GetFirstSeen);
+        return SweepAsync(ended, cancellationToken);
+    }
+
+    /// <summary>Notes that no record is expected for some entries any more, and sweeps them.</summary>
+    public Task AbandonAsync(IEnumerable<UploadPin> entries, CancellationToken cancellationToken) =>
+        SweepAsync(uploads.Journal.Update(entries, static entry => entry with { IsAbandoned = true }), cancellationToken);
+
+    /// <summary>Runs a step for each entry. A failure is logged, and the next sweep tries again.</summary>
+    public async Task ForEachAsync(IEnumerable<UploadPin> entries, Func<UploadPin, Task> step)
+    {
+        foreach (var entry in entries)
+        {
+            try
+            {
+                await step(entry);
+            }
+            catch (KuboException error)
+            {
+                ConnectorLog.UploadNotSwept(logger, entry.Pin, error.Message);
+                if (error.IsDaemonAway)
+                    return;
+            }
+        }
+    }
+
+    /// <summary>An entry keeps its age when an anchor replaces its root.</summary>
+    private static UploadPin GetKey(UploadPin entry) => entry with { Pin = default, IsAbandoned = false };
+
+    private long GetFirstSeen(UploadPin entry) => _seenAt.GetValueOrDefault(GetKey(entry), timeProvider.GetTimestamp());
+
+    private TimeSpan GetAge(UploadPin entry) => timeProvider.GetElapsedTime(GetFirstSeen(entry));
+
+    private async Task SweepAsync(IReadOnlyList<UploadPin> entries, CancellationToken cancellationToken)
+    {
+        try
+        {
+            List<UploadPin> spare = [];
+            await ForEachAsync(entries, async entry =>
+            {
+                if (await FindSpareAsync(entry, cancellationToken) is { } found)
+                    spare.Add(found);
+            });
+            foreach (var roots in spare.GroupBy(static entry => entry.Root).Chunk(RootsPerCheck))
+                await CheckAsync(roots, cancellationToken);
+        }
+        catch (RpcException error)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            ConnectorLog.UploadNotSwept(logger, entries[0].Pin, error.Status.Detail);
+        }
+    }
+
+    /// <summary>Takes the steps that give up no content, and returns the entry if it is spare after them.</summary>
+    private async Task<UploadPin?> FindSpareAsync(UploadPin entry, CancellationToken cancellationToken)
+    {
+        var isOrphan = entry.IsAbandoned || GetAge(entry) >= OrphanTtl;
+        if (!entry.Root.IsDefined)
+        {
+            if (isOrphan)
+                await deleter.RemoveUnfinishedAsync(entry, cancellationToken);
+            return null;
+        }
+
+        var record = await pinset.GetAsync(entry.Root, cancellationToken);
+        if (record is null && !entry.IsAnchor && (isOrphan || GetAge(entry) >= RecordDelay))
+            entry = await deleter.ReplaceByAnchorAsync(entry, cancellationToken);
+        if (uploads.Unsettled.Get(entry.Root).Length > 0)
+            return null;
+
+        // The record of a mere candidate may be an older one.
+        var hasRecord = record is not null && (entry.Pinning != UploadPinning.Candidates || GetAge(entry) >= RecordDelay);
+        if (record is { IsLocal: true } && !entry.IsAnchor)
+            uploads.Journal.Remove(entry.Pin, entry.Root);
+        else if (record is { IsLocal: true, MaxDepth: not 0 })
+            await deleter.RemoveCoveredAnchorAsync(entry, cancellationToken);
+        else if (hasRecord || isOrphan)
+            return entry;
+        return null;
+    }
+
+    private async Task CheckAsync(IGrouping<Cid, UploadPin>[] roots, CancellationToken cancellationToken)
+    {
+        var ticket = uploads.Unsettled.BeginCheck(roots.Select(static root => root.Key));
+        var judged = roots.Select(root =>
+            new JudgeUploadsRequest.Types.Upload { Root = root.Key.ToByteString(), KeptSeconds = (ulong)root.Min(GetAge).TotalSeconds });
+        var deletable = await pinset.JudgeAsync(new() { Uploads = { judged } }, cancellationToken);
+        await ForEachAsync(
+            roots.IntersectBy(deletable, static root => root.Key).SelectMany(static entries => entries),
+            entry => deleter.RemoveUploadAsync(entry, ticket, cancellationToken));
     }
 }

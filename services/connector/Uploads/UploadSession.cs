@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.IpfsUploads;
+using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
 using KuboRpc;
@@ -15,11 +16,11 @@ namespace Cluster.Connector.Uploads;
 /// <remarks>
 /// An upload reaches the IPFS daemon in one or more requests. Each request ends with an <i>anchor</i>, a node that links all of its blocks,
 /// and with a <i>claim</i> that asks this class what to pin. Every such pin is written to the journal first, so that the
-/// <see cref="UploadPinSweeper"/> can remove it if the add never reaches the pinset. The session also holds these CIDs in the
+/// <see cref="UploadPinSweeper"/> can find it if the add never reaches the pinset. The session also holds these CIDs in the
 /// <see cref="PinGate"/> until it is disposed, so that the tracker does not change their pins in the middle of the upload.
 /// </remarks>
 internal sealed class UploadSession(
-    KuboClient client, UploadJournal journal, PinGate gate, UncommittedUploads uncommitted, TimeProvider timeProvider) : IDisposable
+    IKuboStore client, UploadJournal journal, PinGate gate, UnsettledUploads unsettled, TimeProvider timeProvider) : IDisposable
 {
     private const int MaxJournalEntries = 500_000;
     private const int MaxUploadIdLength = 64;
@@ -31,11 +32,13 @@ internal sealed class UploadSession(
     private readonly ConcurrentQueue<IDisposable> _holds = new();
     private readonly ConcurrentQueue<UploadPin> _entries = new();
     private readonly ConcurrentQueue<Cid> _knownRoots = new();
-    private readonly ConcurrentQueue<Cid> _namedRoots = new();
     private readonly HashSet<Cid> _heldAnchors = [];
 
     /// <summary>Returns whether healing has removed the pin of a CID for a while.</summary>
     public Func<Cid, bool> IsSuspended { get; init; } = static _ => false;
+
+    /// <summary>The sender's name of the upload; empty before its last claim.</summary>
+    public ByteString UploadId { get; private set; } = ByteString.Empty;
 
     /// <summary>The claimed roots that the IPFS daemon had pinned before this upload.</summary>
     public IReadOnlyCollection<Cid> KnownRoots => _knownRoots;
@@ -49,6 +52,7 @@ internal sealed class UploadSession(
     public async Task<IReadOnlyList<Cid>> ClaimAsync(Claim claim, CancellationToken cancellationToken)
     {
         Validate(claim);
+        UploadId = claim.End?.UploadId ?? ByteString.Empty;
         Cid[] anchors = [.. claim.Anchors.Select(static anchor => anchor.ToCid())];
         foreach (var anchor in anchors)
         {
@@ -67,15 +71,6 @@ internal sealed class UploadSession(
     /// <summary>Ends the upload's holds. Its pins and their entries stay.</summary>
     public void Dispose()
     {
-        // The sweeper expects the pin's record some time after an entry was written. Pinning a large DAG can use that time up, and the
-        // record is only written after it, so the time starts again now. Candidates keep their time, because the sweeper recognizes the
-        // real root by a record that is newer than the claim.
-        var now = timeProvider.GetUtcNow();
-        var aged = _entries.Where(entry =>
-            entry.Pinning != UploadPinning.Candidates && now - entry.Since > UploadPinSweeper.RecordDelay / 2);
-        journal.Update(aged, entry => entry with { Since = now });
-        while (_namedRoots.TryDequeue(out var root))
-            uncommitted.Add(root);
         while (_holds.TryDequeue(out var hold))
             hold.Dispose();
     }
@@ -126,8 +121,10 @@ internal sealed class UploadSession(
     private async Task<Cid?> ClaimRootAsync(Cid root, Cid[] anchors, UploadEnd end, CancellationToken cancellationToken)
     {
         var isBeingUnpinned = await HoldAsync(root, cancellationToken);
-        if (end.Pinning != UploadPinning.Candidates)
-            _namedRoots.Enqueue(root);
+        if (end.Pinning == UploadPinning.Candidates)
+            unsettled.VoidChecks(root);
+        else
+            unsettled.Add(root, end.Sender, end.UploadId);
         var entry = new UploadPin(root, root, timeProvider.GetUtcNow()) { UploadId = end.UploadId.ToBase64(), Pinning = end.Pinning };
         foreach (var earlierAnchor in anchors[..^1])
             TryRecord(entry with { Pin = earlierAnchor });

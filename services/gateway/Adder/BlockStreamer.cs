@@ -116,7 +116,8 @@ internal sealed class BlockStreamer : IAsyncDisposable
     /// <exception cref="AddException">All peers have failed.</exception>
     public async ValueTask FinishAsync(IReadOnlyList<Cid> roots, UploadPinning pinning, CancellationToken cancellationToken)
     {
-        var end = new UploadEnd { UploadId = _uploadId, Pinning = pinning, Roots = { roots.Select(root => root.ToByteString()) } };
+        _client.OpenUploads.Add(_uploadId);
+        var end = new UploadEnd { UploadId = _uploadId, Sender = _localPeer, Pinning = pinning, Roots = { roots.Select(root => root.ToByteString()) } };
         (BlockDestination Destination, Task Task)[] finishing = [.. _destinations.Select(destination => (destination, destination.FinishAsync(end, cancellationToken)))];
         TimeSpan limit = LagTimeout + KuboClient.GetPinningTime(_sentBytes, roots.Count);
         foreach ((BlockDestination destination, Task task) in finishing)
@@ -132,6 +133,7 @@ internal sealed class BlockStreamer : IAsyncDisposable
     /// <summary>Ends the streams, and has the peers remove their pins unless the upload was committed.</summary>
     public async ValueTask DisposeAsync()
     {
+        _client.OpenUploads.Remove(_uploadId);
         foreach (BlockDestination destination in _destinations) await destination.DisposeAsync().ConfigureAwait(false);
         if (!_isCommitted) await Task.WhenAll(_destinations.SelectMany(stream => stream.PinnedPeers).Select(AbortAsync)).ConfigureAwait(false);
     }

@@ -73,6 +73,9 @@ public sealed class ServiceClients
         _logger = logger;
     }
 
+    /// <summary>The uploads that may still be committed.</summary>
+    internal Adder.OpenUploadList OpenUploads { get; init; } = new();
+
     /// <summary>Sends a call of any contract to the consensus service.</summary>
     public CallInvoker Consensus { get; }
 

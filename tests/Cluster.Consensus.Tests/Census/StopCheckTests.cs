@@ -48,6 +48,14 @@ public sealed class StopCheckTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_drain_waits_for_an_upload_that_the_pinset_does_not_list()
+    {
+        Assert.True((await _peer.Get<MoveSurvey>().SurveyDrainAsync(Id(2), default)).Settled);
+        _peer.Copies.UnreportedUploads = [new()];
+        Assert.True(await _peer.Get<MoveSurvey>().SurveyDrainAsync(Id(2), default) is { Settled: false, Blocked: 1 });
+    }
+
+    [Fact]
     public async Task A_plan_of_a_drain_and_a_maintenance_have_nothing_hashed()
     {
         await PinAsync();

@@ -77,6 +77,14 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
     }
 
     [Fact]
+    public async Task Any_peer_gets_the_open_uploads_and_only_a_trusted_one_the_unreported()
+    {
+        Assert.Equal(Parse("0a 0a02'id' 1204 00000000"), await server.ExchangeAsync(server.Untrusted, "open-uploads", Parse("00")));
+        Assert.Equal(Parse("06 1204 1202'id'"), await server.ExchangeAsync(server.Trusted, "unreported-uploads", Parse("00")));
+        await Assert.ThrowsAnyAsync<IOException>(() => server.ExchangeAsync(server.Untrusted, "unreported-uploads", Parse("00")));
+    }
+
+    [Fact]
     public async Task A_holder_describes_its_IPFS_daemon_on_request() =>
         Assert.Equal(Parse("06 0801 1a02 0801"), await server.ExchangeAsync(server.Trusted, "holds", Parse($"0c 1208{Cid} 2001")));
 
@@ -183,6 +191,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
                     .AddSingleton(new V1.ScrubService.ScrubServiceClient(local))
                     .AddSingleton(new V1.HealingService.HealingServiceClient(local))
                     .AddSingleton(new V1.Connector.ConnectorClient(local))
+                    .AddSingleton(new V1.OpenUploadService.OpenUploadServiceClient(local))
                     .AddSingleton(new V1.FileService.FileServiceClient(local))
                     .AddSingleton(new V1.BlockListService.BlockListServiceClient(local))
                     .AddSingleton(new V1.StoredBlockService.StoredBlockServiceClient(local))
@@ -219,6 +228,8 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
             new V1.ConfirmCopiesResponse { Confirmations = { new V1.Confirmation { Confirmed = true } }, IpfsPeerId = "ipfs" },
             new V1.ReportCopiesResponse { Header = new() { Presence = PeerPresence.Present, IpfsPeerId = "ipfs" } },
             new V1.ReportCopiesResponse { Complete = true },
+            new V1.OpenUploads { UploadIds = { ByteString.CopyFromUtf8("id") } },
+            new V1.BeginCheckResponse { Unsettled = { new V1.BeginCheckResponse.Types.Upload { Sender = ByteString.CopyFromUtf8("id") } } },
             new V1.ScrubResponse { Copies = 7 },
             new V1.GetLocalCopyResponse { Pinned = true },
             new V1.ReadBlockResponse { Data = ByteString.CopyFromUtf8("data") },

@@ -52,10 +52,11 @@ internal sealed class SimRepository(ScrubWorld world) : IBlockRepository, IHeali
     public Task PutAsync(KuboBlock block, CancellationToken cancellationToken) =>
         ChangeAsync(() => Stored.TryAdd(block.Cid, block.Data.ToArray()));
 
-    public async Task<IReadOnlyList<(Cid Block, Cid? Pin)>> RemoveAsync(IReadOnlyList<Cid> blocks, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<(Cid Block, Cid? Pin)>> RemoveAsync(
+        IReadOnlyList<KuboBlock> blocks, CancellationToken cancellationToken)
     {
         var kept = new List<(Cid, Cid?)>();
-        foreach (var block in blocks)
+        foreach (var block in blocks.Select(each => each.Cid))
         {
             if (!CanWalk(Pinned))
                 kept.Add((block, null));

@@ -15,7 +15,7 @@ public static class IdempotentMethods
     internal static readonly HashSet<string> Services =
     [
         "grpc.health.v1.Health",
-        .. Qualify(Internal, "KeptRootService"),
+        .. Qualify(Internal, "KeptRootService", "OpenUploadService", "SettlingService"),
         .. Qualify(Internal, "AccessService", "CensusService", "ClusterScrubService", "Connector", "ContentService", "CopyReportService"),
         .. Qualify(Internal, "RoundService", "SpareService"),
         .. Qualify(Internal, "CopyService", "FiguresService", "FileService", "HealingService", "JournalService", "Monitor"),

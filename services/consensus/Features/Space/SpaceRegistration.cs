@@ -5,12 +5,15 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Space;
 
-/// <summary>Adds automatic garbage collection.</summary>
+/// <summary>Adds the settling of uploads and automatic garbage collection.</summary>
 internal static class SpaceRegistration
 {
     public static void AddSpace(this IServiceCollection services, ClusterOptions options)
     {
         services.AddSingleton<CollectionStatus>();
+        services.AddServiceClient(ServiceName.Gateway, static channel => new V1.OpenUploadService.OpenUploadServiceClient(channel));
+        services.AddGrpcService<SettlingApiService>();
+        services.AddPeerHandler(SettlingApiService.Method, static parts => parts.GetRequiredService<SettlingApiService>().HandleAsync);
 
         // A follower gets its settings from the cluster's publisher, who has no say over the rest of the follower's IPFS daemon.
         if (options.GcInterval <= TimeSpan.Zero || options.RepoGcClosed)

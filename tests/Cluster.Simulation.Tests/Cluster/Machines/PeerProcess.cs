@@ -55,7 +55,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
             _logger);
         object[] trackerServices =
         [
-            _tracker.Service, _tracker.Reports, _tracker.Scrubs, _tracker.Copies, _tracker.Spare,
+            _tracker.Service, _tracker.KeptRoots, _tracker.Reports, _tracker.Scrubs, _tracker.Copies, _tracker.Spare,
             new GraceApiService(_tracker.Tracker, _tracker.Removed), new SizeApiService(_tracker.Tracker),
         ];
         foreach (var service in trackerServices.Concat(Connector.CreateServices()))

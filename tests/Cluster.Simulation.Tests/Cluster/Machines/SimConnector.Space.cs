@@ -14,9 +14,7 @@ internal sealed partial class SimConnector : IKuboRepository
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
-    private readonly FetchGate _fetches = new();
-
-    private RoomGuard Room => field ??= new(this, process.Clock, new SimLogger(process));
+    private RoomGuard Room => Keeper.Room;
 
     private UploadTracker Uploads => field ??= new(((IKuboRepository)this).IsPinnedAsync, process.Clock);
 
@@ -60,7 +58,7 @@ internal sealed partial class SimConnector : IKuboRepository
         {
             RepoSize = stat.RepoSize,
             StorageMax = stat.StorageMax,
-            Unpins = _unpins,
+            Unpins = _unpins - Keeper.Deleter.CollectionUnpins,
             WaitingPins = { Room.WaitingPins.GetAll().Select(ConnectorMapper.WaitingPin) },
             WaitingUploads = (uint)Admission.WaitingUploads,
         };
@@ -69,8 +67,7 @@ internal sealed partial class SimConnector : IKuboRepository
     public override async Task RepoGc(Empty request, IServerStreamWriter<RepoGcResponse> responseStream, ServerCallContext context)
     {
         using var withoutUploads = await Uploads.BeginCollectionAsync(context.CancellationToken);
-        using var withoutPins = await _fetches.PauseAsync(context.CancellationToken);
-        OpenRepo().CollectGarbage(withoutPins.Interrupted.Select(Find));
+        await MapErrorsAsync(Keeper.CollectGarbageAsync(context.CancellationToken).CountAsync().AsTask());
         _cluster.Count("automatic collections");
     }
 
@@ -105,11 +102,17 @@ internal sealed partial class SimConnector : IKuboRepository
     async Task<KuboPinOutcome> IKuboRepository.PinAsync(
         KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
     {
+        if (FindOrNull(request.Cid) is null)
+        {
+            ReachRepo().Anchors[request.Cid] = GetBlocks(request.Cid);
+            return KuboPinOutcome.Added;
+        }
+
         var (content, start) = (Find(request.Cid), process.Clock.GetTimestamp());
         var (blocks, fetched) = (request.MaxDepth == 0 ? [content.Root] : content.Blocks, new List<SimBlock>());
 
         // Kubo walks all blocks of a delta before it pins the root, so an unpin of the base can come first.
-        if (ReachRepo().Journal.Exists(entry => entry.Root == content && entry.Blocks.Length < blocks.Length))
+        if (Records.Journal.GetByRoot(request.Cid).Any(entry => entry.Pinning == UploadPinning.Blocks))
             await Task.Delay(_cluster.Random.Seconds(0, 0.5), process.Clock, cancellationToken);
         while (Array.Find(blocks, block => !ReachRepo().Has(block) && !(_machine.IsLying && block.IsLeaf)) is { } missing)
         {
@@ -128,7 +131,7 @@ internal sealed partial class SimConnector : IKuboRepository
 
         if (request.MaxDepth == 0 && content.HasMoreThanRoot)
         {
-            PinRoot(content, replacesRecursive: false);
+            PinRoot(content);
             return KuboPinOutcome.Added;
         }
 
@@ -137,7 +140,6 @@ internal sealed partial class SimConnector : IKuboRepository
         ReachRepo().DirectPins.Remove(content);
         ReachRepo().Leftovers.Remove(content);
         ReachRepo().Pins.Add(content);
-        ReachRepo().Journal.FindAll(entry => entry.Root == content).ForEach(Sweep);
         _cluster.Oracle.OnPinned(_machine, content);
         return KuboPinOutcome.Added;
     }
@@ -145,25 +147,6 @@ internal sealed partial class SimConnector : IKuboRepository
     private Content Find(Cid cid) => _cluster.FindContent(cid.ToByteString());
 
     private SimRepo ReachRepo() => _machine.IsIpfsUp && process.IsAlive ? _machine.Repo : throw new KuboUnreachableException(Away);
-
-    private async Task<ConnectorCallResult> PinAsync(
-        ConnectorCall call, Action<ConnectorCallResult> sendInterim, CancellationToken cancellationToken)
-    {
-        var (request, progress) = (ConnectorMapper.Pin(call.Pin), new ProgressSender(call.Id, sendInterim));
-        try
-        {
-            await _fetches.RunAsync(request.Cid, interrupted => Room.PinAsync(request, progress, interrupted), cancellationToken);
-            if (call.Pin is { MaxDepth: 0, ReplacesRecursive: true } && _machine.IsIpfsUp && process.IsAlive)
-                PinRoot(Find(request.Cid), replacesRecursive: true);
-            return new() { Done = new() };
-        }
-        catch (KuboException error)
-        {
-            if (error.Cause is KuboErrorCause.NoRoom or KuboErrorCause.DiskFull)
-                _cluster.Graces.OnPinRejected(_machine, Find(request.Cid), error.Cause);
-            return GrpcErrors.ToResult(error);
-        }
-    }
 
     /// <summary>Searches a block once, and stores it if it is found.</summary>
     private async Task SearchAsync(Content content, SimBlock block, CancellationToken cancellationToken)
@@ -178,7 +161,7 @@ internal sealed partial class SimConnector : IKuboRepository
     {
         var repo = ReachRepo();
         if (!repo.Has(block) && repo.Bytes + block.Size > _machine.Disk.Capacity)
-            throw new InvalidKuboResponseException("write /blocks/temp: no space left on device");
+            throw new InvalidKuboResponseException(DiskFull);
         if (!(_machine.IsLying && block.IsLeaf))
             repo.Put(block);
     }
@@ -199,10 +182,5 @@ internal sealed partial class SimConnector : IKuboRepository
             _cluster.Graces.OnUploadEnded(_machine);
             throw;
         }
-    }
-
-    private sealed class ProgressSender(ulong id, Action<ConnectorCallResult> sendInterim) : IProgress<KuboPinProgress>
-    {
-        public void Report(KuboPinProgress value) => sendInterim(new() { Id = id, Progress = ConnectorMapper.Progress(value) });
     }
 }

@@ -1,16 +1,35 @@
+using Cluster.Connector.Clients;
+using Cluster.Connector.Deletion;
+using Cluster.Connector.Services;
 using Cluster.Connector.Uploads;
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Gateway.Adder;
 using Grpc.Core;
 using KuboRpc;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
-// The pins of uploads, by the rules of UploadSession and UploadPinSweeper. Those classes need Kubo's HTTP API.
+// The product's classes decide what an upload pins, settle it, and sweep its pins. Their files are on the disk of the peer.
 internal sealed partial class SimConnector
 {
-    private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(20);
+    /// <summary>The uploads that the gateway of this peer may still commit.</summary>
+    public OpenUploadList OpenUploads { get; } = new();
 
-    private readonly UncommittedUploads _uncommitted = new(process.Clock);
+    public UploadRecords Records { get; } = OpenRecords(process);
+
+    private PinKeeper Keeper => field ??= new(
+        this,
+        Records,
+        new Deleter(this, Records, new(), process.Clock, new SimLogger(process)),
+        new PinsetClient(process.CreateGatewayChannel(), process.CreateGatewayChannel(), process.Clock),
+        process.Clock,
+        new SimLogger(process));
+
+    private ConnectorCallHandler Handler => field ??= new(Keeper, static (error, _) => Task.FromResult(error.IsDaemonAway));
+
+    public override Task<BeginCheckResponse> BeginCheck(BeginCheckRequest request, ServerCallContext context) =>
+        Keeper.Settler.BeginCheckAsync(request, context.CancellationToken);
 
     public override async Task PutBlocks(
         IAsyncStreamReader<PutBlocksRequest> requestStream, IServerStreamWriter<PutBlocksResponse> responseStream,
@@ -27,10 +46,10 @@ internal sealed partial class SimConnector
         }
     }
 
-    public override Task<Empty> AbortUpload(AbortUploadRequest request, ServerCallContext context)
+    public override async Task<Empty> AbortUpload(AbortUploadRequest request, ServerCallContext context)
     {
-        Abandon(entry => entry.UploadId == request.UploadId);
-        return Task.FromResult(new Empty());
+        await Keeper.AbortAsync(request.UploadId, context.CancellationToken);
+        return new();
     }
 
     /// <summary>Stores and pins the blocks of an upload. Each replaces a rotten copy of itself, as in the real connector.</summary>
@@ -43,6 +62,10 @@ internal sealed partial class SimConnector
         {
             await ImportAsync(blocks);
             cancellationToken.ThrowIfCancellationRequested();
+            using var session = Keeper.BeginUpload();
+            var anchor = AnchorBuilder.CreateNode([]).Cid;
+            ReachRepo().Nodes[anchor] = blocks;
+            var pins = await session.ClaimAsync(new() { Anchors = { anchor.ToByteString() }, End = end }, cancellationToken);
             if (ReachRepo() != repo)
                 throw new KuboUnreachableException(Away);
             foreach (var block in blocks.Where(block => repo.Has(block) && !repo.HasWhole(block)))
@@ -51,8 +74,11 @@ internal sealed partial class SimConnector
                 _cluster.Note("blocks healed by an upload", $"  an upload heals {root} on {_machine}", root);
             }
 
-            Claim(repo, new(root, blocks, end.UploadId, process.Clock.GetUtcNow()), isWhole: end.Pinning == UploadPinning.Roots);
-            _uncommitted.Add(root.Root.Cid);
+            if (pins.Contains(anchor))
+                repo.Anchors[anchor] = blocks;
+            if (pins.Contains(root.Root.Cid) && repo.Pins.Add(root))
+                repo.Uploads.Add(root);
+            _cluster.Uploads.OnReceived(root, end.UploadId.ToBase64());
             _cluster.Oracle.OnBlocksChanged();
             _cluster.Note("uploads received", $"  {_machine} receives {blocks.Length} blocks of {root}", root);
         }
@@ -66,64 +92,24 @@ internal sealed partial class SimConnector
         }
     }
 
-    /// <summary>Sweeps the journal at intervals.</summary>
-    public async Task RunAsync()
+    public Task RunAsync() => Keeper.RunAsync(process.Killed);
+
+    private static UploadRecords OpenRecords(PeerProcess peer)
     {
-        using var timer = new PeriodicTimer(SweepInterval, process.Clock);
-        while (await timer.WaitForNextTickAsync(process.Killed))
-            _machine.Repo.Journal.ToList().ForEach(Sweep);
+        var records = new UploadRecords(Path.Combine(peer.Machine.Folder, "uploads"), peer.Clock, new SimLogger(peer));
+        peer.Machine.Cluster.DisposeAtEnd(records);
+        return records;
     }
 
-    private static void Claim(SimRepo repo, UploadEntry entry, bool isWhole)
+    private static async Task MapErrorsAsync(Task work)
     {
-        var isDisputed = repo.Uploads.Contains(entry.Root);
-        if (!isDisputed && repo.Pins.Contains(entry.Root))
-            return;
-        entry.IsAnchor = isDisputed || !isWhole || repo.DirectPins.Contains(entry.Root);
-        repo.Journal.Add(entry);
-        if (entry.IsAnchor)
-            return;
-        repo.Pins.Add(entry.Root);
-        repo.Uploads.Add(entry.Root);
-    }
-
-    private void Abandon(Predicate<UploadEntry> isSelected)
-    {
-        foreach (var entry in _machine.Repo.Journal.FindAll(isSelected))
+        try
         {
-            entry.IsAbandoned = true;
-            Sweep(entry);
+            await work;
         }
-    }
-
-    private void Sweep(UploadEntry entry)
-    {
-        if (!_machine.IsIpfsUp || !process.IsAlive)
-            return;
-        var (repo, root, age) = (_machine.Repo, entry.Root, process.Clock.GetUtcNow() - entry.Since);
-        var record = process.Consensus.State.Find(root.Root.Cid);
-        var margin = entry.IsAbandoned || record?.MaxDepth == 0 ? 1 : 0;
-        var isNewer = record?.Timestamp.UnixSeconds >= entry.Since.ToUnixTimeSeconds() + margin;
-        if (record is { MaxDepth: 0 } && entry.Blocks.Length == root.Blocks.Length && !isNewer)
-            record = null;
-        var isLocal = record?.IsRemoteFor(_machine.Id) == false;
-        if (!isLocal && !entry.IsAbandoned && age < UploadPinSweeper.RecordDelay)
-            return;
-
-        if (!entry.IsAnchor && repo.Uploads.Remove(root) && !isLocal && !isNewer)
+        catch (KuboException error)
         {
-            var wasKept = repo.Keeps(root);
-            repo.Pins.Remove(root);
-            entry.IsAnchor = true;
-            _cluster.Uploads.OnSwept(_machine, entry, wasKept);
+            throw GrpcErrors.Rpc(error);
         }
-
-        // An orphan also waits until the peer has run for ten minutes, which a wrong clock does not shorten.
-        var isOrphan = age >= UploadPinSweeper.OrphanTtl && _cluster.Scheduler.Now >= UploadPinSweeper.CatchUpDelay;
-        var isDone = record is null ? entry.IsAbandoned || isOrphan
-            : isLocal ? repo.Pins.Contains(root) || (record.MaxDepth == 0 && repo.DirectPins.Contains(root))
-            : _cluster.Oracle.CountCopies(root) >= record.Options.Replication.Minimum;
-        if (!entry.IsAnchor || isDone)
-            repo.Journal.Remove(entry);
     }
 }

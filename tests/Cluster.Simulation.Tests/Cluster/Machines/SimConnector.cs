@@ -3,6 +3,7 @@ using Cluster.Contracts.V1;
 using Cluster.Hosting.Batching;
 using Cluster.Hosting.Workers;
 using Grpc.Core;
+using KuboRpc;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
@@ -10,6 +11,7 @@ namespace Cluster.Simulation.Tests.Clusters;
 internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.Connector.ConnectorBase
 {
     private const string Away = "the IPFS daemon does not respond";
+    private const string DiskFull = "write /blocks/temp: no space left on device";
 
     private static readonly TimeSpan SearchInterval = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan PinTimeout = TimeSpan.FromSeconds(15);
@@ -21,7 +23,7 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
     private ulong _unpins;
 
     /// <summary>Returns the services of the connector.</summary>
-    public object[] CreateServices() => [this, new Verifier(this), new Healer(this), new Lister(this), new BlockReader(this)];
+    public object[] CreateServices() => [this, OpenUploads, new Verifier(this), new Healer(this), new Lister(this), new BlockReader(this)];
 
     /// <summary>Reports that the IPFS daemon has stopped or started.</summary>
     public void OnHealthChanged()
@@ -69,22 +71,18 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
         await Task.Delay(_cluster.Random.Seconds(0.001, 0.02), process.Clock, cancellationToken);
         if (!_machine.IsIpfsUp)
             return CreateError(StatusCode.Unavailable, Away);
-        switch (call.CallCase)
+        if (call.Unpin is { } unpin)
+            _isRelease[unpin.Cid.ToCid()] = unpin.Release || unpin.KeepRoot;
+        var result = await Handler.HandleAsync(call, sendInterim, cancellationToken);
+        if (call.Unpin is not null && result.Status is not null)
+            _cluster.Count("releases that waited for an upload");
+        if (result.PinFailure == PinFailure.NoSpace && call.Pin is { } pin)
         {
-            case ConnectorCall.CallOneofCase.Pin:
-                _uncommitted.Remove(call.Pin.Cid.ToCid());
-                return await PinAsync(call, sendInterim, cancellationToken);
-            case ConnectorCall.CallOneofCase.Unpin when call.Unpin.Release && _uncommitted.Contains(call.Unpin.Cid.ToCid()):
-                _cluster.Count("releases that waited for an upload");
-                return new() { Status = new() { Pin = GetPin(_cluster.FindContent(call.Unpin.Cid)) } };
-            case ConnectorCall.CallOneofCase.Unpin:
-                Unpin(_cluster.FindContent(call.Unpin.Cid), call.Unpin.DirectOnly, call.Unpin.Release);
-                return new() { Done = new() };
-            default:
-                var content = _cluster.FindContent(call.Status.Cid);
-                var hasUpload = OpenRepo().Journal.Exists(entry => entry.Root == content && !entry.IsAbandoned);
-                return new() { Status = new() { Pin = GetPin(content), HasUpload = hasUpload } };
+            var cause = result.Error.Message == DiskFull ? KuboErrorCause.DiskFull : KuboErrorCause.NoRoom;
+            _cluster.Graces.OnPinRejected(_machine, _cluster.FindContent(pin.Cid), cause);
         }
+
+        return result;
     }
 
     private DaemonPin GetPin(Content content) => OpenRepo().Pins.Contains(content) ? DaemonPin.Recursive
@@ -97,43 +95,6 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
     /// <summary>Returns whether bitswap finds a block. A receiver discards a rotten one.</summary>
     private bool IsOffered(Content content, SimBlock block) => (content.IsPublished && (_machine.Side == 0 || !_cluster.HasLimits))
         || _cluster.Machines.Any(other => other.IsIpfsUp && other.Side == _machine.Side && other.Repo.HasWhole(block));
-
-    /// <summary>Makes a direct pin. A recursive one satisfies it, unless it is to be replaced.</summary>
-    private void PinRoot(Content content, bool replacesRecursive)
-    {
-        var repo = OpenRepo();
-        var wasKept = repo.Keeps(content);
-        if (repo.Pins.Contains(content) && !(replacesRecursive && content.HasMoreThanRoot))
-            return;
-        repo.DirectPins.Add(content);
-        repo.Uploads.Remove(content);
-        _cluster.Note("direct pins", $"  {_machine} pins the root of {content}", content);
-        if (!repo.Pins.Remove(content))
-            return;
-        _cluster.Count("pins that became direct");
-        _cluster.Oracle.OnUnpinned(_machine, content, wasKept);
-    }
-
-    private void Unpin(Content content, bool directOnly, bool isRelease)
-    {
-        var repo = OpenRepo();
-        if (directOnly && repo.Pins.Contains(content))
-            return;
-        if (repo.DirectPins.Remove(content))
-            _cluster.Oracle.OnRootUnpinned(_machine, content);
-        var wasKept = repo.Keeps(content);
-        _unpins++;
-        _cluster.Graces.OnUnpinning(_machine, content, isRelease);
-        _cluster.Uploads.OnUnpinning(_machine, content);
-        repo.Uploads.Remove(content);
-        if (repo.Pins.Remove(content))
-            _cluster.Oracle.OnUnpinned(_machine, content, wasKept);
-        Abandon(entry => entry.Root == content);
-
-        // Kubo may also collect by itself, and at the worst moment.
-        if (_cluster.Random.OneIn(2))
-            repo.CollectGarbage(fetching: []);
-    }
 
     private async Task<VerifyContentResponse> VerifyAsync(Content content, bool isDirect, CancellationToken cancellationToken)
     {

@@ -29,7 +29,11 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
     {
         (_process, _cluster, _caller, _logger) = (process, process.Machine.Cluster, caller, new(process));
         var channel = process.CreateGatewayChannel().Intercept(this);
-        _clients = new(_ => channel, _ => channel, this, process.Clock, _logger) { CreateId = _cluster.Random.NextGuid };
+        _clients = new(_ => channel, _ => channel, this, process.Clock, _logger)
+        {
+            CreateId = _cluster.Random.NextGuid,
+            OpenUploads = process.Connector.OpenUploads,
+        };
     }
 
     /// <summary>Is called with the response to the commit, which stands even if the request then lacks its copies.</summary>

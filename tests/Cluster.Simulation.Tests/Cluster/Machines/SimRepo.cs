@@ -1,3 +1,5 @@
+using Ipld;
+
 namespace Cluster.Simulation.Tests.Clusters;
 
 /// <summary>The disk of an IPFS daemon. As in Kubo, a block that is present is never replaced, even if it is rotten.</summary>
@@ -20,14 +22,16 @@ internal sealed class SimRepo
     /// <summary>The blocks of each upload that is running. They are kept as if they were pinned.</summary>
     public List<SimBlock[]> Importing { get; } = [];
 
-    /// <summary>The pins and anchors of finished uploads.</summary>
-    public List<UploadEntry> Journal { get; } = [];
+    /// <summary>The anchors that the connector has stored, with the blocks below each.</summary>
+    public Dictionary<Cid, SimBlock[]> Nodes { get; } = [];
+
+    /// <summary>The pins that are not those of a content, with the blocks that each keeps.</summary>
+    public Dictionary<Cid, SimBlock[]> Anchors { get; } = [];
 
     /// <summary>The pins that were on this disk while it was absent, and that the tracker has not made again since.</summary>
     public HashSet<Content> Leftovers { get; } = [];
 
-    private IEnumerable<SimBlock> Anchored =>
-        Importing.Concat(Journal.Where(entry => entry.IsAnchor).Select(entry => entry.Blocks)).SelectMany(blocks => blocks);
+    private IEnumerable<SimBlock> Anchored => Importing.Concat(Anchors.Values).SelectMany(blocks => blocks);
 
     public long Bytes => _isWhole.Keys.Sum(block => block.Size);
 
@@ -56,6 +60,15 @@ internal sealed class SimRepo
     public void Replace(SimBlock block) => _isWhole[block] = true;
 
     public void Rot(SimBlock block) => _isWhole[block] = false;
+
+    /// <summary>Loses the datastore, and keeps the blocks.</summary>
+    public void LosePinList()
+    {
+        Pins.Clear();
+        DirectPins.Clear();
+        Uploads.Clear();
+        Anchors.Clear();
+    }
 
     /// <summary>Deletes all leaves and leaves the pins as they are.</summary>
     public void DeleteLeaves()

@@ -7,13 +7,15 @@ namespace Cluster.Simulation.Tests.Clusters;
 internal sealed class UploadOracle(SimCluster cluster)
 {
     private readonly Dictionary<Content, Attempt> _attempts = [];
-    private readonly HashSet<UploadEntry> _acknowledged = [];
+    private readonly HashSet<string?> _acknowledged = [];
 
     /// <summary>Whether all pieces have had the time to expire.</summary>
     public bool HavePiecesExpired { get; set; }
 
     /// <summary>Notes the start of the request that commits a content. Damage from before it excuses nothing.</summary>
-    public void Begin(Content content) => _attempts[content] = new([], [], [.. ListEntries(content)]);
+    public void Begin(Content content) => _attempts[content] = new([], [], []);
+
+    public void OnReceived(Content content, string uploadId) => _attempts.GetValueOrDefault(content)?.UploadIds.Add(uploadId);
 
     /// <summary>Notes the holders that a peer has recorded. A later move may replace them, once others confirm their copies.</summary>
     public void OnCommitted(PeerProcess peer, Content content)
@@ -45,7 +47,7 @@ internal sealed class UploadOracle(SimCluster cluster)
         OnCommitted(peer, content);
         var attempt = _attempts[content];
         _attempts.Remove(content);
-        _acknowledged.UnionWith(ListEntries(content).Except(attempt.Earlier));
+        _acknowledged.UnionWith(attempt.UploadIds);
 
         // A follower that has received the blocks can delete them at any moment. Only samples find that out.
         var whole = cluster.Machines.Where(machine => machine.Repo.Secures(content) || machine.IsLying).Union(attempt.Excused).ToList();
@@ -60,12 +62,11 @@ internal sealed class UploadOracle(SimCluster cluster)
     }
 
     /// <summary>Checks that the connector does not take the last good copy of an acknowledged upload for an unfinished one.</summary>
-    public void OnSwept(Machine machine, UploadEntry entry, bool wasKept)
+    public void OnSwept(Machine machine, Content content, string? uploadId)
     {
-        cluster.Note("uploads swept", $"  {machine} sweeps its upload of {entry.Root}", entry.Root);
-        cluster.Oracle.OnBlocksChanged();
-        if (_acknowledged.Contains(entry) && cluster.Oracle.GetLedger(entry.Root).IsKnownTo(machine))
-            cluster.Oracle.OnUnpinned(machine, entry.Root, wasKept);
+        cluster.Note("uploads swept", $"  {machine} sweeps its upload of {content}", content);
+        if (_acknowledged.Contains(uploadId))
+            cluster.Oracle.OnUnpinned(machine, content, wasKept: true);
     }
 
     /// <summary>Returns a charge that is wrong or a piece that is left; null if there is none.</summary>
@@ -93,13 +94,10 @@ internal sealed class UploadOracle(SimCluster cluster)
     public Content? FindPiece(Machine machine) => cluster.Pieces.Find(piece => machine.Replica!.State.Contains(piece.Root.Cid)
         || (machine.Repo.Pins.Contains(piece) && !machine.Repo.Leftovers.Contains(piece)));
 
-    private IEnumerable<UploadEntry> ListEntries(Content content) =>
-        cluster.Machines.SelectMany(machine => machine.Repo.Journal).Where(entry => entry.Root == content);
-
     private long GetKeptBytes(string owner) => cluster.Contents
         .Where(content => cluster.Oracle.GetLedger(content) is { IsUncertain: false } ledger
             && ledger.Standing.Any(wish => wish.Payer == owner) && cluster.Oracle.CountCopies(content) > 0)
         .SelectMany(content => content.Blocks).Distinct().Sum(block => block.Size);
 
-    private sealed record Attempt(HashSet<Machine> Recorded, HashSet<Machine> Excused, UploadEntry[] Earlier);
+    private sealed record Attempt(HashSet<Machine> Recorded, HashSet<Machine> Excused, List<string> UploadIds);
 }

@@ -56,6 +56,13 @@ internal sealed class MoveReportBuilder(ICopyCensus census, bool isInForce)
         });
     }
 
+    /// <summary>Adds a copy that the pinset may not list.</summary>
+    public void AddBlocked(V1.MoveReport.Types.Item copy)
+    {
+        _report.Blocked++;
+        _report.Pins.Add(copy);
+    }
+
     /// <summary>Completes the report. A census of all pins has no sizes, so they are estimated from a sample.</summary>
     /// <param name="isOpen">Whether more work may follow although no pin shows any.</param>
     /// <param name="cancellationToken">Cancels the request for sizes.</param>

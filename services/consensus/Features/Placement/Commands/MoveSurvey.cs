@@ -103,11 +103,15 @@ public sealed class MoveSurvey(
         var drained = present with { Draining = [.. present.Draining, drain.Peer] };
         var isSilent = !metrics.IsServing(drain.Peer);
         var report = new MoveReportBuilder(census, isInForce: present.Draining.Contains(drain.Peer));
+
+        // This comes first, because it brings the records of the other uploads into the pinset.
+        var unreported = isSilent ? [] : await movePeers.FindUnreportedUploadsAsync(drain.Peer, cancellationToken);
+        Array.ForEach(unreported ?? [], report.AddBlocked);
         var summary = await stopChecks.Create(options).WalkAsync(query, Visit, cancellationToken);
 
         // A peer that lags may retain copies that it has not reported.
         var isLagging = summary.Peers.Any(each => each.Peer == drain.Peer && each.Presence == PeerPresence.Lagging);
-        return await report.BuildAsync(isOpen: isLagging, cancellationToken);
+        return await report.BuildAsync(isOpen: isLagging || unreported is not [], cancellationToken);
 
         ValueTask<bool> Visit(PinCensus pin, StopRisk risk)
         {

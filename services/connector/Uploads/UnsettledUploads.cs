@@ -1,0 +1,145 @@
+using Cluster.Hosting.Workers;
+using Google.Protobuf;
+using Ipld;
+
+namespace Cluster.Connector.Uploads;
+
+/// <summary>An upload whose record may still be on its way.</summary>
+/// <param name="Root">Undefined for an upload from before the start, which may concern any content.</param>
+/// <param name="Sender">Empty for an older peer.</param>
+/// <param name="Id">The sender's name of the upload; null for all of its uploads from before the start.</param>
+/// <param name="ReceivedAt">The timestamp of its arrival.</param>
+internal sealed record UnsettledUpload(Cid Root, ByteString Sender, ByteString? Id, long ReceivedAt);
+
+/// <summary>
+/// The uploads that forbid a deletion, and the running checks that a new upload voids. Only the senders are stored. After a restart, every
+/// copy therefore counts as an upload from each of them. Thread-safe.
+/// </summary>
+internal sealed class UnsettledUploads
+{
+    /// <summary>The longest time from the beginning of a check to its deletion.</summary>
+    public static readonly TimeSpan CheckTtl = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan SenderTtl = TimeSpan.FromSeconds(5);
+
+    private readonly Lock _lock = new();
+    private readonly SenderFiles _files;
+    private readonly TimeProvider _timeProvider;
+    private readonly Dictionary<Cid, HashSet<UnsettledUpload>> _byRoot = [];
+    private readonly Dictionary<ByteString, long> _lastUploadBySender = [];
+    private readonly Dictionary<ByteString, (long BeganAt, HashSet<Cid> Cids)> _checks = [];
+
+    public UnsettledUploads(SenderFiles files, TimeProvider timeProvider)
+    {
+        (_files, _timeProvider) = (files, timeProvider);
+        foreach (var sender in files.ReadAll())
+        {
+            _lastUploadBySender[sender] = timeProvider.GetTimestamp();
+            Add(AnyRoot, sender, null);
+        }
+    }
+
+    /// <summary>Set when an upload is added.</summary>
+    public Signal Added { get; } = new();
+
+    private static Cid AnyRoot => default;
+
+    /// <summary>Adds an upload. The caller holds its root in the <see cref="PinGate"/>.</summary>
+    public void Add(Cid root, ByteString sender, ByteString? id)
+    {
+        lock (_lock)
+        {
+            if (!sender.IsEmpty)
+            {
+                if (!_lastUploadBySender.ContainsKey(sender))
+                    _files.Set(sender, exists: true);
+                _lastUploadBySender[sender] = _timeProvider.GetTimestamp();
+            }
+
+            VoidChecks(root);
+            if (!_byRoot.TryGetValue(root, out var uploads))
+                _byRoot[root] = uploads = [];
+            uploads.Add(new(root, sender, id, _timeProvider.GetTimestamp()));
+        }
+
+        Added.Set();
+    }
+
+    public List<UnsettledUpload> GetAll()
+    {
+        lock (_lock)
+            return [.. _byRoot.Values.SelectMany(static uploads => uploads)];
+    }
+
+    /// <summary>Returns the uploads that may concern a root.</summary>
+    public UnsettledUpload[] Get(Cid root)
+    {
+        lock (_lock)
+            return _byRoot.Count == 0 ? [] : [.. _byRoot.GetValueOrDefault(root) ?? [], .. _byRoot.GetValueOrDefault(AnyRoot) ?? []];
+    }
+
+    public void Settle(IEnumerable<UnsettledUpload> settled)
+    {
+        lock (_lock)
+        {
+            foreach (var upload in settled)
+            {
+                if (_byRoot.TryGetValue(upload.Root, out var uploads) && uploads.Remove(upload) && uploads.Count == 0)
+                    _byRoot.Remove(upload.Root);
+            }
+        }
+    }
+
+    /// <summary>Forgets expired checks and the senders that are done. Returns whether no upload and no sender is left.</summary>
+    public bool Prune()
+    {
+        lock (_lock)
+        {
+            RemoveExpiredChecks();
+            var quiet = _lastUploadBySender.Keys.Where(sender => _timeProvider.GetElapsedTime(_lastUploadBySender[sender]) >= SenderTtl);
+            foreach (var sender in quiet.Except(GetAll().Select(static upload => upload.Sender)).ToList())
+            {
+                _files.Set(sender, exists: false);
+                _lastUploadBySender.Remove(sender);
+            }
+
+            return _byRoot.Count + _lastUploadBySender.Count == 0;
+        }
+    }
+
+    /// <summary>Returns a ticket that allows the deletion of those CIDs whose uploads are all settled now.</summary>
+    public ByteString BeginCheck(IEnumerable<Cid> cids)
+    {
+        var ticket = ByteString.CopyFrom(Guid.NewGuid().ToByteArray());
+        lock (_lock)
+        {
+            RemoveExpiredChecks();
+            _checks[ticket] = (_timeProvider.GetTimestamp(), [.. cids.Where(cid => Get(cid).Length == 0)]);
+            return ticket;
+        }
+    }
+
+    public void VoidChecks(Cid root)
+    {
+        lock (_lock)
+        {
+            foreach (var (_, cids) in _checks.Values)
+                cids.Remove(root);
+        }
+    }
+
+    /// <summary>Returns whether the check of a ticket still covers a CID.</summary>
+    public bool Allows(ByteString ticket, Cid cid)
+    {
+        lock (_lock)
+            return _checks.TryGetValue(ticket, out var check) && !HasExpired(check.BeganAt) && check.Cids.Contains(cid);
+    }
+
+    private bool HasExpired(long beganAt) => _timeProvider.GetElapsedTime(beganAt) > CheckTtl;
+
+    private void RemoveExpiredChecks()
+    {
+        foreach (var (ticket, _) in _checks.Where(check => HasExpired(check.Value.BeganAt)))
+            _checks.Remove(ticket);
+    }
+}

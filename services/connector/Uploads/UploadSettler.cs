@@ -1,0 +1,108 @@
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace Cluster.Connector.Uploads;
+
+/// <summary>Asks the senders of uploads for their reports, until each upload is settled. Thread-safe.</summary>
+internal sealed class UploadSettler(UnsettledUploads unsettled, IPinsetReader pinset, TimeProvider timeProvider, ILogger logger)
+{
+    private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<ByteString, Task<bool>> _requests = [];
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        for (var interval = MinInterval; ; interval = interval * 2 < MaxInterval ? interval * 2 : MaxInterval)
+        {
+            var delay = unsettled.Prune() ? Timeout.InfiniteTimeSpan : interval;
+            await unsettled.Added.WhenSet.WaitAsync(delay, timeProvider, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // One report serves all uploads that end meanwhile.
+            await Task.Delay(MinInterval, timeProvider, cancellationToken);
+            interval = unsettled.Added.TryReset() ? MinInterval : interval;
+            await SettleAsync(unsettled.GetAll(), cancellationToken);
+        }
+    }
+
+    /// <summary>Tries to settle the uploads of some CIDs at once, and then begins their check.</summary>
+    public async Task<BeginCheckResponse> BeginCheckAsync(BeginCheckRequest request, CancellationToken cancellationToken)
+    {
+        var cids = request.Cids.Select(static cid => cid.ToCid()).ToList();
+        var unreported = await SettleAsync(cids.Count > 0 ? cids.SelectMany(unsettled.Get) : unsettled.GetAll(), cancellationToken);
+        var left = cids.Count > 0
+            ? cids.SelectMany(cid => unsettled.Get(cid).Take(1), static (cid, upload) => upload with { Root = cid })
+            : unreported;
+        var response = new BeginCheckResponse();
+        foreach (var upload in left)
+            response.Unsettled.Add(new BeginCheckResponse.Types.Upload { Cid = upload.Root.ToByteString(), Sender = upload.Sender });
+        response.Ticket = unsettled.BeginCheck(cids);
+        return response;
+    }
+
+    /// <summary>Waits only briefly. The request to a slow sender goes on until its own deadline, and later callers share it.</summary>
+    /// <returns>One upload of each sender that has not reported.</returns>
+    private async Task<IEnumerable<UnsettledUpload>> SettleAsync(IEnumerable<UnsettledUpload> uploads, CancellationToken cancellationToken)
+    {
+        var requests = uploads.DistinctBy(static upload => upload.Sender).ToDictionary(upload => upload, upload => Request(upload.Sender));
+        Task all = Task.WhenAll(requests.Values);
+        await all.WaitAsync(ReportTimeout, timeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (all.IsFaulted)
+            await all;
+        return requests.Keys.Where(upload => !requests[upload].IsCompletedSuccessfully || !requests[upload].Result);
+
+        Task<bool> Request(ByteString sender)
+        {
+            lock (_lock)
+                return _requests.GetValueOrDefault(sender) is { IsCompleted: false } task ? task : _requests[sender] = TryAskAsync(sender);
+        }
+    }
+
+    private async Task<bool> TryAskAsync(ByteString sender)
+    {
+        // A report says nothing about the uploads that arrive after its request.
+        var uploads = unsettled.GetAll().FindAll(upload => upload.Sender == sender);
+        try
+        {
+            await (sender.IsEmpty ? SettleByRecordsAsync(uploads) : SettleByReportAsync(sender, uploads));
+            return true;
+        }
+        catch (RpcException error)
+        {
+            ConnectorLog.NotAnswered(logger, "consensus", error.Status.Detail);
+            return false;
+        }
+    }
+
+    private async Task SettleByReportAsync(ByteString sender, List<UnsettledUpload> uploads)
+    {
+        var open = (await pinset.SettleAsync(sender, CancellationToken.None)).ToHashSet();
+
+        // Any of the open uploads may have arrived before the start.
+        if (uploads.Find(static upload => upload.Id is null) is { } unknown)
+        {
+            foreach (var id in open)
+                unsettled.Add(unknown.Root, sender, id);
+        }
+
+        unsettled.Settle(uploads.Where(upload => upload.Id is null || !open.Contains(upload.Id)));
+    }
+
+    /// <summary>Older peers do not report, so any record that allocates the content here has to do.</summary>
+    private async Task SettleByRecordsAsync(List<UnsettledUpload> uploads)
+    {
+        foreach (var upload in uploads)
+        {
+            if (timeProvider.GetElapsedTime(upload.ReceivedAt) >= UploadPinSweeper.RecordDelay
+                || await pinset.GetAsync(upload.Root, CancellationToken.None) is { IsLocal: true })
+            {
+                unsettled.Settle([upload]);
+            }
+        }
+    }
+}

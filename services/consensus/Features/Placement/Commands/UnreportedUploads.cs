@@ -1,0 +1,48 @@
+using Cluster.Consensus.PeerCalls;
+using Cluster.Contracts;
+using Grpc.Core;
+using Libp2p;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Placement;
+
+/// <summary>Finds the uploads on a leaving peer whose records only a silent sender may have. No census shows them. Thread-safe.</summary>
+public sealed class UnreportedUploads(IPeerCalls calls, V1.Connector.ConnectorClient connector)
+{
+    public static PeerMethod<V1.Empty, V1.BeginCheckResponse> Method { get; } = new()
+    {
+        Protocol = "/cluster-micro/unreported-uploads/1.0.0",
+        Request = FrameCodec.Of(V1.Empty.Parser),
+        Response = FrameCodec.Of(V1.BeginCheckResponse.Parser),
+        MaxStreamsPerPeer = 4,
+        Timeout = TimeSpan.FromSeconds(5),
+    };
+
+    /// <summary>Returns what the drain of a running peer waits for; null if it cannot tell now.</summary>
+    public async Task<V1.MoveReport.Types.Item[]?> FindAsync(PeerId peer, CancellationToken cancellationToken)
+    {
+        var result = await calls.CallAsync(peer, Method, new(), cancellationToken);
+        if (!result.Succeeded)
+            return result.Error.Kind is PeerFailure.Busy or PeerFailure.TimedOut ? null : [];
+        return [.. result.Value.Unsettled.Select(upload => new V1.MoveReport.Types.Item
+        {
+            Cid = upload.Cid,
+            Stage = MoveStage.Blocked,
+            From = { peer.ToByteString() },
+            Obstacle = $"an upload through {upload.Sender.ToOptionalPeerId()} is not settled; start that peer, or drain it if it is gone",
+        })];
+    }
+
+    public async Task<V1.BeginCheckResponse> HandleAsync(PeerId caller, V1.Empty request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return new() { Unsettled = { (await connector.BeginCheckAsync(new(), cancellationToken: cancellationToken)).Unsettled } };
+        }
+        catch (RpcException) when (!cancellationToken.IsCancellationRequested)
+        {
+            // The census reports a peer without a connector as one whose IPFS daemon is down.
+            return new();
+        }
+    }
+}

@@ -1,0 +1,59 @@
+using Cluster.Consensus.Census;
+using Cluster.Consensus.PeerCalls;
+using Cluster.Consensus.Replication;
+using Cluster.Contracts;
+using Cluster.Pinset.SystemRecords;
+using Google.Protobuf;
+using Grpc.Core;
+using Libp2p;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Space;
+
+/// <summary>Fetches the report of a sender on its uploads for the local connector, and reports to other peers. Thread-safe.</summary>
+public sealed class SettlingApiService(
+    IConsensus consensus, IPeerCalls calls, V1.OpenUploadService.OpenUploadServiceClient gateway, TimeProvider timeProvider)
+    : V1.SettlingService.SettlingServiceBase
+{
+    /// <summary>Any peer may call, because followers receive uploads too.</summary>
+    public static PeerMethod<V1.Empty, V1.OpenUploads> Method { get; } = new()
+    {
+        Protocol = "/cluster-micro/open-uploads/1.0.0",
+        Request = FrameCodec.Of(V1.Empty.Parser),
+        Response = FrameCodec.Of(V1.OpenUploads.Parser),
+        MaxStreamsPerPeer = 4,
+        Timeout = TimeSpan.FromSeconds(5),
+        Access = PeerAccess.Anyone,
+    };
+
+    /// <inheritdoc/>
+    public override async Task<V1.OpenUploads> SettleUploads(V1.SettleUploadsRequest request, ServerCallContext context)
+    {
+        var sender = request.Peer.ToPeerId();
+        var result = await calls.CallAsync(sender, Method, new(), context.CancellationToken);
+        if (result.Succeeded && await consensus.TryReachAsync(result.Value.Position.Memory, timeProvider, context.CancellationToken))
+            return result.Value;
+
+        // A sender that lacks the protocol has gone back to an earlier release.
+        if (result.Error?.Kind == PeerFailure.Unsupported || await HasLeftAsync(sender, context.CancellationToken))
+            return new();
+        throw new ClusterException(ClusterErrorKind.Unavailable, result.Error?.Message ?? "its changes have not arrived yet");
+    }
+
+    /// <summary>Responds to a destination. The list comes first, so the position has the record of every upload that it lacks.</summary>
+    public async Task<V1.OpenUploads> HandleAsync(PeerId caller, V1.Empty request, CancellationToken cancellationToken)
+    {
+        var open = await gateway.ListOpenUploadsAsync(request, cancellationToken: cancellationToken);
+        await consensus.SynchronizeAsync(cancellationToken);
+        open.Position = ByteString.CopyFrom(consensus.GetPosition());
+        return open;
+    }
+
+    private async Task<bool> HasLeftAsync(PeerId peer, CancellationToken cancellationToken)
+    {
+        await consensus.SynchronizeAsync(cancellationToken);
+        var isDrained = consensus.State.Jobs.All.Any(job => job is { Type: ClusterJobType.Drain, Until: null } && job.Peer == peer);
+        return !consensus.IsMember(peer) || !consensus.IsTrusted(peer)
+            || (isDrained && !(await consensus.PeersAsync(cancellationToken)).Contains(peer));
+    }
+}

@@ -1,0 +1,23 @@
+using Cluster.Connector.Deletion;
+using Cluster.Connector.Healing;
+using Cluster.Connector.Space;
+using Cluster.Connector.Uploads;
+using KuboRpc;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Cluster.Connector.Tests;
+
+/// <summary>The parts of a connector that keep and delete pins.</summary>
+internal sealed class KeeperFixture(KuboClient kubo, string folder, TimeProvider? timeProvider = null)
+{
+    private readonly TimeProvider _timeProvider = timeProvider ?? TimeProvider.System;
+
+    public FetchGate Fetches { get; init; } = new();
+
+    public Deleter Deleter => field ??= new(kubo, Uploads, Fetches, _timeProvider, NullLogger.Instance);
+
+    private UploadRecords Uploads => field ??= new(folder, _timeProvider, NullLogger.Instance);
+
+    public PinKeeper CreateKeeper(FakePinset? pinset = null, PinSuspender? suspended = null) =>
+        new(kubo, Uploads, Deleter, pinset ?? new(), _timeProvider, NullLogger.Instance) { Suspended = suspended };
+}

@@ -1,0 +1,116 @@
+using Ipld;
+using KuboRpc;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+// The requests by which the product's Deleter keeps and deletes content. The oracles learn of each pin that goes.
+internal sealed partial class SimConnector : IKuboStore
+{
+    private readonly Dictionary<Cid, bool> _isRelease = [];
+
+    bool IKuboStore.IsUnpinDisabled => false;
+
+    Task<string?> IKuboStore.GetPinNameAsync(Cid cid, bool direct, CancellationToken cancellationToken) =>
+        Task.FromResult(FindPin(cid) == (direct ? KuboPinStatus.Direct : KuboPinStatus.Recursive) ? "" : null);
+
+    Task<KuboPinStatus> IKuboStore.FindPinAsync(Cid cid, int maxDepth, CancellationToken cancellationToken) =>
+        Task.FromResult(FindPin(cid));
+
+    IAsyncEnumerable<Cid> IKuboStore.ListStoredPartsAsync(IEnumerable<Cid> roots, CancellationToken cancellationToken) =>
+        roots.Where(cid => GetBlocks(cid).Any(ReachRepo().Has)).ToAsyncEnumerable();
+
+    Task IKuboStore.PutBlockAsync(KuboBlock block, CancellationToken cancellationToken)
+    {
+        ReachRepo().Nodes[block.Cid] = [.. DagPbNode.Decode(block.Data.Span).Links.SelectMany(link => GetBlocks(link.Cid))];
+        return Task.CompletedTask;
+    }
+
+    IAsyncEnumerable<RepoGcItem> IKuboStore.RepoGcAsync(CancellationToken cancellationToken)
+    {
+        ReachRepo().CollectGarbage(fetching: []);
+        return AsyncEnumerable.Empty<RepoGcItem>();
+    }
+
+    Task IKuboStore.UnpinAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        if (FindOrNull(cid) is not { } content)
+            return Task.FromResult(ReachRepo().Anchors.Remove(cid));
+        var repo = ReachRepo();
+        if (repo.DirectPins.Remove(content))
+            _cluster.Oracle.OnRootUnpinned(_machine, content);
+
+        // While a pin is narrowed, a pin of the raw block keeps its root. The oracles take that for the direct pin.
+        if (repo.Anchors.ContainsKey(Cid.CreateV1(Multicodec.Raw, cid.Multihash)))
+        {
+            repo.DirectPins.Add(content);
+            _cluster.Count("pins that became direct");
+        }
+
+        _cluster.Graces.OnUnpinning(_machine, content, _isRelease.GetValueOrDefault(cid));
+        _cluster.Uploads.OnUnpinning(_machine, content);
+        RemovePin(content);
+
+        // Kubo may also collect by itself, and at the worst moment.
+        if (_cluster.Random.OneIn(2))
+            repo.CollectGarbage(fetching: []);
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Removes the pin or the anchor of an upload. The oracles learn of it only if the content is no longer kept.</summary>
+    Task<bool> IKuboStore.TryRemovePinAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        var (repo, wasPinned) = (ReachRepo(), FindPin(cid) != KuboPinStatus.Unpinned);
+        var entry = Records.Journal.GetAll().FirstOrDefault(each => each.Pin == cid);
+        var content = FindOrNull(entry?.Root ?? cid);
+        var wasKept = content is not null && repo.Secures(content);
+        _unpins++;
+        repo.Anchors.Remove(cid);
+        repo.Pins.RemoveWhere(each => each.Root.Cid == cid);
+        repo.Uploads.RemoveWhere(each => each.Root.Cid == cid);
+        _cluster.Oracle.OnBlocksChanged();
+        if (wasKept && !repo.Secures(content!))
+            _cluster.Uploads.OnSwept(_machine, content!, entry?.UploadId);
+        return Task.FromResult(wasPinned);
+    }
+
+    // The steps of healing have a simulation of their own.
+    Task IKuboStore.LinkFileAsync(Cid cid, string path, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+    Task IKuboStore.RemoveFileAsync(string path, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+    Task<byte[]?> IKuboStore.ReadLocalBlockAsync(Cid cid, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+    IAsyncEnumerable<Cid> IKuboStore.RemoveCorruptBlocksAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
+
+    Task<IReadOnlyList<(Cid Block, Cid? Pin)>> IKuboStore.RemoveBlocksAsync(IEnumerable<Cid> blocks, CancellationToken cancellationToken) =>
+        throw new NotSupportedException();
+
+    private Content? FindOrNull(Cid cid) => _cluster.AllContents.FirstOrDefault(content => content.Root.Cid == cid);
+
+    /// <summary>Returns the blocks below a CID. The anchors of a disk that was replaced are unknown.</summary>
+    private SimBlock[] GetBlocks(Cid cid) => ReachRepo().Nodes.GetValueOrDefault(cid) ?? FindOrNull(cid)?.Blocks
+        ?? (cid.Codec == Multicodec.Raw ? [_cluster.FindBlock(cid)] : []);
+
+    private KuboPinStatus FindPin(Cid cid) =>
+        ReachRepo().Anchors.ContainsKey(cid) || ReachRepo().Pins.Any(content => content.Root.Cid == cid) ? KuboPinStatus.Recursive
+        : ReachRepo().DirectPins.Any(content => content.Root.Cid == cid) ? KuboPinStatus.Direct
+        : KuboPinStatus.Unpinned;
+
+    /// <summary>Makes a direct pin, unless a recursive one satisfies it.</summary>
+    private void PinRoot(Content content)
+    {
+        if (ReachRepo().Pins.Contains(content))
+            return;
+        ReachRepo().DirectPins.Add(content);
+        _cluster.Note("direct pins", $"  {_machine} pins the root of {content}", content);
+    }
+
+    private void RemovePin(Content content)
+    {
+        var (repo, wasKept) = (ReachRepo(), ReachRepo().Keeps(content));
+        _unpins++;
+        repo.Uploads.Remove(content);
+        if (repo.Pins.Remove(content))
+            _cluster.Oracle.OnUnpinned(_machine, content, wasKept);
+    }
+}
