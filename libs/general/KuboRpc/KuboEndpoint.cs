@@ -34,6 +34,10 @@ public sealed record KuboEndpoint
         ArgumentException.ThrowIfNullOrEmpty(host);
         ArgumentOutOfRangeException.ThrowIfLessThan(port, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(port, ushort.MaxValue);
+
+        // Go dials an unspecified address as the local machine, while .NET rejects it.
+        if (IPAddress.TryParse(host, out var ip))
+            host = ip.Equals(IPAddress.Any) ? "127.0.0.1" : ip.Equals(IPAddress.IPv6Any) ? "::1" : host;
         return new KuboEndpoint(host, port, null);
     }
 

@@ -18,7 +18,9 @@ internal sealed class DagImportCommand(IpfsRpcClient daemon, StoredBlockAdder ad
     private const string StreamError = "X-Stream-Error";
     private const int MaxResponseBytes = 64 * 1024;
 
-    public static bool Pins(RequestContext exchange) => exchange.Method == "POST" && exchange.Query.GetFlag("pin-roots") != false;
+    /// <summary>Returns whether a request pins its roots. With <c>local-only</c>, Kubo imports a partial DAG and pins nothing.</summary>
+    public static bool Pins(RequestContext exchange) =>
+        exchange.Method == "POST" && exchange.Query.GetFlag("pin-roots") != false && exchange.Query.GetFlag("local-only") != true;
 
     public async ValueTask ImportAsync(RequestContext exchange)
     {

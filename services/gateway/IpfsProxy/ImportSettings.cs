@@ -9,9 +9,10 @@ internal sealed record ImportSettings(int? CidVersion, bool? RawLeaves, string? 
 {
     public static ImportSettings Default { get; } = Parse(null);
 
-    /// <exception cref="ProxyException">A setting has an unknown value.</exception>
+    /// <exception cref="ProxyException">A setting or its value is unknown, so Kubo might give another CID.</exception>
     public static ImportSettings Parse(JsonObject? section)
     {
+        HashSet<string> known = [];
         var shape = new DagShape();
         string? estimation = GetChoice("UnixFSHAMTDirectorySizeEstimation", "links", "block", "disabled");
         int? threshold = GetNumber("UnixFSHAMTDirectorySizeThreshold");
@@ -22,16 +23,23 @@ internal sealed record ImportSettings(int? CidVersion, bool? RawLeaves, string? 
             HamtFanout = GetNumber("UnixFSHAMTDirectoryMaxFanout") ?? shape.HamtFanout,
             MaxDirectoryBytes = estimation == "disabled" || threshold == 0 ? long.MaxValue : threshold ?? shape.MaxDirectoryBytes,
             MeasuresBlocks = estimation == "block",
+            WritesDataFirst = GetChoice("UnixFSPBNodeFieldOrder", "links-first", "data-first") == "data-first",
         };
-        return new ImportSettings(
+        var settings = new ImportSettings(
             GetNumber("CidVersion"),
             GetChoice("UnixFSRawLeaves", "true", "false") is { } raw ? raw == "true" : null,
             GetText("UnixFSChunker"),
             GetText("HashFunction"),
             GetChoice("UnixFSDAGLayout", "balanced", "trickle") == "trickle",
             shape);
+        var unknown = section?.FirstOrDefault(pair => pair.Value is not null && !known.Contains(pair.Key) && MayChangeCids(pair.Key)).Key;
+        return unknown is null ? settings : throw CreateError(unknown);
 
-        string? GetText(string key) => section?[key]?.ToString();
+        string? GetText(string key)
+        {
+            known.Add(key);
+            return section?[key]?.ToString();
+        }
 
         string? GetChoice(string key, params string[] choices) =>
             GetText(key) is { } text && !choices.Contains(text) ? throw CreateError(key) : GetText(key);
@@ -39,8 +47,12 @@ internal sealed record ImportSettings(int? CidVersion, bool? RawLeaves, string? 
         int? GetNumber(string key) => GetText(key) is { } text ? ParseSize(text) ?? throw CreateError(key) : null;
 
         ProxyException CreateError(string key) =>
-            new(500, $"Import.{key}={GetText(key)} of the IPFS daemon is not supported when adding to cluster");
+            new(500, $"Import.{key}={GetText(key)} of the IPFS daemon is not supported when adding to cluster: "
+                + "unset it, or add to the IPFS daemon and pin the CID here");
     }
+
+    private static bool MayChangeCids(string key) =>
+        !key.StartsWith("Batch", StringComparison.Ordinal) && !key.StartsWith("FastProvide", StringComparison.Ordinal);
 
     /// <summary>Parses a number with an optional unit, such as <c>256KiB</c> or <c>1.5 MB</c>; null if it is none.</summary>
     private static int? ParseSize(string text)

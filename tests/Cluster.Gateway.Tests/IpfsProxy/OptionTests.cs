@@ -72,6 +72,33 @@ public sealed class OptionTests
         Assert.Contains("bafkrei", proxy.Post("add", Upload, Multipart).Body, StringComparison.Ordinal);
     }
 
+    // The CIDs are those of the npm package ipfs-unixfs-importer.
+    [Theory]
+    [InlineData("UnixFSPBNodeFieldOrder", "links-first", "bafybeigxvegic6nsjnkyjf4te5bhgmyq5hlbvc7opwguha6btfxi3p6344")]
+    [InlineData("UnixFSPBNodeFieldOrder", "data-first", "bafybeidwxvcogcozrqkwyrqn45cpslehbfa4qblgsypyqub7cl2ug6qkyy")]
+    [InlineData("FastProvideDAG", "true", "bafybeigxvegic6nsjnkyjf4te5bhgmyq5hlbvc7opwguha6btfxi3p6344")]
+    [InlineData("UnixFSNovelty", null, "bafybeigxvegic6nsjnkyjf4te5bhgmyq5hlbvc7opwguha6btfxi3p6344")]
+    [InlineData("UnixFSNovelty", "on", "Import.UnixFSNovelty=on of the IPFS daemon is not supported")]
+    public async Task An_import_setting_is_followed_or_named(string key, string? value, string expected)
+    {
+        var response = Step.Answer(200, new JsonObject { ["Value"] = new JsonObject { [key] = value } }.ToJsonString());
+        await using var proxy = await ProxyFixture.StartAsync(request => request.Command == "config?arg=Import" ? response : null);
+        var upload = Upload.Replace("\na\r", "\nabc\r", StringComparison.Ordinal);
+        Assert.Contains(expected, proxy.Post("add?cid-version=1&chunker=size-1", upload, Multipart).Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_partial_DAG_is_imported_by_the_IPFS_daemon_even_at_an_unspecified_address()
+    {
+        await using var proxy = await ProxyFixture.StartAsync(
+            static request => request.Command == "dag/import?local-only=true" ? Step.Answer(200, "imported") : null,
+            static section => section with
+            {
+                NodeAddress = Libp2p.Multiaddr.Parse(section.NodeAddress.ToString().Replace("127.0.0.1", "0.0.0.0")),
+            });
+        Assert.Equal("imported", proxy.Post("dag/import?local-only=true", Upload, Multipart).Body);
+    }
+
     [Fact]
     public void Sizes_are_read_with_their_unit()
     {

@@ -135,6 +135,39 @@ public sealed class VerifiedReadTests
         }
     }
 
+    [Theory]
+    [InlineData("def", true)]
+    [InlineData("dXf", false)]
+    public async Task A_partial_export_may_lack_blocks_but_ends_before_a_damaged_one(string leaf, bool isSound)
+    {
+        using var car = new MemoryStream();
+        await CarWriter.WriteHeaderAsync(car, [_file], default);
+        await CarWriter.WriteBlockAsync(car, _file, _blocks[_file], default);
+        await CarWriter.WriteBlockAsync(car, _leaf, Encoding.ASCII.GetBytes(leaf), default);
+        var head = Step.Text($"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n{car.Length:x}\r\n");
+
+        var response = await ReadAsync(
+            $"dag/export?arg={_file}&local-only=true", [head, new Step.Send(car.ToArray()), Step.Text("\r\n0\r\n\r\n")]);
+
+        Assert.Equal((200, isSound, isSound), (response.Status, response.Body.EndsWith(leaf), response.Trailers.Count == 0));
+    }
+
+    [Fact]
+    public async Task An_archive_is_verified_by_its_distinct_blocks_up_to_a_limit()
+    {
+        var (first, second) = (_file, _leaf);
+        for (var depth = 0; depth < 60; depth++)
+            (first, second) = (Link([first, second]), first);
+        Assert.Equal("archive", (await ReadAsync($"get?arg={first}", "archive")).Body);
+
+        var leaves = Enumerable.Range(0, 250_000).Select(static i => CidPrefix.V1.Sum(Multicodec.Raw, BitConverter.GetBytes(i)));
+        var wide = Link(leaves.Chunk(50_000).Select(Link));
+        Assert.Contains("more than 250000 blocks", (await ReadAsync($"get?arg={wide}", "archive")).Body);
+
+        Cid Link(IEnumerable<Cid> targets) => Store(
+            Multicodec.DagPb, DagPbNode.Encode([.. targets.Select(static cid => new DagPbLink(cid, "", 1))], new byte[] { 8, 1 }));
+    }
+
     private static void AssertDamaged(RawAnswer response) =>
         Assert.Equal((500, KuboErrorCause.HashMismatch), (response.Status, KuboErrorClassifier.Classify(response.Body)));
 

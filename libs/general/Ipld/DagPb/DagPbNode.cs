@@ -29,10 +29,12 @@ public sealed record DagPbNode(IReadOnlyList<DagPbLink> Links, ReadOnlyMemory<by
     public const int MaxLinks = 1 << 17;
 
     /// <summary>Encodes a node canonically: links sorted by name (stable), then data.</summary>
-    public static byte[] Encode(IReadOnlyList<DagPbLink> links, ReadOnlyMemory<byte>? data)
+    public static byte[] Encode(IReadOnlyList<DagPbLink> links, ReadOnlyMemory<byte>? data) => Encode(links, data, dataFirst: false);
+
+    internal static byte[] Encode(IReadOnlyList<DagPbLink> links, ReadOnlyMemory<byte>? data, bool dataFirst)
     {
         var sorted = IsSorted(links) ? links : [.. links.OrderBy(link => link.NameBytes, NameOrder.Instance)];
-        return Write(sorted, data);
+        return Write(sorted, data, dataFirst);
     }
 
     /// <summary>Encodes this node canonically.</summary>
@@ -148,7 +150,7 @@ public sealed record DagPbNode(IReadOnlyList<DagPbLink> Links, ReadOnlyMemory<by
         }
     }
 
-    private static byte[] Write(IReadOnlyList<DagPbLink> links, ReadOnlyMemory<byte>? data)
+    private static byte[] Write(IReadOnlyList<DagPbLink> links, ReadOnlyMemory<byte>? data, bool dataFirst)
     {
         var size = data is { } d ? ProtobufWriter.BytesSize(d.Length) : 0;
         for (var i = 0; i < links.Count; i++)
@@ -158,6 +160,11 @@ public sealed record DagPbNode(IReadOnlyList<DagPbLink> Links, ReadOnlyMemory<by
 
         var block = new byte[size];
         var writer = new ProtobufWriter(block);
+        if (dataFirst && data is { } leading)
+        {
+            writer.WriteBytes(DataField, leading.Span);
+        }
+
         for (var i = 0; i < links.Count; i++)
         {
             var link = links[i];
@@ -167,7 +174,7 @@ public sealed record DagPbNode(IReadOnlyList<DagPbLink> Links, ReadOnlyMemory<by
             writer.WriteVarint(3, link.Size);
         }
 
-        if (data is { } present)
+        if (!dataFirst && data is { } present)
         {
             writer.WriteBytes(DataField, present.Span);
         }

@@ -23,6 +23,9 @@ public sealed record DagShape
     /// <summary>Number of slots of a HAMT's node.</summary>
     public int HamtFanout { get; init; } = 256;
 
+    /// <summary>Whether a node has its data before its links, as IPIP-550 allows. That gives other CIDs.</summary>
+    public bool WritesDataFirst { get; init; }
+
     internal void Validate()
     {
         if (MaxFileLinks is < 2 or > MaxWidth)

@@ -136,7 +136,7 @@ internal sealed class UnixFsImporter
             throw new ImportException("missing file path or URL, can't create filestore reference");
         }
 
-        var layout = new FileDagBuilder(_prefix, _options.RawLeaves, _options.Shape.MaxFileLinks, chunker, _blocks);
+        var layout = new FileDagBuilder(_prefix, _options.RawLeaves, _options.Shape, chunker, _blocks);
         return _options.Trickle
             ? await layout.BuildTrickleAsync(cancellationToken).ConfigureAwait(false)
             : await layout.BuildBalancedAsync(cancellationToken).ConfigureAwait(false);

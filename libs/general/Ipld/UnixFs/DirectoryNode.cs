@@ -109,7 +109,7 @@ internal sealed class DirectoryNode
 
     private DagPbLink Add(IReadOnlyList<DagPbLink> links, UnixFsNode data, List<IpldBlock> encoded)
     {
-        var block = DagPbNode.Encode(links, data.Encode());
+        var block = DagPbNode.Encode(links, data.Encode(), _shape.WritesDataFirst);
         var cid = _prefix.Sum(Multicodec.DagPb, block);
         var cumulativeSize = DagPbNode.CumulativeSize(block.Length, links);
         encoded.Add(new IpldBlock(cid, block, cumulativeSize));

@@ -10,7 +10,7 @@ internal readonly record struct DagRoot(Cid Cid, ulong CumulativeSize, ulong Fil
 
 /// <summary>Builds the DAG of one file while its content is read: balanced or trickle.</summary>
 /// <remarks>Memory: one piece, and the links of one node per level.</remarks>
-internal sealed class FileDagBuilder(CidPrefix prefix, bool rawLeaves, int maxLinks, Chunker chunker, IBlockSink blocks)
+internal sealed class FileDagBuilder(CidPrefix prefix, bool rawLeaves, DagShape shape, Chunker chunker, IBlockSink blocks)
 {
     /// <summary>Smaller pieces are copied: a buffer of the chunker would hold much more memory than they need.</summary>
     private const int MinGivenSize = 64 * 1024;
@@ -43,7 +43,7 @@ internal sealed class FileDagBuilder(CidPrefix prefix, bool rawLeaves, int maxLi
 
     private async ValueTask<DagRoot> FillBalancedAsync(InnerNode node, int depth, CancellationToken cancellationToken)
     {
-        while (node.Count < maxLinks && !await IsDoneAsync(cancellationToken).ConfigureAwait(false))
+        while (node.Count < shape.MaxFileLinks && !await IsDoneAsync(cancellationToken).ConfigureAwait(false))
         {
             node.Add(depth == 1
                 ? await NextLeafAsync(UnixFsType.File, cancellationToken).ConfigureAwait(false)
@@ -57,7 +57,7 @@ internal sealed class FileDagBuilder(CidPrefix prefix, bool rawLeaves, int maxLi
     private async ValueTask<DagRoot> FillTrickleAsync(int maxDepth, CancellationToken cancellationToken)
     {
         var node = new InnerNode();
-        while (node.Count < maxLinks && !await IsDoneAsync(cancellationToken).ConfigureAwait(false))
+        while (node.Count < shape.MaxFileLinks && !await IsDoneAsync(cancellationToken).ConfigureAwait(false))
         {
             node.Add(await NextLeafAsync(UnixFsType.Raw, cancellationToken).ConfigureAwait(false));
         }
@@ -159,7 +159,7 @@ internal sealed class FileDagBuilder(CidPrefix prefix, bool rawLeaves, int maxLi
     private async ValueTask<DagRoot> WriteNodeAsync(InnerNode node, CancellationToken cancellationToken)
     {
         var data = new UnixFsNode { Type = UnixFsType.File, FileSize = node.FileSize, BlockSizes = node.BlockSizes }.Encode();
-        var block = DagPbNode.Encode(node.Links, data);
+        var block = DagPbNode.Encode(node.Links, data, shape.WritesDataFirst);
         var cid = _nodePrefix.Sum(Multicodec.DagPb, block);
         var cumulativeSize = DagPbNode.CumulativeSize(block.Length, node.Links);
         await blocks.WriteAsync(new IpldBlock(cid, block, cumulativeSize), cancellationToken).ConfigureAwait(false);

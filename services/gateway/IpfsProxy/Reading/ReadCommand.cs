@@ -28,7 +28,7 @@ internal abstract record ReadCommand
         return command switch
         {
             "/api/v0/block/get" when names.Length == 0 => new BlockGet(root),
-            "/api/v0/dag/export" => new DagExport(),
+            "/api/v0/dag/export" => new DagExport(MayBePartial: GetValues(exchange.Query, "local-only").Length > 0),
             "/api/v0/dag/get" when names.Length == 0 => new DagGet(root),
             "/api/v0/get" => new Get(root, names),
             "/api/v0/cat" when GetNumber(GetValues(exchange.Query, "offset", "o"), 0) is { } offset
@@ -51,7 +51,7 @@ internal abstract record ReadCommand
 
     public sealed record BlockGet(Cid Cid) : ReadCommand;
 
-    public sealed record DagExport : ReadCommand;
+    public sealed record DagExport(bool MayBePartial) : ReadCommand;
 
     public sealed record DagGet(Cid Cid) : ReadCommand;
 

@@ -7,6 +7,7 @@ using System.Text.Json.Nodes;
 using Cluster.Contracts;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
+using Cluster.Hosting.Workers;
 using Grpc.Core;
 using Ipld;
 using KuboRpc;
@@ -22,8 +23,10 @@ internal sealed class VerifiedRead(ServiceClients peer, IpfsRpcClient daemon, Re
     : IAsyncDisposable
 {
     private const int MaxConcurrentReads = 8;
+    private const int MaxWalkedBlocks = 250_000;
 
     private static readonly TimeSpan DescribeTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan WalkTimeout = TimeSpan.FromMinutes(30);
 
     private readonly PipeReader _output = PipeReader.Create(source, new(bufferSize: 64 << 10, leaveOpen: true));
     private FileNode? _file;
@@ -53,7 +56,9 @@ internal sealed class VerifiedRead(ServiceClients peer, IpfsRpcClient daemon, Re
                     RequireMatch(cid, block);
                 break;
             case ReadCommand.DagExport:
-                await VerifyExportedRootAsync(cancellationToken);
+                // Kubo hashes every block of a whole export except the root, which is the section after the header.
+                if (await PeekSectionAsync(0, isBlock: false, cancellationToken) is { } header)
+                    await PeekSectionAsync(header.Length, isBlock: true, cancellationToken);
                 break;
             case ReadCommand.DagGet(var cid):
                 await ReadBlockAsync(cid, cancellationToken);
@@ -85,6 +90,8 @@ internal sealed class VerifiedRead(ServiceClients peer, IpfsRpcClient daemon, Re
             }
         }
 
+        if (command is ReadCommand.DagExport { MayBePartial: true })
+            await CopySectionsAsync(destination, cancellationToken);
         await _output.CopyToAsync(destination, cancellationToken);
     }
 
@@ -95,6 +102,11 @@ internal sealed class VerifiedRead(ServiceClients peer, IpfsRpcClient daemon, Re
     // A peer of an upper cluster recognizes damage by Kubo's words for it.
     private static ProxyException CreateMismatch(string block) =>
         new(500, $"block in storage has different hash than requested: {block} is damaged. Run \"ipfs-cluster-ctl scrub\" to heal it");
+
+    private static ProxyException CreateWalkError(string reason) => new(
+        500,
+        $"could not verify the content in advance, because {reason}. "
+        + "Use \"ipfs-cluster-ctl get\", or set Datastore.HashOnRead in the IPFS daemon");
 
     private static byte[] RequireMatch(Cid cid, byte[] block) =>
         BlockHash.Matches(cid, block) == false ? throw CreateMismatch(cid.ToString()) : block;
@@ -128,48 +140,52 @@ internal sealed class VerifiedRead(ServiceClients peer, IpfsRpcClient daemon, Re
         }
     }
 
-    /// <summary>Kubo hashes every block of an export except the root, which is the section after the header.</summary>
-    private async Task VerifyExportedRootAsync(CancellationToken cancellationToken)
+    /// <summary>Returns the output up to the end of the CAR section that begins at an offset, and verifies its block.</summary>
+    /// <returns>Null if no whole section follows. The export is then complete, or Kubo has ended it with an error of its own.</returns>
+    private async Task<byte[]?> PeekSectionAsync(int offset, bool isBlock, CancellationToken cancellationToken)
     {
-        var end = 0;
-        for (var section = 0; section < 2; section++)
-        {
-            var head = await PeekAsync(end + Varint.MaxLength, cancellationToken);
-            if (head.Length < end || !Varint.TryRead(head.AsSpan(end), out var size, out var prefix, out _)
-                || size > CarReader.MaxSectionSize)
-            {
-                return;
-            }
+        var head = await PeekAsync(offset + Varint.MaxLength, cancellationToken);
+        if (!Varint.TryRead(head.AsSpan(offset), out var size, out var prefix, out _) || size > CarReader.MaxSectionSize)
+            return null;
+        var start = offset + prefix;
+        var bytes = await PeekAsync(start + (int)size, cancellationToken);
+        if (bytes.Length < start + (int)size)
+            return null;
+        if (isBlock && Cid.TryRead(bytes.AsSpan(start), out var cid, out var cidLength, out _))
+            RequireMatch(cid, bytes[(start + cidLength)..]);
+        return bytes;
+    }
 
-            end += prefix + (int)size;
-        }
-
-        try
+    /// <summary>Passes on an export with <c>--local-only</c>. It may lack any block, and Kubo hashes none of those that it has.</summary>
+    private async Task CopySectionsAsync(Stream destination, CancellationToken cancellationToken)
+    {
+        for (var isBlock = false; await PeekSectionAsync(0, isBlock, cancellationToken) is { } section; isBlock = true)
         {
-            using var sections = new MemoryStream(await PeekAsync(end, cancellationToken));
-            using var car = await CarReader.OpenAsync(sections, acceptVersion2: false, cancellationToken);
-            await car.ReadBlockAsync(cancellationToken);
-        }
-        catch (Exception error) when (error is CidFormatException or CarException { IsTruncated: true })
-        {
-            // Only Kubo knows the hash function, or Kubo has ended the export with an error of its own.
-        }
-        catch (CarException)
-        {
-            throw CreateMismatch("the root");
+            await destination.WriteAsync(section, cancellationToken);
+            _output.AdvanceTo((await _output.ReadAsync(cancellationToken)).Buffer.GetPosition(section.Length));
         }
     }
 
     /// <summary>Hashes all blocks in advance. A client unpacks an archive as it arrives, and may overlook an error at its end.</summary>
     private async Task VerifyDagAsync(Cid root, CancellationToken cancellationToken)
     {
-        var pending = new Stack<Cid>([root]);
-        while (pending.Count > 0)
+        using var deadline = new Deadline(WalkTimeout, peer.Time, cancellationToken);
+        var (pending, seen) = (new Stack<Cid>([root]), new HashSet<Cid> { root });
+        try
         {
-            Cid[] cids = [.. Enumerable.Range(0, Math.Min(pending.Count, MaxConcurrentReads)).Select(_ => pending.Pop())];
-            var blocks = await Task.WhenAll(cids.Select(cid => ReadBlockAsync(cid, cancellationToken)));
-            foreach (var link in cids.SelectMany((cid, i) => BlockLinks.Read(cid.Codec, blocks[i]) ?? []).Distinct())
-                pending.Push(link);
+            while (pending.Count > 0)
+            {
+                Cid[] cids = [.. Enumerable.Range(0, Math.Min(pending.Count, MaxConcurrentReads)).Select(_ => pending.Pop())];
+                var blocks = await Task.WhenAll(cids.Select(cid => ReadBlockAsync(cid, deadline.Token)));
+                foreach (var link in cids.SelectMany((cid, i) => BlockLinks.Read(cid.Codec, blocks[i]) ?? []).Where(seen.Add))
+                    pending.Push(link);
+                if (seen.Count > MaxWalkedBlocks)
+                    throw CreateWalkError($"it has more than {MaxWalkedBlocks} blocks");
+            }
+        }
+        catch (Exception error) when (error is OperationCanceledException or ProxyException && deadline.HasExpired)
+        {
+            throw CreateWalkError($"that takes more than {WalkTimeout.TotalMinutes} minutes");
         }
     }
 
