@@ -11,6 +11,14 @@ is_usable() {
   su-exec ipfs sh -c '[ -w "$0" ] || exit 1; for entry in "$0"/*; do [ -r "$entry" ] || [ ! -e "$entry" ] || exit 1; done' "$1"
 }
 
+# A command that ran as root, such as "state export", leaves databases that the user can read but not write.
+take_stores() (
+  cd "$1" || exit
+  for store in consensus* tracker raft* uploads healing run; do
+    [ ! -d "$store" ] || [ -z "$(find "$store" -user 0 | head -n 1)" ] || chown -Rh ipfs "$store" || exit
+  done
+)
+
 if [ "$(id -u)" = 0 ]; then
   echo "Changing user to ipfs"
   mkdir -p "$IPFS_CLUSTER_PATH"
@@ -19,6 +27,8 @@ if [ "$(id -u)" = 0 ]; then
     echo "error: could not give $IPFS_CLUSTER_PATH to the user ipfs. Mount it writable, or start the container as its owner" >&2
     exit 1
   fi
+  # Some shared folders show every file as that of root, and let everyone write.
+  take_stores "$IPFS_CLUSTER_PATH" || echo "warning: some files in $IPFS_CLUSTER_PATH still belong to root" >&2
   exec su-exec ipfs "$0" "$@"
 fi
 

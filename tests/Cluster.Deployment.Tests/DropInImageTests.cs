@@ -45,6 +45,23 @@ public sealed class DropInImageTests(Containers containers) : IDisposable
     }
 
     [ContainerFact]
+    public async Task A_database_that_root_has_created_is_taken_over()
+    {
+        var output = await RunScriptAsync([], $"""
+            su-exec ipfs ipfs-cluster-service init
+            ipfs-cluster-service state export
+            entrypoint.sh state export
+            stat -c %u {Data}/consensus
+            """);
+
+        Assert.EndsWith("\n1000\n", output);
+    }
+
+    [ContainerFact]
+    public async Task The_root_certificates_are_where_OpenSSL_looks_for_them() =>
+        Assert.Contains("BEGIN CERTIFICATE", await RunScriptAsync([], "head /usr/lib/ssl/cert.pem"));
+
+    [ContainerFact]
     public async Task An_unknown_user_without_rights_needs_only_a_folder_of_its_own()
     {
         string[] locked = ["--user=4321:4321", "--read-only", "--cap-drop=all", "--tmpfs=/tmp", "--env=IPFS_CLUSTER_PATH=/tmp/peer"];
