@@ -55,7 +55,7 @@ public sealed class RoomTests
         await using var kubo = new KuboClient(new KuboOptions { Address = KuboEndpoint.Tcp("127.0.0.1", ipfs.Port) });
         var guard = new RoomGuard(kubo, _timeProvider, NullLogger.Instance);
         await Assert.ThrowsAsync<KuboResponseException>(() => guard.PinAsync(Request, null, default));
-        Assert.Equal(new RepoStat(5_000_000, 5_000_000), await guard.GetStatAsync(default));
+        Assert.Equal(new RepoStat(5_000_000, 5_000_000) { DiskRoom = 0 }, await guard.GetStatAsync(default));
         _repoSize -= freed;
         _timeProvider.Advance(TimeSpan.FromMinutes(minutes));
         Assert.Equal(9_000_000UL, (await guard.GetStatAsync(default)).StorageMax);

@@ -104,6 +104,8 @@ internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector
     private async Task<Finding?[]> CheckStorageAsync(KuboRepository? repository, CancellationToken cancellationToken)
     {
         var stat = await _connector.RepoStatAsync(new(), Limit(cancellationToken));
+        if (stat.LimitedByDisk)
+            return [StorageDiagnosis.CheckDisk(stat.RepoSize, stat.StorageMax)];
         return [StorageDiagnosis.Check(stat.RepoSize, stat.StorageMax, repository?.FreeBytes, repository?.Root)];
     }
 

@@ -11,6 +11,13 @@ public interface IKuboRepository
     /// <inheritdoc cref="KuboClient.GetStatedSizeAsync"/>
     Task<ulong> GetStatedSizeAsync(Cid cid, bool missingOnly, CancellationToken cancellationToken = default);
 
+    /// <summary>Returns a low estimate of the bytes that a pin would add. By default, all that is below a missing node counts.</summary>
+    /// <param name="cid">The root, which is stored.</param>
+    /// <param name="maxFetchedBytes">The bytes of missing nodes that may be fetched in order to look below them.</param>
+    /// <param name="cancellationToken">Stops the work of the IPFS daemon.</param>
+    Task<ulong> EstimateMissingAsync(Cid cid, ulong maxFetchedBytes, CancellationToken cancellationToken) =>
+        GetStatedSizeAsync(cid, missingOnly: true, cancellationToken);
+
     /// <inheritdoc cref="KuboClient.IsPinnedAsync"/>
     Task<bool> IsPinnedAsync(Cid cid, CancellationToken cancellationToken = default);
 

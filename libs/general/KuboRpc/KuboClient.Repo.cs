@@ -7,7 +7,21 @@ namespace KuboRpc;
 /// <summary>The size of the IPFS repository in bytes.</summary>
 /// <param name="RepoSize">Used size.</param>
 /// <param name="StorageMax">Configured maximum; 0 if unknown.</param>
-public readonly record struct RepoStat(ulong RepoSize, ulong StorageMax);
+public readonly record struct RepoStat(ulong RepoSize, ulong StorageMax)
+{
+    /// <summary>The bytes that the disk of the blocks can still take. Null unless measured, since Kubo does not say.</summary>
+    public ulong? DiskRoom { get; init; }
+
+    /// <summary>Whether deleted blocks are known to keep their space until the datastore compacts its files.</summary>
+    public bool NeedsCompaction { get; init; }
+
+    /// <summary>The bytes that still fit, both below the maximum and on the disk.</summary>
+    public ulong Room =>
+        Math.Min(DiskRoom ?? ulong.MaxValue, StorageMax == 0 ? ulong.MaxValue : StorageMax - Math.Min(StorageMax, RepoSize));
+
+    /// <summary>Whether the disk leaves no more room than the maximum does.</summary>
+    public bool IsLimitedByDisk => DiskRoom == Room;
+}
 
 /// <summary>One object that a garbage collection removed, or why it could not.</summary>
 /// <param name="Key">What was removed; null with an error.</param>

@@ -158,6 +158,11 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
                 cancellationToken).ConfigureAwait(false);
             return stored.Value.Blocks;
         }
+        catch (KuboException error) when (error.Cause == KuboErrorCause.DiskFull)
+        {
+            reporter.FullDiskError = error.Message;
+            throw;
+        }
         finally
         {
             await reporter.EndAsync(stored).ConfigureAwait(false);

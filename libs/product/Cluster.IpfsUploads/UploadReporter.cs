@@ -29,6 +29,9 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
     /// <summary>The roots that the IPFS daemon had pinned before the upload.</summary>
     public IReadOnlyList<Cid> KnownRoots { get; private set; } = [];
 
+    /// <summary>The error of a failed upload if the disk is full, which the connector would not learn otherwise.</summary>
+    public string FullDiskError { get; set; } = "";
+
     /// <summary>Waits until the blocks may be sent.</summary>
     public async Task BeginAsync(CancellationToken cancellationToken)
     {
@@ -76,7 +79,7 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
     {
         var request = result is { } stored
             ? new KeepUploadRequest { Stored = new UploadReport { Blocks = (uint)Math.Min(stored.Blocks, uint.MaxValue), Bytes = (ulong)stored.Bytes } }
-            : new KeepUploadRequest { Failed = new Empty() };
+            : new KeepUploadRequest { Failed = new Empty(), FullDiskError = FullDiskError };
         using var timeout = new Deadline(EndTimeout, time, CancellationToken.None);
         try
         {

@@ -143,6 +143,8 @@ public sealed class ConnectorService(
             await responseStream.WriteAsync(new KeepUploadResponse(), CancellationToken.None);
             await foreach (var request in requestStream.ReadAllAsync(cancelled))
             {
+                if (request.FullDiskError.Length > 0)
+                    pins.Room.OnDiskFull(request.FullDiskError);
                 var response = new KeepUploadResponse();
                 if (request.Claim is { } claim)
                     response.Pins.Add((await ClaimAsync(session, claim, upload.IsPaced, cancelled)).Select(pin => pin.ToByteString()));
@@ -273,6 +275,9 @@ public sealed class ConnectorService(
         {
             RepoSize = stat.RepoSize,
             StorageMax = stat.StorageMax,
+            LimitedByDisk = stat.IsLimitedByDisk,
+            NeedsCompaction = stat.NeedsCompaction,
+            HasDoubtfulFetch = pins.Room.HasDoubtfulFetch,
             WantedBytes = pins.Room.WantedBytes,
             Unpins = observer.Unpins - pins.Deleter.CollectionUnpins,
             WaitingPins = { pins.Room.WaitingPins.GetAll().Select(ConnectorMapper.WaitingPin) },

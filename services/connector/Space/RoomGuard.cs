@@ -16,6 +16,12 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
     // Less may be the metadata of the IPFS daemon.
     private const ulong MinFreedBytes = 1 << 20;
 
+    // Less may come and go with the files of other programs.
+    private const ulong MinFreedDiskBytes = 64 << 20;
+
+    // Finding out whether content fits may use up one part in so many of the room.
+    private const ulong SamplingDivisor = 8;
+
     // The stated size is chosen by the author of the content, and sums of sizes must not overflow.
     private const ulong MaxPlausibleSize = 1UL << 44;
 
@@ -29,8 +35,9 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
     private static readonly TimeSpan FullTtl = TimeSpan.FromMinutes(15);
 
     private readonly Lock _lock = new();
-    private (long At, ulong RepoSize)? _full;
+    private (long At, ulong RepoSize, ulong? DiskRoom)? _full;
     private (long At, ulong Room, ulong StorageMax)? _last;
+    private int _doubtfulFetches;
     private volatile bool _isTight;
     private volatile bool _hasDefaultLimit;
 
@@ -52,22 +59,31 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
         }
     }
 
-    /// <summary>Returns the size of the repository. After "no space left" it counts as full until it shrinks or time passes.</summary>
+    /// <summary>Whether a fetch is running that will fit only if the repository has enough of its blocks already.</summary>
+    public bool HasDoubtfulFetch => Volatile.Read(ref _doubtfulFetches) > 0;
+
+    /// <summary>
+    /// Returns the size of the repository, with its maximum lowered to what the disk allows. After "no space left", the disk counts as
+    /// full until space is freed or time passes.
+    /// </summary>
     public async Task<RepoStat> GetStatAsync(CancellationToken cancellationToken)
     {
         var stat = await client.RepoStatAsync(cancellationToken);
-        _isTight = GetRoom(stat) < AmpleRoom;
-        _hasDefaultLimit = stat.StorageMax == KuboDefaultStorageMax;
+        _isTight = stat.Room < AmpleRoom;
+        _hasDefaultLimit = stat is { StorageMax: KuboDefaultStorageMax, DiskRoom: null or >= AmpleRoom };
         lock (_lock)
         {
-            if (_full is var (at, size))
+            if (_full is var (at, size, diskRoom))
             {
-                var hasRoom = timeProvider.GetElapsedTime(at) >= FullTtl || stat.RepoSize + MinFreedBytes <= size;
-                _full = hasRoom ? null : (at, Math.Max(size, stat.RepoSize));
-                stat = hasRoom ? stat : stat with { StorageMax = Math.Min(stat.StorageMax, stat.RepoSize) };
+                var hasRoom = timeProvider.GetElapsedTime(at) >= FullTtl
+                    || stat.RepoSize + MinFreedBytes <= size || stat.DiskRoom >= diskRoom + MinFreedDiskBytes;
+                _full = hasRoom ? null : (at, Math.Max(size, stat.RepoSize), diskRoom ?? stat.DiskRoom);
+                stat = hasRoom ? stat : stat with { DiskRoom = 0 };
             }
 
-            _last = (timeProvider.GetTimestamp(), GetRoom(stat), stat.StorageMax);
+            if (stat.IsLimitedByDisk && (stat.StorageMax == 0 || stat.RepoSize < stat.StorageMax))
+                stat = stat with { StorageMax = stat.RepoSize + stat.Room };
+            _last = (timeProvider.GetTimestamp(), stat.Room, stat.StorageMax);
             return stat;
         }
     }
@@ -102,7 +118,7 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
         try
         {
             var stat = await client.RepoStatAsync(cancellationToken);
-            return GetRoom(stat) == 0 ? stat : null;
+            return GetRoom(stat, isAllocated: false) == 0 ? stat : null;
         }
         catch (KuboException error)
         {
@@ -114,13 +130,18 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
     /// <summary>Notes an error of the IPFS daemon if it says that its disk is full.</summary>
     public void Observe(Exception error)
     {
-        if (error is not KuboException { Cause: KuboErrorCause.DiskFull })
-            return;
+        if (error is KuboException { Cause: KuboErrorCause.DiskFull })
+            OnDiskFull(error.Message);
+    }
+
+    /// <summary>Notes that the IPFS daemon could not write for lack of space.</summary>
+    public void OnDiskFull(string reason)
+    {
         lock (_lock)
         {
             if (_full is null)
-                SpaceLog.DiskFull(logger, error.Message);
-            _full = (timeProvider.GetTimestamp(), _full?.RepoSize ?? 0);
+                SpaceLog.DiskFull(logger, reason);
+            _full = (timeProvider.GetTimestamp(), _full?.RepoSize ?? 0, null);
         }
     }
 
@@ -156,8 +177,8 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
         }
     }
 
-    private static ulong GetRoom(RepoStat stat) =>
-        stat.StorageMax == 0 ? ulong.MaxValue : stat.StorageMax - Math.Min(stat.StorageMax, stat.RepoSize);
+    private static ulong GetRoom(RepoStat stat, bool isAllocated) =>
+        isAllocated || stat.StorageMax != KuboDefaultStorageMax ? stat.Room : stat.DiskRoom ?? ulong.MaxValue;
 
     private ulong GetLastRoom()
     {
@@ -176,7 +197,7 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
 
         // If the root is not found at once, the pin connects to its origins, and the later check applies.
         if (_isTight && await GetSizeAsync(request.Cid, cancellationToken) > 0
-            && await FindShortageAsync(request, roomBefore, cancellationToken) is { } early)
+            && await JudgeAsync(request, roomBefore, cancellationToken) is { Shortage: { } early })
         {
             throw early;
         }
@@ -195,26 +216,68 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
     private async Task<NoRoomException?> FindShortageLaterAsync(
         KuboPinRequest request, ulong roomBefore, Task rootStored, CancellationToken cancellationToken)
     {
-        // A second request for a root that nobody has would double the connections of stalled pins.
-        await rootStored.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await Task.Delay(CheckDelay, timeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return cancellationToken.IsCancellationRequested ? null : await FindShortageAsync(request, roomBefore, cancellationToken);
+        // A second request for a root that nobody has would double the connections of stalled pins. An update reports no progress.
+        if (request.UpdateFrom is null)
+            await rootStored.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!await WaitForCheckAsync(cancellationToken))
+            return null;
+        var verdict = await JudgeAsync(request, roomBefore, cancellationToken);
+        if (!verdict.IsDoubtful && !verdict.SeesDisk)
+            return verdict.Shortage;
+
+        // Small blocks take more of a disk than their size, so even content that seems to fit is watched where the disk can be seen.
+        var doubtful = verdict.IsDoubtful ? 1 : 0;
+        Interlocked.Add(ref _doubtfulFetches, doubtful);
+        try
+        {
+            while (await WaitForCheckAsync(cancellationToken))
+            {
+                var stat = await client.RepoStatAsync(cancellationToken);
+                if ((verdict.IsDoubtful ? GetRoom(stat, request.IsAllocated) : stat.DiskRoom) != 0)
+                    continue;
+                if (await JudgeAsync(request, roomBefore, cancellationToken) is { IsDoubtful: false, SeesDisk: false } last)
+                    return last.Shortage;
+            }
+        }
+        catch (Exception error) when (error is KuboException or OperationCanceledException)
+        {
+            SpaceLog.RoomUnknown(logger, error.Message);
+        }
+        finally
+        {
+            Interlocked.Add(ref _doubtfulFetches, -doubtful);
+        }
+
+        return null;
     }
 
-    /// <returns>Null if the content fits, or if that is unknown: the pin then has its own result.</returns>
-    private async Task<NoRoomException?> FindShortageAsync(KuboPinRequest request, ulong roomBefore, CancellationToken cancellationToken)
+    /// <returns>False if the pin has ended.</returns>
+    private async Task<bool> WaitForCheckAsync(CancellationToken cancellationToken)
+    {
+        await Task.Delay(CheckDelay, timeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return !cancellationToken.IsCancellationRequested;
+    }
+
+    /// <summary>Decides whether content fits. If the IPFS daemon fails to tell, the pin goes on and has its own result.</summary>
+    private async Task<Verdict> JudgeAsync(KuboPinRequest request, ulong roomBefore, CancellationToken cancellationToken)
     {
         var cid = request.Cid;
         try
         {
             var size = await client.GetStatedSizeAsync(cid, missingOnly: false, cancellationToken);
             var stat = await client.RepoStatAsync(cancellationToken);
-            var room = request.IsAllocated || stat.StorageMax != KuboDefaultStorageMax ? GetRoom(stat) : ulong.MaxValue;
-            if (size <= room || await client.IsPinnedAsync(cid, cancellationToken))
-                return null;
+            var room = GetRoom(stat, request.IsAllocated);
+            if (size <= room)
+                return new(SeesDisk: stat.DiskRoom is not null);
+            if (await client.IsPinnedAsync(cid, cancellationToken))
+                return default;
+            if (room > 0 && await client.EstimateMissingAsync(cid, room / SamplingDivisor, cancellationToken) <= room)
+                return new(IsDoubtful: true);
+
+            // This is an upper bound, so removed content is given up only for a pin that is sure to fit afterwards.
             var needed = await client.GetStatedSizeAsync(cid, missingOnly: true, cancellationToken);
             if (needed <= room)
-                return null;
+                return new(IsDoubtful: needed > 0);
 
             // The blocks that this attempt has fetched go with the next collection, so the next attempt needs room for them too.
             var fetched = Math.Min(roomBefore - Math.Min(roomBefore, room), size - needed);
@@ -222,12 +285,12 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
             // No garbage collection helps content that is larger than the whole repository may be.
             if (size <= stat.StorageMax)
                 WaitingPins.Add(cid, needed + fetched);
-            return new NoRoomException(needed, room);
+            return new(new NoRoomException(needed, room));
         }
         catch (Exception error) when (error is KuboException or OperationCanceledException)
         {
             SpaceLog.SizeUnknown(logger, cid, error.Message);
-            return null;
+            return default;
         }
     }
 
@@ -245,6 +308,11 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
             return 0;
         }
     }
+
+    /// <param name="Shortage">The error of content that does not fit.</param>
+    /// <param name="IsDoubtful">Whether only the fetch can show if it fits.</param>
+    /// <param name="SeesDisk">Whether it fits by its stated size, and the disk can be watched.</param>
+    private readonly record struct Verdict(NoRoomException? Shortage = null, bool IsDoubtful = false, bool SeesDisk = false);
 
     private sealed class FetchWatcher(IProgress<KuboPinProgress>? next) : IProgress<KuboPinProgress>
     {

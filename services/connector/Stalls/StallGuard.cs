@@ -32,6 +32,10 @@ public sealed class StallGuard(IKuboRepository kubo, IStallRemedies remedies, Ti
         kubo.GetStatedSizeAsync(cid, missingOnly, cancellationToken);
 
     /// <inheritdoc/>
+    public Task<ulong> EstimateMissingAsync(Cid cid, ulong maxFetchedBytes, CancellationToken cancellationToken) =>
+        kubo.EstimateMissingAsync(cid, maxFetchedBytes, cancellationToken);
+
+    /// <inheritdoc/>
     public Task<bool> IsPinnedAsync(Cid cid, CancellationToken cancellationToken = default) => kubo.IsPinnedAsync(cid, cancellationToken);
 
     /// <inheritdoc/>

@@ -1,4 +1,5 @@
 using Cluster.Connector.Healing;
+using Cluster.Connector.Space;
 using Cluster.Hosting;
 using Cluster.Model;
 using KuboRpc;
@@ -20,7 +21,11 @@ internal static class StallRegistration
             return new StallRemedies(parts.GetRequiredService<IBlockRepository>(), consensus, reconnector, timeProvider, logger);
         });
         service.Services.AddSingleton(parts => new StallGuard(
-            parts.GetRequiredService<KuboClient>(),
+            new MeasuredRepository(parts.GetRequiredService<KuboClient>(), parts.GetRequiredService<TimeProvider>(), Random.Shared, logger)
+            {
+                Folders = MeasuredRepository.GetUsualFolders(service.Context),
+                CollectsGarbage = service.Configuration.Replicas.GcInterval > GoDuration.Zero,
+            },
             parts.GetRequiredService<IStallRemedies>(),
             pinTimeout,
             parts.GetRequiredService<TimeProvider>()));

@@ -51,6 +51,32 @@ public sealed class CollectionPlannerTests
         Assert.Equal(expected, GraceRule.GetBytesToFree(space, removed));
     }
 
+    [Theory]
+    [InlineData(true, 1000, 59, true)]
+    [InlineData(true, 1000, 60, false)]
+    [InlineData(true, 950, 1, false)]
+    [InlineData(false, 1000, 1, false)]
+    public void A_database_gets_an_hour_to_return_the_space_of_a_deletion(bool isDatabase, long size, int minutes, bool waits)
+    {
+        var space = Full with { NeedsCompaction = isDatabase };
+        _planner.OnGraceEnded(space, items: 1, bytes: 80, TimeSpan.Zero);
+
+        Assert.Equal(waits, _planner.AwaitsCompaction(space with { Size = size }, Minute * minutes));
+        Assert.Equal(isDatabase ? 200 : 400, _planner.PlanGraceRound(space, removedBytes: 900));
+    }
+
+    [Fact]
+    public void A_fetch_that_may_not_fit_ends_no_grace_until_its_blocks_are_collected()
+    {
+        var fetching = Full with { HasDoubtfulFetch = true };
+        _planner.OnCollected(fetching, Full, Minute, Minute);
+        Assert.False(_planner.MayEndGrace(Full, hasJustCollected: true));
+        Assert.True(_planner.NeedsCollection(Full, Minute));
+
+        _planner.OnCollected(Full, Full, Minute, Minute * 2);
+        Assert.Equal((false, true), (_planner.MayEndGrace(fetching, true), _planner.MayEndGrace(Full, true)));
+    }
+
     [Fact]
     public void A_waiting_upload_cuts_the_long_rest_after_a_futile_collection_short()
     {

@@ -8,6 +8,9 @@ internal sealed class ImportPacing(PeekableBlockSource source, IImportPacer? pac
 {
     private const long CheckBytes = 8 << 20;
 
+    // Even the smallest block takes this much of a disk.
+    private const int MinBlockBytes = 4096;
+
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     private long _checkedAt = timeProvider.GetTimestamp();
@@ -15,7 +18,7 @@ internal sealed class ImportPacing(PeekableBlockSource source, IImportPacer? pac
     private bool _isPauseDue;
 
     /// <summary>Counts a block that has been sent.</summary>
-    public void OnSent(int bytes) => _uncheckedBytes += bytes;
+    public void OnSent(int bytes) => _uncheckedBytes += Math.Max(bytes, MinBlockBytes);
 
     /// <summary>Waits between two requests until a block or the end of the blocks has arrived, and pauses whenever that is due.</summary>
     public async Task WaitBetweenRequestsAsync(CancellationToken cancellationToken)

@@ -19,6 +19,10 @@ public sealed class CollectionPlanner(TimeSpan interval)
     /// <summary>The longest time for which a collection waits until the tracker has unpinned the content whose grace has ended.</summary>
     private static readonly TimeSpan UnpinTimeout = TimeSpan.FromMinutes(1);
 
+    /// <summary>The time after which a deletion that has not shrunk a database is taken to have freed nothing.</summary>
+    private static readonly TimeSpan CompactionTimeout = TimeSpan.FromHours(1);
+
+    private (long ExpectedSize, TimeSpan Until)? _compaction;
     private RepoSpace? _afterLast;
     private TimeSpan _lastEnd;
     private TimeSpan _restUntil;
@@ -51,7 +55,7 @@ public sealed class CollectionPlanner(TimeSpan interval)
     public void OnCollected(RepoSpace before, RepoSpace after, TimeSpan duration, TimeSpan now)
     {
         // What was unpinned while the collection ran may still be there.
-        _afterLast = after with { Unpins = before.Unpins };
+        _afterLast = after with { Unpins = before.Unpins, HasDoubtfulFetch = before.HasDoubtfulFetch || after.HasDoubtfulFetch };
         (_lastEnd, _unpinsDueUntil, _awaitsCollection, _hasFailed) = (now, now, false, false);
         _graceRounds = after.IsShort ? _graceRounds : 0;
 
@@ -82,7 +86,16 @@ public sealed class CollectionPlanner(TimeSpan interval)
     /// <param name="space">The current space.</param>
     /// <param name="hasJustCollected">Whether a collection has just ended. On a busy peer there is always some new garbage.</param>
     public bool MayEndGrace(RepoSpace space, bool hasJustCollected) =>
-        space.IsShort && !_awaitsCollection && (hasJustCollected || !MayHaveGarbage(space));
+        space.IsShort && !_awaitsCollection && (hasJustCollected || !MayHaveGarbage(space))
+        && !space.HasDoubtfulFetch && _afterLast is not { HasDoubtfulFetch: true };
+
+    /// <summary>Notes the current size, and returns whether the content that was given up last has yet to leave a database.</summary>
+    public bool AwaitsCompaction(RepoSpace space, TimeSpan now)
+    {
+        if (_compaction is var (expectedSize, until) && (space.Size <= expectedSize || now >= until))
+            _compaction = null;
+        return _compaction is not null;
+    }
 
     /// <summary>Returns how many bytes of removed content lose their grace in this round.</summary>
     /// <param name="space">The current space.</param>
@@ -102,9 +115,14 @@ public sealed class CollectionPlanner(TimeSpan interval)
         if (items == 0)
             return;
         (_awaitsCollection, _unpinsDueUntil) = (true, now + UnpinTimeout);
+
+        // Pins share blocks, so half of their size is enough to show that the compaction has happened.
+        _compaction = space.NeedsCompaction ? (space.Size - (bytes / 2), now + CompactionTimeout) : null;
         if (bytes < space.MinGain)
             return;
-        _graceRounds++;
+
+        // A database that has not shrunk may just be late, which is no reason to give up more at once.
+        _graceRounds += space.NeedsCompaction ? 0 : 1;
 
         // The next collection is worth its cost.
         _restUntil = _minRestUntil;
@@ -112,7 +130,8 @@ public sealed class CollectionPlanner(TimeSpan interval)
 
     /// <summary>Returns whether uploads wait in vain: collections fail, or neither garbage nor removed content is left to free.</summary>
     public bool AreUploadsStuck(RepoSpace space) =>
-        space is { HasWaitingUploads: true, Room: 0 } && (_hasFailed || !(_awaitsCollection || MayHaveGarbage(space)));
+        space is { HasWaitingUploads: true, Room: 0, HasDoubtfulFetch: false }
+        && (_hasFailed || !(_awaitsCollection || MayHaveGarbage(space)));
 
     private static TimeSpan Max(TimeSpan first, TimeSpan second) => first > second ? first : second;
 
@@ -121,6 +140,7 @@ public sealed class CollectionPlanner(TimeSpan interval)
     /// <summary>Unpins leave garbage. So do failed adds and fetches, and reads through a gateway, which show only as growth.</summary>
     private bool MayHaveGarbage(RepoSpace space) => _afterLast is not { } last
         || space.Unpins != last.Unpins
+        || (last.HasDoubtfulFetch && !space.HasDoubtfulFetch)
         || space.Size - last.Size >= space.MinGain
         || (space.Room == 0 && last.Room > 0);
 }

@@ -42,7 +42,7 @@ public sealed class GarbageCollectionWorker(
             return Pace.After(GetInterval(space) * (0.5 + random.NextDouble()));
 
         var isMeasuringDue = isDue || space.HasWaitingUploads || Now >= _nextMeasuring;
-        if (isMeasuringDue && _planner.MayEndGrace(space, hasJustCollected: isDue))
+        if (!_planner.AwaitsCompaction(space, Now) && isMeasuringDue && _planner.MayEndGrace(space, hasJustCollected: isDue))
             await EndGraceAsync(space, cancellationToken);
         if (_planner.AreUploadsStuck(space))
             await room.RejectWaitingUploadsAsync(cancellationToken);

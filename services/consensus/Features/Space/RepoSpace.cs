@@ -7,7 +7,7 @@ public readonly record struct WaitingPin(Cid Cid, long Bytes);
 
 /// <summary>The space of an IPFS daemon at one moment.</summary>
 /// <param name="Size">The bytes in its repository.</param>
-/// <param name="Max">Its <c>Datastore.StorageMax</c>; 0 if it has no limit.</param>
+/// <param name="Max">The size that <c>Datastore.StorageMax</c> and its disk allow; 0 if it has no limit.</param>
 /// <param name="Unpins">A number that changes whenever a pin is removed from the IPFS daemon.</param>
 public sealed record RepoSpace(long Size, long Max, long Unpins = 0)
 {
@@ -16,6 +16,12 @@ public sealed record RepoSpace(long Size, long Max, long Unpins = 0)
 
     /// <summary>Whether an upload has filled the repository, and pauses until there is room again.</summary>
     public bool HasWaitingUploads { get; init; }
+
+    /// <summary>Whether a fetch is running that may not fit, so that its blocks may become garbage.</summary>
+    public bool HasDoubtfulFetch { get; init; }
+
+    /// <summary>Whether deleted blocks keep their space until the datastore compacts its files.</summary>
+    public bool NeedsCompaction { get; init; }
 
     /// <summary>The bytes that still fit.</summary>
     public long Room => Math.Max(0, Max - Size);

@@ -22,6 +22,8 @@ public sealed class SpaceReader(PeerId localPeer, IConsensus consensus, V1.Conne
         {
             WaitingPins = [.. waiting.Where(DeservesRoom)],
             HasWaitingUploads = stat.WaitingUploads > 0,
+            HasDoubtfulFetch = stat.HasDoubtfulFetch,
+            NeedsCompaction = stat.NeedsCompaction,
         };
     }
 

@@ -116,7 +116,7 @@ internal static class ProblemFinder
         if ((peer.Counts?.Failed ?? copies?.Failed) is > 0 and long failed)
             yield return Create(ProblemType.CopiesFailed, peer, failed, $"{name} fails on {Pins(failed)}.");
         if (peer.Space is { CapacityBytes: > 0 } space && space.UsedBytes * 100 / space.CapacityBytes is >= FullPercent and var percent)
-            yield return Create(ProblemType.PeerFull, peer, percent, $"{name} uses {percent} % of its space (Datastore.StorageMax).");
+            yield return Create(ProblemType.PeerFull, peer, percent, $"{name} uses {percent} % of its space (StorageMax or the disk).");
     }
 
     private static string GetName(Peer peer) => peer.Name.Length > 0 ? peer.Name : peer.Id;
