@@ -28,6 +28,9 @@ catch (Cluster.Hosting.StartupException error)
 
 // The runtime of a quick build knows the name of its assembly only.
 var name = Path.GetFileName(File.ReadAllText("/proc/self/cmdline").Split('\0')[0]);
+Cluster.Hosting.Lifetime.ProcessLimits.RaiseOpenFiles();
+if (name is "ipfs-cluster-service" or "ipfs-cluster-follow" && Cluster.Hosting.Lifetime.ProcessLimits.FindWarning() is { } warning)
+    await Console.Error.WriteLineAsync(warning);
 if (programs.TryGetValue(name, out var program))
     return await program(args);
 if (args.Length > 0 && programs.TryGetValue(args[0], out program))

@@ -76,6 +76,9 @@ internal static partial class GatewayLog
     [LoggerMessage(5060, LogLevel.Warning, "could not read the Import settings of the IPFS daemon, adding with those read last or Kubo's defaults: {Reason}", EventName = "ImportSettingsUnread")]
     public static partial void ImportSettingsUnread(ILogger logger, string reason);
 
+    [LoggerMessage(5068, LogLevel.Warning, "{Conflict}; {Cure}", EventName = "PortLeftToCluster")]
+    public static partial void PortLeftToCluster(ILogger logger, string conflict, string cure);
+
     [LoggerMessage(5013, LogLevel.Debug, "response headers could not be copied from the IPFS daemon: {Reason}", EventName = "HeaderExtractionFailed")]
     public static partial void HeaderExtractionFailed(ILogger logger, string reason);
 }

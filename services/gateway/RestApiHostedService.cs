@@ -24,7 +24,7 @@ internal sealed class RestApiHostedService(ServiceContext context, ServiceClient
         Model.Configuration.RestApiSection section = context.Configuration.RestApi;
         try
         {
-            ApiServerOptions options = await ApiServerOptionsFactory.FromAsync(section, new RestErrors(), cancellationToken).ConfigureAwait(false);
+            ApiServerOptions options = await ApiServerOptionsFactory.FromAsync(section, context, new RestErrors(), cancellationToken).ConfigureAwait(false);
             options = options with { Extension = publicApi, Hosts = section.Console.Hosts };
             if (section.Console.Enabled) options = options with { FindPage = ConsoleEndpoints.FromResources().Find };
             AccessLog log = section.HttpLogPath.Length > 0 ? new AccessLog(section.HttpLogPath, context.Logger("restapilog"), time) : new AccessLog(context.Logger("restapilog"), time);

@@ -62,6 +62,14 @@ public sealed class DownloadTests : IDisposable
     }
 
     [Fact]
+    public void A_link_that_the_system_rejects_is_named()
+    {
+        var error = Assert.Throws<IOException>(() => Cluster.Ctl.Platform.CLibrary.CreateLink($"{Target}/link", "a"u8.ToArray()));
+
+        Assert.Contains($"{Target}/link", Cluster.Model.ErrorText.Describe(error));
+    }
+
+    [Fact]
     public async Task Random_and_damaged_archives_write_nothing_beside_the_target()
     {
         var (random, saved) = (new Random(41), 0);

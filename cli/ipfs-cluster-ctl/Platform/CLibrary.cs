@@ -48,8 +48,10 @@ internal static partial class CLibrary
     /// <exception cref="IOException">The system has refused.</exception>
     public static void CreateLink(string path, byte[] target)
     {
-        if (Symlink([.. target, 0], path) != 0)
-            throw new IOException(Marshal.GetLastPInvokeErrorMessage(), Marshal.GetLastPInvokeError());
+        if (Symlink([.. target, 0], path) == 0)
+            return;
+        var error = Marshal.GetLastPInvokeError();
+        throw new IOException($"cannot create the symbolic link '{path}': {Marshal.GetPInvokeErrorMessage(error)}", error);
     }
 
     [LibraryImport(Library, EntryPoint = "readlink", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Cluster.Hosting.Stores;
 using Cluster.Model.Configuration;
 using Libp2p;
 using static System.FormattableString;
@@ -20,17 +21,12 @@ internal sealed partial class KuboConfiguration(JsonNode? root)
     public bool IsLocal => GetAddresses("Swarm").All(static address => address.IsLoopback);
 
     /// <summary>Whether a flatfs store acknowledges blocks before they are on disk.</summary>
-    public bool HasUnsyncedBlocks => FindFlatStores(Get("Datastore.Spec")).Any(static store => store["sync"]?.ToString() != "true");
+    public bool HasUnsyncedBlocks => Datastores.FlatStores.Any(static store => store["sync"]?.ToString() != "true");
 
-    /// <summary>The directories of the datastores, which are absolute or relative to the repository.</summary>
-    public IEnumerable<string> DatastorePaths => FindPaths(Get("Datastore.Spec"));
-
-    /// <summary>The directory of the datastore that has the blocks; null if they are not on a disk.</summary>
-    public string? BlocksPath => FindPaths(FindObjects(Get("Datastore.Spec"))
-        .FirstOrDefault(static mount => mount["mountpoint"]?.ToString() == "/blocks") ?? Get("Datastore.Spec")).FirstOrDefault();
+    public DatastoreSpec Datastores => new(Get("Datastore.Spec"));
 
     /// <summary>Whether it has the two settings by which <see cref="Initialize"/> differs from Kubo's defaults in any network.</summary>
-    public bool LooksInitialized => FindFlatStores(Get("Datastore.Spec")).Any() && !HasUnsyncedBlocks
+    public bool LooksInitialized => Datastores.FlatStores.Any() && !HasUnsyncedBlocks
         && Get("Datastore.StorageMax")?.ToString() is [.., 'M', 'B'];
 
     /// <summary>Returns the addresses of <c>API</c>, <c>Gateway</c> or <c>Swarm</c>, without transports that are unknown here.</summary>
@@ -45,7 +41,7 @@ internal sealed partial class KuboConfiguration(JsonNode? root)
     {
         // The rest is for the pinset, the logs and the file system's overhead.
         Set("Datastore.StorageMax", Invariant($"{Math.Max(1, freeBytes / 5 * 4 / 1_000_000)}MB"));
-        foreach (var store in FindFlatStores(Get("Datastore.Spec")).ToList())
+        foreach (var store in Datastores.FlatStores.ToList())
             store["sync"] = true;
         Set("Addresses.Gateway", "/ip4/127.0.0.1/tcp/8080");
         if (network == IpfsNetworks.Public)
@@ -111,20 +107,6 @@ internal sealed partial class KuboConfiguration(JsonNode? root)
     }
 
     public override string ToString() => _root.ToString();
-
-    private static IEnumerable<JsonObject> FindFlatStores(JsonNode? spec) =>
-        FindObjects(spec).Where(static store => store["type"]?.ToString() == "flatfs");
-
-    private static IEnumerable<string> FindPaths(JsonNode? spec) => FindObjects(spec)
-        .Where(static store => store["type"]?.ToString() is "flatfs" or "levelds" or "pebbleds" or "badgerds")
-        .Select(static store => store["path"]?.ToString()).OfType<string>();
-
-    private static IEnumerable<JsonObject> FindObjects(JsonNode? spec) => spec switch
-    {
-        JsonObject wrapper => wrapper.SelectMany(static member => FindObjects(member.Value)).Prepend(wrapper),
-        JsonArray mounts => mounts.SelectMany(FindObjects),
-        _ => [],
-    };
 
     [GeneratedRegex("(?<=/(?:tcp|udp)/)[0-9]+")]
     private static partial Regex Port();

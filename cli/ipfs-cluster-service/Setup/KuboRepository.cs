@@ -6,6 +6,7 @@ using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Model;
 using Cluster.Model.Configuration;
+using DurableFiles;
 
 namespace Cluster.Service.Setup;
 
@@ -15,6 +16,7 @@ internal sealed class KuboRepository(ClusterConfiguration peer)
     private const string Reading = "reading the IPFS repository";
     private const string KeyFormat = "/key/swarm/psk/1.0.0/";
     private const string KeyEncoding = "/base16/";
+    private const string DefaultSharding = "/repo/flatfs/shard/v1/next-to-last/2";
 
     public string Root { get; } = Path.GetFullPath(peer.Kubo.Folder, peer.Folder);
 
@@ -22,7 +24,7 @@ internal sealed class KuboRepository(ClusterConfiguration peer)
 
     /// <summary>The free space for blocks, whose directory may be a link to another disk or a mount point.</summary>
     public long FreeBytes => new DriveInfo(
-        Path.Combine(Root, ReadConfiguration().BlocksPath ?? "") is var blocks && Directory.Exists(blocks) ? blocks : Root)
+        Path.Combine(Root, ReadConfiguration().Datastores.BlocksPath ?? "") is var blocks && Directory.Exists(blocks) ? blocks : Root)
         .AvailableFreeSpace;
 
     private string ConfigurationPath => Path.Combine(Root, "config");
@@ -38,6 +40,15 @@ internal sealed class KuboRepository(ClusterConfiguration peer)
         ConfigurationFolder.WriteSecret(UnfinishedPath, "");
         File.Delete(ConfigurationPath);
 
+        // A power cut during an earlier attempt can have emptied these files, and Kubo would not write them again.
+        foreach (var name in (string[])["datastore_spec", "blocks/SHARDING"])
+        {
+            if (new FileInfo(Path.Combine(Root, name)) is { Exists: true, Length: 0 } emptied)
+                emptied.Delete();
+        }
+
+        PrepareNewDisk("blocks", DefaultSharding);
+
         // The profile "test" turns off everything that looks for other machines.
         var profile = network == IpfsNetworks.Public ? "server" : "test";
         await RunAsync("creating the IPFS repository", binary, ["init", $"--profile={profile}"], cancellationToken);
@@ -48,7 +59,9 @@ internal sealed class KuboRepository(ClusterConfiguration peer)
         Write(configuration);
         if (network == IpfsNetworks.Private && !File.Exists(KeyPath))
             ConfigurationFolder.WriteSecret(KeyPath, $"{KeyFormat}\n{KeyEncoding}\n{Convert.ToHexStringLower(swarmKey)}\n");
+        Flush();
         File.Delete(UnfinishedPath);
+        DirectorySync.Flush(Root);
     }
 
     /// <summary>
@@ -64,6 +77,7 @@ internal sealed class KuboRepository(ClusterConfiguration peer)
         {
             notify(string.Create(CultureInfo.InvariantCulture, $"converting the IPFS repository from version {stored} to {needed}"));
             await RunAsync(Operation, binary, ["repo", "migrate"], cancellationToken);
+            Flush();
         }
 
         if (ReadNetwork() == IpfsNetworks.Public)
@@ -77,11 +91,15 @@ internal sealed class KuboRepository(ClusterConfiguration peer)
     }
 
     /// <summary>Has Kubo create the datastores that are empty. It does so whenever a command opens the repository.</summary>
-    public Task CreateDatastoresAsync(string binary, CancellationToken cancellationToken)
+    public async Task CreateDatastoresAsync(string binary, CancellationToken cancellationToken)
     {
+        if (ReadConfiguration().Datastores is { BlocksPath: { } path, BlocksSharding: { } sharding })
+            PrepareNewDisk(path, sharding);
+
         // Commands go to the address in this file, which a killed Kubo leaves behind.
         File.Delete(Path.Combine(Root, "api"));
-        return RunAsync("creating the datastores of the IPFS repository", binary, ["repo", "stat", "--size-only"], cancellationToken);
+        await RunAsync("creating the datastores of the IPFS repository", binary, ["repo", "stat", "--size-only"], cancellationToken);
+        Flush();
     }
 
     public KuboConfiguration ReadConfiguration() => Read(ConfigurationPath, static text =>
@@ -120,6 +138,27 @@ internal sealed class KuboRepository(ClusterConfiguration peer)
         {
             throw new StartupException(Reading, ConfigurationFile.Reason(path, error), error);
         }
+    }
+
+    /// <summary>Begins a flatfs store on a disk that has only entries such as <c>lost+found</c>, which Kubo would reject.</summary>
+    private void PrepareNewDisk(string path, string sharding)
+    {
+        var folder = Path.Combine(Root, path);
+        if (!Directory.Exists(folder) || VolumeEntries.ListData(folder).Any())
+            return;
+
+        // Kubo must be able to list every directory among its blocks, and this one belongs to root. fsck creates it again when needed.
+        if (!Environment.IsPrivilegedProcess && new DirectoryInfo(Path.Combine(folder, "lost+found")) is { Exists: true } found)
+            found.Delete(recursive: false);
+        ConfigurationFolder.WritePublic(Path.Combine(folder, "SHARDING"), sharding + "\n");
+    }
+
+    /// <summary>Waits until the repository is on its disks. Kubo's commands do not sync the files without which it cannot start.</summary>
+    private void Flush()
+    {
+        var datastores = ReadConfiguration().Datastores.Paths.Select(path => Path.Combine(Root, path));
+        foreach (var folder in datastores.Where(Directory.Exists).Append(Root))
+            DirectorySync.FlushFileSystem(folder);
     }
 
     /// <returns>The standard output of the command.</returns>

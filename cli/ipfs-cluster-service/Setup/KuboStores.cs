@@ -34,7 +34,8 @@ internal sealed class KuboStores(ClusterConfiguration configuration, IReadOnlyDi
             return;
 
         // Kubo keeps its pins apart from the blocks, and would go on listing the lost content as pinned.
-        if (_repository.ReadConfiguration().BlocksPath is { } path && empty.Contains(StoreLocation.FromDatastore(_repository.Root, path)))
+        if (_repository.ReadConfiguration().Datastores.BlocksPath is { } path
+            && empty.Contains(StoreLocation.FromDatastore(_repository.Root, path)))
         {
             foreach (var store in all.Except(empty))
                 notify($"the blocks are gone, so Kubo's list of pins is moved to {PutAside(store.Folder)}");
@@ -75,14 +76,16 @@ internal sealed class KuboStores(ClusterConfiguration configuration, IReadOnlyDi
     /// <summary>Moves the files of a datastore into a new directory inside it, because the datastore may be a mount point.</summary>
     private static string PutAside(string folder)
     {
-        var files = Directory.GetFiles(folder).Where(static file => Path.GetFileName(file) != DirectoryMark.FileName);
+        var files = VolumeEntries.ListData(folder)
+            .Where(static file => File.Exists(file) && Path.GetFileName(file) != DirectoryMark.FileName).ToList();
         var aside = Directory.CreateDirectory(Path.Combine(folder, $"{AsidePrefix}{Guid.NewGuid():N}")).FullName;
         foreach (var file in files)
             File.Move(file, Path.Combine(aside, Path.GetFileName(file)));
+        DirectorySync.Flush(aside);
         DirectorySync.Flush(folder);
         return aside;
     }
 
     private List<StoreLocation> ListDatastores() =>
-        [.. _repository.ReadConfiguration().DatastorePaths.Select(path => StoreLocation.FromDatastore(_repository.Root, path))];
+        [.. _repository.ReadConfiguration().Datastores.Paths.Select(path => StoreLocation.FromDatastore(_repository.Root, path))];
 }

@@ -100,7 +100,7 @@ internal static class StateManager
                 await fill(PinStore.Open(database));
             DirectoryMark.Copy(folder, draft);
             var place = DamagedFolder.PutAside(folder);
-            Directory.Move(draft, folder);
+            DirectorySync.Move(draft, folder);
             StateCommandLog.Kept(service, place);
         }
         finally

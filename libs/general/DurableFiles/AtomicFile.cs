@@ -6,6 +6,7 @@ namespace DurableFiles;
 public static class AtomicFile
 {
     private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    private const int ResourceBusy = 16;
 
     /// <summary>Writes a text in UTF-8.</summary>
     public static void WriteText(string path, string text, AtomicFileOptions? options = null) =>
@@ -34,7 +35,7 @@ public static class AtomicFile
             }
 
             cancellationToken.ThrowIfCancellationRequested();
-            File.Move(temporary, path, overwrite: true);
+            Replace(temporary, path, content);
         }
         catch
         {
@@ -45,5 +46,22 @@ public static class AtomicFile
 
         if (options.Syncs)
             DirectorySync.Flush(Path.GetDirectoryName(Path.GetFullPath(path))!);
+    }
+
+    private static void Replace(string temporary, string path, ReadOnlySpan<byte> content)
+    {
+        try
+        {
+            File.Move(temporary, path, overwrite: true);
+        }
+        catch (IOException error) when (error.HResult == ResourceBusy)
+        {
+            // A file that is mounted on its own, as into a container, can only be overwritten. Its complete copy stays until that is done.
+            using var mounted = new FileStream(path, FileMode.Open, FileAccess.Write);
+            mounted.Write(content);
+            mounted.SetLength(content.Length);
+            mounted.Flush(flushToDisk: true);
+            File.Delete(temporary);
+        }
     }
 }

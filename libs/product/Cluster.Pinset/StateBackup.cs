@@ -57,7 +57,7 @@ public sealed class StateBackup : IDisposable
                 existing++;
             for (var i = existing - 1; i >= 0; i--)
                 Directory.Move(Name(i), Name(i + 1));
-            Directory.Move(_unfinished, Name(0));
+            DirectorySync.Move(_unfinished, Name(0));
             for (var i = copies; i <= existing; i++)
                 Directory.Delete(Name(i), recursive: true);
             return [.. Enumerable.Range(0, Math.Min(existing + 1, copies)).Select(Name)];

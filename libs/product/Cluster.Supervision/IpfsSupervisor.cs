@@ -15,13 +15,16 @@ internal sealed class IpfsSupervisor(IpfsStartInfo start, TimeProvider timeProvi
     private const string Launcher = """
         exec 3<&0
         { read -r _ <&3; kill 0; } >/dev/null 2>&1 &
-        exec "$0" daemon --migrate=false </dev/null 2>&1 3<&-
+        exec "$0" daemon --migrate=false </dev/null 3<&-
         """;
 
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LastOutputTimeout = TimeSpan.FromSeconds(5);
 
     private volatile ServiceProcess? _process;
+    private volatile string? _lastError;
+    private Task _relaying = Task.CompletedTask;
 
     /// <summary>Runs the services once Kubo listens.</summary>
     /// <returns>Their exit code; 0 if the token is cancelled before.</returns>
@@ -37,7 +40,7 @@ internal sealed class IpfsSupervisor(IpfsStartInfo start, TimeProvider timeProvi
             while (!await IsListeningAsync(cancellationToken))
             {
                 if (first.Exited.IsCompleted)
-                    throw new StartupException(Operation, $"{start.Binary} exited with code {await first.Exited}; see its output");
+                    throw new StartupException(Operation, await DescribeExitAsync(await first.Exited, cancellationToken));
                 await Task.Delay(ProbeInterval, timeProvider, cancellationToken);
             }
 
@@ -62,7 +65,8 @@ internal sealed class IpfsSupervisor(IpfsStartInfo start, TimeProvider timeProvi
     {
         try
         {
-            var process = ServiceProcess.Start("setsid", ["sh", "-c", Launcher, start.Binary], start.Environment);
+            var process = ServiceProcess.Start("setsid", ["sh", "-c", Launcher, start.Binary], start.Environment, readsErrors: true);
+            _relaying = RelayErrorsAsync(process.Errors);
             SupervisorLog.IpfsStarted(logger, process.Id);
             return _process = process;
         }
@@ -71,6 +75,35 @@ internal sealed class IpfsSupervisor(IpfsStartInfo start, TimeProvider timeProvi
             SupervisorLog.IpfsNotStarted(logger, error.Message);
             return null;
         }
+    }
+
+    /// <summary>Passes Kubo's standard error on to standard output, and remembers the line that best explains an exit.</summary>
+    private async Task RelayErrorsAsync(StreamReader errors)
+    {
+        using var reader = errors;
+        while (await reader.ReadLineAsync(CancellationToken.None) is { } line)
+        {
+            // Advice or a stack may follow the reason.
+            if (IsReason(line) || !(IsReason(_lastError) || string.IsNullOrWhiteSpace(line)))
+                _lastError = line;
+            try
+            {
+                await Console.Out.WriteLineAsync(line);
+            }
+            catch (IOException)
+            {
+                // The disk of the log is full. Kubo would block if nobody read its further lines.
+            }
+        }
+
+        static bool IsReason(string? line) => line?.Split(':', 2) is ["Error" or "panic" or "fatal error", _];
+    }
+
+    private async Task<string> DescribeExitAsync(int exitCode, CancellationToken cancellationToken)
+    {
+        // A child of a wrapper script can keep the pipe open.
+        await Task.WhenAny(_relaying, Task.Delay(LastOutputTimeout, timeProvider, cancellationToken));
+        return $"{start.Binary} exited with code {exitCode}: {_lastError?.Trim() ?? "it gave no reason"}";
     }
 
     private async Task<bool> IsListeningAsync(CancellationToken cancellationToken)

@@ -13,11 +13,15 @@ internal sealed class ServiceProcess
     {
         this.process = process;
         input = process.StandardInput;
+        Errors = process.StartInfo.RedirectStandardError ? process.StandardError : StreamReader.Null;
         Id = process.Id;
         Exited = ExitAsync();
     }
 
     public int Id { get; }
+
+    /// <summary>The standard error of a process that was started to have it read. The caller reads it to its end and disposes it.</summary>
+    public StreamReader Errors { get; }
 
     /// <summary>Completes with the exit code when the process has ended: a signal's number plus 128 when one killed it.</summary>
     public Task<int> Exited { get; }
@@ -31,9 +35,10 @@ internal sealed class ServiceProcess
 
     /// <summary>Starts any program that ends with its standard input.</summary>
     /// <exception cref="System.ComponentModel.Win32Exception">The program is missing or cannot run.</exception>
-    public static ServiceProcess Start(string program, string[] arguments, IReadOnlyDictionary<string, string> environment)
+    public static ServiceProcess Start(
+        string program, string[] arguments, IReadOnlyDictionary<string, string> environment, bool readsErrors = false)
     {
-        var start = new ProcessStartInfo(program, arguments) { RedirectStandardInput = true, UseShellExecute = false };
+        var start = new ProcessStartInfo(program, arguments) { RedirectStandardInput = true, RedirectStandardError = readsErrors };
         foreach (var (name, value) in environment)
             start.Environment[name] = value;
         return new ServiceProcess(Process.Start(start)!);

@@ -83,8 +83,8 @@ public sealed class SupervisedPeer : IDisposable
 
     private async Task<int> RunServicesAsync(PeerStartInfo start, IReadOnlyDictionary<string, string> environment, ILoggerFactory loggers)
     {
+        using var sockets = SocketFolderLease.Acquire(start.Folder.Root);
         var endpoints = new ServiceEndpoints(start.Folder.Root, environment.GetValueOrDefault);
-        endpoints.CreateSocketFolder();
 
         // A peer that was killed may have left one.
         _ = StartFailureFile.Take(endpoints);
@@ -112,8 +112,6 @@ public sealed class SupervisedPeer : IDisposable
         var code = await _supervisor.RunAsync(_signals.Stop);
         await trimmer.StopAsync(CancellationToken.None);
         StartFailure = StartFailureFile.Take(endpoints) ?? _supervisor.StartFailure;
-        if (Directory.Exists(endpoints.SocketFolder))
-            Directory.Delete(endpoints.SocketFolder, recursive: true);
         return code;
     }
 
@@ -136,6 +134,9 @@ public sealed class SupervisedPeer : IDisposable
                 variables[name] = value;
         }
 
+        // The C library reserves 64 MiB of addresses for each of up to eight arenas a core, which leaves none for the stacks of threads.
+        if (ProcessLimits.AddressSpace is not null && !environment.ContainsKey("MALLOC_ARENA_MAX"))
+            variables["MALLOC_ARENA_MAX"] = "2";
         return variables;
     }
 }

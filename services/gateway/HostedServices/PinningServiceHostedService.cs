@@ -21,7 +21,7 @@ internal sealed class PinningServiceHostedService(ServiceContext context, Servic
         PinSvcApiSection section = context.Configuration.PinSvcApi;
         try
         {
-            ApiServerOptions options = await ApiServerOptionsFactory.FromAsync(section, new PinningServiceErrors(), cancellationToken).ConfigureAwait(false);
+            ApiServerOptions options = await ApiServerOptionsFactory.FromAsync(section, context, new PinningServiceErrors(), cancellationToken).ConfigureAwait(false);
             options = options with { Hosts = context.Configuration.RestApi.Console.Hosts };
             AccessLog log = section.HttpLogPath.Length > 0 ? new AccessLog(section.HttpLogPath, context.Logger("pinsvcapilog"), timeProvider) : new AccessLog(context.Logger("pinsvcapilog"), timeProvider);
             var api = new PinningServiceApi(peer);

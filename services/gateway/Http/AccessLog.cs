@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Threading.Channels;
+using Cluster.Hosting.Logging;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Gateway.Http;
@@ -35,19 +36,10 @@ public sealed class AccessLog : IAsyncDisposable
     {
         this.logger = logger;
         this.time = time;
-        var options = new FileStreamOptions
-        {
-            Mode = FileMode.Append,
-            Access = FileAccess.Write,
-            Share = FileShare.ReadWrite,
-            Options = FileOptions.Asynchronous,
-            BufferSize = 0,
-        };
-        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
         lines = Channel.CreateBounded<string>(new BoundedChannelOptions(MaxPendingLines) { FullMode = BoundedChannelFullMode.Wait, SingleReader = true });
         try
         {
-            writing = WriteLinesAsync(new FileStream(path, options), path, lines.Reader);
+            writing = WriteLinesAsync(LogFile.Open(path), path, lines.Reader);
         }
         catch (Exception error) when (error is FileNotFoundException or DirectoryNotFoundException)
         {

@@ -343,7 +343,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         limits.MaxRequestHeaderCount = int.MaxValue / 2;
         limits.MaxRequestLineSize = headLimit;
         limits.MaxRequestHeadersTotalSize = options.MaxHeaderBytes + HeaderSlack - ShortTarget;
-        limits.MaxConcurrentConnections = MaxConnections;
+        limits.MaxConcurrentConnections = Math.Min(MaxConnections, options.MaxDescriptors);
         // As in Go, the read timeout stands in for these two.
         limits.KeepAliveTimeout = ToTimeout(options.IdleTimeout > TimeSpan.Zero ? options.IdleTimeout : options.ReadTimeout);
         limits.RequestHeadersTimeout = ToTimeout(options.ReadHeaderTimeout > TimeSpan.Zero ? options.ReadHeaderTimeout : options.ReadTimeout);

@@ -1,4 +1,5 @@
 using System.Net;
+using Cluster.Hosting.Lifetime;
 using Cluster.Hosting.Tls;
 
 namespace Cluster.Gateway.Http;
@@ -11,6 +12,9 @@ public sealed record ApiServerOptions
 
     /// <summary>Addresses to listen on. Names have been resolved.</summary>
     public required IReadOnlyList<EndPoint> Endpoints { get; init; }
+
+    /// <summary>The part of the process's open files that clients may take. The rest is for the other APIs and the IPFS daemon.</summary>
+    public int MaxDescriptors { get; init; } = ProcessLimits.OpenFiles / 2;
 
     /// <summary>The API's own libp2p host, which serves it as well; null if there is none.</summary>
     public Libp2pListenerOptions? Libp2p { get; init; }

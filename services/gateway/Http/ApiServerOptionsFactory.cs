@@ -1,5 +1,7 @@
 using System.Net;
 using Cluster.Hosting;
+using Cluster.Hosting.Configuration;
+using Cluster.Hosting.Lifetime;
 using Cluster.Hosting.Tls;
 using Cluster.Model.Configuration;
 using Libp2p;
@@ -11,14 +13,17 @@ public static class ApiServerOptionsFactory
 {
     /// <summary>Creates the options of the REST API or the Pinning Service API. Resolves names.</summary>
     /// <exception cref="IOException">A name does not resolve.</exception>
-    public static async Task<ApiServerOptions> FromAsync(HttpApiSection section, ApiErrors errors, CancellationToken cancellation)
+    public static async Task<ApiServerOptions> FromAsync(HttpApiSection section, ServiceContext context, ApiErrors errors, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(section);
+        if (ClusterPort.FindConflict(section, context.Configuration.Cluster) is { } conflict)
+            GatewayLog.PortLeftToCluster(context.Logger(section.Component), conflict.Description, conflict.Cure);
+        var libp2p = ClusterPort.GetFreeAddresses(section, context.Configuration.Cluster);
         return new ApiServerOptions
         {
             Name = section.Component,
             Endpoints = await EndpointsOfAsync(section.HttpListenAddresses, cancellation).ConfigureAwait(false),
-            Libp2p = section.PrivateKey.IsEmpty ? null : new Libp2pListenerOptions(PrivateKey.FromProtobuf(section.PrivateKey.Span), section.Libp2pListenAddresses),
+            Libp2p = libp2p.Count == 0 ? null : new Libp2pListenerOptions(PrivateKey.FromProtobuf(section.PrivateKey.Span), libp2p),
             Tls = ToPaths(section.Tls),
             ReadTimeout = section.ReadTimeout.ToTimeSpan(),
             ReadHeaderTimeout = section.ReadHeaderTimeout.ToTimeSpan(),
@@ -70,6 +75,8 @@ public static class ApiServerOptionsFactory
         return new ApiServerOptions
         {
             Name = "content",
+            // There are more connections than downloads, so that a new reader can arrive and displace a stalled one.
+            MaxDescriptors = 3 * ProcessLimits.MaxDownloads,
             Endpoints = await EndpointsOfAsync(section.ListenAddresses, cancellation).ConfigureAwait(false),
             Tls = ToPaths(section.Tls),
             // Kubo retrieves blocks only from servers that speak HTTP/2.

@@ -1,3 +1,5 @@
+using Cluster.Hosting.Lifetime;
+
 namespace Cluster.Gateway.Http;
 
 /// <summary>The budgets that bound the memory of concurrent requests (docs/reference/limits.md).</summary>
@@ -14,5 +16,5 @@ internal sealed class RequestBudgets(long maxBytes = 32 << 20, int maxLists = 16
     public SharedBudget Uploads { get; } = new(maxUploads, "concurrent uploads");
 
     /// <summary>Responses of the content gateway. They have a budget of their own, so that readers cannot keep the APIs busy.</summary>
-    public SharedBudget Downloads { get; } = new(maxDownloads, "concurrent downloads");
+    public SharedBudget Downloads { get; } = new(Math.Min(maxDownloads, ProcessLimits.MaxDownloads), "concurrent downloads");
 }

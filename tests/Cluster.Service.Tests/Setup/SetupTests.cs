@@ -305,12 +305,44 @@ public sealed class SetupTests : IDisposable
     [Fact]
     public async Task A_Kubo_that_ends_before_it_listens_stops_the_start()
     {
-        var start = new IpfsStartInfo("false", _services, new IPEndPoint(IPAddress.Loopback, _ports.First));
+        var program = Path.Combine(_elsewhere, "ipfs");
+        await File.WriteAllTextAsync(program, "#!/bin/sh\nprintf 'a warning\\nError: no version\\nsome advice\\n' >&2; exit 1\n");
+        File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        var start = new IpfsStartInfo(program, _services, new IPEndPoint(IPAddress.Loopback, _ports.First));
         var supervisor = new IpfsSupervisor(start, TimeProvider.System, NullLogger.Instance);
 
         var error = await Assert.ThrowsAsync<StartupException>(() => supervisor.RunAsync(() => Task.FromResult(0), default));
 
-        Assert.Contains("exited with code 1", error.Message);
+        Assert.EndsWith("exited with code 1: Error: no version", error.Message);
+    }
+
+    [KuboTheory]
+    [InlineData("lost+found")]
+    [InlineData("@eaDir")]
+    [InlineData("..data")]
+    public async Task A_first_disk_and_its_replacement_may_have_entries_of_the_system(string entry)
+    {
+        var blocks = Path.Combine(_folder.Root, "ipfs", "blocks");
+        Directory.CreateDirectory(Path.Combine(blocks, entry));
+        await PrepareAsync(Options() with { Network = "local" });
+        Directory.Delete(blocks, recursive: true);
+        Directory.CreateDirectory(Path.Combine(blocks, entry));
+        Assert.Contains("is missing from", await RejectAsync(Options()));
+
+        await RunAsync(0, "stores", "replace", blocks);
+        await PrepareAsync(Options());
+
+        Assert.True(File.Exists(Path.Combine(blocks, "diskUsage.cache")));
+    }
+
+    [KuboFact]
+    public async Task A_repository_whose_creation_a_power_cut_has_emptied_is_created_again()
+    {
+        var root = Directory.CreateDirectory(Path.Combine(_folder.Root, "ipfs", "blocks")).Parent!.FullName;
+        foreach (var name in (string[])["unfinished", "config", "version", "datastore_spec", "blocks/SHARDING"])
+            await File.WriteAllTextAsync(Path.Combine(root, name), "");
+
+        Assert.True((await PrepareAsync(Options() with { Network = "local" })).Exists);
     }
 
     [Fact]

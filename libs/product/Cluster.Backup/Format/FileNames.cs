@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Security.Cryptography;
+using DurableFiles;
 
 namespace Cluster.Backup;
 
@@ -61,18 +62,8 @@ internal static class FileNames
         ["backups", var file] when file.Split('-') is [{ Length: 16 }, var end] && IsHex(end, 8, ".json") => FileKind.Manifest,
         ["locks", var file] when IsHex(file, RandomLength, "") => FileKind.Lock,
         ["tmp", var file] when IsHex(file, RandomLength, ".part") => FileKind.Temporary,
-        var parts => Array.Exists(parts, IsIgnored) ? FileKind.Ignored : FileKind.Foreign,
+        var parts => Array.Exists(parts, VolumeEntries.IsOfSystem) ? FileKind.Ignored : FileKind.Foreign,
     };
-
-    /// <summary>Returns whether a file or folder of this name belongs to the system that keeps the location.</summary>
-    public static bool IsIgnored(string name) =>
-        name is "lost+found" or "aquota.user" or "aquota.group" or ".zfs" or ".snapshot" or ".snapshots" or ".directory"
-            or "System Volume Information" or "$RECYCLE.BIN" or "Thumbs.db" or "desktop.ini"
-            or ".DS_Store" or ".fseventsd" or ".Spotlight-V100" or ".TemporaryItems" or ".AppleDouble" or ['.', '_' or '@', ..]
-            or "@eaDir" or "@tmp" or "#recycle" or "#snapshot" or "@Recycle" or "@Recently-Snapshot" or ".recycle" or ".streams"
-            or ".bzEmpty" or ".emptyFolderPlaceholder" or ".keep" or ".gitkeep" or ".stfolder" or ".stignore" or ".dropbox"
-        || name.StartsWith(".Trash", StringComparison.Ordinal) || name.StartsWith(".nfs", StringComparison.Ordinal)
-        || name.EndsWith("_$folder$", StringComparison.Ordinal);
 
     private static bool IsHex(string file, int digits, string suffix) =>
         file.Length == digits + suffix.Length && file.EndsWith(suffix, StringComparison.Ordinal)

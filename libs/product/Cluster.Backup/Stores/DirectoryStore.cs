@@ -24,7 +24,7 @@ public sealed class DirectoryStore(string path) : IBackupStore
             var files = new FileSystemEnumerable<StoredFile>(start, Describe, options)
             {
                 ShouldIncludePredicate = static (ref entry) => !entry.IsDirectory,
-                ShouldRecursePredicate = static (ref entry) => !FileNames.IsIgnored(entry.FileName.ToString()),
+                ShouldRecursePredicate = static (ref entry) => !VolumeEntries.IsOfSystem(entry.FileName.ToString()),
             };
             return files.ToAsyncEnumerable();
         }

@@ -46,6 +46,7 @@ public sealed class ConfigurationFolder
         if (Path.GetDirectoryName(path) is { } parent)
             Create(parent);
         Directory.CreateDirectory(path, OwnerReadsAndWrites | UnixFileMode.UserExecute);
+        DirectorySync.Flush(Path.GetFullPath(Path.Combine(path, "..")));
     }
 
     /// <summary>Writes a file that only its owner may read, in one step: a crash leaves the old or the new text.</summary>

@@ -32,6 +32,12 @@ public static class Findings
                 "set cluster.disable_repinning to false");
         }
 
+        foreach (var api in (HttpApiSection[])[configuration.RestApi, configuration.PinSvcApi])
+        {
+            if (ClusterPort.FindConflict(api, configuration.Cluster) is { } conflict)
+                yield return conflict;
+        }
+
         foreach (var api in GetApis(configuration).Where(api => !api.HasPasswords && hasKeys != true))
         {
             foreach (var address in api.Addresses.Where(static address => !IsLocal(address)))
@@ -80,8 +86,9 @@ public static class Findings
         foreach (var api in (HttpApiSection[])[configuration.RestApi, configuration.PinSvcApi])
         {
             var name = "api." + api.Component;
+            var libp2p = ClusterPort.GetFreeAddresses(api, configuration.Cluster);
             if (configuration.Runs(name))
-                yield return (name, [.. api.HttpListenAddresses, .. api.Libp2pListenAddresses], api.BasicAuthCredentials is not null);
+                yield return (name, [.. api.HttpListenAddresses, .. libp2p], api.BasicAuthCredentials is not null);
         }
 
         if (configuration is { RunsIpfsProxy: true, IpfsProxy: var proxy })

@@ -21,7 +21,7 @@ public sealed class ServiceEndpoints
         ArgumentNullException.ThrowIfNull(environment);
         this.folder = Path.GetFullPath(folder);
         this.environment = environment;
-        SocketFolder = ChooseSocketFolder(this.folder);
+        SocketFolder = SocketFolderLease.Find(ChooseSocketFolder(this.folder));
     }
 
     /// <summary>The folder of the sockets; mode 0700.</summary>
@@ -67,7 +67,7 @@ public sealed class ServiceEndpoints
         File.SetUnixFileMode(SocketFolder, ownerOnly);
     }
 
-    private static string ChooseSocketFolder(string folder)
+    internal static string ChooseSocketFolder(string folder)
     {
         var own = Path.Combine(folder, "run");
         if (System.Text.Encoding.UTF8.GetByteCount(own) + "/consensus.sock".Length <= MaxSocketPathLength)

@@ -61,7 +61,7 @@ public sealed class LogOutput : IDisposable
 
         // Written in addition to what GOLOG_OUTPUT names, as in v1.1.6. Appending: the processes of a peer share the file.
         if (!string.IsNullOrEmpty(file))
-            streams.Add(new FileStream(file, FileMode.Append, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0));
+            streams.Add(LogFile.Open(file));
 
         var format = (environment("GOLOG_LOG_FMT") is { Length: > 0 } text ? text : environment("IPFS_LOGGING_FMT")) switch
         {

@@ -16,8 +16,7 @@ public sealed record StoreLocation(string Name, string Title, string Folder)
     internal const string CrdtName = "consensus";
 
     /// <summary>Whether the directory exists and has more in it than a new file system has.</summary>
-    public bool HasData => Directory.Exists(Folder)
-        && Directory.EnumerateFileSystemEntries(Folder).Any(static entry => Path.GetFileName(entry) != "lost+found");
+    public bool HasData => VolumeEntries.ListData(Folder).Any();
 
     /// <summary>Returns the place of the pinset. Each consensus mode has its own.</summary>
     public static StoreLocation FromPinset(ClusterConfiguration configuration) => configuration.Consensus == "raft"

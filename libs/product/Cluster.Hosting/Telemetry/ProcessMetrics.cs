@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
+using Cluster.Hosting.Lifetime;
 
 namespace Cluster.Hosting.Telemetry;
 
@@ -35,10 +36,10 @@ internal static class ProcessMetrics
         Write("process_cpu_seconds_total", "counter", "Total user and system CPU time spent in seconds.", process.TotalProcessorTime.TotalSeconds);
         Write("process_resident_memory_bytes", "gauge", "Resident memory size in bytes.", process.WorkingSet64);
         Write("process_virtual_memory_bytes", "gauge", "Virtual memory size in bytes.", process.VirtualMemorySize64);
-        Write("process_virtual_memory_max_bytes", "gauge", "Maximum amount of virtual memory available in bytes.", ReadLimit("Max address space"));
+        Write("process_virtual_memory_max_bytes", "gauge", "Maximum amount of virtual memory available in bytes.", ProcessLimits.AddressSpace ?? Unlimited);
         Write("process_start_time_seconds", "gauge", "Start time of the process since unix epoch in seconds.", new DateTimeOffset(process.StartTime).ToUnixTimeMilliseconds() / 1000.0);
         Write("process_open_fds", "gauge", "Number of open file descriptors.", CountOpenFiles());
-        Write("process_max_fds", "gauge", "Maximum number of open file descriptors.", ReadLimit("Max open files"));
+        Write("process_max_fds", "gauge", "Maximum number of open file descriptors.", ProcessLimits.OpenFiles);
         Write("process_threads", "gauge", "Threads of the process.", process.Threads.Count);
         Write("process_network_receive_bytes_total", "counter", "Number of bytes received over the network in the network namespace of the process.", received);
         Write("process_network_transmit_bytes_total", "counter", "Number of bytes sent over the network in the network namespace of the process.", sent);
@@ -54,26 +55,6 @@ internal static class ProcessMetrics
         {
             return double.NaN;
         }
-    }
-
-    private static double ReadLimit(string name)
-    {
-        try
-        {
-            foreach (var line in File.ReadLines("/proc/self/limits"))
-            {
-                if (!line.StartsWith(name, StringComparison.Ordinal))
-                    continue;
-                var soft = line[name.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries)[0];
-                return soft == "unlimited" ? Unlimited : double.Parse(soft, CultureInfo.InvariantCulture);
-            }
-        }
-        catch (Exception error) when (error is IOException or FormatException)
-        {
-            // Not Linux.
-        }
-
-        return double.NaN;
     }
 
     /// <summary>The file has pairs of lines: names, then values. Linux counts per network namespace, not per process.</summary>

@@ -46,7 +46,7 @@ public sealed class RaftDataFolder(string path)
     /// <returns>Where the old data is now; null if there was none.</returns>
     public string? Replace(int backups)
     {
-        Directory.Move(Draft, Finished);
+        DirectorySync.Move(Draft, Finished);
         return Complete(backups);
     }
 
@@ -57,10 +57,8 @@ public sealed class RaftDataFolder(string path)
     /// <param name="backups">Number of backups to keep.</param>
     public string? PutAside(int backups)
     {
-        var data = Directory.Exists(Root)
-            ? Directory.GetFileSystemEntries(Root)
-                .Where(static entry => Path.GetFileName(entry) is not (Tracker or DirectoryMark.FileName)).ToArray()
-            : [];
+        var data = VolumeEntries.ListData(Root)
+            .Where(static entry => Path.GetFileName(entry) is not (Tracker or DirectoryMark.FileName)).ToArray();
         if (data.Length == 0)
             return null;
         if (Directory.Exists(Backup(backups - 1)))
@@ -95,7 +93,7 @@ public sealed class RaftDataFolder(string path)
     {
         var old = PutAside(backups);
         Directory.CreateDirectory(Root, Private);
-        Directory.Move(Finished, State);
+        DirectorySync.Move(Finished, State);
         return old;
     }
 

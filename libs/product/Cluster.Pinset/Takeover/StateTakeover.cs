@@ -111,7 +111,7 @@ public static class StateTakeover
 
             DirectoryMark.Copy(databaseFolder, unfinished);
             DeleteFolder(databaseFolder);
-            Directory.Move(unfinished, databaseFolder);
+            DirectorySync.Move(unfinished, databaseFolder);
             return count;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using Cluster.Consensus.Replication;
+using Cluster.Hosting.Lifetime;
 using Libp2p;
 
 namespace Cluster.Consensus.Serving;
@@ -18,6 +19,8 @@ internal sealed class ContentProtocol(Libp2pHost host, IConsensus consensus, Loc
 
     /// <summary>The limit of the text with which the holder accepts or rejects a stream.</summary>
     public const int MaxGreetingBytes = 4096;
+
+    private int _streams;
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
@@ -49,6 +52,7 @@ internal sealed class ContentProtocol(Libp2pHost host, IConsensus consensus, Loc
     private async Task ServeAsync(PeerStream stream, CancellationToken stopping)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stopping, stream.Aborted);
+        Interlocked.Increment(ref _streams);
         try
         {
             await using var connection = await AcceptAsync(stream, ended.Token);
@@ -66,6 +70,10 @@ internal sealed class ContentProtocol(Libp2pHost host, IConsensus consensus, Loc
             // The caller sees the reset, and continues with another holder.
             stream.Reset();
         }
+        finally
+        {
+            Interlocked.Decrement(ref _streams);
+        }
     }
 
     private async Task<Stream?> AcceptAsync(PeerStream stream, CancellationToken cancellationToken)
@@ -73,6 +81,9 @@ internal sealed class ContentProtocol(Libp2pHost host, IConsensus consensus, Loc
         Stream? connection = null;
         try
         {
+            // The readers of all other peers together must leave descriptors for the pinset and for libp2p.
+            if (Volatile.Read(ref _streams) > ProcessLimits.MaxDownloads)
+                throw new IOException("it serves as many downloads as its limit of open files allows");
             connection = consensus.IsTrusted(stream.RemotePeer)
                 ? await gateway.ConnectAsync(cancellationToken)
                 : throw new IOException("it does not trust this peer");

@@ -3,6 +3,7 @@ using Cluster.Storage;
 using DotNext.IO;
 using DotNext.Net.Cluster.Consensus.Raft;
 using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
+using DurableFiles;
 
 namespace Cluster.Consensus.RaftReplication;
 
@@ -39,7 +40,11 @@ internal static class ReleasedRaftLog
         }
 
         if (File.Exists(Path.Combine(folder, "state")))
+        {
             File.Move(Path.Combine(folder, "state"), Path.Combine(votes, "state"), overwrite: true);
+            DirectorySync.FlushFileSystem(votes);
+        }
+
         await File.WriteAllBytesAsync(checkpoint, BitConverter.GetBytes(Moved), cancellationToken);
         foreach (var pages in Pages.Select(name => Path.Combine(folder, name)).Where(Directory.Exists))
             Directory.Delete(pages, recursive: true);
