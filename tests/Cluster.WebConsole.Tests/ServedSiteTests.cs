@@ -130,6 +130,13 @@ public sealed class ServedSiteTests(BrowserFixture browser, SiteFixture sites) :
 
         await tab.Page.GotoAsync(sites.Relay.Peer.Gateway + link.AbsolutePath);
         await Expect(tab.Page.Locator("h1")).ToHaveCSSAsync("color", "rgb(0, 128, 0)");
+
+        // A new tab leaves the sandbox, which must not give the page a window with the gateway's origin.
+        foreach (var target in (string[])["", "index.html"])
+        {
+            var popup = await tab.Page.RunAndWaitForPopupAsync(() => tab.Page.EvaluateAsync("target => void open(target)", target));
+            Assert.Equal("null", await popup.EvaluateAsync<string>("origin"));
+        }
     }
 
     [BrowserFact]

@@ -11,13 +11,18 @@ internal static class LinkCommand
     {
         Description = """
             The link works on the content gateway of every peer, and opens nothing above its
-            path. It ends early if your key is revoked or you remove the pin.
+            path. It ends early if your key is revoked or you remove the pin. A link to an
+            administrator's pin also ends when an administrator adds or pins that CID again.
 
             Example:
               ipfs-cluster-ctl link --expire-in 1h bafy.../report.pdf
             """,
         Arguments = "<CID>[/path]",
-        Options = [Option.Duration("End the link after this time; 24h by default, and a year at most", "expire-in")],
+        Options =
+        [
+            Option.Duration("End the link after this time; 24h by default, and a year at most", "expire-in"),
+            Option.Text("The file name under which the reader saves a whole pin", "name"),
+        ],
         Action = CtlContext.Command(RunAsync),
     };
 
@@ -25,9 +30,11 @@ internal static class LinkCommand
     {
         var (cid, path) = CidArgument.ParseContent(ApiCommand.GetArgument(invocation, "one CID, or CID/path"));
         var request = new CreateLinkRequest { Cid = cid.ToString(), Path = path, Ttl = ApiCommand.GetDuration(invocation, "expire-in") };
+        request.Name = invocation.Text("name");
         var link = await context.Client.CallAsync<Link>(request, cancellationToken);
         await ApiCommand.PrintAsync(invocation, context, link, TerminalText.Escape(link.Url.Length > 0 ? link.Url : link.Path) + "\n");
-        await invocation.NoteAsync(FormattableString.Invariant($"the link works until {link.ExpireTime.ToDateTime():s}Z"));
+        var reason = link.EndsWithPin ? ", because its pin expires then" : "";
+        await invocation.NoteAsync(FormattableString.Invariant($"the link works until {link.ExpireTime.ToDateTime():s}Z{reason}"));
         if (!Uri.TryCreate(link.Url, UriKind.Absolute, out var url))
             await invocation.NoteAsync("this peer has no content gateway for pins, so put the address of another one before this path");
         else if (url.IsLoopback)

@@ -37,7 +37,7 @@ internal static class InviteCommand
         var invite = await RequestAsync(peer, configuration.Cluster.Secret, cancellationToken);
         if (new KuboRepository(configuration) is { Exists: true } repository)
             (invite.IpfsNetwork, invite.SwarmKey) = (repository.ReadNetwork(), ByteString.CopyFrom(repository.ReadSwarmKey()));
-        foreach (var line in Describe(invite))
+        foreach (var line in Describe(invite, Findings.GetApis(configuration).Any(static api => api.HasPasswords)))
             await invocation.Error.WriteAsync(line + "\n");
 
         // Unlike an argument, a variable does not show in the list of processes.
@@ -65,7 +65,7 @@ internal static class InviteCommand
         }
     }
 
-    private static IEnumerable<string> Describe(Invite invite)
+    private static IEnumerable<string> Describe(Invite invite, bool hasPasswords)
     {
         var addresses = invite.Addresses.Select(static bytes => Multiaddr.FromBytes(bytes.Span).WithoutPeer()).ToList();
         yield return "addresses:    " + string.Join(", ", addresses);
@@ -78,6 +78,10 @@ internal static class InviteCommand
                 + "has no network address.";
         }
 
+        if (invite.Protections is { ContentNeedsKey: true })
+            yield return "The new peer will ask readers for keys. If it is older than 2.3.0, set api.content.access there yourself.";
+        if (hasPasswords)
+            yield return "The invite contains no passwords, so set basic_auth_credentials for the APIs of the new peer yourself.";
         if (invite.TrustedPeers.Count > 0)
             yield return "The new peer can change pins only after its ID is in crdt.trusted_peers of the others.";
         yield return "\nKeep this command secret: it gives full access to the cluster and does not expire. Run it on each new machine:\n";

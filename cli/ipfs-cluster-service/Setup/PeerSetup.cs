@@ -132,6 +132,16 @@ internal sealed class PeerSetup(
                 "joining the cluster",
                 $"{folder.Configuration} or a variable sets another {setting} than the invite. To join as a new peer, use --config DIR");
         }
+
+        // An invite changes no configuration that exists already.
+        if (invite.Protections is { ContentNeedsKey: true } && !HasRun(configuration)
+            && ContentProtection.GetAccess(configuration) == Contracts.Api.V1.GatewayAccess.OpenByDefault)
+        {
+            throw new StartupException(
+                "joining the cluster",
+                "the cluster asks readers for keys, but this peer would serve every pin to anyone. "
+                + $"Set api.content.access in {folder.Configuration} to keys, or to open if that is intended");
+        }
     }
 
     private ClusterConfiguration Configure()
@@ -156,6 +166,12 @@ internal sealed class PeerSetup(
         if (options.WithIpfs && !new KuboRepository(InitCommand.ApplyEnvironment(configuration, context)).Exists)
             replicas = replicas with { GcInterval = CollectionRule.DefaultInterval };
         configuration = configuration with { Cluster = cluster, IpfsHttp = connector, Replicas = replicas };
+        if (options.Invite?.Protections is { } protections)
+        {
+            var isFollower = InitCommand.ApplyEnvironment(configuration, context).Cluster.FollowerMode;
+            configuration = ContentProtection.Apply(configuration, protections, isFollower);
+        }
+
         configuration = InitCommand.ApplyEnvironment(configuration, context);
         return !options.WithIpfs ? configuration : AddContentApi(configuration) with
         {

@@ -23,6 +23,9 @@ public sealed record ClusterOptions
     /// <summary>The path of the secret from which the IPNS keys of sites are derived; empty if this peer signs no names.</summary>
     public string NamesSecretPath { get; init; } = "";
 
+    /// <summary>The readers to whom the peer's content gateway serves pins.</summary>
+    public Contracts.Api.V1.GatewayAccess GatewayAccess { get; init; }
+
     /// <summary>The setting <c>replicas.repair_delay</c>.</summary>
     public TimeSpan RepairDelay { get; init; } = TimeSpan.FromMinutes(10);
 

@@ -187,6 +187,7 @@ internal static class ConsensusRegistration
             FollowerMode = cluster.FollowerMode,
             DisableRepinning = cluster.DisableRepinning,
             NamesSecretPath = configuration.ContentApi.NamesSecretPath,
+            GatewayAccess = ContentProtection.GetAccess(configuration),
             RepairDelay = configuration.Replicas.RepairDelay.ToTimeSpan(),
             ScrubInterval = configuration.Replicas.ScrubInterval.ToTimeSpan(),
             ScrubBytesPerSecond = configuration.Replicas.ScrubBytesPerSecond,

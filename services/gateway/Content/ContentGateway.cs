@@ -248,6 +248,8 @@ internal sealed class ContentGateway : IDisposable
     {
         var (context, request, verdict) = (download.Context, download.Request, download.Location.Verdict);
         var (format, acceptedName) = download.Style == SiteStyle.Web ? (ResponseFormat.Page, null) : ResponseFormats.Read(context);
+        if (request.Link is not null && context.GetParameter("format") == "zip")
+            format = ResponseFormat.Zip;
         var isUnpinned = verdict == ServingVerdict.Unknown && !request.IsSite;
         var servesBlock = request.IsRoot && (request.IsProbe || (isUnpinned && _serve >= ServedContent.Blocks));
         var isAdmitted = verdict is ServingVerdict.Pinned or ServingVerdict.Sharded

@@ -12,6 +12,9 @@ internal enum ResponseFormat
     Car,
     Tar,
 
+    /// <summary>No specification has this format, so only signed links offer it.</summary>
+    Zip,
+
     /// <summary>DAG-JSON or DAG-CBOR.</summary>
     Codec,
 

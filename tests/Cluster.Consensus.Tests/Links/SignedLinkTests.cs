@@ -1,10 +1,12 @@
 using System.Text;
 using Cluster.Consensus.Links;
+using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Serving;
 using Cluster.Consensus.Tests.Users;
 using Cluster.Consensus.Users;
 using Cluster.Contracts;
 using Cluster.Fuzzing;
+using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
 using Libp2p;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -61,6 +63,64 @@ public sealed class SignedLinkTests : IAsyncLifetime
         Assert.True(await IsValidAsync(token));
         await Alice.UnpinAsync(_peer, 1);
         Assert.False(await IsValidAsync(token));
+    }
+
+    [Theory]
+    [InlineData(UserRole.Pin, UserRole.Pin)]
+    [InlineData(UserRole.Admin, UserRole.Admin)]
+    [InlineData(UserRole.Read, UserRole.Pin)]
+    public async Task A_withdrawn_link_stays_dead_when_its_content_is_pinned_again(UserRole sharer, UserRole pinner)
+    {
+        await _peer.ForceAsync((Alice with { Role = sharer }).ToPin());
+        var user = sharer == pinner ? Alice with { Role = pinner } : Bob;
+        await user.PinAsync(_peer, 3);
+        var token = await CreateAsync(_issuer, content: 3);
+        Assert.True(await IsValidAsync(token));
+
+        await user.UnpinAsync(_peer, 3);
+        _peer.Clock.Advance(TimeSpan.FromSeconds(1));
+        await user.PinAsync(_peer, 3);
+
+        Assert.False(await IsValidAsync(token));
+        Assert.True(await IsValidAsync(await CreateAsync(_issuer, content: 3)));
+    }
+
+    [Theory]
+    [InlineData(UserRole.Pin)]
+    [InlineData(UserRole.Admin)]
+    public async Task A_link_outlasts_an_edit_of_its_pin_and_the_pins_of_others(UserRole role)
+    {
+        var user = Alice with { Role = role };
+        await _peer.ForceAsync(user.ToPin());
+        await user.PinAsync(_peer, 3);
+        var token = await CreateAsync(_issuer, content: 3);
+
+        _peer.Clock.Advance(TimeSpan.FromSeconds(1));
+        await Bob.PinAsync(_peer, 3);
+        var edit = new Contracts.V1.EditPinRequest { Cid = TestPeer.Cid(3).ToByteString(), Options = new() { Name = "new" } };
+        edit.Fields.Add(Contracts.V1.EditPinRequest.Types.Field.Name);
+        await new PinEditor(_peer.Operations).EditAsync(user.GetScope(), edit, default);
+        await Bob.UnpinAsync(_peer, 3);
+
+        Assert.True(await IsValidAsync(token));
+    }
+
+    [Fact]
+    public async Task A_link_of_an_older_release_works_without_naming_a_claim()
+    {
+        var terms = new Contracts.V1.LinkTerms { Cid = TestPeer.Cid(1).ToByteString(), Expires = long.MaxValue };
+        Assert.True(await IsValidAsync(LinkToken.Format(CreateSigner(_issuer).Sign(terms, Key))));
+    }
+
+    [Fact]
+    public async Task A_link_promises_no_more_than_the_pin_of_its_user()
+    {
+        var end = GoTime.Now(_peer.Clock).Add(GoDuration.FromHours(1));
+        await Alice.PinAsync(_peer, 2, new() { ExpireAt = end, Name = "Offer 1/2" });
+
+        var link = await CreatePeer(_issuer).CreateAsync(Key.Id, new() { Cid = $"{TestPeer.Cid(2)}" }, default);
+
+        Assert.Equal((end.UnixSeconds, true, "Offer 1-2"), (link.ExpireTime.Seconds, link.EndsWithPin, link.Name));
     }
 
     [Fact]

@@ -51,6 +51,10 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
     }
 
     [Fact]
+    public async Task The_counts_have_the_access_of_the_gateway_on_request() =>
+        Assert.Equal(Parse("0b 0a020805 12020807 a00101"), await server.ExchangeAsync(server.Trusted, "counts", Parse("02 0801")));
+
+    [Fact]
     public async Task Only_a_trusted_peer_gets_files_or_a_tunnel()
     {
         var read = Parse($"0c 120a 0a08{Cid}");

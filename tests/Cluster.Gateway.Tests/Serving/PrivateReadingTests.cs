@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Text;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
@@ -69,7 +70,8 @@ public sealed class PrivateReadingTests : IAsyncLifetime
 
     [Theory]
     [InlineData("/link/folder", "^301 .*Location: /link/folder/")]
-    [InlineData("/link/folder/", "^200 .*Index of out/.*a.html")]
+    [InlineData("/link/folder/", "^200 .*<h1>out</h1>.*until 1 Jan 2000, 00:01 UTC.*format=zip.*a.html</a></td><td>4 B")]
+    [InlineData("/link/folder/?format=zip", "^200 .*out.zip.*page")]
     [InlineData("/link/folder/out", "^200 .*namesake$")]
     [InlineData("/link/folder/?format=car", "^200 .*page")]
     [InlineData("/link/folder/?format=tar", "^200 .*page")]
@@ -148,11 +150,46 @@ public sealed class PrivateReadingTests : IAsyncLifetime
     }
 
     [Fact]
-    public void The_log_has_no_token()
+    public async Task A_listing_marks_folders_and_leads_up_as_far_as_the_link()
     {
-        Assert.Equal("/link/***/a.pdf?download=true", QuerySecrets.Remove($"/link/{new string('x', 200)}/a.pdf?download=true"));
-        Assert.Equal("/link/about", QuerySecrets.Remove("/link/about"));
+        AddLink("all", "", "alice");
+
+        Assert.Contains("<a href=\"./out/\">out/</a></td>", await _content.ReadAsync("/link/all/"));
+        Assert.Matches("(?s)Shared folder / out.*href=\"../\"", await _content.ReadAsync("/link/all/out/"));
     }
+
+    [Fact]
+    public async Task A_zip_file_has_all_files_under_names_that_stay_in_its_folder()
+    {
+        _pin = _content.AddSite("..\\up=1", "empty=", "sub/ü.txt=text");
+        AddLink("all", "", "alice");
+
+        using var response = await _content.GetAsync("/link/all/?format=zip");
+        await using var archive = new ZipArchive(new MemoryStream(await response.Content.ReadAsByteArrayAsync()));
+
+        var entries = archive.Entries.Select(entry => $"{entry.FullName}={new StreamReader(entry.Open()).ReadToEnd()}");
+        Assert.Equal(["files/=", "files/..%5Cup=1", "files/empty=", "files/sub/=", "files/sub/ü.txt=text"], entries);
+    }
+
+    [Fact]
+    public async Task A_zip_file_breaks_off_at_a_denied_file()
+    {
+        _content.Serving.Denied.Add(_content.Stored.Paths["out/a.html"]);
+
+        var error = await Record.ExceptionAsync(() => _content.ReadAsync("/link/folder/?format=zip"));
+
+        Assert.True(error is HttpRequestException or IOException, $"{error}");
+    }
+
+    [Theory]
+    [InlineData("/link/TOKEN/a.pdf?download=true", "/link/***/a.pdf?download=true")]
+    [InlineData("/%6cink/TOKEN/%0a%22", "/link/***/%0a%22")]
+    [InlineData("/%2Flin%6B%2f//TOKEN%2Fa", "//link///***/a")]
+    [InlineData("/LINK/./TOKEN/%zz", "/LINK/./***/%zz")]
+    [InlineData("/a?%73ecret=a%26TOKEN&api%2Dauth=b", "/a?secret=***&api-auth=***")]
+    [InlineData("/link/%61bout", "/link/%61bout")]
+    public void The_log_has_no_token(string target, string expected) =>
+        Assert.Equal(expected, QuerySecrets.Remove(target.Replace("TOKEN", new string('x', 200))));
 
     private static string As(string user) => user == "" ? "" : $"Authorization: Bearer {KeySecret.Prefix}{user}";
 

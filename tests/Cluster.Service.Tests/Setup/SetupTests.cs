@@ -85,6 +85,21 @@ public sealed class SetupTests : IDisposable
         Assert.Null(Initialize(Options(invite)).Setup.FindPendingJoin());
     }
 
+    [Theory]
+    [InlineData("false", true, null)]
+    [InlineData("true", false, ServedContent.Sites)]
+    public void A_peer_that_is_invited_to_private_content_serves_it_to_no_stranger(string follower, bool needsKey, ServedContent? serve)
+    {
+        var invite = new Invite(InviteTests.Create(1)) { Protections = new() { ContentNeedsKey = true } };
+        (_environment[ContentApiSection.ListenVariable], _environment["CLUSTER_FOLLOWERMODE"]) = ("/ip4/127.0.0.1/tcp/0", follower);
+
+        var (_, configuration) = Initialize(Options(invite));
+        Assert.Equal((needsKey, serve), (configuration.ContentNeedsKey, configuration.ContentApi.Serve));
+
+        File.WriteAllText(_folder.Configuration, (configuration with { ContentApi = new() }).ToJson());
+        Assert.Contains("api.content.access", Assert.Throws<StartupException>(() => Initialize(Options(invite))).Message);
+    }
+
     [Fact]
     public void Neither_a_second_start_nor_the_invite_of_another_cluster_changes_a_file()
     {

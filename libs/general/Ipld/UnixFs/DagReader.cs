@@ -55,6 +55,20 @@ public sealed class DagReader(Func<Cid, CancellationToken, Task<byte[]>> source,
     public async Task<string?> WriteTarUntilBadNameAsync(Cid root, string name, Stream output, CancellationToken cancellationToken)
     {
         var archive = new TarWriter(output, leaveOpen: true);
+        var error = await VisitAsync(
+            root, name, (path, node) => WriteEntryAsync(archive, output, path, node, cancellationToken), cancellationToken);
+
+        // This writes the end of the archive, which one that has failed must not get.
+        if (error is null)
+            await archive.DisposeAsync();
+        return error;
+    }
+
+    /// <summary>Visits a root and the entries below it, depth first. Their paths begin with <paramref name="name"/>.</summary>
+    /// <returns>Null if all were visited, and otherwise a text about the unsafe name at which the walk has stopped.</returns>
+    public async Task<string?> VisitAsync(
+        Cid root, string name, Func<string, FileNode, Task> visitAsync, CancellationToken cancellationToken)
+    {
         await using var stack = new BlockStack<(string Directory, string? Name)>(FetchBatch, readAhead, cancellationToken);
         stack.Push([(root, ("", name))]);
         for (var isTop = true; !stack.IsEmpty; isTop = false)
@@ -64,15 +78,13 @@ public sealed class DagReader(Func<Cid, CancellationToken, Task<byte[]>> source,
                 return $"{directory} has an entry whose name no file can have";
             var node = FileNode.Parse(cid, block) ?? throw new InvalidDataException($"{path} is neither a file nor a directory");
             if (entryName is not null)
-                await WriteEntryAsync(archive, output, path, node, cancellationToken);
+                await visitAsync(path, node);
             else if (node.Fields.Type != UnixFsType.HamtShard)
                 throw new InvalidDataException($"block {cid} is no part of a directory");
             if (node.IsDirectory)
                 stack.Push(node.ListEntries().Select(entry => (entry.Link.Cid, (path, entry.Name))));
         }
 
-        // This writes the end of the archive, which one that has failed must not get.
-        await archive.DisposeAsync();
         return null;
     }
 

@@ -70,12 +70,12 @@ public static class Findings
 
     /// <summary>Returns the note for a private network with keys, if its gateway serves every pin to other machines; else null.</summary>
     public static Finding? FindOpenGateway(ClusterConfiguration configuration) =>
-        configuration is { RunsContentApi: true, Cluster.FollowerMode: false, ContentApi: var content }
-        && content is { NeedsKey: false, Serve: not ServedContent.Sites } && IsExposed(content)
+        ContentProtection.GetAccess(configuration) == Contracts.Api.V1.GatewayAccess.OpenByDefault
+        && !configuration.Cluster.FollowerMode && IsExposed(configuration.ContentApi)
             ? Create(
                 "access",
                 "the IPFS network is private and the APIs need keys, but the content gateway serves every pin to anyone who knows its CID",
-                "set api.content.access to keys, unless all pins are meant to be public",
+                "set api.content.access to keys, or to open if all pins are meant to be public",
                 isNote: true)
             : null;
 

@@ -40,6 +40,7 @@ internal sealed class PeerDirectory(
             Tags = { peer.Tags },
             Space = peer.Space is { } space ? new() { UsedBytes = space.RepoSize.ToApi(), CapacityBytes = space.StorageMax.ToApi() } : null,
             Counts = peer.Counts is null ? null : GetCounts(peer),
+            GatewayAccess = GatewayAccessRule.GetAccess(peer),
             Draining = jobs.Any(job => job.Peer == id && job.Type == JobType.Drain),
             MaintenanceEndTime = Array.Find(jobs, job => job.Peer == id && job.Type == JobType.Maintenance)?.EndTime,
         };

@@ -102,7 +102,7 @@ public sealed class PeerFiguresReader(
     }
 
     private async Task<V1.TrackerCounts> RequestCountsAsync(PeerId peer, CancellationToken cancellationToken) =>
-        (await calls.CallAsync(peer, TrackerCountsHandler.Method, new V1.Empty(), cancellationToken)).GetValueOrThrow();
+        (await calls.CallAsync(peer, TrackerCountsHandler.Method, new() { WithGatewayAccess = true }, cancellationToken)).GetValueOrThrow();
 
     private async Task<ClusterException?> CallAsync(Func<CancellationToken, Task> call, CancellationToken cancellationToken)
     {

@@ -7,25 +7,28 @@ namespace Cluster.Consensus.Figures;
 
 /// <summary>Returns the counts of the local tracker to a peer that collects the figures of the cluster. Thread-safe.</summary>
 public sealed class TrackerCountsHandler(
-    V1.Tracker.TrackerClient tracker, V1.ScrubService.ScrubServiceClient scrubs, CollectionStatus collection, PeerNotices notices)
+    V1.Tracker.TrackerClient tracker, V1.ScrubService.ScrubServiceClient scrubs, CollectionStatus collection, PeerNotices notices,
+    ClusterOptions options)
 {
-    public static PeerMethod<V1.Empty, V1.TrackerCounts> Method { get; } = new()
+    public static PeerMethod<V1.TrackerCountsRequest, V1.TrackerCounts> Method { get; } = new()
     {
         Protocol = "/cluster-micro/counts/1.0.0",
-        Request = FrameCodec.Of(V1.Empty.Parser),
+        Request = FrameCodec.Of(V1.TrackerCountsRequest.Parser),
         Response = FrameCodec.Of(V1.TrackerCounts.Parser),
         MaxStreamsPerPeer = 16,
         Refusal = new(
             "it does not trust the contacted peer", static _ => new(), static counts => counts.Queue is null || counts.Scrub is null),
     };
 
-    public async Task<V1.TrackerCounts> HandleAsync(PeerId caller, V1.Empty request, CancellationToken cancellationToken) => new()
+    public async Task<V1.TrackerCounts> HandleAsync(
+        PeerId caller, V1.TrackerCountsRequest request, CancellationToken cancellationToken) => new()
     {
-        Queue = await tracker.QueueSizeAsync(request, cancellationToken: cancellationToken),
+        Queue = await tracker.QueueSizeAsync(new V1.Empty(), cancellationToken: cancellationToken),
         Scrub = await scrubs.ScrubAsync(new V1.ScrubRequest(), cancellationToken: cancellationToken),
         CollectionObstacle = collection.Obstacle,
         ClockJump = Format(notices.ClockJump),
         IpfsReplacement = Format(notices.IpfsReplacement),
+        GatewayAccess = request.WithGatewayAccess ? (int)options.GatewayAccess : 0,
     };
 
     private static string Format(V1.Finding? finding) => finding is { IsNote: false } ? $"{finding.Description} {finding.Cure}" : "";

@@ -1,6 +1,7 @@
 using Cluster.Consensus.Serving;
 using Cluster.Model;
 using Cluster.Pinset;
+using Cluster.Pinset.Claims;
 using Ipld;
 
 namespace Cluster.Consensus.Links;
@@ -9,28 +10,43 @@ namespace Cluster.Consensus.Links;
 internal sealed class ReadablePins(PinStore state, SharedCatchUp catchUp)
 {
     /// <summary>
-    /// Returns the pin of either version of a CID as a user sees it; null if there is none. The pin may be a moment old, so the other peers
-    /// are asked before that. They are also asked if another user has the pin, so that the time of the answer does not reveal it.
+    /// Returns a claim by which a user may read either version of a CID, or null. The pin may be a moment old, so the other peers are asked
+    /// before null is returned. They are also asked if another user has the pin, so that the time of the answer does not reveal it.
     /// </summary>
     /// <param name="owner">The user if it reaches only its own pins; otherwise null.</param>
     /// <param name="cid">The root.</param>
+    /// <param name="time">The <see cref="ReadableClaim.Time"/> of the wanted claim; null for any claim.</param>
     /// <param name="cancellationToken">Cancels the wait for the other peers.</param>
-    public async Task<Pin?> FindAsync(string? owner, Cid cid, CancellationToken cancellationToken)
+    public async Task<ReadableClaim?> FindAsync(string? owner, Cid cid, long? time, CancellationToken cancellationToken)
     {
-        if (FindEither() is { } pin)
-            return pin;
+        if (FindEither() is { } found)
+            return found;
         await catchUp.WaitAsync(cancellationToken);
         return FindEither();
 
-        Pin? FindEither() => Find(owner, cid) ?? (cid.TryGetOtherVersion(out var other) ? Find(owner, other) : null);
+        ReadableClaim? FindEither() => Find(cid) ?? (cid.TryGetOtherVersion(out var other) ? Find(other) : null);
+
+        ReadableClaim? Find(Cid version) => List(owner, version).FirstOrDefault(claim => time is null || claim.Time == time);
     }
 
-    private Pin? Find(string? owner, Cid cid)
+    private static ReadableClaim ToClaim(Pin pin) => new(pin, pin.Timestamp.UnixSeconds * TimeSpan.MicrosecondsPerSecond);
+
+    /// <summary>Lists the claims in the order in which a new link prefers them: the administrator's, then the longest requests.</summary>
+    private IEnumerable<ReadableClaim> List(string? owner, Cid cid)
     {
         using var snapshot = state.CreateSnapshot();
-        var pin = snapshot.Find(cid);
-        return pin is null || owner is null
-            ? pin
-            : snapshot.Owned.ListRequests(owner, cid).FirstOrDefault(static request => request.Failure.Length == 0)?.ToOwnedPin(pin);
+        if (snapshot.Find(cid) is not { } pin)
+            yield break;
+        if (owner is null && ClaimRule.GetOwn(pin) is { } own)
+            yield return ToClaim(own with { MaxDepth = pin.MaxDepth, Options = own.Options with { Mode = pin.Options.Mode } });
+        var requests = (owner is null ? snapshot.Requests.ListVisible(cid) : snapshot.Owned.ListRequests(owner, cid))
+            .Where(static request => request.Failure.Length == 0)
+            .Select(request => new ReadableClaim(request.ToOwnedPin(pin), request.Id.Microseconds));
+        foreach (var request in requests.OrderByDescending(static claim => claim.Expires))
+            yield return request;
+
+        // Hidden requests, such as those of the versions of a site, come and go while the pin stays.
+        if (owner is null)
+            yield return ToClaim(pin);
     }
 }

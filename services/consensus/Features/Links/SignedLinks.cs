@@ -12,7 +12,7 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Links;
 
-/// <summary>Issues and verifies links. Nothing is stored, so a link is judged by what its key may read when it is used.</summary>
+/// <summary>Issues and verifies links. Nothing is stored: a link names its key and its claim, and works while both exist.</summary>
 internal sealed class SignedLinks(UrlSigner signer, ReadablePins pins, PinStore state, SharedCatchUp catchUp, TimeProvider timeProvider)
 {
     private const long DefaultTtlSeconds = TimeSpan.SecondsPerDay;
@@ -20,7 +20,6 @@ internal sealed class SignedLinks(UrlSigner signer, ReadablePins pins, PinStore 
 
     // The terms travel in the URL, and proxies commonly limit that to 8 KiB.
     private const int MaxPathBytes = 1024;
-    private const int MaxNameLength = 100;
 
     /// <summary>Returns a link whose path ends with the token. The gateway completes it.</summary>
     /// <exception cref="ClusterException">The request is invalid, the caller has no key, or the key may not read the pin.</exception>
@@ -29,26 +28,39 @@ internal sealed class SignedLinks(UrlSigner signer, ReadablePins pins, PinStore 
         var (cid, path, ttl) = (SiteApiService.ParseCid(request.Cid), ParsePath(request.Path), request.Ttl?.Seconds ?? DefaultTtlSeconds);
         if (ttl is < 1 or > MaxTtlSeconds)
             throw new ClusterException(ClusterErrorKind.InvalidArgument, "a link lasts between one second and a year, which is 8760h");
+        if (request.Name.Length > 0 && (path.Length > 0 || LinkNames.FromTitle(request.Name) != request.Name))
+        {
+            throw new ClusterException(
+                ClusterErrorKind.InvalidArgument,
+                $"only a link without a path takes a name, which must be a file name of at most {LinkNames.MaxLength} characters");
+        }
+
         var (key, owner) = FindKey(keyId) ?? throw new ClusterException(
             ClusterErrorKind.FailedPrecondition,
             "a link belongs to a key and ends with it, so request it with a key: see 'users add' and 'keys create'");
-        var pin = await pins.FindAsync(owner, cid, cancellationToken) ?? throw ClusterException.NotPinned();
+        var claim = await pins.FindAsync(owner, cid, time: null, cancellationToken) ?? throw ClusterException.NotPinned();
         if (state.Sites.Current.FindDenial(cid) is not null)
             throw new ClusterException(ClusterErrorKind.Denied, ErrorCause.CidDenied, $"{cid} is denied, so no gateway serves it");
-        if (ContentLocator.Judge(pin) == V1.ServingVerdict.Direct)
+        if (ContentLocator.Judge(claim.Pin) == V1.ServingVerdict.Direct)
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, $"only a part of {cid} is pinned: pin it recursively first");
+        var now = timeProvider.GetUtcNow().ToUnixTimeSeconds();
+        if (claim.Expires <= now)
+            throw new ClusterException(ClusterErrorKind.FailedPrecondition, $"the pin of {cid} has expired: pin it again first");
+        var end = Math.Min(now + ttl, key.Expires?.ToUnixTimeSeconds() ?? long.MaxValue);
         var terms = new V1.LinkTerms
         {
             Cid = cid.ToByteString(),
             Path = path,
-            Expires = Math.Min(timeProvider.GetUtcNow().ToUnixTimeSeconds() + ttl, key.Expires?.ToUnixTimeSeconds() ?? long.MaxValue),
-            PinName = path.Length == 0 && IsFileName(pin.Options.Name) ? pin.Options.Name : string.Empty,
+            Expires = Math.Min(end, claim.Expires),
+            PinName = path.Length > 0 || request.Name.Length > 0 ? request.Name : LinkNames.FromTitle(claim.Pin.Options.Name),
+            ClaimTime = claim.Time,
         };
         return new()
         {
             Path = "/link/" + LinkToken.Format(signer.Sign(terms, key)),
             Name = GetName(terms),
             ExpireTime = new Timestamp { Seconds = terms.Expires },
+            EndsWithPin = claim.Expires < end,
         };
     }
 
@@ -62,7 +74,7 @@ internal sealed class SignedLinks(UrlSigner signer, ReadablePins pins, PinStore 
         if (FindKey(link.KeyId) is null)
             await catchUp.WaitAsync(cancellationToken);
         return FindKey(link.KeyId) is var (key, owner) && signer.VerifyLink(link, key, timeProvider.GetUtcNow()) is { } terms
-            && await pins.FindAsync(owner, terms.Cid.ToCid(), cancellationToken) is not null
+            && await pins.FindAsync(owner, terms.Cid.ToCid(), terms.HasClaimTime ? terms.ClaimTime : null, cancellationToken) is not null
                 ? new() { Terms = terms, KeyHash = key.Hash, Name = GetName(terms) }
                 : new();
     }
@@ -71,9 +83,6 @@ internal sealed class SignedLinks(UrlSigner signer, ReadablePins pins, PinStore 
         (Encoding.UTF8.GetByteCount(text) <= MaxPathBytes ? UrlPath.FromText("/" + text)?.TrimEnd('/') : null)
         ?? throw new ClusterException(
             ClusterErrorKind.InvalidArgument, $"the path of a link has at most {MaxPathBytes} bytes, and no name that is \".\" or \"..\"");
-
-    private static bool IsFileName(string name) =>
-        name is { Length: <= MaxNameLength } and not ("." or "..") && !name.Any(static letter => letter == '/' || char.IsControl(letter));
 
     private static string GetName(V1.LinkTerms terms) => terms.Path.Length > 0 ? UrlPath.ToText(terms.Path.Split('/')[^1]) : terms.PinName;
 

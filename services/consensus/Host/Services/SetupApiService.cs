@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Cluster.Consensus.Figures;
 using Cluster.Consensus.Peering;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
@@ -17,7 +18,7 @@ namespace Cluster.Consensus.Services;
 internal sealed class SetupApiService(
     ServiceContext service, PeeringManager peering, IConsensus consensus, WorkerRunner workers, ExpiryDiagnosis expiry,
     PeerNotices notices, ClockGuard clock, Stores.PinsetRecorder recorder, IClosureWatcher closure,
-    Serving.LocalIpfsGateway gateway, Names.NameDiagnosis names, Serving.OpenGatewayDiagnosis openGateway)
+    Serving.LocalIpfsGateway gateway, Names.NameDiagnosis names, Serving.OpenGatewayDiagnosis openGateway, PeerFiguresReader figures)
     : SetupService.SetupServiceBase
 {
     private const int MaxLocalAddresses = 8;
@@ -38,6 +39,7 @@ internal sealed class SetupApiService(
             response.Findings.Add(unserved);
         if (await openGateway.RunAsync(context.CancellationToken) is { } open)
             response.Findings.Add(open);
+        response.Findings.Add(GatewayAccessRule.Diagnose(await figures.ReadAsync(context.CancellationToken)));
         response.Findings.Add(await names.RunAsync(context.CancellationToken));
         return response;
     }
@@ -58,12 +60,14 @@ internal sealed class SetupApiService(
                 StatusCode.FailedPrecondition, "the peer runs with another secret: set CLUSTER_SECRET as it is set for the peer"));
         }
 
+        var peers = await figures.ReadAsync(context.CancellationToken);
         var invite = new Invite
         {
             Consensus = configuration.Consensus,
             ClusterName = configuration.Crdt.ClusterName,
             ReplicationFactorMin = configuration.Cluster.Replication.Minimum,
             ReplicationFactorMax = configuration.Cluster.Replication.Maximum,
+            Protections = ContentProtection.Export(configuration, GatewayAccessRule.AnyNeedsKey(peers)),
         };
         var host = peering.Network.Host;
         if (configuration is { Consensus: "crdt", Crdt.TrustAll: false })

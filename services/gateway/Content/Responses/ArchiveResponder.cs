@@ -2,11 +2,12 @@ using System.Text;
 using Cluster.Gateway.Content.Holders;
 using Cluster.Gateway.Content.Reading;
 using Cluster.Gateway.Http;
+using Cluster.Web.Routing;
 using Ipld;
 
 namespace Cluster.Gateway.Content.Responses;
 
-/// <summary>Sends tar archives and CARs. Each block is hashed and checked for takedowns before any of it is sent. Thread-safe.</summary>
+/// <summary>Sends archives and CARs. Each block is hashed and checked for takedowns before any of it is sent. Thread-safe.</summary>
 internal sealed class ArchiveResponder(HolderClient client, DagWalks walks, Takedowns takedowns, TimeProvider timeProvider)
 {
     private const int TarBlockBytes = 512;
@@ -29,6 +30,24 @@ internal sealed class ArchiveResponder(HolderClient client, DagWalks walks, Take
             if (await reader.WriteTarUntilBadNameAsync(top, top.ToString(), body, context.Aborted) is { } error)
                 await body.WriteAsync(Encoding.UTF8.GetBytes($"\n{error}\n".PadRight(2 * TarBlockBytes, '\n')), context.Aborted);
         });
+        await body.FlushAsync(context.Aborted);
+    }
+
+    public async Task SendZipAsync(Download download, Cid top, string roots)
+    {
+        var (context, request, tag) = (download.Context, download.Request, $"W/\"{top}.zip\"");
+        if (top.Codec is not (Multicodec.Raw or Multicodec.DagPb))
+            throw new ContentException(406, $"{top} is neither a file nor a directory: request it with ?format=car");
+        var name = !request.IsRoot ? UrlPath.ToText(request.Path.TrimEnd('/').Split('/')[^1])
+            : request.Name.Length > 0 ? request.Name
+            : "files";
+        ResponseHead.Begin(download, Preconditions.Evaluate(context.RequestHeaders, tag), "application/zip", tag, roots);
+        ResponseHead.SetAttachment(download, name + ".zip");
+        if (context.Status == 304 || context.Method == "HEAD")
+            return;
+        await using var body = new ResponseBody(context);
+        var checkAsync = takedowns.CreateArchiveCheck(download);
+        await walks.RunAsync(download, top, true, checkAsync, reader => ZipWriter.WriteAsync(reader, top, name, body, context.Aborted));
         await body.FlushAsync(context.Aborted);
     }
 

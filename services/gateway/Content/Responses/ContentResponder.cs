@@ -31,7 +31,7 @@ internal sealed class ContentResponder
         var bodies = new FileBodies(cache, walks, timeProvider);
         _routes = new(holders, reader, new(holders, denylist, cache, timeProvider, logger), bodies, denylist, cache, timeProvider);
         _files = new(new(client, bodies, cache, timeProvider), bodies, relay);
-        _listings = new(walks, _takedowns);
+        _listings = new(walks, _routes, _takedowns);
         _blocks = new(reader, relay, timeProvider);
         _archives = new(client, walks, _takedowns, timeProvider);
         _kubo = new(client, reader, relay, _takedowns, timeProvider);
@@ -134,6 +134,7 @@ internal sealed class ContentResponder
                 {
                     ResponseFormat.Raw => _blocks.SendAsync(download, entry.Cid, roots),
                     ResponseFormat.Tar => _archives.SendTarAsync(download, entry.Cid, roots),
+                    ResponseFormat.Zip => _archives.SendZipAsync(download, entry.Cid, roots),
                     ResponseFormat.Car => _archives.SendCarAsync(download, roots, mayBeAbsent: false),
                     _ => _kubo.RenderAsync(download, entry.Cid, "", roots),
                 });

@@ -1,8 +1,7 @@
-using System.Globalization;
-using System.Net;
 using System.Text;
 using Cluster.Gateway.Content.Reading;
 using Cluster.Gateway.Http;
+using Cluster.Web;
 using Cluster.Web.Routing;
 using Ipld;
 using Microsoft.Net.Http.Headers;
@@ -10,13 +9,14 @@ using Microsoft.Net.Http.Headers;
 namespace Cluster.Gateway.Content.Responses;
 
 /// <summary>Sends the page that lists a directory without an index page. A large one is streamed. Thread-safe.</summary>
-internal sealed class ListingResponder(DagWalks walks, Takedowns takedowns)
+internal sealed class ListingResponder(DagWalks walks, RouteResolver routes, Takedowns takedowns)
 {
     // Unlike a file, the page may change with a release.
     private const string Caching = "public, max-age=604800, stale-while-revalidate=2678400";
 
-    private const string Style = ":root{color-scheme:light dark}body{font:1rem system-ui,sans-serif;margin:2rem}"
-        + "h1{font-size:1.25rem;overflow-wrap:anywhere}th{text-align:left}th,td{padding:.2rem 1.5rem .2rem 0}td+td{font-family:monospace}";
+    // A directory does not say which of its entries are folders. Finding that out takes a read for each, so their number is limited.
+    private const int MaxExaminedEntries = 256;
+    private const int ConcurrentReads = 8;
 
     public async Task SendAsync(Download download, SiteEntry directory, string roots)
     {
@@ -27,7 +27,7 @@ internal sealed class ListingResponder(DagWalks walks, Takedowns takedowns)
         var known = EntityTagHeaderValue.TryParseList(context.RequestHeaders.IfNoneMatch, out var tags)
             ? tags.FirstOrDefault(tag => tag.Tag.EndsWith(end, StringComparison.Ordinal))?.Tag.Value
             : null;
-        var own = $"\"DirIndex-1{end}";
+        var own = $"\"DirIndex-2{end}";
         var status = Preconditions.Evaluate(context.RequestHeaders, known ?? own);
         var headers = ResponseHead.Begin(download, status, "text/html; charset=utf-8", own, roots);
         if (download.Request.IsImmutable)
@@ -38,42 +38,45 @@ internal sealed class ListingResponder(DagWalks walks, Takedowns takedowns)
 
         download.BeginReading();
         await using var body = new ResponseBody(context);
-        await WriteAsync(FormatTop(download.Request));
+        await WriteAsync(ListingPage.FormatTop(download.Request));
         await walks.RunAsync(download, directory.Cid, false, takedowns.CreateArchiveCheck(download), async reader =>
         {
-            await foreach (var entry in reader.ListAsync(directory.Node!, context.Aborted))
-                await WriteAsync(FormatRow(entry));
+            var reads = 0;
+            await foreach (var entries in reader.ListAsync(directory.Node!, context.Aborted).Chunk(ConcurrentReads))
+            {
+                var examines = download.Request.Link is not null && reads < MaxExaminedEntries;
+                reads += entries.Count(NeedsRead);
+                await WriteAsync(string.Concat(await Task.WhenAll(entries.Select(entry => FormatRowAsync(download, entry, examines)))));
+            }
         });
-        await WriteAsync("</table>\n</body>\n</html>\n");
+        await WriteAsync(ListingPage.Bottom);
         await body.FlushAsync(context.Aborted);
 
         ValueTask WriteAsync(string text) => body.WriteAsync(Encoding.UTF8.GetBytes(text), context.Aborted);
     }
 
-    private static string FormatTop(ContentRequest request)
+    /// <summary>A raw block is always a file, and has the size that its directory states, unless that states none.</summary>
+    private static bool NeedsRead(DagPbLink entry) => entry.Cid.Codec == Multicodec.DagPb || entry.Size == 0;
+
+    private async Task<string> FormatRowAsync(Download download, DagPbLink entry, bool examines)
     {
-        var title = "Index of " + WebUtility.HtmlEncode((request.Link?.Name ?? request.Prefix) + UrlPath.ToText(request.Path));
-        var up = request.Path == "/" ? "" : "<tr><td><a href=\"../\">..</a></td><td></td><td></td></tr>\n";
-        return $"""
-            <!DOCTYPE html>
-            <html lang="en">
-            <head>
-            <meta charset="utf-8">
-            <meta name="viewport" content="width=device-width, initial-scale=1">
-            <title>{title}</title>
-            <style>{Style}</style>
-            </head>
-            <body>
-            <h1>{title}</h1>
-            <table>
-            <tr><th>Name</th><th>Stored bytes</th><th>CID</th></tr>
-            {up}
-            """;
+        var route = examines && NeedsRead(entry) ? await ExamineAsync(download, entry.Cid) : null;
+        var size = route is FileRoute { File.Node: { } file } ? (ulong)file.Size : entry.Size;
+
+        // The router redirects a directory to its path with a slash.
+        return ListingPage.FormatRow(entry, size, isFolder: route is RedirectRoute, showsCid: download.Request.Link is null);
     }
 
-    // Without "./", a name such as "javascript:..." would be a scheme.
-    private static string FormatRow(DagPbLink entry) => string.Create(
-        CultureInfo.InvariantCulture,
-        $"<tr><td><a href=\"./{WebUtility.HtmlEncode(UrlPath.Encode(entry.NameBytes.Span))}\">{WebUtility.HtmlEncode(entry.Name)}</a></td>"
-        + $"<td>{entry.Size:N0}</td><td>{entry.Cid}</td></tr>\n");
+    private async Task<Web.Routing.Route?> ExamineAsync(Download download, Cid entry)
+    {
+        try
+        {
+            return await routes.ResolveAsync(download, new(entry, "", SiteStyle.Ipfs), isPage: true);
+        }
+        catch (Exception error) when (error is ContentException or IpldDecodeException or InvalidDataException)
+        {
+            // One unreadable entry must not hide the others. The reader gets its error on opening it.
+            return null;
+        }
+    }
 }

@@ -13,7 +13,11 @@ namespace Cluster.Gateway.Content.Responses;
 internal static class ResponseHead
 {
     /// <summary>The policy for links by path, which all share one origin. Their scripts run, without storage or service workers.</summary>
-    public const string Sandbox = "sandbox allow-scripts allow-forms allow-popups allow-downloads";
+    /// <remarks>
+    /// A new tab must not inherit the sandbox, because it could then show no PDF. The page gains no access to the gateway's origin by that:
+    /// another page in that tab comes with this policy again, and an empty tab has an opaque origin.
+    /// </remarks>
+    public const string Sandbox = "sandbox allow-scripts allow-forms allow-popups allow-popups-to-escape-sandbox allow-downloads";
 
     /// <summary>A browser asks before each use, so that it never combines a page of one version with the files of another.</summary>
     public const string SiteCaching = "public, max-age=0, must-revalidate";

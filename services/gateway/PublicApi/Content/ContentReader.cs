@@ -67,7 +67,8 @@ internal sealed class ContentReader(ServiceClients peer)
             Type = type,
             SizeBytes = long.CreateSaturating(entry.Size),
             DagSizeBytes = long.CreateSaturating(entry.DagSize),
-            MediaType = type == EntryType.File ? MediaTypes.FindByName(target.Name) ?? await GuessTypeAsync(target, cancellationToken) : "",
+            MediaType = type != EntryType.File ? "" : MediaTypes.FindByName(target.Name)
+                ?? MediaTypes.Guess(await ReadStartAsync(target, MediaTypes.SampleLength, cancellationToken)),
         };
     }
 
@@ -150,12 +151,12 @@ internal sealed class ContentReader(ServiceClients peer)
         }
     }
 
-    private async Task<string> GuessTypeAsync(ContentTarget target, CancellationToken cancellationToken)
+    public async Task<byte[]> ReadStartAsync(ContentTarget target, int length, CancellationToken cancellationToken)
     {
         var start = new List<byte>();
-        await foreach (var part in ReadAsync(target, new() { Length = MediaTypes.SampleLength }, cancellationToken))
+        await foreach (var part in ReadAsync(target, new() { Length = length }, cancellationToken))
             start.AddRange(part.Data.Span);
-        return MediaTypes.Guess([.. start]);
+        return [.. start];
     }
 
     private async IAsyncEnumerable<T> StreamAsync<T>(

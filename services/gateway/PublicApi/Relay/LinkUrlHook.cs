@@ -3,6 +3,7 @@ using Cluster.Gateway.Clients;
 using Cluster.Gateway.Content.Links;
 using Cluster.Gateway.PublicApi.Content;
 using Cluster.Model.Configuration;
+using Cluster.Web.Routing;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
@@ -21,13 +22,23 @@ internal sealed class LinkUrlHook(ServiceClients peer, ContentApiSection? gatewa
 
     public bool AppliesTo(MethodDescriptor method) => method.Service == LinkService.Descriptor;
 
-    public async Task AfterAsync(IMessage request, IMessage response, ServerCallContext context)
+    public async Task<IMessage> InvokeAsync(IMessage request, ServerCallContext context, UnaryServerMethod<IMessage, IMessage> send)
     {
-        var (wanted, link) = ((CreateLinkRequest)request, (Link)response);
+        var (wanted, link) = ((CreateLinkRequest)request, (Link)await send(request, context));
         var target = await _reader.FindAsync(wanted.Cid, wanted.Path, context.CancellationToken);
         var entry = await _reader.DescribeAsync(target, context.CancellationToken);
+
+        // The name is signed, but the content may be read only after consensus has allowed the link. A better name needs a second call.
+        if (entry.Type == EntryType.File && target.Path.Length == 0 && wanted.Name.Length == 0 && LinkNames.GetExtension(link.Name) == "")
+        {
+            var start = await _reader.ReadStartAsync(target, FileExtensions.SampleLength, context.CancellationToken);
+            wanted.Name = LinkNames.FromTitle((link.Name.Length > 0 ? link.Name : "file") + FileExtensions.Guess(start));
+            link = (Link)await send(wanted, context);
+        }
+
         link.Path += entry.Type == EntryType.File ? VerifiedLink.GetFilePath(link.Name) : "/";
         if (gateway?.GetLinkUrl(Environment.MachineName) is { } origin)
             (link.Url, link.GatewayOpen) = (origin + link.Path, !gateway.NeedsKey);
+        return link;
     }
 }

@@ -49,6 +49,9 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
     /// <summary>Whether <c>access</c> is <c>keys</c>, so that pins are served only for keys and signed links. Sites stay public.</summary>
     public bool NeedsKey { get; init; }
 
+    /// <summary>Whether <c>access</c> is set to <c>open</c>, as opposed to being absent. No warning is then given about it.</summary>
+    public bool IsExplicitlyOpen { get; init; }
+
     /// <summary>The memory for directories and small files, including those that are being read or sent.</summary>
     public long CacheBytes { get; init; } = 64 << 20;
 
@@ -136,6 +139,7 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
                 "keys" => true,
                 var text => throw new ConfigurationException($"content.access: {GoQuote.Quote(text)} is unknown; use open or keys"),
             },
+            IsExplicitlyOpen = raw.Text("access") == "open",
             CacheBytes = raw.Integer("cache_bytes") switch
             {
                 0 => CacheBytes,
@@ -174,7 +178,7 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
         ["listen_multiaddress"] = MultiaddrSettings.ToTexts(ListenAddresses),
         ["ipfs_gateway_multiaddress"] = IpfsGatewayAddress?.ToString() ?? "",
         ["serve"] = Serve?.ToString().ToLowerInvariant() ?? "",
-        ["access"] = NeedsKey ? "keys" : "",
+        ["access"] = NeedsKey ? "keys" : IsExplicitlyOpen ? "open" : "",
         ["cache_bytes"] = CacheBytes,
         ["public_url"] = PublicUrl,
         ["domain"] = Domain,

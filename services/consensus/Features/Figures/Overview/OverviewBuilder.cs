@@ -66,6 +66,7 @@ internal sealed class OverviewBuilder(
             overview.Problems.Add(BackupJudge.FindProblems(figures.Backup, timeProvider.GetUtcNow()));
         }
 
+        overview.Problems.Add(GatewayAccessRule.FindProblems(figures.Peers));
         overview.Problems.Add(ProblemFinder.FindChangedMachines(figures.Peers));
         overview.Problems.Add(ProblemFinder.FindWaitingCollections(figures.Peers));
         overview.Problems.Add(figures.UnservedSites.Select(site => ProblemFinder.DescribeUnserved(site.Name, site.Reason)));

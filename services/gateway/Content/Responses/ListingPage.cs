@@ -1,0 +1,78 @@
+using System.Globalization;
+using System.Net;
+using Cluster.Contracts;
+using Cluster.Web.Routing;
+using Ipld;
+
+namespace Cluster.Gateway.Content.Responses;
+
+/// <summary>The HTML of a directory's listing, which needs no script and no other file. Does no I/O.</summary>
+internal static class ListingPage
+{
+    public const string Bottom = "</tbody>\n</table>\n</main>\n</body>\n</html>\n";
+
+    private const string Style = """
+        :root { color-scheme: light dark; --page: #f5f6f8; --card: #fff; --line: #e1e5ea; --muted: #56616f; --accent: #0b6b7d }
+        @media (prefers-color-scheme: dark) {
+          :root { --page: #0e1217; --card: #161c23; --line: #29323d; --muted: #9eabba; --accent: #58c4d8 }
+        }
+        body { margin: 0; background: var(--page); font: 1rem/1.4 system-ui, sans-serif; overflow-wrap: anywhere }
+        main { max-width: 48rem; margin: auto; padding: min(3rem, 6vw) 1rem }
+        header { display: flex; flex-wrap: wrap; align-items: center; justify-content: space-between; gap: 1rem; margin-bottom: 1.5rem }
+        h1 { margin: 0; font-size: 1.375rem }
+        p { margin: .25rem 0 0 }
+        p, th, td + td, code { color: var(--muted); font-size: .875rem; font-weight: 400 }
+        a { display: block; padding: .7rem 1rem; color: var(--accent); text-decoration: none }
+        a:hover { text-decoration: underline }
+        header a { border-radius: .5rem; background: var(--accent); color: var(--card); font-weight: 600 }
+        table { width: 100%; border: 1px solid var(--line); border-radius: .625rem; border-spacing: 0; background: var(--card) }
+        th { padding: .6rem 1rem; text-align: left }
+        td { padding: 0; border-top: 1px solid var(--line) }
+        th + th, td + td { width: 1%; padding: 0 1rem 0 0; text-align: right; white-space: nowrap }
+        code { display: block; margin: -.5rem 1rem .7rem; font-size: .75rem }
+        .folder a { font-weight: 600 }
+        tbody:empty::after { content: "This folder is empty."; display: block; padding: 1rem }
+        """;
+
+    public static string FormatTop(ContentRequest request)
+    {
+        var path = UrlPath.ToText(request.Path);
+        var (title, note, button) = ($"Index of {request.Prefix}{path}", "", "");
+        if (request.Link is { } link)
+        {
+            var end = DateTimeOffset.FromUnixTimeSeconds(link.Expires).ToString("d MMM yyyy, HH:mm", CultureInfo.InvariantCulture);
+            title = (link.Name.Length > 0 ? link.Name : "Shared folder") + path.TrimEnd('/').Replace("/", " / ", StringComparison.Ordinal);
+            note = $"<p>This link works until {end} UTC.</p>";
+            button = $"<a href=\"?format=zip\">Download {(request.IsRoot ? "all" : "this folder")} as ZIP</a>";
+        }
+
+        var up = request.IsRoot ? "" : "<tr><td colspan=\"2\"><a href=\"../\">&uarr; Parent folder</a></td></tr>\n";
+        return $"""
+            <!DOCTYPE html>
+            <html lang="en">
+            <head>
+            <meta charset="utf-8">
+            <meta name="viewport" content="width=device-width, initial-scale=1">
+            <title>{WebUtility.HtmlEncode(title)}</title>
+            <style>{Style}</style>
+            </head>
+            <body>
+            <main>
+            <header><div><h1>{WebUtility.HtmlEncode(title)}</h1>{note}</div>{button}</header>
+            <table>
+            <thead><tr><th>Name</th><th>{(request.Link is null ? "Stored size" : "Size")}</th></tr></thead>
+            <tbody>{up}
+            """;
+    }
+
+    public static string FormatRow(DagPbLink entry, ulong size, bool isFolder, bool showsCid)
+    {
+        var (row, slash) = isFolder ? ("<tr class=\"folder\">", "/") : ("<tr>", "");
+
+        // Without "./", a name such as "javascript:..." would be a scheme.
+        var target = "./" + WebUtility.HtmlEncode(UrlPath.Encode(entry.NameBytes.Span)) + slash;
+        var cid = showsCid ? $"<code>{entry.Cid}</code>" : "";
+        return $"{row}<td><a href=\"{target}\">{WebUtility.HtmlEncode(entry.Name)}{slash}</a>{cid}</td>"
+            + $"<td>{SizeText.Format(size)}</td></tr>\n";
+    }
+}
