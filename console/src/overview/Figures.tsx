@@ -1,6 +1,7 @@
 import type { Overview } from '../api/schema';
 import { bytes, number } from '../format';
 import { secondsSince } from '../state/cluster';
+import { useCall } from '../state/useCall';
 import { text } from '../text';
 import { Fact } from '../ui/layout';
 
@@ -14,9 +15,12 @@ export function Figures({ cluster }: { cluster: Overview }) {
   const { counts, waitingTimeLeft, peers, backup } = cluster;
   const words = text.overview;
   const reporting = words.reporting(peers.filter((peer) => peer.counts).length, peers.length);
+  // The list of pins hides these by default, so its total is lower.
+  const ofSites = Number(useCall('PinService/ListPins', { omitSiteContent: true, pageSize: 1 }, 30_000).data?.siteContentCount ?? 0);
+  const pinNotes = [ofSites > 0 && words.ofSites(ofSites), counts && words.copies(counts.copies)];
   return (
     <dl class="card figures">
-      <Figure title={text.pins.title} value={number(cluster.pinCount)} note={counts && words.copies(counts.copies)} />
+      <Figure title={text.pins.title} value={number(cluster.pinCount)} note={pinNotes.filter(Boolean).join('; ')} />
       <Figure
         title={text.columns.waiting}
         value={counts && number(Number(counts.waiting) + Number(counts.pinning))}

@@ -4,9 +4,9 @@ import { mayPin, settings } from '../state/cluster';
 import { useCall } from '../state/useCall';
 import { text } from '../text';
 import { Copyable } from '../ui/Copyable';
-import { CopyButton } from '../ui/CopyButton';
 import { InfoDialog } from '../ui/Dialog';
 import { Loaded } from '../ui/Loaded';
+import { LinkLine } from './LinkLine';
 import { SignedLink } from './SignedLink';
 
 const words = text.share;
@@ -56,12 +56,7 @@ export function ShareDialog({ cid, path = '', isServed = true }: { cid: string; 
       {choices.map(({ title, href, audience }) => (
         <div key={href} class="field">
           <h3>{title}</h3>
-          <div class="copyable">
-            <a href={href} target="_blank" rel="noreferrer">
-              <code>{href}</code>
-            </a>
-            <CopyButton value={() => href} label={text.copy(title)} />
-          </div>
+          <LinkLine href={href} name={title} />
           <small>{audience}</small>
         </div>
       ))}

@@ -5,10 +5,10 @@ import { date } from '../format';
 import { isLoopback } from '../links';
 import { text } from '../text';
 import { Button } from '../ui/Button';
-import { Copyable } from '../ui/Copyable';
 import { Failure } from '../ui/Failure';
 import { Select } from '../ui/fields';
 import { useAction } from '../ui/useAction';
+import { LinkLine } from './LinkLine';
 
 const words = text.share.signed;
 
@@ -24,17 +24,18 @@ export function SignedLink({ cid, path, isPublic }: { cid: string; path: string;
   return (
     <div class="field">
       <h3>{words.title}</h3>
-      <Select label={words.expiry} options={words.spans} value={ttl} onChange={choose} />
-      <div>
-        <Button isBlocked={isBusy} onClick={run}>
+      <div class="row">
+        <Select hidesLabel label={words.expiry} options={words.spans} value={ttl} onChange={choose} />
+        <Button kind="primary" isBlocked={isBusy} onClick={run}>
           {words.create}
         </Button>
       </div>
       {error && <Failure attempt={text.attempts.share} error={error} onRetry={run} />}
       {link && (
         <div class="field" role="status">
-          <Copyable value={link.url || link.path} name={words.title} />
+          <LinkLine href={link.url || link.path} name={words.title} />
           <small>{words.audience(date(link.expireTime ?? ''))}</small>
+          {link.endsWithPin && <small>{words.endsWithPin}</small>}
           {!link.url && <small>{words.noGateway}</small>}
           {link.url && isLoopback(link.url) && <small>{text.share.localOnly}</small>}
           {link.gatewayOpen && <small>{words.gatewayOpen}</small>}

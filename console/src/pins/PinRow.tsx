@@ -1,18 +1,24 @@
+import { Share2 } from 'lucide';
 import type { Pin, PinStatus } from '../api/schema';
 import { OpenPinButton } from '../content/ContentButtons';
 import { hasContent } from '../content/contentLinks';
 import { bytes, shortId, visible } from '../format';
 import { judgeCopies } from '../pin/copyState';
+import { ShareDialog } from '../pin/ShareDialog';
 import { text } from '../text';
+import { Button } from '../ui/Button';
 import { CopyButton } from '../ui/CopyButton';
+import { openDialog } from '../ui/Dialog';
 import { Checkbox } from '../ui/fields';
 import { Status } from '../ui/Status';
+import { UserText } from '../ui/UserText';
 import { Absent, PinLink, Tags, Time } from '../ui/values';
 
 interface Props {
   pin: Pin;
   position: number;
   status?: PinStatus;
+  showsOwner: boolean;
   isSelected: boolean;
   onSelect: (isSelected: boolean) => void;
 }
@@ -28,7 +34,10 @@ export function Copies({ status }: { status: PinStatus }) {
 
 const labelOf = (pin: Pin) => visible(pin.name.slice(0, 200)) || pin.cid;
 
-export const PinRow = ({ pin, position, status, isSelected, onSelect }: Props) => (
+/** Returns the users who keep a pin, or else the administrator who has made it. */
+export const ownersOf = (pin: Pin) => pin.owners.join(', ') || pin.author;
+
+export const PinRow = ({ pin, position, status, showsOwner, isSelected, onSelect }: Props) => (
   <tr aria-rowindex={position} class={isSelected ? 'selected' : undefined}>
     <td class="choice">
       <Checkbox hidesLabel label={text.pins.select(labelOf(pin))} value={isSelected} onChange={onSelect} />
@@ -36,6 +45,11 @@ export const PinRow = ({ pin, position, status, isSelected, onSelect }: Props) =
     <td class="pin-name">
       <PinLink cid={pin.cid} name={pin.name} />
     </td>
+    {showsOwner && (
+      <td class="pin-owner" title={visible(ownersOf(pin))}>
+        {ownersOf(pin) ? <UserText>{ownersOf(pin)}</UserText> : <Absent />}
+      </td>
+    )}
     <td class="pin-cid">
       <code title={pin.cid}>{shortId(pin.cid)}</code>
     </td>
@@ -56,6 +70,12 @@ export const PinRow = ({ pin, position, status, isSelected, onSelect }: Props) =
     </td>
     <td class="pin-actions">
       <CopyButton label={text.pins.copyCid(labelOf(pin))} value={() => pin.cid} />
+      <Button
+        icon={Share2}
+        kind="quiet"
+        label={text.pins.share(labelOf(pin))}
+        onClick={() => openDialog(<ShareDialog cid={pin.cid} isServed={hasContent(pin)} />)}
+      />
       {hasContent(pin) && <OpenPinButton cid={pin.cid} label={text.pins.open(labelOf(pin))} />}
     </td>
   </tr>

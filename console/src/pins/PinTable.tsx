@@ -1,16 +1,16 @@
 import { useEffect } from 'preact/hooks';
-import { connectionError } from '../state/cluster';
+import { connectionError, seesCluster } from '../state/cluster';
 import { text } from '../text';
 import { Failure } from '../ui/Failure';
 import { Checkbox } from '../ui/fields';
 import { ColumnHeader } from './ColumnHeader';
-import { PinRow } from './PinRow';
+import { ownersOf, PinRow } from './PinRow';
 import { MAX_ROWS, type PinWindow } from './PinWindow';
 import type { Selection } from './Selection';
 import { useStatuses } from './useStatuses';
 import { useVisibleRows } from './useVisibleRows';
 
-const COLUMNS = ['name', 'cid', 'copies', 'size', 'added', 'expires', 'metadata'] as const;
+const COLUMNS = ['name', 'owner', 'cid', 'copies', 'size', 'added', 'expires', 'metadata'] as const;
 const LOOKAHEAD = 20;
 
 export function PinTable({ list, selection }: { list: PinWindow; selection: Selection }) {
@@ -24,6 +24,8 @@ export function PinTable({ list, selection }: { list: PinWindow; selection: Sele
   }, [start, end, rows, phase]);
 
   const isShort = total <= MAX_ROWS || (next === undefined && offset === 0);
+  // A cluster without users has no owners, and a user with the role pin sees only its own pins.
+  const showsOwner = seesCluster.value && rows.some((pin) => ownersOf(pin) !== '');
   const selected = selection.cids.value;
   // Positions count from 1, which is the header.
   const firstPosition = Math.max(offset, 0) + 2;
@@ -43,7 +45,7 @@ export function PinTable({ list, selection }: { list: PinWindow; selection: Sele
                 onChange={(isOn) => (isOn ? selection.set(rows, true) : selection.clear())}
               />
             </th>
-            {COLUMNS.map((column) => (
+            {COLUMNS.filter((column) => column !== 'owner' || showsOwner).map((column) => (
               <ColumnHeader key={column} column={column} isShort={isShort} />
             ))}
             <th scope="col" class="pin-actions">
@@ -58,6 +60,7 @@ export function PinTable({ list, selection }: { list: PinWindow; selection: Sele
               pin={pin}
               position={firstPosition + start + i}
               status={statuses.byCid.get(pin.cid)}
+              showsOwner={showsOwner}
               isSelected={selected.has(pin.cid)}
               onSelect={(isOn) => selection.set([pin], isOn)}
             />

@@ -20,7 +20,15 @@ const select = (field: HTMLTextAreaElement | null) => {
   field?.select();
 };
 
-export function CopyButton({ value, label, showsLabel }: { value: () => string; label: string; showsLabel?: boolean }) {
+interface Props {
+  value: () => string;
+  label: string;
+  showsLabel?: boolean;
+  /** The text on the button, where that is shorter than its label. */
+  caption?: string;
+}
+
+export function CopyButton({ value, label, showsLabel, caption = showsLabel ? label : undefined }: Props) {
   const [state, setState] = useState<'idle' | 'copied' | 'manual'>('idle');
   useEffect(() => {
     if (state !== 'copied') return;
@@ -40,8 +48,8 @@ export function CopyButton({ value, label, showsLabel }: { value: () => string; 
   if (state === 'manual') return <textarea readOnly ref={select} aria-label={label} value={value()} onBlur={() => setState('idle')} />;
   return (
     <>
-      <Button icon={state === 'copied' ? Check : Copy} kind={showsLabel ? undefined : 'quiet'} label={label} onClick={copy}>
-        {showsLabel && label}
+      <Button icon={state === 'copied' ? Check : Copy} kind={caption ? undefined : 'quiet'} label={label} onClick={copy}>
+        {caption}
       </Button>
       <span class="unseen" aria-live="polite">
         {state === 'copied' && text.copied}

@@ -48,7 +48,7 @@ export const InfoDialog = ({ title, children }: Props) => (
   <Dialog title={title}>
     <div class="stack">
       {children}
-      <div class="row end">
+      <div class="row end closing">
         <Button onClick={closeDialog}>{text.close}</Button>
       </div>
     </div>
