@@ -38,11 +38,16 @@ public sealed class QuotaTests : IDisposable
     }
 
     [Theory]
-    [InlineData("read lists/", "has changed")]
-    [InlineData("write locks/", "has changed")]
-    [InlineData("delete packs/", "backup verify")]
-    public async Task A_backup_that_comes_between_stops_the_prune(string moment, string advice)
+    [InlineData("read lists/", false)]
+    [InlineData("write locks/", false)]
+    [InlineData("delete lists/", false)]
+    [InlineData("delete packs/", false)]
+    [InlineData("delete packs/", true)]
+    public async Task A_backup_that_comes_between_stops_the_prune_and_stays_whole(string moment, bool isEncrypted)
     {
+        var key = AgeKey.Generate();
+        IBackupStore Open(MemoryStore store) => isEncrypted ? new EncryptedStore(store, key) : store;
+        _location.Context = _location.Context with { Store = Open(Store) };
         await FillAsync(1_000_000);
         var hasTriedLock = false;
         Store.Before = async (_, operation) =>
@@ -51,16 +56,37 @@ public sealed class QuotaTests : IDisposable
             if (!hasTriedLock || !operation.StartsWith(moment) || Store.Capacity == long.MaxValue)
                 return;
             Store.Capacity = long.MaxValue;
-            await _location.CreateAsync(_old, Store.CreateView());
+            await _location.CreateAsync(_old, Open(Store.CreateView()));
         };
 
-        Assert.Contains(advice, (await Assert.ThrowsAsync<BackupException>(() => _location.PruneAsync())).Message);
+        Assert.Contains("has changed", (await Assert.ThrowsAsync<BackupException>(() => _location.PruneAsync())).Message);
 
-        // A deletion that is already on its way cannot be called back, so the next backup has to fetch those blocks again.
-        if (moment == "delete packs/")
-            await _location.CreateAsync(_old);
         Assert.True((await _location.VerifyAsync()).IsSound);
         await _location.AssertRestoresAsync(_old);
+    }
+
+    [Fact]
+    public async Task A_file_that_cannot_be_put_back_is_reported()
+    {
+        await FillAsync(1_000_000);
+        Store.After = (_, operation) => operation.StartsWith("delete packs/") ? throw new IOException("no response") : Task.CompletedTask;
+
+        await Assert.ThrowsAsync<IOException>(() => _location.PruneAsync());
+
+        Assert.Contains("backup verify", Assert.Single(_location.Warnings));
+    }
+
+    [Fact]
+    public async Task A_backup_whose_list_was_deleted_meanwhile_fails()
+    {
+        _old.Fails = _ =>
+        {
+            Array.ForEach(Store.GetNames("lists/"), Store.Remove);
+            return null;
+        };
+
+        Assert.Contains("was deleted", (await Assert.ThrowsAsync<BackupException>(() => _location.CreateAsync(_old))).Message);
+        Assert.Empty(Store.GetNames("backups/"));
     }
 
     private async Task FillAsync(int excess)

@@ -203,6 +203,11 @@ public sealed class BackupCreator
                 throw new BackupException($"{file.Name} was deleted or changed while the backup ran. Run the command again");
         }
 
+        // No manifest names the lists yet, so a prune that had no room for its lock may have taken them for garbage.
+        var lists = (await store.ListKindAsync(FileKind.List, cancellationToken)).Select(static file => file.Name);
+        if (manifest.Lists.Concat(manifest.Unsaved).Select(static list => list.Name).Except(lists).FirstOrDefault() is { } lost)
+            throw new BackupException($"{lost} was deleted while the backup ran. Run the command again");
+
         await store.ConfirmAsync(cancellationToken);
         var hash = await store.WriteHashedAsync(each => FileNames.Manifest(manifest.GetId(each)), manifest.ToBytes(), cancellationToken);
 

@@ -30,6 +30,9 @@ public sealed class EncryptedStore(IBackupStore store, params AgeKey[] keys) : I
         store.ListAsync(FileNames.GetFolder(FileKind.Manifest), cancellationToken)
             .AnyAsync(static file => file.Name == Marker || GetPlainName(file.Name) is not null, cancellationToken);
 
+    /// <summary>Returns where the encrypted bytes of a pack or a list are.</summary>
+    internal (IBackupStore Store, string Name) Locate(string name) => (store, name + Suffix);
+
     /// <summary>Chooses the key for which the location is encrypted, and fails if there is none. A new location gets the first.</summary>
     public async Task CheckAsync(CancellationToken cancellationToken)
     {

@@ -9,6 +9,7 @@ internal sealed class PruningStore(BackupContext context) : IBackupStore, IAsync
     private readonly IBackupStore _store = context.Store;
     private readonly SemaphoreSlim _locking = new(1);
     private LockedStore? _locked;
+    private byte[]? _buffer;
 
     /// <summary>The manifests and index files from which the prune has made its plan; null once it has the lock.</summary>
     private HashSet<string>? _expected;
@@ -32,24 +33,25 @@ internal sealed class PruningStore(BackupContext context) : IBackupStore, IAsync
 
     public async Task DeleteAsync(string name, CancellationToken cancellationToken)
     {
-        if (_locked is null)
-            await CheckAloneAsync(cancellationToken);
         if (await TryLockAsync(cancellationToken) is { } locked)
         {
             await locked.DeleteAsync(name, cancellationToken);
             return;
         }
 
-        await _store.DeleteAsync(name, cancellationToken);
-        _expected!.Remove(name);
+        // A slow deletion can outlast a whole backup that starts after the check and relies on the file, so it has to be reversible.
+        var copy = FileNames.Classify(name) is FileKind.Pack or FileKind.List ? await CopyAsync(name, cancellationToken) : null;
+        await CheckAloneAsync(cancellationToken);
         try
         {
+            await _store.DeleteAsync(name, cancellationToken);
+            _expected!.Remove(name);
             await CheckAloneAsync(cancellationToken);
         }
-        catch (BackupException error)
+        catch when (copy is not null)
         {
-            throw new BackupException(
-                $"another command began to write to {Location} just as {name} was deleted. Run \"backup verify\" when it has ended", error);
+            await PutBackAsync(copy);
+            throw;
         }
     }
 
@@ -81,6 +83,36 @@ internal sealed class PruningStore(BackupContext context) : IBackupStore, IAsync
     }
 
     public void Dispose() => _locking.Dispose();
+
+    /// <summary>Reads a file as it is stored, since encrypting it again would change its hash. The next copy reuses the buffer.</summary>
+    private async Task<FileCopy?> CopyAsync(string name, CancellationToken cancellationToken)
+    {
+        var (store, storedName) = _store is EncryptedStore encrypted ? encrypted.Locate(name) : (_store, name);
+        _buffer ??= new byte[AgeFile.GetEncryptedSize(PackFormat.MaxSize)];
+        try
+        {
+            return new(store, storedName, _buffer.AsMemory(0, await store.ReadAsync(storedName, 0, _buffer, cancellationToken)));
+        }
+        catch (ArchivedFileException)
+        {
+            context.Warn($"{name} is archived, so its deletion cannot be undone. If a backup runs meanwhile, run \"backup verify\"");
+            return null;
+        }
+    }
+
+    private async Task PutBackAsync(FileCopy copy)
+    {
+        // This also runs after the user has cancelled the command.
+        using var limited = new CancellationTokenSource(LockedStore.RenewalInterval, context.Clock);
+        try
+        {
+            await copy.Store.WriteAsync(copy.Name, copy.Bytes, limited.Token);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or OperationCanceledException)
+        {
+            context.Warn($"{copy.Name} could not be put back ({error.Message}). If a backup has run meanwhile, run \"backup verify\"");
+        }
+    }
 
     private async Task<LockedStore?> TryLockAsync(CancellationToken cancellationToken)
     {
@@ -129,4 +161,6 @@ internal sealed class PruningStore(BackupContext context) : IBackupStore, IAsync
         var manifests = await _store.ListKindAsync(FileKind.Manifest, cancellationToken);
         return [.. manifests.Concat(await _store.ListKindAsync(FileKind.Index, cancellationToken)).Select(static file => file.Name)];
     }
+
+    private sealed record FileCopy(IBackupStore Store, string Name, ReadOnlyMemory<byte> Bytes);
 }
