@@ -9,6 +9,7 @@ public static class Program
     public static Task<int> Main(string[] args)
     {
         InterruptSignal.ListenToInterrupt();
-        return CommandLineRunner.RunAsync(FollowApplication.Create(), args, StandardStreams.FromConsole(), CancellationToken.None);
+        var streams = StandardStreams.FromConsole().HideInOutput(args);
+        return CommandLineRunner.RunAsync(FollowApplication.Create(), args, streams, CancellationToken.None);
     }
 }

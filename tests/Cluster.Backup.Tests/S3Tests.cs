@@ -1,5 +1,7 @@
+using System.Net;
 using Amazon.Runtime;
 using Amazon.S3;
+using Amazon.S3.Model;
 
 namespace Cluster.Backup.Tests;
 
@@ -85,11 +87,26 @@ public sealed class S3Tests : IDisposable
         Assert.Equal("busy. Trying again for up to 240 s.", _location.Warnings[1]);
     }
 
+    [Fact]
+    public async Task A_password_that_the_proxy_rejects_is_not_tried_for_minutes()
+    {
+        using var store = S3Store.Open("backups", new RejectedClient(), new StoreRetry(_location.Clock, note => Assert.Fail(note)));
+        Assert.Contains("407", (await Assert.ThrowsAsync<IOException>(() => Catalog.ReadAsync(store, default))).Message);
+    }
+
     private AmazonS3Client CreateClient(string secret)
     {
         var configuration = new AwsSettings(name => name == "AWS_ENDPOINT_URL" ? _server.Url : null).ConfigureS3();
         Assert.StartsWith(_server.Url, configuration.ServiceURL);
         configuration.MaxErrorRetry = 0;
         return new(new BasicAWSCredentials(SeaweedServer.AccessKey, secret), configuration);
+    }
+
+    private sealed class RejectedClient()
+        : AmazonS3Client(new AnonymousAWSCredentials(), new AmazonS3Config { ServiceURL = "http://127.0.0.1:1" })
+    {
+        public override Task<ListObjectsV2Response> ListObjectsV2Async(
+            ListObjectsV2Request request, CancellationToken cancellationToken = default) =>
+            throw new HttpRequestException("the proxy has answered 407", null, HttpStatusCode.ProxyAuthenticationRequired);
     }
 }

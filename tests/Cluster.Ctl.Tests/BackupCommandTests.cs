@@ -111,8 +111,9 @@ public sealed class BackupCommandTests : IDisposable
     [Fact]
     public async Task Every_key_of_a_file_is_tried_and_the_fitting_one_also_writes()
     {
-        var own = await File.ReadAllTextAsync(Encrypted + ".key");
-        await File.WriteAllTextAsync(Encrypted + ".key", $"AGE-SECRET-KEY-PQ-1QQ\n{Backup.AgeKey.Generate().ToFileText(default)}{own}");
+        var own = (await File.ReadAllLinesAsync(Encrypted + ".key")).Single(line => line.StartsWith("AGE"));
+        var other = Backup.AgeKey.Generate().ToFileText(default);
+        await File.WriteAllTextAsync(Encrypted + ".key", $"AGE-SECRET-KEY-PQ-1QQ\n{other}\uFEFF{own}");
         Assert.StartsWith("Removed 1 backup", (await RunWithKeyAsync("prune", "--keep", "1")).Output);
 
         await File.WriteAllTextAsync(Encrypted + ".key", own);
@@ -125,6 +126,9 @@ public sealed class BackupCommandTests : IDisposable
     [InlineData("create --encrypt --key-file RECIPIENT LOCATION.new", "takes a path")]
     [InlineData("create --names-secret HEX LOCATION", "takes a path")]
     [InlineData("restore --names-secret HEX LOCATION", "takes a path")]
+    [InlineData("HEX", "7777...")]
+    [InlineData("ls HEX", "7777...")]
+    [InlineData("create --encrypt=HEX LOCATION", "7777...")]
     [InlineData("ls SECRET", "AGE-SECRET-KEY-...")]
     [InlineData("ls --id SECRET LOCATION", "AGE-SECRET-KEY-...")]
     [InlineData("create --encrypt=SECRET LOCATION", "AGE-SECRET-KEY-...")]

@@ -72,6 +72,16 @@ public sealed class OutgoingHttpTests
         }
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("\uFEFF")]
+    [InlineData("\r\n\uFEFF")]
+    public void Joined_files_of_authorities_lose_no_certificate(string between)
+    {
+        var text = Issue("first").ExportCertificatePem() + between + Issue("second").ExportCertificatePem();
+        Assert.Equal(2, AuthorityFile.Parse(Encoding.UTF8.GetBytes(text)).Count);
+    }
+
     [Fact]
     public void A_fuzzed_proxy_never_has_credentials_in_its_address() => FuzzRunner.Run(
         data =>

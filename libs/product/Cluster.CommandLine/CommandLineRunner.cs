@@ -17,6 +17,7 @@ public static class CommandLineRunner
     {
         ArgumentNullException.ThrowIfNull(program);
         ArgumentNullException.ThrowIfNull(channels);
+        channels = channels with { Error = SecretHidingWriter.Wrap(channels.Error, arguments) };
         try
         {
             var code = await RunProgramAsync(program, arguments, channels, cancel);
@@ -75,9 +76,9 @@ public static class CommandLineRunner
         if (parsed.Error is { } wrong)
         {
             // Programs of which we have the help as a text are built with a later version of urfave/cli than the others.
-            await WriteHelpForScriptsAsync(channels, program.Help is { } help
-                ? $"Incorrect Usage: {SecretText.Hide(wrong)}\n\n{help.AfterIncorrectUsage ?? help.Text}"
-                : $"Incorrect Usage. {SecretText.Hide(wrong)}\n\n{Help.ForApplication(program)}");
+            await WriteHelpForScriptsAsync(channels.HideInOutput(arguments), program.Help is { } help
+                ? $"Incorrect Usage: {wrong}\n\n{help.AfterIncorrectUsage ?? help.Text}"
+                : $"Incorrect Usage. {wrong}\n\n{Help.ForApplication(program)}");
             await FailAsync(channels, parsed.Explanation ?? DescribeUnknown(parsed, program.Name, Help.GetOptions(program)));
             return program.IncorrectUsageCode;
         }
@@ -200,7 +201,7 @@ public static class CommandLineRunner
         if (parsed.Error is { } wrong)
         {
             var help = group ? Help.ForGroup(path, command) : Help.ForCommand(path, command);
-            await WriteHelpForScriptsAsync(channels, $"Incorrect Usage{(group ? '.' : ':')} {SecretText.Hide(wrong)}\n\n{help}");
+            await WriteHelpForScriptsAsync(channels.HideInOutput(arguments), $"Incorrect Usage{(group ? '.' : ':')} {wrong}\n\n{help}");
             await FailAsync(channels, parsed.Explanation ?? DescribeUnknown(parsed, path, command.Options));
             return program.IncorrectUsageCode;
         }

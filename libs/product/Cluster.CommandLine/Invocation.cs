@@ -21,6 +21,9 @@ public sealed record StandardStreams(TextWriter Output, TextWriter Error, TextRe
     /// <summary>The columns of the terminal that shows the output; null if the output goes to a file or a pipe.</summary>
     public int? OutputWidth { get; init; }
 
+    /// <summary>Hides the secrets among the arguments in the output too. Use it where the output has messages rather than data.</summary>
+    public StandardStreams HideInOutput(IEnumerable<string> arguments) => this with { Output = SecretHidingWriter.Wrap(Output, arguments) };
+
     /// <summary>The process's own.</summary>
     public static StandardStreams FromConsole()
     {

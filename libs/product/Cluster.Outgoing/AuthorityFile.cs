@@ -17,12 +17,17 @@ public static class AuthorityFile
             if (content is [0x30, > 0x80, ..])
                 certificates.Add(X509CertificateLoader.LoadCertificate(content));
             else
-                certificates.ImportFromPem(TextFileDecoder.Decode(content));
-            return certificates.Count > 0 ? certificates : throw new FormatException($"it has no certificate. {Advice}");
+                certificates.ImportFromPem(Separate(TextFileDecoder.Decode(content)));
+            return certificates.Count > 0 ? certificates : throw new FormatException(
+                $"it has no certificate. {Advice} Convert a PKCS #7 file or a TRUSTED CERTIFICATE with openssl first.");
         }
         catch (CryptographicException error)
         {
             throw new FormatException($"it has no valid certificate. {Advice}", error);
         }
     }
+
+    /// <summary>In joined files, a certificate may directly follow a byte order mark or another one, and .NET would skip it.</summary>
+    private static string Separate(string text) =>
+        text.Replace('\uFEFF', '\n').Replace("-----BEGIN ", "\n-----BEGIN ", StringComparison.Ordinal);
 }

@@ -50,8 +50,9 @@ public sealed class AgeKey
         if (content.StartsWith(AgeHeader.VersionLine) || content.StartsWith("-----BEGIN AGE"u8))
             throw new FormatException("it is itself encrypted: decrypt it with 'age -d' first");
 
+        // Files that were joined may each have brought a byte order mark.
         var lines = TextFileDecoder.Decode(content).ToLowerInvariant()
-            .Split(['\r', '\n'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+            .Split(['\r', '\n', '\uFEFF'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         AgeKey[] keys = [.. lines.Where(static line => line.StartsWith(SecretPrefix, StringComparison.Ordinal) && NameOther(line) is null)
             .Select(static line => new AgeKey(Bech32.Decode(SecretPrefix, line, Size)
                 ?? throw new FormatException("a key in it is incomplete or has a typing error: compare it with your other copy")))];

@@ -107,6 +107,7 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
             IsTransient(error.InnerException),
         AmazonServiceException failed => (int)failed.StatusCode is 408 or 429 or (>= 500 and not 501)
             || failed.ErrorCode is "RequestTimeout" or "IncompleteBody" or "BadDigest" or "OperationAborted",
+        HttpRequestException { StatusCode: HttpStatusCode.ProxyAuthenticationRequired } => false,
         HttpRequestException { InnerException: AuthenticationException } => false,
         _ => error is HttpRequestException or IOException or SocketException or TimeoutException,
     };
