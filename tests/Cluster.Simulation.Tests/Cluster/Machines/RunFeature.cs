@@ -24,6 +24,12 @@ internal enum RunFeature
     /// <summary>The disks fill up. They are enlarged when the faults end.</summary>
     SmallDisks,
 
+    /// <summary>Up to two faults last for hours or days.</summary>
+    LongFaults,
+
+    /// <summary>Users often make conflicting calls for one content, at the same time or on both sides of a partition.</summary>
+    Races,
+
     /// <summary>
     /// The only actions are adds and partitions. Nearly everything else gives a copy a reason to move, and so hides the moves that have
     /// none.

@@ -54,6 +54,7 @@ internal sealed class SimCluster : IDisposable
         Deltas = new DeltaOracle(this);
         Shards = new ShardOracle(this);
         Oracle = new Oracle(this);
+        Deletions = new DeletionOracle(this);
         Graces = new GraceOracle(this);
         Claims = new ClaimOracle(this);
         Sites = new SiteOracle(this);
@@ -121,6 +122,8 @@ internal sealed class SimCluster : IDisposable
 
     public Oracle Oracle { get; }
 
+    public DeletionOracle Deletions { get; }
+
     public GraceOracle Graces { get; }
 
     public ClaimOracle Claims { get; }
@@ -170,6 +173,19 @@ internal sealed class SimCluster : IDisposable
 
     /// <summary>Returns the peer through which a user or an operator makes a call, or null if all are down.</summary>
     public PeerProcess? PickPeer() => Choices.PickOrNull(Members, machine => machine.Process is not null)?.Process;
+
+    /// <summary>Lets time pass at once. Each timer that falls due fires once, so a day costs no more than a few seconds do.</summary>
+    /// <param name="time">The length of the leap.</param>
+    /// <param name="isSuspension">Whether the pings stop meanwhile, as if all machines had been suspended.</param>
+    public void Leap(TimeSpan time, bool isSuspension = false)
+    {
+        Note("leaps in time", $"{time.TotalMinutes} minutes pass");
+        Scheduler.Skip(time);
+        Oracle.OnDisturbed(Machines);
+        Oracle.ExpireWishes();
+        if (!isSuspension)
+            Machines.ForEach(machine => machine.Process?.Monitor.Renew());
+    }
 
     /// <summary>Adds a line to the history and counts its kind.</summary>
     public void Note(string kind, string text, Content? subject = null)

@@ -23,6 +23,8 @@ internal sealed class SimMonitor(PeerProcess process, ILogger logger)
 
     private TimeSpan Interval => _machine.Cluster.Settings.PingInterval;
 
+    private long NextExpiry => GoTime.Now(process.Clock).UnixNanoseconds + (long)(2 * Interval).TotalNanoseconds;
+
     public async Task RunAsync()
     {
         using var timer = new PeriodicTimer(Interval, process.Clock);
@@ -43,6 +45,15 @@ internal sealed class SimMonitor(PeerProcess process, ILogger logger)
         while (await timer.WaitForNextTickAsync(process.Killed));
     }
 
+    /// <summary>Delivers the metrics that the peer would have sent at the end of a leap in time, so that it does not look dead.</summary>
+    public void Renew()
+    {
+        Published = Array.ConvertAll(Published, metric => metric with { Expire = NextExpiry });
+        process.Metrics.Update(Published, []);
+        foreach (var other in _machine.Cluster.Network.GetNeighbors(process))
+            other.Monitor.Receive(Published);
+    }
+
     public void Receive(Metric[] sent)
     {
         Metric[] metrics = [.. sent.Select(Clocks.Correct).Where(metric => !metric.IsDiscarded(GoTime.Now(process.Clock)))];
@@ -53,8 +64,7 @@ internal sealed class SimMonitor(PeerProcess process, ILogger logger)
 
     private IEnumerable<Metric> Measure(RepoStat space)
     {
-        var expire = GoTime.Now(process.Clock).UnixNanoseconds + (long)(2 * Interval).TotalNanoseconds;
-        var metric = new Metric { Peer = _machine.Id, Valid = true, Expire = expire };
+        var metric = new Metric { Peer = _machine.Id, Valid = true, Expire = NextExpiry };
         var isDown = _machine.IsIpfsUp ? "false" : "true";
         var ping = $$"""{"peer_name":"{{_machine}}","ipfs_id":"{{_machine.IpfsId}}","ipfs_down":{{isDown}} }""";
         yield return metric with { Name = "ping", Value = ping };

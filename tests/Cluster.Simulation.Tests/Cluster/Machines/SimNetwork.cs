@@ -11,6 +11,9 @@ internal sealed class SimNetwork(SimCluster cluster)
     /// <summary>Counts what the peers receive, in a run that measures that.</summary>
     public TrafficMeter? Traffic { get; set; }
 
+    /// <summary>The machines that are cut off; null without a partition. Each partition has an array of its own.</summary>
+    public Machine[]? Cut { get; set; }
+
     /// <summary>Returns the other peers that a peer can reach now.</summary>
     public IEnumerable<PeerProcess> GetNeighbors(PeerProcess process) =>
         cluster.Machines.Select(machine => machine.Process).OfType<PeerProcess>().Where(other => AreConnected(process, other));

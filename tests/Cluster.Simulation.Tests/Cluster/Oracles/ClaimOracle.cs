@@ -17,7 +17,7 @@ internal sealed class ClaimOracle(SimCluster cluster)
     {
         cluster.Oracle.ExcuseLoneClock();
         cluster.Fetches.CheckFailures();
-        foreach (var (content, ledger) in ListCertain().Where(each => each.Ledger.IsWanted))
+        foreach (var (content, ledger) in ListIdle().Where(each => each.Ledger.IsWanted))
         {
             foreach (var machine in cluster.Machines.Where(machine => machine.Replica is not null))
             {
@@ -39,7 +39,7 @@ internal sealed class ClaimOracle(SimCluster cluster)
     /// </summary>
     public (Content Content, string Reason)? FindUnsettled()
     {
-        foreach (var (content, ledger) in ListCertain())
+        foreach (var (content, ledger) in ListIdle())
         {
             foreach (var machine in cluster.Machines)
             {
@@ -71,6 +71,8 @@ internal sealed class ClaimOracle(SimCluster cluster)
     {
         if (Find(machine, content) is not { } pin)
             return ledger.IsWanted ? $"check 5: {machine} does not list {content}, which is still wanted" : null;
+        if (ledger.IsUncertain)
+            return null;
         if (!ledger.MayBePinned)
             return $"check 7: {machine} still lists {content}, which no party wants";
         if (Wish.ToCopies(pin.Options.Replication.Minimum) > ledger.MaxCopies && !MustStayOnAllPeers(pin, ledger))
@@ -90,7 +92,7 @@ internal sealed class ClaimOracle(SimCluster cluster)
     private bool MustStayOnAllPeers(Pin pin, Ledger ledger) => cluster.Settings.Cluster.PinOnlyOnUntrustedPeers
         && pin.IsOnAllPeers && ledger.WasOnAllPeers && cluster.Oracle.CountPossibleCopies(ledger.MaxCopies) < ledger.MaxCopies;
 
-    private IEnumerable<(Content Content, Ledger Ledger)> ListCertain() => cluster.Contents.Concat(cluster.Files.Select(file => file.Root))
+    private IEnumerable<(Content Content, Ledger Ledger)> ListIdle() => cluster.Contents.Concat(cluster.Files.Select(file => file.Root))
         .Select(content => (Content: content, Ledger: cluster.Oracle.GetLedger(content)))
-        .Where(each => each.Ledger is { IsBusy: false, IsUncertain: false });
+        .Where(each => !each.Ledger.IsBusy);
 }

@@ -23,7 +23,7 @@ internal sealed class FetchOracle(SimCluster cluster)
     private TimeSpan _margin = Margin;
     private bool _mayLackMembers;
 
-    public void OnPinned(Machine machine, Content content) => _pinnedAt[(machine, content)] = cluster.Scheduler.Now;
+    public void OnPinned(Machine machine, Content content) => _pinnedAt[(machine, content)] = cluster.Scheduler.RunningTime;
 
     /// <summary>Called before a call for a content. A copy from before may be kept for a wish that has ended.</summary>
     public void OnCalling(Content content)
@@ -72,6 +72,6 @@ internal sealed class FetchOracle(SimCluster cluster)
             cluster.Fail($"check 15: a request for {content} was given up, although {holder} has all of it", content);
 
         bool HasLongHad(Machine other) => other.Repo.Keeps(content) && !_drained.Contains(other)
-            && _pinnedAt.TryGetValue((other, content), out var time) && cluster.Scheduler.Now - time > _margin;
+            && _pinnedAt.TryGetValue((other, content), out var time) && cluster.Scheduler.RunningTime - time > _margin;
     }
 }

@@ -30,6 +30,8 @@ internal sealed class GraceOracle(SimCluster cluster)
 
     public void OnPurging(IEnumerable<Content> contents) => _purged.UnionWith(contents);
 
+    public bool WasPurged(Content content) => _purged.Contains(content);
+
     public bool HasHadFullDisk(Machine machine) => _fullDisks.Contains(machine);
 
     public void OnPinRejected(Machine machine, Content content, KuboErrorCause cause)

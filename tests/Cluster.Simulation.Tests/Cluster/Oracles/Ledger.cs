@@ -9,6 +9,9 @@ internal sealed class Ledger(SimCluster cluster)
     /// <summary>A peer that expires a pin may have asked a slow majority this long before.</summary>
     private static readonly TimeSpan RenewalMargin = TimeSpan.FromSeconds(8);
 
+    /// <summary>A slow peer may write for this long after its caller has given up.</summary>
+    private static readonly TimeSpan LateWriteMargin = TimeSpan.FromSeconds(4);
+
     private readonly List<Wish> _wishes = [];
     private readonly List<Acknowledgement> _calls = [];
 
@@ -20,11 +23,22 @@ internal sealed class Ledger(SimCluster cluster)
     private bool _isUnpinned;
     private Renewal? _renewal;
 
-    /// <summary>Whether a call for the content is running. The users make one at a time, though through any peer.</summary>
-    public bool IsBusy { get; set; }
+    /// <summary>The positions of all replicas after the last uncertain call; null while that call may still write.</summary>
+    private Acknowledgement[]? _afterDoubt = [];
 
-    /// <summary>Whether a call has an unknown outcome, or was lost with the only disk that had it. Nothing is promised then.</summary>
-    public bool IsUncertain { get; set; }
+    /// <summary>The calls for the content that are running.</summary>
+    public List<UserCall> Running { get; } = [];
+
+    public bool IsBusy => Running.Count > 0;
+
+    /// <summary>
+    /// Whether a call has had an unknown outcome, or was lost with the only disk that had it. The content may then have any wish, and
+    /// only later wishes stand.
+    /// </summary>
+    public bool IsUncertain => Doubts > 0;
+
+    /// <summary>The number of such events.</summary>
+    public int Doubts { get; private set; }
 
     /// <summary>Grows with every call and every expiry.</summary>
     public int Version { get; private set; }
@@ -37,7 +51,7 @@ internal sealed class Ledger(SimCluster cluster)
 
     public bool IsUnused => _wishes.Count == 0 && !IsUncertain;
 
-    public bool IsAdministratorsAlone => _wishes.TrueForAll(wish => wish.Party == Wish.Administrator);
+    public bool IsAdministratorsAlone => !IsUncertain && _wishes.TrueForAll(wish => wish.Party == Wish.Administrator);
 
     /// <summary>The earliest expiry that a copy of this content's pin could have.</summary>
     public TimeSpan EarliestExpiry =>
@@ -48,19 +62,19 @@ internal sealed class Ledger(SimCluster cluster)
 
     public IEnumerable<Wish> Standing => _wishes.Where(wish => wish.State == WishState.Standing);
 
-    public bool IsWanted => !IsUncertain && Standing.Any();
+    public bool IsWanted => Standing.Any();
 
     /// <summary>Whether the cluster has promised to keep the bytes that it has.</summary>
-    public bool IsProtected => !IsUncertain && Standing.Any(wish => wish.ProtectsBytes && !wish.MayBeDirect);
+    public bool IsProtected => Standing.Any(wish => wish.ProtectsBytes && !wish.MayBeDirect);
 
     /// <summary>Whether the cluster has promised to keep at least the root block.</summary>
-    public bool IsRootProtected => !IsUncertain && Standing.Any(wish => wish.ProtectsBytes);
+    public bool IsRootProtected => Standing.Any(wish => wish.ProtectsBytes);
 
     /// <summary>Whether some wish that stands is certain to ask for all blocks.</summary>
-    public bool IsWantedWhole => !IsUncertain && Standing.Any(wish => !wish.MayBeDirect);
+    public bool IsWantedWhole => Standing.Any(wish => !wish.MayBeDirect);
 
     /// <summary>Whether the content is wanted, and no party has ever asked for more than its root block.</summary>
-    public bool IsWantedAsRoot => IsWanted && _wishes.TrueForAll(wish => wish.IsDirect);
+    public bool IsWantedAsRoot => IsWanted && !IsUncertain && _wishes.TrueForAll(wish => wish.IsDirect);
 
     /// <summary>Whether a call may have made the administrator's claim direct.</summary>
     public bool MayHaveBeenDirect { get; private set; }
@@ -71,7 +85,7 @@ internal sealed class Ledger(SimCluster cluster)
     public int MinCopies => Standing.Max(wish => wish.MinCopies);
 
     /// <summary>Whether some wish, which may have ended, has asked for a copy on every peer.</summary>
-    public bool WasOnAllPeers => _wishes.Exists(wish => wish.MaxCopies == Wish.AllPeers);
+    public bool WasOnAllPeers => IsUncertain || _wishes.Exists(wish => wish.MaxCopies == Wish.AllPeers);
 
     /// <summary>Whether the peers may still list the content when they have settled.</summary>
     public bool MayBePinned => !_isUnpinned && _wishes.Exists(MayLast);
@@ -95,7 +109,23 @@ internal sealed class Ledger(SimCluster cluster)
         && Array.Exists(renewal.Earlier, wish => wish.Acknowledgement.IsKnownTo(machine));
 
     /// <summary>Returns whether a machine knows of all calls so far.</summary>
-    public bool IsKnownTo(Machine machine) => !IsBusy && _calls.TrueForAll(call => call.IsKnownTo(machine));
+    public bool IsKnownTo(Machine machine) => !IsBusy && AreDoubtsKnownTo(machine) && _calls.TrueForAll(call => call.IsKnownTo(machine));
+
+    /// <summary>Returns whether a machine knows whatever the uncertain calls have written, so that its next write comes after it.</summary>
+    public bool AreDoubtsKnownTo(Machine machine) => _afterDoubt?.All(position => position.IsKnownTo(machine)) == true;
+
+    /// <summary>Notes that any wish may have been added, changed or removed.</summary>
+    public void Doubt()
+    {
+        BeginRemoval(Wish.Administrator, known: []);
+        (_hasHadRestore, _afterDoubt, _renewal) = (true, null, null);
+        var doubt = ++Doubts;
+        cluster.Scheduler.Schedule(LateWriteMargin, () =>
+        {
+            if (doubt == Doubts)
+                _afterDoubt = [.. from machine in cluster.Members where machine.Replica is not null select Acknowledgement.From(machine)];
+        });
+    }
 
     /// <summary>Returns the wishes that a machine certainly knows. Call it before a write through that machine.</summary>
     public HashSet<Wish> GetKnown(Machine machine) => [.. _wishes.Where(wish => wish.Acknowledgement.IsKnownTo(machine))];
@@ -103,7 +133,10 @@ internal sealed class Ledger(SimCluster cluster)
     /// <summary>Adds a wish, which replaces the earlier ones of its party. If the peer did not know one of those, either may win.</summary>
     public void Add(Wish wish, HashSet<Wish> known)
     {
-        wish.ProtectsBytes = !_hasHadRemoval || IsProtected;
+        wish.PrecedesRemovals = wish.ProtectsBytes = !_hasHadRemoval || IsProtected;
+        wish.AcknowledgedAt = cluster.Scheduler.RunningTime;
+        if (IsUncertain && wish.State == WishState.Standing)
+            cluster.Count("wishes after an uncertain call");
         var renewal = new Renewal(wish, [.. Standing]);
 
         // A restore that the peer did not know of may have written any earlier request again.
@@ -192,7 +225,7 @@ internal sealed class Ledger(SimCluster cluster)
     /// <param name="acknowledgement">The restore.</param>
     public void RestoreBackup(Wish[] saved, HashSet<Wish> known, Acknowledgement acknowledgement)
     {
-        var returning = Array.FindAll(saved, wish => wish is { IsReplaced: false, HasBegunToExpire: false }
+        var returning = Array.FindAll(saved, wish => !IsUncertain && wish is { IsReplaced: false, HasBegunToExpire: false }
             && GetWishes(wish.Party).All(each => each.State == WishState.Ended && !each.HasBegunToExpire));
         foreach (var wish in Standing.Except(known))
             wish.State = WishState.Doubtful;
@@ -231,6 +264,8 @@ internal sealed class Ledger(SimCluster cluster)
                     other.ProtectsBytes &= cluster.Machines.TrueForAll(other.Acknowledgement.IsKnownTo);
             }
 
+            if (wish is { State: WishState.Standing, KnownToAllAt: null } && cluster.Machines.TrueForAll(wish.Acknowledgement.IsKnownTo))
+                wish.KnownToAllAt = cluster.Scheduler.RunningTime;
             if (now > wish.Expiry)
                 wish.State = WishState.Ended;
         }
@@ -239,7 +274,8 @@ internal sealed class Ledger(SimCluster cluster)
     /// <summary>Notes that a replica is gone. In CRDT mode, a call is lost with it if no other peer has fetched it.</summary>
     public void OnReplicaLost()
     {
-        IsUncertain |= !_calls.TrueForAll(call => cluster.Members.Any(call.IsKnownTo));
+        if (!_calls.TrueForAll(call => cluster.Members.Any(call.IsKnownTo)))
+            Doubt();
         _renewal = null;
     }
 

@@ -14,7 +14,7 @@ internal sealed class Oracle(SimCluster cluster)
     private readonly HashSet<Machine> _disturbed = [];
     private readonly HashSet<Machine> _drained = [];
 
-    private TimeSpan Now => cluster.Scheduler.Now;
+    private TimeSpan Now => cluster.Scheduler.RunningTime;
 
     public void Add(Content piece) => _facts.Add(piece, new(new(cluster)));
 
@@ -28,6 +28,15 @@ internal sealed class Oracle(SimCluster cluster)
 
     public bool HasHadCopy(Content content) => _facts[content].HasHadCopy;
 
+    /// <summary>Returns whether a copy has rotted after it was hashed, so that a peer may have relied on it.</summary>
+    public bool HasHadFalseEvidence(Content content) => _facts[content].ExcusedUntil > TimeSpan.Zero || HasHashedCopy(content);
+
+    public void ExpireWishes()
+    {
+        foreach (var facts in _facts.Values)
+            facts.Ledger.Expire();
+    }
+
     public bool IsDisturbed(Machine machine) => _disturbed.Contains(machine);
 
     /// <summary>Notes the machines that have no reason to give up their copies of a content. Any later call for it passes none.</summary>
@@ -40,6 +49,7 @@ internal sealed class Oracle(SimCluster cluster)
     {
         OnDisturbed([machine]);
         _drained.Add(machine);
+        cluster.Deletions.OnMemberForgotten();
         cluster.Fetches.OnDraining(machine);
     }
 
@@ -51,8 +61,8 @@ internal sealed class Oracle(SimCluster cluster)
     {
         if (!cluster.Machines.Exists(machine => machine.ClockError > TimeSpan.Zero && IsAlone(machine)))
             return;
-        foreach (var facts in _facts.Values)
-            facts.Ledger.IsUncertain |= facts.Ledger.WillExpire;
+        foreach (var facts in _facts.Values.Where(facts => facts.Ledger.WillExpire))
+            facts.Ledger.Doubt();
 
         bool IsAlone(Machine machine) => _drained.Count(other => other != machine) == cluster.Settings.Peers - 1
             && machine.Process is { } process && !cluster.Network.GetNeighbors(process).Any();
@@ -76,6 +86,9 @@ internal sealed class Oracle(SimCluster cluster)
         cluster.Deltas.OnUnpinned(machine, content);
         if (!facts.Ledger.IsProtected)
         {
+            if (wasKept && !machine.ReleasesAtOnce && IsLost(content))
+                cluster.Deletions.CheckLastCopy(machine, content);
+
             // A direct pin has won against the recursive one. A later recursive pin is a first fetch again, as after an unpin.
             facts.HasHadCopy &= !machine.Repo.DirectPins.Contains(content) || CountCopies(content) > 0;
             return;
@@ -120,6 +133,7 @@ internal sealed class Oracle(SimCluster cluster)
     public void OnIpfsDiskFailing(Machine machine)
     {
         cluster.Uploads.OnFailing(machine);
+        cluster.Deletions.OnDamage();
         machine.HasLostBlocks = true;
         OnBlocksChanged();
         foreach (var content in machine.Repo.Pins.Concat(machine.Repo.DirectPins))
@@ -130,6 +144,7 @@ internal sealed class Oracle(SimCluster cluster)
     {
         foreach (var facts in _facts.Values)
             facts.Ledger.OnReplicaLost();
+        cluster.Deletions.OnMemberForgotten();
         cluster.Fetches.OnReplicaLost();
     }
 
@@ -148,6 +163,7 @@ internal sealed class Oracle(SimCluster cluster)
             Excuse(content);
         OnBlocksChanged();
         cluster.Uploads.OnFailing(machine);
+        cluster.Deletions.OnDamage();
         destroy();
         foreach (var content in held.Where(IsLost))
             cluster.Fail($"check 2: {machine} was called safe to stop, but it had the last good copy of {content}", content);
@@ -199,9 +215,9 @@ internal sealed class Oracle(SimCluster cluster)
 
     /// <summary>An old version stays on a peer that lacks its update, if too few holders of the update can confirm it.</summary>
     private bool WaitsForFollower(Machine machine, Content old) => !machine.IsFollower && GetLedger(old).Successors.Exists(version =>
-        machine.Replica!.State.Find(version.Root.Cid) is { } pin && pin.IsRemoteFor(machine.Id)
-        && cluster.Machines.FindAll(each => pin.IsAllocatedTo(each.Id)) is var holders && holders.Exists(each => each.ReleasesAtOnce)
-        && holders.Count(each => !each.ReleasesAtOnce) < pin.Options.Replication.Minimum);
+        GetLedger(version) is { IsUnwanted: false } update && !machine.Repo.Keeps(version)
+        && cluster.Machines.Exists(each => each.ReleasesAtOnce && each.Repo.Pins.Contains(version))
+        && (update.IsUncertain || cluster.Members.Count(each => each.Repo.Keeps(version)) < update.MaxCopies));
 
     /// <summary>An old version stays while its update has no copy. If that update was removed, it stays for the updates of that.</summary>
     private bool WaitsForUpdate(Ledger ledger)
@@ -250,8 +266,10 @@ internal sealed class Oracle(SimCluster cluster)
 
     /// <summary>Returns whether no good copy is left, and none has failed that the cluster was entitled to rely on.</summary>
     private bool IsLost(Content content) =>
-        CountCopies(content) == 0 && Now >= _facts[content].ExcusedUntil
-        && !cluster.Machines.Exists(machine => machine.Repo.Pins.Contains(content) && machine.Repo.LastChecks.GetValueOrDefault(content));
+        CountCopies(content) == 0 && Now >= _facts[content].ExcusedUntil && !HasHashedCopy(content);
+
+    private bool HasHashedCopy(Content content) =>
+        cluster.Machines.Exists(machine => machine.Repo.Pins.Contains(content) && machine.Repo.LastChecks.GetValueOrDefault(content));
 
     /// <summary>Notes that a copy has failed which may just have been confirmed to another peer.</summary>
     private void Excuse(Content content) =>

@@ -16,6 +16,8 @@ internal enum WishState
 /// <summary>An acknowledged call, and the position in the pinset that its peer had reached with it.</summary>
 internal sealed record Acknowledgement(byte[] Position)
 {
+    public static Acknowledgement From(Machine machine) => new(machine.Replica!.GetPosition());
+
     /// <summary>Returns true if a machine certainly knows of the call.</summary>
     public bool IsKnownTo(Machine machine) => machine.Replica?.Includes(Position) == true;
 }
@@ -69,10 +71,22 @@ internal sealed class Wish(string party, Acknowledgement acknowledgement)
     public bool HasBegunToExpire { get; set; }
 
     /// <summary>
-    /// Whether every removal of another wish knew of this one. A peer that has not heard of a wish may release the content with the last
-    /// wish that it knows, and then only the record is promised to come back.
+    /// Whether every removal of another wish knew of this one. Otherwise the bytes have only the promises of the
+    /// <see cref="DeletionOracle"/>.
     /// </summary>
     public bool ProtectsBytes { get; set; }
+
+    /// <summary>Whether no copy of the content can have been spare because of a removal when the wish was acknowledged.</summary>
+    public bool PrecedesRemovals { get; set; }
+
+    /// <summary>The running time of the acknowledgement; null for a wish that a restore has written.</summary>
+    public TimeSpan? AcknowledgedAt { get; set; }
+
+    /// <summary>The running time at which all machines were first seen to know the wish.</summary>
+    public TimeSpan? KnownToAllAt { get; set; }
+
+    /// <summary>Returns whether a partition has separated a machine from the accepting peer ever since the call began.</summary>
+    public Predicate<Machine> IsHiddenFrom { get; init; } = static _ => false;
 
     /// <summary>Returns the number of copies for a minimum replication factor.</summary>
     public static int ToCopies(int factor) => factor < 0 ? AllPeers : factor;

@@ -18,6 +18,12 @@ internal sealed class Scheduler(Random random)
     /// <summary>The time since the start of the run.</summary>
     public TimeSpan Now { get; private set; }
 
+    /// <summary>The part of that time that has passed in leaps.</summary>
+    public TimeSpan Skipped { get; private set; }
+
+    /// <summary>The time in which the machines could work.</summary>
+    public TimeSpan RunningTime => Now - Skipped;
+
     /// <summary>The number of events that have run.</summary>
     public long EventCount { get; private set; }
 
@@ -44,7 +50,7 @@ internal sealed class Scheduler(Random random)
     public void Schedule(TimeSpan delay, Action action) => _events.Enqueue(action, (Now + delay, random.Next()));
 
     /// <summary>Moves the clock without running events, as if all machines were suspended. Those that fall due run late.</summary>
-    public void Skip(TimeSpan time) => Now += time;
+    public void Skip(TimeSpan time) => (Now, Skipped) = (Now + time, Skipped + time);
 
     /// <summary>Completes after a delay, whatever becomes of the simulated machines.</summary>
     public Task DelayAsync(TimeSpan delay)

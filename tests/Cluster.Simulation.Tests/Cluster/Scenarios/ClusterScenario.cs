@@ -17,6 +17,9 @@ internal sealed class ClusterScenario
     /// <summary>Longer than the longest life of a wish.</summary>
     private static readonly TimeSpan LeapPastExpiries = TimeSpan.FromMinutes(62);
 
+    /// <summary>Longer than a round waits for a silent member.</summary>
+    private static readonly TimeSpan LeapPastSilence = TimeSpan.FromHours(25);
+
     /// <summary>Longer than the life of an unfinished upload.</summary>
     private static readonly TimeSpan LeapPastPieces = TimeSpan.FromDays(8);
 
@@ -29,6 +32,7 @@ internal sealed class ClusterScenario
     private readonly Users _users;
     private readonly Operators _operators;
     private readonly Faults _faults;
+    private readonly Coincidences _coincidences;
     private readonly List<Task> _actions = [];
     private readonly List<(TimeSpan Time, Func<Task> Act)> _steps = [];
 
@@ -38,6 +42,7 @@ internal sealed class ClusterScenario
         _users = new Users(cluster);
         _faults = new Faults(cluster);
         _operators = new Operators(cluster, _faults);
+        _coincidences = new Coincidences(cluster, _users, _operators, _faults);
     }
 
     /// <summary>Runs the scenario on the only thread of the pool. A violation is left in <see cref="SimCluster.Failure"/>.</summary>
@@ -78,7 +83,7 @@ internal sealed class ClusterScenario
         // Each seed uses only some kinds of action, so that rare combinations of few kinds are not drowned by all the others.
         Func<Task>[] requests = [_users.AddRequestAsync, _users.RemoveRequestAsync, .. Choose(_users.ReplaceRequestAsync)];
         Func<Task>[] versions = [_users.PublishAsync, _users.PublishAsync, _users.RollBackAsync, _users.PreviewAsync, _users.PromoteAsync];
-        Func<Task>[] fetches = [_users.PinAsOwnerAsync, _users.PinAsOwnerAsync, PinAndPartitionAsync];
+        Func<Task>[] fetches = [_users.PinAsOwnerAsync, _users.PinAsOwnerAsync, _coincidences.PinAndPartitionAsync];
         Func<Task>[] directPins = [_users.PinDirectlyAsync, _users.PinDirectlyAsync, _users.PinAsync, _users.UnpinAsync];
         Func<Task>[] backups = _random.OneIn(4) ? [_users.BackUpAsync, _users.RestoreBackupAsync, _users.RestoreBackupAsync] : [];
         Func<Task>[] deltas = [_users.AddDeltaAsync, .. Enumerable.Repeat<Func<Task>>(
@@ -107,7 +112,7 @@ internal sealed class ClusterScenario
         ];
         var faults = _random.Sample(kinds, _random.Next(1, 5));
         if (_cluster.HasVersions || _random.OneIn(4))
-            faults = [.. faults, StrikeAndUploadAsync];
+            faults = [.. faults, _coincidences.StrikeAndUploadAsync];
         if (_cluster.Settings.Followers > 0)
             faults = [.. faults.Take(2), _faults.LieAsync, _faults.LieAsync];
         if (_cluster.HasSmallDisks)
@@ -125,6 +130,14 @@ internal sealed class ClusterScenario
             faults = [.. faults.Skip(1), _faults.PartitionAsync];
         }
 
+        if (_cluster.Has(RunFeature.LongFaults))
+            faults = [.. faults, _coincidences.AddAndKillSenderAsync];
+        if (_cluster.Has(RunFeature.Races))
+        {
+            faults = [.. faults, _coincidences.PartitionAndDisagreeAsync, _coincidences.PartitionAndDisagreeAsync];
+            Plan([_users.OverlapAsync, _users.UnpinAndAddAgainAsync], 12, CallsBegin, FaultsEnd);
+        }
+
         if (_cluster.HasOnlyPartitions)
             (calls, commands, faults) = ([_users.AddAsync], [_operators.CheckHealthAsync], [_faults.PartitionAsync]);
         if (_cluster.HasOnlyRot)
@@ -139,7 +152,9 @@ internal sealed class ClusterScenario
         if (calls.Contains(_users.BackUpAsync))
             _steps.Add((CallsBegin, _users.BackUpAsync));
         if (_cluster.HasLimits)
-            _steps.Add((CallsBegin, PinAndPartitionAsync));
+            _steps.Add((CallsBegin, _coincidences.PinAndPartitionAsync));
+        if (_random.OneIn(10))
+            _steps.Add((CallsBegin, _coincidences.ReturnRottenDiskAsync));
         Plan(calls, _cluster.HasSmallDisks ? 3 : _random.Pick([3, 6, 12]), CallsBegin, FaultsEnd);
         Plan(commands, 8, FaultsBegin, FaultsEnd);
         Plan(faults, _random.Pick([10, 20]), FaultsBegin, FaultsEnd);
@@ -159,14 +174,14 @@ internal sealed class ClusterScenario
 
         // Much damage to a claim shows only when the other claims for its content have gone.
         if (_cluster.AllContents.Any(content => _cluster.Oracle.GetLedger(content).WillExpire))
-            Leap(LeapPastExpiries);
+            _cluster.Leap(LeapPastExpiries, isSuspension: _random.OneIn(4));
         await _users.RemoveAllRequestsAsync();
         await _users.RemoveSiteAsync();
         await CheckSettledAsync();
         if (_cluster.Machines.TrueForAll(machine => _cluster.Uploads.FindPiece(machine) is null))
             return;
         _cluster.Count("runs with abandoned pieces");
-        Leap(LeapPastPieces);
+        _cluster.Leap(LeapPastPieces);
         _cluster.Uploads.HavePiecesExpired = true;
         await CheckSettledAsync();
     }
@@ -176,25 +191,6 @@ internal sealed class ClusterScenario
         await _users.PublishFolderAsync();
         await _scheduler.DelayAsync(_cluster.Choices.Seconds(0, 10));
         await _users.PublishFolderAsync();
-    }
-
-    /// <summary>Uploads or restores a content while its holders are dead or damaged. By chance that is rare.</summary>
-    private async Task StrikeAndUploadAsync()
-    {
-        var content = _users.PickContent(isUnused: false);
-        var fault = _faults.StrikeHoldersAsync(content);
-        await _scheduler.DelayAsync(_cluster.Choices.Seconds(0, 20));
-        if (_cluster.Choices.OneIn(2))
-            await _users.RestoreBackupAsync(content);
-        await Task.WhenAll(fault, _users.AddAgainAsync(content));
-    }
-
-    /// <summary>Splits the network while a fetch is running, so that only some peers get the content. By chance that is rare.</summary>
-    private async Task PinAndPartitionAsync()
-    {
-        await _users.PinEverywhereAsOwnerAsync();
-        await _scheduler.DelayAsync(_cluster.Choices.Seconds(0.04, 0.3));
-        await _faults.PartitionAsync();
     }
 
     private Func<Task>[] Choose(params Func<Task>[] actions) => Array.FindAll(actions, _ => _random.OneIn(2));
@@ -242,26 +238,12 @@ internal sealed class ClusterScenario
         {
             await _scheduler.DelayAsync(Tick);
             records.TraceChanges();
-            ExpireWishes();
+            _cluster.Oracle.ExpireWishes();
             _cluster.Machines.ForEach(_cluster.Graces.Observe);
             _cluster.Claims.CheckKept();
+            _cluster.Deletions.CheckUploads();
             _cluster.Sites.CheckServed();
         }
-    }
-
-    private void ExpireWishes()
-    {
-        foreach (var content in _cluster.AllContents)
-            _cluster.Oracle.GetLedger(content).Expire();
-    }
-
-    /// <summary>Lets time pass at once, as if all machines had been suspended.</summary>
-    private void Leap(TimeSpan delay)
-    {
-        _cluster.Note("leaps in time", $"{delay.TotalMinutes} minutes pass");
-        _scheduler.Skip(delay);
-        _cluster.Oracle.OnDisturbed(_cluster.Machines);
-        ExpireWishes();
     }
 
     /// <summary>Waits until wanted content has its copies, unwanted content is gone, and no peer writes any more.</summary>
@@ -269,6 +251,11 @@ internal sealed class ClusterScenario
     {
         var (deadline, lastWrite, nextVisit) = (_scheduler.Now + MaxRecovery, _scheduler.Now, _scheduler.Now + (3 * Tick));
         var (positions, delay) = (string.Empty, _faults.ClockErrors);
+        var hasDeadMember = _cluster.Members.Count() < _cluster.Settings.Peers;
+
+        // A worker pauses in proportion to its last step, which a leap has made long.
+        if (_scheduler.Skipped > TimeSpan.Zero)
+            delay += LeapPastExpiries;
         while (true)
         {
             await _scheduler.DelayAsync(Tick);
@@ -283,8 +270,15 @@ internal sealed class ClusterScenario
             // moment. Either can therefore end later by as much as clocks were wrong.
             if (delay > TimeSpan.Zero && _scheduler.Now > deadline - (MaxRecovery * 0.75))
             {
-                Leap(delay);
+                _cluster.Leap(delay);
                 (deadline, delay, lastWrite) = (deadline + delay, TimeSpan.Zero, _scheduler.Now);
+            }
+
+            // Removed content waits for a dead member until that is drained or has been silent for a day.
+            if (hasDeadMember && _scheduler.Now - lastWrite >= QuietTime && _cluster.Oracle.GetLedger(unfinished!.Value.Content).IsUnwanted)
+            {
+                _cluster.Leap(LeapPastSilence);
+                (deadline, hasDeadMember, lastWrite) = (deadline + LeapPastSilence, false, lastWrite + LeapPastSilence);
             }
 
             if (_scheduler.Now > deadline)
@@ -302,7 +296,7 @@ internal sealed class ClusterScenario
             await _operators.CancelOrdersAsync();
             await _operators.ScrubAsync();
             if (_scheduler.Now > deadline - (MaxRecovery / 2))
-                await _users.UnpinLeftoverShardsAsync();
+                await Task.WhenAll(_users.UnpinLeftoverShardsAsync(), DrainDeadSendersAsync());
             if (_cluster.Settings.Cluster.DisableRepinning)
                 await _operators.RepairAsync();
         }
@@ -318,7 +312,8 @@ internal sealed class ClusterScenario
             {
                 // A drain whose operator was interrupted can leave too few peers for a pin to get its lower factor.
                 await _operators.CancelOrdersAsync();
-                Leap(LeapPastExpiries);
+                await DrainDeadSendersAsync();
+                _cluster.Leap(LeapPastExpiries, isSuspension: _random.OneIn(4));
             }
 
             for (var end = _scheduler.Now + MaxSettling; _scheduler.Now < end; await _scheduler.DelayAsync(Tick))
@@ -331,6 +326,9 @@ internal sealed class ClusterScenario
         if (FindUnsettled() is var (content, reason))
             _cluster.Fail(reason, content);
     }
+
+    /// <summary>An upload whose sender is dead for good stays until that is drained.</summary>
+    private Task DrainDeadSendersAsync() => _operators.DrainDestroyedAsync();
 
     private (Content? Content, string Reason)? FindUnsettled()
     {

@@ -11,9 +11,10 @@ internal sealed partial class Faults
     /// A peer that runs its own Kubo must refuse to start. A Kubo of the operator's makes a new repository in the mount point, and the peer
     /// goes on with it. To the cluster, each of the two changes is then a lost disk.
     /// </remarks>
-    public async Task UnmountDiskAsync()
+    public Task UnmountDiskAsync() => UnmountDiskAsync(PickMachine(), isOperatorsKubo: _random.OneIn(2));
+
+    public async Task UnmountDiskAsync(Machine machine, bool isOperatorsKubo)
     {
-        var (machine, isOperatorsKubo) = (PickMachine(), _random.OneIn(2));
         if (machine.IsClaimed)
             return;
         machine.IsClaimed = true;
@@ -106,7 +107,7 @@ internal sealed partial class Faults
 
     private SimBlock PickLeaf(Content content) => content.HasMoreThanRoot ? _random.Pick(content.Blocks[1..]) : content.Leaf;
 
-    private void Rot(SimBlock leaf, List<Machine> victims)
+    public void Rot(SimBlock leaf, List<Machine> victims)
     {
         foreach (var victim in victims.Where(victim => victim.Repo.Has(leaf)))
         {
@@ -115,6 +116,7 @@ internal sealed partial class Faults
             victim.Repo.Rot(leaf);
         }
 
+        cluster.Deletions.OnDamage();
         _oracle.OnDisturbed(victims);
         _oracle.OnBlocksChanged();
         var files = string.Join(" and ", cluster.AllContents.Where(other => other.Blocks.Contains(leaf)));

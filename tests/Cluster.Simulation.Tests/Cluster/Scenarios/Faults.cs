@@ -3,28 +3,33 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// <summary>The things that go wrong. Each fault ends by itself, except for lost and rotten data and a lying follower.</summary>
 internal sealed partial class Faults(SimCluster cluster)
 {
+    /// <summary>Together they are shorter than the week for which an unfinished upload is kept.</summary>
+    private const int MaxLongFaults = 2;
+
     private readonly Random _random = cluster.Choices;
     private readonly Oracle _oracle = cluster.Oracle;
-    private bool _isPartitioned;
+    private int _longFaults;
 
     /// <summary>The sum of all errors that clocks have had, in either direction.</summary>
     public TimeSpan ClockErrors { get; private set; }
 
+    private bool IsPartitioned => cluster.Network.Cut is not null;
+
     /// <summary>Cuts off one machine or more. A side that is no majority of the original machines counts as faulty.</summary>
     public async Task PartitionAsync()
     {
-        if (_isPartitioned)
+        if (IsPartitioned)
             return;
         var cut = _random.Sample(cluster.Machines, _random.OneIn(2) ? 1 : _random.Next(1, (cluster.Machines.Count / 2) + 1));
         _oracle.OnDisturbed(2 * cluster.Members.Except(cut).Count() > cluster.Settings.Peers ? cut : cluster.Machines);
-        _isPartitioned = true;
+        cluster.Network.Cut = cut;
         Array.ForEach(cut, machine => machine.Side = 1);
         cluster.Note("partitions", $"the network cuts off {string.Join(' ', cut.AsEnumerable())}");
         await LastAsync();
         Array.ForEach(cut, machine => machine.Side = 0);
         Array.ForEach(cut, cluster.Network.Greet);
         cluster.Note("ends of faults", "the network heals");
-        _isPartitioned = false;
+        cluster.Network.Cut = null;
     }
 
     public Task KillAsync() => RebootAsync(PickMachine());
@@ -89,7 +94,7 @@ internal sealed partial class Faults(SimCluster cluster)
             cluster.Machines.Remove(machine);
 
             // The others may have had their majority only with this machine.
-            if (_isPartitioned)
+            if (IsPartitioned)
                 _oracle.OnDisturbed(cluster.Machines);
         }
         else if (!machine.IsClaimed)
@@ -101,7 +106,19 @@ internal sealed partial class Faults(SimCluster cluster)
 
     private Machine PickMachine() => _random.Pick(cluster.Machines);
 
-    private Task LastAsync() => cluster.Scheduler.DelayAsync(_random.OneIn(3) ? _random.Seconds(0.5, 10) : _random.Seconds(15, 35));
+    private async Task LastAsync()
+    {
+        var (isShort, isLong) = (_random.OneIn(3), cluster.Has(RunFeature.LongFaults));
+        await cluster.Scheduler.DelayAsync(isShort ? _random.Seconds(0.5, 10) : _random.Seconds(15, 35));
+        if (isShort || !isLong || _longFaults++ >= MaxLongFaults)
+            return;
+
+        // The peers have noticed the fault by now. After the leap they get the time to act on its length.
+        var hours = _random.Pick([2, 25, 60]);
+        cluster.Count(hours < 24 ? "faults of hours" : "faults of days");
+        cluster.Leap(TimeSpan.FromHours(hours));
+        await cluster.Scheduler.DelayAsync(_random.Seconds(5, 25));
+    }
 
     private void ErasePeer(Machine machine)
     {
@@ -134,7 +151,7 @@ internal sealed partial class Faults(SimCluster cluster)
     private void Boot(Machine machine)
     {
         // A blank peer knows only the members that it can reach, and may take its side of a partition for a majority.
-        if (_isPartitioned && machine.Replica is null)
+        if (IsPartitioned && machine.Replica is null)
             _oracle.OnDisturbed(cluster.Machines);
         if (!machine.IsIpfsUp)
             machine.SetIpfs(true);

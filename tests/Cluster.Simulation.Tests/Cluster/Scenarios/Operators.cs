@@ -28,7 +28,9 @@ internal sealed class Operators(SimCluster cluster, Faults faults)
     });
 
     /// <summary>Runs <c>peers ok-to-stop</c>, and destroys the machine if the answer is yes.</summary>
-    public Task StopIfSafeAsync() => RetireAsync("peers ok-to-stop", async (peer, machine) =>
+    public Task StopIfSafeAsync() => StopIfSafeAsync(_random.Pick(cluster.Machines));
+
+    public Task StopIfSafeAsync(Machine chosen) => RetireAsync("peers ok-to-stop", chosen, async (peer, machine) =>
     {
         var question = _oracle.BeginQuestion(peer.Machine);
         var request = new CountCopiesRequest { Stopping = { machine.Peer } };
@@ -39,7 +41,7 @@ internal sealed class Operators(SimCluster cluster, Faults faults)
     });
 
     /// <summary>Runs <c>peers drain --wait</c>, and destroys the machine if that succeeds.</summary>
-    public Task DrainAsync() => RetireAsync("peers drain", async (peer, machine) =>
+    public Task DrainAsync() => RetireAsync("peers drain", _random.Pick(cluster.Machines), async (peer, machine) =>
     {
         var (placement, order) = (Connect(peer), new PlacementOrder { Type = OrderType.Drain, Peer = machine.Peer });
         _oracle.OnDraining(machine);
@@ -93,6 +95,13 @@ internal sealed class Operators(SimCluster cluster, Faults faults)
         cluster.Note("scrubs", $"all copies are scrubbed through {peer.Machine}");
     });
 
+    /// <summary>Drains the machines that were destroyed for good, which ends every wait for them.</summary>
+    public Task DrainDestroyedAsync() => CallAsync("peers drain", async peer =>
+    {
+        foreach (var gone in cluster.TrustedPeers.Except(cluster.Machines.Select(machine => machine.Id)))
+            await Connect(peer).StartOrderAsync(new() { Order = new() { Type = OrderType.Drain, Peer = ByteString.CopyFrom(gone.Bytes) } });
+    });
+
     /// <summary>Cancels the drains and maintenances of the machines that still exist.</summary>
     public Task CancelOrdersAsync() => CallAsync("cancelling the orders", async peer =>
     {
@@ -113,12 +122,12 @@ internal sealed class Operators(SimCluster cluster, Faults faults)
     });
 
     /// <summary>Retires one machine at a time, because a yes of the cluster reserves nothing.</summary>
-    private async Task RetireAsync(string command, Func<PeerProcess, Machine, Task> retire)
+    private async Task RetireAsync(string command, Machine machine, Func<PeerProcess, Machine, Task> retire)
     {
-        if (_isRetiring)
+        if (_isRetiring || !cluster.Machines.Contains(machine))
             return;
         _isRetiring = true;
-        await CallAsync(command, peer => retire(peer, _random.Pick(cluster.Machines)));
+        await CallAsync(command, peer => retire(peer, machine));
         _isRetiring = false;
     }
 

@@ -44,7 +44,7 @@ internal sealed partial class Users
             Name = $"site {_site.Name}",
             ReplicationFactorMin = _site.ReplicationMin,
             ReplicationFactorMax = _site.ReplicationMax,
-            ExpireAt = SimClock.Start.AddDays(1).ToMessage(),
+            ExpireAt = (SimClock.Start + cluster.Scheduler.Skipped).AddDays(1).ToMessage(),
         };
         var upload = new Sending(content, party, options) { Base = earlier };
         await AddDeltaAsync(upload);

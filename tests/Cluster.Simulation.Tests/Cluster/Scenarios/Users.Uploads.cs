@@ -43,16 +43,19 @@ internal sealed partial class Users
         _random.PickOrNull(_oracle.GetLedger(content).Standing.Select(wish => wish.Party).Intersect([Wish.Administrator, .. Owners]))
         ?? Wish.Administrator;
 
-    private Task AddWholeAsync(string kind, Sending upload) => CallAsync(kind, upload.Content, async call =>
+    private Task AddWholeAsync(string kind, Sending upload, PeerProcess? through = null) =>
+        TryCallAsync(kind, upload.Content, call => AddWholeAsync(call, upload), through, isSimple: upload.Base is null);
+
+    private async Task AddWholeAsync(UserCall call, Sending upload)
     {
         var (content, isFirst) = (call.Content, call.Ledger.IsUnused);
         call.Text = $"{upload.Party} adds {content} with {Describe(upload.Options)}";
         var earlier = upload.Base?.Root.Cid ?? default;
         await SendRootAsync(
             call, upload, new() { Options = upload.Options.ToModel(), Car = _random.OneIn(4), Base = earlier }, content.Blocks);
-        if (isFirst && call.Peer.Consensus.State.Find(content.Root.Cid) is { } pin)
+        if (isFirst && !call.IsOverlapped && call.Peer.Consensus.State.Find(content.Root.Cid) is { } pin)
             _oracle.SetSettledHolders(content, cluster.Machines.Where(each => each.Repo.Keeps(content) && !pin.IsRemoteFor(each.Id)));
-    });
+    }
 
     /// <summary>Runs the command, and mostly runs it again if it was interrupted. Each request goes through any peer.</summary>
     private async Task AddDeltaAsync(Sending upload)
@@ -124,13 +127,18 @@ internal sealed partial class Users
     {
         var (content, party, options) = upload;
         var unpin = Task.CompletedTask;
+        Wish? wish = null;
         var gateway = new SimGateway(call.Peer, CreateCaller(party));
         gateway.Committed = pin => Record((Pin)pin);
         cluster.Uploads.Begin(content);
         try
         {
             await gateway.AddAsync(parameters, content, blocks);
-            cluster.Uploads.CheckAcknowledged(call.Peer, content, GetMinCopies(options));
+            cluster.Deletions.OnUploaded(content, wish!);
+
+            // An overlapping call may have removed the content or lowered its factor by now.
+            if (!call.IsOverlapped)
+                cluster.Uploads.CheckAcknowledged(call.Peer, content, GetMinCopies(options));
         }
         finally
         {
@@ -146,7 +154,7 @@ internal sealed partial class Users
                 upload.SharedBytes = upload.OmittedBytes;
             else
                 upload.SharedBytes = 0;
-            var wish = call.AddWish(party, GetMinCopies(options), ToRunTime(options.ExpireAt), ToRunTime(pin.Options.ExpireAt));
+            wish = call.AddWish(party, GetMinCopies(options), ToRunTime(options.ExpireAt), ToRunTime(pin.Options.ExpireAt));
 
             // An upload never weakens the claim that its sender has already.
             wish.MaxCopies = call.Ledger.GetWishes(party).Max(each => each.MaxCopies);

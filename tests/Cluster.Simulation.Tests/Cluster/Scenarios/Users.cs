@@ -140,9 +140,9 @@ internal sealed partial class Users(SimCluster cluster)
 
     private static Metadata CreateHeaders(string party) => CreateCaller(party) is { } caller ? [CallerHeader.Create(caller)] : [];
 
-    private static TimeSpan ToRunTime(Time? time) => time is null ? TimeSpan.MaxValue : time.ToDateTimeOffset() - SimClock.Start;
+    public static TimeSpan ToRunTime(Time? time) => time is null ? TimeSpan.MaxValue : time.ToDateTimeOffset() - SimClock.Start;
 
-    private static string Describe(PinOptions options) => $"factors {options.ReplicationFactorMin}/{options.ReplicationFactorMax}"
+    public static string Describe(PinOptions options) => $"factors {options.ReplicationFactorMin}/{options.ReplicationFactorMax}"
         + (options.Mode == PinMode.Direct ? " directly" : string.Empty)
         + (options.ExpireAt is { } expiry ? $" until {ToRunTime(expiry).TotalSeconds}" : string.Empty);
 
@@ -154,8 +154,12 @@ internal sealed partial class Users(SimCluster cluster)
             repo.Uploads.Add(content);
     }
 
-    private Task PinAsync(Content content, string party, PinOptions options) => CallAsync("pins by CID", content, async call =>
+    private Task PinAsync(Content content, string party, PinOptions options, PeerProcess? through = null) =>
+        TryCallAsync("pins by CID", content, call => PinAsync(call, party, options), through, isSimple: options.Mode != PinMode.Direct);
+
+    private async Task PinAsync(UserCall call, string party, PinOptions options)
     {
+        var content = call.Content;
         call.Text = $"{party} pins {content} with {Describe(options)}";
         PublishIfUnused(content);
         if (options.Mode == PinMode.Direct)
@@ -163,9 +167,10 @@ internal sealed partial class Users(SimCluster cluster)
         var pin = await new ClusterClient(call.Peer.Channel)
             .PinAsync(new PinRequest { Cid = content.Cid, Options = options }, CreateHeaders(party));
         call.AddWish(party, GetMinCopies(options), ToRunTime(options.ExpireAt), ToRunTime(pin.Options.ExpireAt));
-    });
+    }
 
-    private Task UnpinAsync(Content content, string party) => CallAsync("unpins by CID", content, call => UnpinAsync(call, party));
+    private Task UnpinAsync(Content content, string party, PeerProcess? through = null) =>
+        TryCallAsync("unpins by CID", content, call => UnpinAsync(call, party), through, isSimple: true);
 
     private Task UnpinAsync(UserCall call, string party)
     {
@@ -238,12 +243,17 @@ internal sealed partial class Users(SimCluster cluster)
     /// <summary>Makes a call about a content through any running peer, unless another one for that content is in progress.</summary>
     private async Task CallAsync(string kind, Content content, Func<UserCall, Task> make) => await TryCallAsync(kind, content, make);
 
-    /// <summary>Makes such a call, and returns its error, or null.</summary>
-    private async Task<RpcException?> TryCallAsync(string kind, Content content, Func<UserCall, Task> make, PeerProcess? through = null)
+    /// <summary>Makes such a call, and returns its error, or null. A simple call may overlap other simple ones.</summary>
+    private async Task<RpcException?> TryCallAsync(
+        string kind, Content content, Func<UserCall, Task> make, PeerProcess? through = null, bool isSimple = false)
     {
-        if (_oracle.GetLedger(content).IsBusy || (through ?? cluster.PickPeer()) is not { } peer)
+        var running = _oracle.GetLedger(content).Running;
+        if (!running.TrueForAll(other => isSimple && other.IsSimple) || (through ?? cluster.PickPeer()) is not { IsAlive: true } peer)
             return null;
+        if (running.Count > 0)
+            cluster.Count("overlapping calls");
         var call = Begin(peer, content);
+        call.IsSimple = isSimple;
         RpcException? failure = null;
         try
         {
@@ -275,93 +285,5 @@ internal sealed partial class Users(SimCluster cluster)
     private sealed record Request(string Id, Content Content, string User)
     {
         public override string ToString() => $"request {Id[^4..]}";
-    }
-
-    /// <summary>A call in progress, with the wishes that its peer knew at its start.</summary>
-    private sealed record UserCall(PeerProcess Peer, Content Content, Ledger Ledger)
-    {
-        private bool _isDirect;
-        private bool _mayBeDirect;
-        private Action? _undoNarrowing;
-
-        public HashSet<Wish> Known { get; } = Ledger.GetKnown(Peer.Machine);
-
-        public bool KnowsAllCalls { get; } = Ledger.IsKnownTo(Peer.Machine);
-
-        /// <summary>The description for the history.</summary>
-        public string Text { get; set; } = string.Empty;
-
-        /// <summary>Makes the call, and keeps other calls for the content away meanwhile.</summary>
-        public async Task RunAsync(Func<Task> make)
-        {
-            Ledger.IsBusy = true;
-            try
-            {
-                await make();
-            }
-            catch (RpcException error)
-            {
-                if (IsRejection(error))
-                    _undoNarrowing?.Invoke();
-                else
-                    Ledger.IsUncertain = true;
-                throw;
-            }
-            finally
-            {
-                Ledger.IsBusy = false;
-            }
-        }
-
-        /// <summary>Notes that the call writes a direct claim, or may do so because it copies the options of another.</summary>
-        public void BeginDirect(bool isCertain) =>
-            (_isDirect, _mayBeDirect, _undoNarrowing) = (isCertain, true, Ledger.BeginNarrowing(Known));
-
-        public Wish AddWish(string party, int minCopies, TimeSpan wantedUntil, TimeSpan expiry, WishState state = WishState.Standing)
-        {
-            var wish = new Wish(party, Acknowledge())
-            {
-                State = state,
-                IsDirect = _isDirect,
-                MayBeDirect = _mayBeDirect,
-                MinCopies = minCopies,
-                MaxCopies = minCopies,
-                Payer = Owners.Contains(party) ? party : null,
-                WantedUntil = wantedUntil,
-                Expiry = expiry,
-            };
-            Ledger.Add(wish, Known);
-            return wish;
-        }
-
-        /// <summary>Adds a wish of the administrator whose options the peer has copied from another pin.</summary>
-        public void AddCopiedWish(Pin pin, WishState state = WishState.Standing)
-        {
-            Text += $" with {Describe(pin.Options)}";
-            var expiry = ToRunTime(pin.Options.ExpireAt);
-            AddWish(Wish.Administrator, Wish.ToCopies(pin.Options.ReplicationFactorMin), expiry, expiry, state);
-        }
-
-        public async Task RemoveAsync(string party, Func<Task> remove)
-        {
-            var undo = Ledger.BeginRemoval(party, Known);
-            try
-            {
-                await remove();
-                Ledger.EndRemoval(party, Known, KnowsAllCalls, Acknowledge());
-            }
-            catch (RpcException error) when (IsRejection(error))
-            {
-                undo();
-                throw;
-            }
-        }
-
-        /// <summary>Notes that the call has taken effect, even if it then fails to get its copies.</summary>
-        public Acknowledgement Acknowledge()
-        {
-            _undoNarrowing = null;
-            return new(Peer.Consensus.GetPosition());
-        }
     }
 }

@@ -1,0 +1,54 @@
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>
+/// Checks the two promises of the deletion rule, which also hold for content that a removal has touched. An acknowledged upload that no
+/// unpin has seen keeps a copy, and no check deletes the last copy under a wish that was acknowledged before the check began.
+/// </summary>
+internal sealed class DeletionOracle(SimCluster cluster)
+{
+    /// <summary>A check lasts at most 30 seconds, and its unpin may then be slow.</summary>
+    private static readonly TimeSpan MaxCheck = TimeSpan.FromSeconds(35);
+
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromHours(24);
+
+    private readonly List<(Content Content, Wish Wish)> _uploads = [];
+    private bool _mayLackMembers;
+
+    public void OnUploaded(Content content, Wish wish)
+    {
+        if (!cluster.Machines.Exists(machine => machine.ReleasesAtOnce || machine.IsLying) && IsSecured(content))
+            _uploads.Add((content, wish));
+    }
+
+    /// <summary>A fault may take the copy of any upload so far. From then on, the upload is promised only what a pin is.</summary>
+    public void OnDamage() => _uploads.Clear();
+
+    /// <summary>A round does not wait for a drained member, and a peer with a blank disk knows only the members that it reaches.</summary>
+    public void OnMemberForgotten() => _mayLackMembers = true;
+
+    /// <summary>Looks at the disks, so it does not matter by which way a copy has gone.</summary>
+    public void CheckUploads()
+    {
+        _uploads.RemoveAll(upload => upload.Wish.State == WishState.Ended);
+        foreach (var (content, wish) in _uploads.Where(upload => upload.Wish is { State: WishState.Standing, MayBeDirect: false }))
+        {
+            if (!IsSecured(content) && !cluster.Oracle.HasHadFalseEvidence(content))
+                cluster.Fail($"check 21: no copy is left of {content}, although no unpin has seen the upload of {wish.Party}", content);
+        }
+    }
+
+    /// <summary>Called when a machine has deleted the last good copy of a content.</summary>
+    public void CheckLastCopy(Machine machine, Content content)
+    {
+        var hasAskedAll = !_mayLackMembers && !cluster.HasSmallDisks && cluster.Scheduler.Now < MaxSilence
+            && !cluster.Graces.WasPurged(content);
+        var earliestBegin = cluster.Scheduler.RunningTime - MaxCheck;
+        foreach (var wish in cluster.Oracle.GetLedger(content).Standing.Where(wish => !wish.MayBeDirect && !IsSecured(content)))
+        {
+            if (wish.KnownToAllAt < earliestBegin || (hasAskedAll && (wish.PrecedesRemovals || wish.AcknowledgedAt < earliestBegin)))
+                cluster.Fail($"check 22: {machine} has deleted the last copy of {content} under an earlier wish of {wish.Party}", content);
+        }
+    }
+
+    private bool IsSecured(Content content) => cluster.Machines.Exists(machine => machine.Repo.Secures(content));
+}

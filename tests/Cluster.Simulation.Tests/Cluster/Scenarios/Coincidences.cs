@@ -1,0 +1,53 @@
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>Steps in which a fault meets a call at the worst moment. By chance each of them would be too rare.</summary>
+internal sealed class Coincidences(SimCluster cluster, Users users, Operators operators, Faults faults)
+{
+    private readonly Scheduler _scheduler = cluster.Scheduler;
+    private readonly Random _random = cluster.Choices;
+
+    /// <summary>Uploads or restores a content while its holders are dead or damaged.</summary>
+    public async Task StrikeAndUploadAsync()
+    {
+        var content = users.PickContent(isUnused: false);
+        var fault = faults.StrikeHoldersAsync(content);
+        await _scheduler.DelayAsync(_random.Seconds(0, 20));
+        if (_random.OneIn(2))
+            await users.RestoreBackupAsync(content);
+        await Task.WhenAll(fault, users.AddAgainAsync(content));
+    }
+
+    /// <summary>Splits the network while a fetch is running, so that only some peers get the content.</summary>
+    public async Task PinAndPartitionAsync()
+    {
+        await users.PinEverywhereAsOwnerAsync();
+        await _scheduler.DelayAsync(_random.Seconds(0.04, 0.3));
+        await faults.PartitionAsync();
+    }
+
+    public Task PartitionAndDisagreeAsync() => Task.WhenAll(faults.PartitionAsync(), users.DisagreeAsync());
+
+    /// <summary>Kills the peer that has acknowledged an upload, before another one has fetched the record.</summary>
+    public async Task AddAndKillSenderAsync()
+    {
+        if (cluster.PickPeer() is not { } sender)
+            return;
+        await users.AddOneCopyAsync(users.PickContent(isUnused: true), sender);
+        await faults.RebootAsync(sender.Machine);
+    }
+
+    /// <summary>Brings back a disk with a rotten copy after its stand-in was scrubbed, and then tries to retire a good copy.</summary>
+    public async Task ReturnRottenDiskAsync()
+    {
+        if (_random.PickOrNull(cluster.Contents, each => cluster.Oracle.CountCopies(each) == 2) is not { } content)
+            return;
+        var holders = _random.Sample(cluster.Machines.Where(machine => machine.Repo.Keeps(content)), 2);
+        faults.Rot(content.Leaf, [holders[0]]);
+        var absence = faults.UnmountDiskAsync(holders[0], isOperatorsKubo: true);
+        while (await Task.WhenAny(absence, _scheduler.DelayAsync(TimeSpan.FromSeconds(6))) != absence)
+            await operators.ScrubAsync();
+        await absence;
+        await _scheduler.DelayAsync(_random.Seconds(18, 28));
+        await operators.StopIfSafeAsync(holders[1]);
+    }
+}

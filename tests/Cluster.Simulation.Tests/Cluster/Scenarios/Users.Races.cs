@@ -1,0 +1,41 @@
+namespace Cluster.Simulation.Tests.Clusters;
+
+// Calls for one content that conflict. By chance they are seldom close enough to each other.
+internal sealed partial class Users
+{
+    /// <summary>Uploads a content with a single copy, which leaves no room for a mistake.</summary>
+    public Task AddOneCopyAsync(Content content, PeerProcess? through) =>
+        AddWholeAsync("adds", new(content, PickParty(), new() { ReplicationFactorMin = 1, ReplicationFactorMax = 1 }), through);
+
+    /// <summary>Starts several calls for one content within a moment.</summary>
+    public Task OverlapAsync()
+    {
+        var content = PickContent(isUnused: _random.OneIn(4));
+        return Task.WhenAll(Enumerable.Range(0, _random.Next(2, 4)).Select(async _ =>
+        {
+            await cluster.Scheduler.DelayAsync(_random.Seconds(0, 0.05));
+            await (_random.OneIn(3) ? UnpinAsync(content, PickKeeper(content)) : WishAsync(content, through: null));
+        }));
+    }
+
+    /// <summary>Uploads a content again while its holders are deciding to delete it.</summary>
+    public async Task UnpinAndAddAgainAsync()
+    {
+        var content = PickContent(isUnused: false);
+        await UnpinAsync(content, PickKeeper(content));
+        await cluster.Scheduler.DelayAsync(_random.Seconds(0, cluster.Machines.Exists(machine => machine.IsSlow) ? 2 : 0.08));
+        await AddOneCopyAsync(content, through: null);
+    }
+
+    /// <summary>Asks for a content on one side of a partition, and then unpins it on the other.</summary>
+    public async Task DisagreeAsync()
+    {
+        var (content, side) = (PickContent(isUnused: false), _random.OneIn(4) ? 0 : 1);
+        var keeper = PickKeeper(content);
+        await WishAsync(content, _random.PickOrNull(cluster.Members, machine => machine.Side == side)?.Process);
+        await UnpinAsync(content, keeper, _random.PickOrNull(cluster.Members, machine => machine.Side != side)?.Process);
+    }
+
+    private Task WishAsync(Content content, PeerProcess? through) =>
+        _random.OneIn(2) ? AddOneCopyAsync(content, through) : PinAsync(content, PickParty(), PickOptions(), through);
+}
