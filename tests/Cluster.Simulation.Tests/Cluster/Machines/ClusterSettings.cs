@@ -34,6 +34,7 @@ internal sealed record ClusterSettings(int Peers, int Regions, ClusterOptions Cl
         {
             PinRecoverInterval = TimeSpan.FromSeconds(20),
             MaxSearchDelay = TimeSpan.FromSeconds(40),
+            RecentPinAge = TimeSpan.FromSeconds(random.Pick([1, 1, 600])),
             LostPinDelay = TimeSpan.FromSeconds(10),
             ReleaseDelay = TimeSpan.FromSeconds(3),
             ConfirmationTtl = TimeSpan.FromSeconds(15),

@@ -13,6 +13,7 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// </summary>
 internal sealed class Machine(SimCluster cluster, int number, Identity identity) : IDisposable
 {
+    private readonly List<SimRepo> _laterRepos = [];
     private Database? _database;
     private int _disks;
 
@@ -25,7 +26,9 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
     /// <summary>The peer ID as gRPC messages carry it.</summary>
     public ByteString Peer { get; } = identity.Id.ToByteString();
 
-    public string IpfsId => $"ipfs-{number}";
+    /// <summary>The peer ID of the IPFS daemon, which belongs to its repository.</summary>
+    public string IpfsId =>
+        $"ipfs-{number}-{(cluster.BrokenFeature == BrokenFeature.DisksInheritHashes ? 0 : _laterRepos.IndexOf(Repo) + 1)}";
 
     public string Region => $"region-{number % cluster.Settings.Regions}";
 
@@ -91,9 +94,9 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
         Process?.Connector.OnHealthChanged();
     }
 
-    public void EraseIpfsDisk() => Repo = new();
+    public void EraseIpfsDisk() => _laterRepos.Add(Repo = new());
 
-    /// <summary>Puts another repository in the place of the present one. The IPFS daemon must be down.</summary>
+    /// <summary>Puts an earlier repository in the place of the present one. The IPFS daemon must be down.</summary>
     public void Mount(SimRepo repo) => Repo = repo;
 
     /// <summary>Replaces the disk with the pinset and the tracker's index. The peer must be down, and keeps its identity.</summary>

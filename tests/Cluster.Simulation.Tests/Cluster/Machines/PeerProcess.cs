@@ -47,7 +47,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         _services = CreateFeatures();
         _tracker = new TrackerComponents(
             Path.Combine(machine.Folder, "tracker"),
-            _cluster.Settings.Tracker with { CopyBeforeRelease = !machine.ReleasesAtOnce },
+            _cluster.Settings.Tracker.Break(_cluster.BrokenFeature) with { CopyBeforeRelease = !machine.ReleasesAtOnce },
             new Tracker.LocalPeer(machine.Id.ToBytes(), machine.ToString()),
             Channel,
             Channel,

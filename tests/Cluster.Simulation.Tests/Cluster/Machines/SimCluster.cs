@@ -55,6 +55,7 @@ internal sealed class SimCluster : IDisposable
         Shards = new ShardOracle(this);
         Oracle = new Oracle(this);
         Deletions = new DeletionOracle(this);
+        Scrubs = new ScrubOracle(this);
         Graces = new GraceOracle(this);
         Claims = new ClaimOracle(this);
         Sites = new SiteOracle(this);
@@ -123,6 +124,8 @@ internal sealed class SimCluster : IDisposable
     public Oracle Oracle { get; }
 
     public DeletionOracle Deletions { get; }
+
+    public ScrubOracle Scrubs { get; }
 
     public GraceOracle Graces { get; }
 

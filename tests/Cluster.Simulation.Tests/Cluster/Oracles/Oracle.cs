@@ -112,6 +112,7 @@ internal sealed class Oracle(SimCluster cluster)
     public void OnHashing(Machine machine, Content content, bool isWhole)
     {
         _facts[content].Changes++;
+        cluster.Scrubs.OnHashing(machine, content);
         if (!isWhole && machine.Repo.LastChecks.GetValueOrDefault(content))
             Excuse(content);
     }

@@ -74,6 +74,12 @@ public enum BrokenFeature
 
     /// <summary>A peer keeps no record of its stores, and so takes a missing disk for a first start.</summary>
     ForgetsItsStores,
+
+    /// <summary>A disk that returns cannot be told from its stand-in, and so inherits the hashes of that.</summary>
+    DisksInheritHashes,
+
+    /// <summary>A copy that was hashed or pinned while the clock was ahead counts as checked until that date.</summary>
+    BelievesFutureDates,
 }
 
 /// <summary>Breaks a feature by replacing one of its dependencies in the container, so that the product needs no switch for it.</summary>

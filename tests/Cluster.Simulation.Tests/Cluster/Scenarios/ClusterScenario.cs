@@ -168,6 +168,8 @@ internal sealed class ClusterScenario
         _cluster.IsRecovering = true;
         await CheckRecoveryAsync();
         await _operators.CheckHealthAsync();
+        if (_faults.ClockErrors > TimeSpan.Zero)
+            await _cluster.Scrubs.CheckAsync(_operators.ScrubAsync);
         if (_cluster.Settings.Followers > 0)
             await new FollowerOracle(_cluster).CheckAsync();
         await CheckSettledAsync();

@@ -23,11 +23,12 @@ internal sealed partial class Faults
         PowerOff(machine);
         await cluster.Scheduler.DelayAsync(_random.Seconds(0.5, 2));
 
-        var (disk, mountPoint) = (machine.Repo, new SimRepo());
+        var (disk, mountPoint) = (machine.Repo, default(SimRepo));
         if (cluster.Machines.Contains(machine) && (isOperatorsKubo || machine.StartsWithoutDisk))
         {
             _oracle.OnIpfsDiskFailing(machine);
-            machine.Mount(mountPoint);
+            machine.EraseIpfsDisk();
+            mountPoint = machine.Repo;
             Boot(machine);
         }
 
@@ -41,6 +42,13 @@ internal sealed partial class Faults
                 cluster.Fail($"check 20: {machine} has stored {hidden} in the mount point, where its disk now hides it", hidden);
             _oracle.OnIpfsDiskFailing(machine);
             disk.Leftovers.UnionWith(disk.Pins.Concat(disk.DirectPins));
+
+            // No earlier hash counts for a disk that returns, so its damage is no excuse.
+            disk.LastChecks.Clear();
+            foreach (var damaged in disk.Pins.Where(content => !disk.Keeps(content)))
+                disk.LastChecks[damaged] = false;
+            if (machine.IsLying)
+                disk.DeleteLeaves();
             machine.Mount(disk);
             await cluster.Scheduler.DelayAsync(_random.Seconds(0.5, 2));
         }

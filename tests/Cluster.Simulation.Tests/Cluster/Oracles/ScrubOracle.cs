@@ -1,0 +1,28 @@
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>Checks that a scrub of a cluster at rest reads every copy, whatever dates a wrong clock has left behind.</summary>
+internal sealed class ScrubOracle(SimCluster cluster)
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    private HashSet<(Machine Machine, Content Content)> _unread = [];
+
+    public void OnHashing(Machine machine, Content content) => _unread.Remove((machine, content));
+
+    public async Task CheckAsync(Func<Task> scrub)
+    {
+        _unread = [.. cluster.Members.SelectMany(_ => cluster.Contents, (machine, content) => (machine, content)).Where(IsHeld)];
+        await scrub();
+        for (var end = cluster.Scheduler.Now + Patience; _unread.Count > 0 && cluster.Scheduler.Now < end;)
+        {
+            await cluster.Scheduler.DelayAsync(TimeSpan.FromSeconds(1));
+            _unread.RemoveWhere(copy => !IsHeld(copy));
+        }
+
+        foreach (var (machine, content) in _unread)
+            cluster.Fail($"check 24: a scrub has not read the copy of {content} on {machine}", content);
+    }
+
+    private static bool IsHeld((Machine Machine, Content Content) copy) => copy.Machine.Repo.Keeps(copy.Content)
+        && copy.Machine.Replica!.State.Find(copy.Content.Root.Cid) is { MaxDepth: not 0 } pin && !pin.IsRemoteFor(copy.Machine.Id);
+}
