@@ -4,29 +4,7 @@ using System.Globalization;
 namespace Cluster.Simulation.Tests.Clusters;
 
 /// <summary>Runs the real features of three to seven peers through random operations and faults, and checks them as a user would.</summary>
-/// <remarks>
-/// Check 1: acknowledged content that is still wanted can be read, as long as the faults have left one good copy.
-/// Check 2: a machine that <c>ok-to-stop</c> or a drain calls safe can be destroyed.
-/// Check 3: when <c>health copies</c> passes, the bytes are there.
-/// Check 4: after the faults end, the cluster reaches its factors, frees unwanted content and stops writing.
-/// Check 5: a peer that knows a standing wish shows its content, with at least its factor and its life.
-/// Check 6: no expiry removes content for which a majority knows a newer wish.
-/// Check 7: in the end, content without a wish is gone from the pinset, and no pin is stronger than its wishes.
-/// Check 8: content that a user keeps is charged to that user.
-/// Check 9: the served version of a site is never pruned, and all peers come to serve the same one.
-/// Check 10: a sharded file that is listed has its parts, and is not healthy without the bytes of a shard.
-/// Check 11: a restore is confirmed only if a peer has the bytes.
-/// Check 12: a purge takes no shard of another file.
-/// Check 13: removed content stays for its grace, unless giving it up made room for something.
-/// Check 14: removed content yields to an upload that has room without it.
-/// Check 15: no request is given up while a peer has its content.
-/// Check 16: whenever an upload or a restore is acknowledged, its bytes are whole on as many disks as it promised. A base stays
-/// until the root of its delta is pinned.
-/// Check 17: no peer charges a user less than the distinct blocks that the user keeps, or twice for those that a version left out.
-/// Check 18: abandoned pieces leave the pinset and the disks, and are in no backup.
-/// Check 19: no copy counts on a follower that lies, and all copies of the other followers pass their samples.
-/// Check 20: a peer stores nothing in the mount point of an absent disk.
-/// </remarks>
+/// <remarks>The numbered checks are listed in docs/internals/simulation.md.</remarks>
 public sealed class ClusterSimulationTests
 {
     private const int UsualSeeds = 300;
@@ -49,6 +27,8 @@ public sealed class ClusterSimulationTests
         "whole uploads after a delta", "blocks healed by an upload", "pins saved", "restores of backups", "absent disks",
         "lying followers", "followers that failed a sample", "followers that passed their samples",
         "unpins of needed bases", "versions that share their charge", "restores of sharded backups",
+        "marks of the saboteur", "faults of hours", "faults of days", "lost pin lists", "collections beside a lost pin",
+        "overlapping calls", "wishes after an uncertain call", "uploads swept",
     ];
 
     [Fact]
@@ -86,6 +66,18 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.VersionsShareNoCharge, "check 17")]
     [InlineData(BrokenFeature.BelievesFollowers, "check")]
     [InlineData(BrokenFeature.ForgetsItsStores, "check 20")]
+    [InlineData(BrokenFeature.DisksInheritHashes, "check")]
+    [InlineData(BrokenFeature.BelievesFutureDates, "check")]
+    [InlineData(BrokenFeature.CollectionsTrustPinList, "check 23")]
+    [InlineData(BrokenFeature.SweepsUploadsByAge, "check")]
+    [InlineData(BrokenFeature.SettlesWithoutSender, "check")]
+    [InlineData(BrokenFeature.ReleasesUnconfirmed, "check")]
+    [InlineData(BrokenFeature.BelievesMarks, "assertion")]
+    [InlineData(BrokenFeature.MakesNoRound, "check 22")]
+    [InlineData(BrokenFeature.ChangesVoidNothing, "assertion")]
+    [InlineData(BrokenFeature.MajorityNeverWaits, "check 22")]
+    [InlineData(BrokenFeature.IgnoresGrace, "check 13")]
+    [InlineData(BrokenFeature.IgnoresRetention, "check 13")]
     public async Task A_broken_feature_fails_within_the_usual_seeds(BrokenFeature feature, string check) =>
         Assert.Contains((await RunProgramAsync(1, UsualSeeds, feature)).Lines, line => line.StartsWith("seed ") && line.Contains(check));
 

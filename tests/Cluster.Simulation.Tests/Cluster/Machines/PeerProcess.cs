@@ -60,6 +60,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         ];
         foreach (var service in trackerServices.Concat(Connector.CreateServices()))
             Server.Add(service);
+        Array.ForEach(BrokenDeletions.CreateServices(_cluster.BrokenFeature), Server.Add);
     }
 
     public Machine Machine { get; }
@@ -105,6 +106,8 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         DeadlineClock = Clock,
     };
 
+    public void MarkSpare(Content content) => _tracker.Tracker.MarkSpare(content.Root.Cid);
+
     public void Start()
     {
         var replication = new SimReplication(this);
@@ -139,7 +142,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         var options = _cluster.Settings.Crdt with
         {
             ScheduleWrite = write => Clock.CreateTimer(
-                _ => write(), null, _cluster.Random.Seconds(0.001, 0.005) + GetLocalLatency(), Timeout.InfiniteTimeSpan),
+                _ => Write(write), null, _cluster.Random.Seconds(0.001, 0.005) + GetLocalLatency(), Timeout.InfiniteTimeSpan),
             CreateWriterId = _cluster.Random.NextGuid,
             IsFollower = Machine.IsFollower,
             TrustAll = _cluster.Settings.Followers == 0,
@@ -147,6 +150,12 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         };
         var pinset = PinStore.Open(database, new PinStoreOptions { HistoryTtl = TimeSpan.FromDays(1), TimeProvider = Clock });
         return new CrdtConsensus(Machine.Id, pinset, options, Metrics, Clock, _cluster.Random, _logger);
+    }
+
+    private void Write(Action write)
+    {
+        write();
+        _cluster.Graces.Observe(Machine);
     }
 
     private ServiceProvider CreateFeatures()

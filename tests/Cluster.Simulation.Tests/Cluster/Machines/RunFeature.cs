@@ -30,6 +30,9 @@ internal enum RunFeature
     /// <summary>Users often make conflicting calls for one content, at the same time or on both sides of a partition.</summary>
     Races,
 
+    /// <summary>The peers have a minimum retention.</summary>
+    Retention,
+
     /// <summary>
     /// The only actions are adds and partitions. Nearly everything else gives a copy a reason to move, and so hides the moves that have
     /// none.
@@ -53,7 +56,7 @@ internal static class RunFeatures
     private static int GetRarity(RunFeature feature) => feature switch
     {
         RunFeature.OnlyPartitions or RunFeature.OnlyRot => 20,
-        RunFeature.Followers => 15,
+        RunFeature.Followers or RunFeature.Retention => 15,
         RunFeature.Limits => 10,
         RunFeature.DirectPins or RunFeature.Shards => 7,
         _ => 5,

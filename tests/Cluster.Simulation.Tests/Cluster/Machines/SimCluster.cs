@@ -40,6 +40,8 @@ internal sealed class SimCluster : IDisposable
             Settings = Settings with { Tracker = Settings.Tracker with { UnpinGrace = TimeSpan.FromSeconds(70) } };
         if (HasSmallDisks)
             Settings = Settings.WithCollectionAndGrace();
+        if (Has(RunFeature.Retention))
+            Settings = Settings with { Tracker = Settings.Tracker with { MinRetention = TimeSpan.FromSeconds(25) } };
         Network = new SimNetwork(this);
         var identities = Settings.Peers <= Identities.Length ? Identities : CreateIdentities(Settings.Peers);
         var chosen = Random.Sample(identities, Settings.Peers + Settings.Followers);

@@ -6,8 +6,6 @@ namespace Cluster.Simulation.Tests.Clusters;
 // The requests by which the product's Deleter keeps and deletes content. The oracles learn of each pin that goes.
 internal sealed partial class SimConnector : IKuboStore
 {
-    private readonly Dictionary<Cid, bool> _isRelease = [];
-
     bool IKuboStore.IsUnpinDisabled => false;
 
     Task<string?> IKuboStore.GetPinNameAsync(Cid cid, bool direct, CancellationToken cancellationToken) =>
@@ -27,7 +25,7 @@ internal sealed partial class SimConnector : IKuboStore
 
     IAsyncEnumerable<RepoGcItem> IKuboStore.RepoGcAsync(CancellationToken cancellationToken)
     {
-        ReachRepo().CollectGarbage(fetching: []);
+        _cluster.Deletions.CheckCollection(_machine, () => ReachRepo().CollectGarbage(fetching: []));
         return AsyncEnumerable.Empty<RepoGcItem>();
     }
 
@@ -46,7 +44,7 @@ internal sealed partial class SimConnector : IKuboStore
             _cluster.Count("pins that became direct");
         }
 
-        _cluster.Graces.OnUnpinning(_machine, content, _isRelease.GetValueOrDefault(cid));
+        _cluster.Graces.OnUnpinning(_machine, content);
         _cluster.Uploads.OnUnpinning(_machine, content);
         RemovePin(content);
 

@@ -71,8 +71,6 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
         await Task.Delay(_cluster.Random.Seconds(0.001, 0.02), process.Clock, cancellationToken);
         if (!_machine.IsIpfsUp)
             return CreateError(StatusCode.Unavailable, Away);
-        if (call.Unpin is { } unpin)
-            _isRelease[unpin.Cid.ToCid()] = unpin.Release || unpin.KeepRoot;
         var result = await Handler.HandleAsync(call, sendInterim, cancellationToken);
         if (call.Unpin is not null && result.Status is not null)
             _cluster.Count("releases that waited for an upload");

@@ -1,3 +1,4 @@
+using Cluster.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Simulation.Tests.Clusters;
@@ -16,7 +17,9 @@ internal sealed class SimLogger(PeerProcess process) : ILogger, ILoggerFactory
     {
         if (!IsEnabled(logLevel))
             return;
-        if (exception is not null && logLevel >= LogLevel.Error)
+        if (eventId.Id == Invariant.EventId)
+            _cluster.Fail($"assertion: {process.Machine}: {formatter(state, exception)}");
+        else if (exception is not null && logLevel >= LogLevel.Error)
             _cluster.Fail($"{process.Machine}: {formatter(state, exception)}: {exception}");
         else if (_cluster.IsTracing)
             _cluster.Trace($"    {process.Machine} logs: {formatter(state, exception)}");

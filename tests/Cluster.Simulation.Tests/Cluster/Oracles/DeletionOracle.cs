@@ -12,6 +12,7 @@ internal sealed class DeletionOracle(SimCluster cluster)
     private static readonly TimeSpan MaxSilence = TimeSpan.FromHours(24);
 
     private readonly List<(Content Content, Wish Wish)> _uploads = [];
+    private readonly List<(SimRepo Repo, Content Content, int Version)> _unlisted = [];
     private bool _mayLackMembers;
 
     public void OnUploaded(Content content, Wish wish)
@@ -48,6 +49,34 @@ internal sealed class DeletionOracle(SimCluster cluster)
             if (wish.KnownToAllAt < earliestBegin || (hasAskedAll && (wish.PrecedesRemovals || wish.AcknowledgedAt < earliestBegin)))
                 cluster.Fail($"check 22: {machine} has deleted the last copy of {content} under an earlier wish of {wish.Party}", content);
         }
+    }
+
+    /// <summary>Notes the wanted copies whose pins a machine is about to lose. It can learn of each from any member.</summary>
+    public void OnLosingPinList(Machine machine)
+    {
+        foreach (var content in machine.Repo.Pins)
+        {
+            if (cluster.Oracle.GetLedger(content) is { IsProtected: true } ledger && cluster.Members.All(ledger.IsKnownTo))
+                _unlisted.Add((machine.Repo, content, ledger.Version));
+        }
+    }
+
+    /// <summary>Runs a collection of the product, and checks that it spares those of these copies that are still allocated.</summary>
+    public void CheckCollection(Machine machine, Action collect)
+    {
+        var kept = _unlisted.FindAll(copy => copy.Repo == machine.Repo && copy.Content.Blocks.All(copy.Repo.HasWhole)
+            && cluster.Oracle.GetLedger(copy.Content) is { IsBusy: false } ledger && ledger.Version == copy.Version
+            && cluster.Members.All(member => IsAllocated(copy.Content, member)));
+        collect();
+        foreach (var (repo, content, _) in kept.Where(copy => !copy.Repo.Pins.Contains(copy.Content)))
+        {
+            cluster.Count("collections beside a lost pin");
+            if (!content.Blocks.All(repo.Has))
+                cluster.Fail($"check 23: {machine} has collected its intact copy of {content} after losing its list of pins", content);
+        }
+
+        bool IsAllocated(Content content, Machine member) =>
+            member.Replica?.State.Find(content.Root.Cid) is { } pin ? !pin.IsRemoteFor(machine.Id) : member == machine;
     }
 
     private bool IsSecured(Content content) => cluster.Machines.Exists(machine => machine.Repo.Secures(content));

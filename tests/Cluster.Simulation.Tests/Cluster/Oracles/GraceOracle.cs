@@ -14,6 +14,9 @@ internal sealed class GraceOracle(SimCluster cluster)
     /// <summary>The time after which a peer that is well has taken a removal into account.</summary>
     private static readonly TimeSpan ReactionTime = TimeSpan.FromSeconds(5);
 
+    /// <summary>The time in which a slow peer takes back a wrong mark.</summary>
+    private static readonly TimeSpan MarkTime = TimeSpan.FromSeconds(20);
+
     private readonly Dictionary<Machine, Facts> _facts = [];
     private readonly HashSet<Machine> _wrongClocks = [];
     private readonly HashSet<Content> _purged = [];
@@ -24,6 +27,8 @@ internal sealed class GraceOracle(SimCluster cluster)
     private TimeSpan Now => cluster.Scheduler.Now;
 
     private TimeSpan Grace => cluster.Settings.Tracker.UnpinGrace;
+
+    private TimeSpan Retention => cluster.Settings.Tracker.MinRetention;
 
     /// <summary>A peer measures a grace by its own clock.</summary>
     public void OnWrongClock(Machine machine) => _wrongClocks.Add(machine);
@@ -47,14 +52,19 @@ internal sealed class GraceOracle(SimCluster cluster)
     /// <summary>Notes which contents a machine holds for the pinset, and whether giving up the removed ones would help it now.</summary>
     public void Observe(Machine machine)
     {
-        if (Grace <= TimeSpan.Zero || machine.Replica is null)
+        if (Grace + Retention <= TimeSpan.Zero || machine.Replica is null)
             return;
         var facts = GetFacts(machine);
         foreach (var content in machine.Repo.Pins.Except(machine.Repo.Uploads))
         {
-            if (IsAllocated(machine, content))
-                facts.LastHeld[content] = Now;
-            else if (IsListed(machine, content))
+            if (machine.Replica.State.Find(content.Root.Cid) is not { } pin)
+                continue;
+
+            // A copy that has moved away or become direct is released without a grace, even if a removal overtakes the release.
+            var isMarked = facts.LastMarked.TryGetValue(content, out var marked) && cluster.Scheduler.RunningTime < marked + MarkTime;
+            if (!pin.IsRemoteFor(machine.Id) && (pin.MaxDepth != 0 || !content.HasMoreThanRoot) && !isMarked)
+                facts.LastHeld[content] = facts.LastWanted[content] = Now;
+            else
                 facts.LastHeld.Remove(content);
         }
 
@@ -62,12 +72,23 @@ internal sealed class GraceOracle(SimCluster cluster)
             facts.LastUseful = Now;
     }
 
-    /// <summary>Called before a machine unpins a content. A release for a move ends no grace, even if a removal overtakes it.</summary>
-    public void OnUnpinning(Machine machine, Content content, bool isRelease)
+    /// <summary>The mark of the saboteur has no grace, and a removal may arrive before the peer has taken it back.</summary>
+    public void OnSabotaged(Machine machine, Content content)
+    {
+        if (IsListed(machine, content))
+            GetFacts(machine).LastMarked[content] = cluster.Scheduler.RunningTime;
+    }
+
+    /// <summary>Called before a machine unpins a content.</summary>
+    public void OnUnpinning(Machine machine, Content content)
     {
         Observe(machine);
+        if (!machine.Repo.Pins.Contains(content))
+            return;
         var facts = GetFacts(machine);
-        var isEarly = !isRelease && IsInGrace(machine, content) && !_purged.Contains(content) && !_wrongClocks.Contains(machine);
+        if (facts.LastWanted.Remove(content, out var lastWanted) && Now < lastWanted + Retention && !cluster.Pieces.Contains(content))
+            cluster.Fail($"check 13: {machine} has deleted {content} within its minimum retention", content);
+        var isEarly = IsInGrace(machine, content) && !_purged.Contains(content) && !_wrongClocks.Contains(machine);
         if (!facts.LastHeld.Remove(content, out var lastHeld) || !isEarly)
             return;
         cluster.Note("graces ended early", $"  {machine} ends the grace of {content}; {Describe(machine)}", content);
@@ -83,7 +104,7 @@ internal sealed class GraceOracle(SimCluster cluster)
         var removed = machine.Repo.Pins.Where(content => IsInGrace(machine, content) && facts.LastHeld[content] + ReactionTime < Now)
             .Where(content => !MayBeNeededByUpdate(machine, content));
         var wouldFit = machine.Repo.Bytes - machine.Repo.GetBytesKeptOnlyBy([.. removed]) < machine.Disk.StorageMax;
-        if (wouldFit && !cluster.Oracle.IsDisturbed(machine))
+        if (wouldFit && Retention == TimeSpan.Zero && !cluster.Oracle.IsDisturbed(machine))
             cluster.Fail($"check 14: {machine} has ended an upload that would have had room without its removed content");
     }
 
@@ -136,6 +157,11 @@ internal sealed class GraceOracle(SimCluster cluster)
     {
         /// <summary>The last time at which each pinned content was seen allocated to the machine. Its grace began no earlier.</summary>
         public Dictionary<Content, TimeSpan> LastHeld { get; } = [];
+
+        /// <summary>The same times, also for the copies that have moved away since.</summary>
+        public Dictionary<Content, TimeSpan> LastWanted { get; } = [];
+
+        public Dictionary<Content, TimeSpan> LastMarked { get; } = [];
 
         /// <summary>The pins that were rejected for lack of room, with the least that they have lacked.</summary>
         public Dictionary<Content, long> Rejected { get; } = [];

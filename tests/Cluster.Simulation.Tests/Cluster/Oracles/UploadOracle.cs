@@ -34,10 +34,11 @@ internal sealed class UploadOracle(SimCluster cluster)
         }
     }
 
-    /// <summary>An unpin that arrives out of order still takes effect, and a short life may end during the upload.</summary>
+    /// <summary>A short life may end during the upload. No earlier unpin is an excuse, however late it arrives.</summary>
     public void OnUnpinning(Machine machine, Content content)
     {
-        if (cluster.Oracle.GetLedger(content).HasHadRemoval && machine.Repo.Secures(content))
+        var isCommitted = _attempts.GetValueOrDefault(content)?.Recorded.Count > 0;
+        if (isCommitted && !cluster.Oracle.GetLedger(content).IsWantedWhole && machine.Repo.Secures(content))
             _attempts.GetValueOrDefault(content)?.Excused.Add(machine);
     }
 

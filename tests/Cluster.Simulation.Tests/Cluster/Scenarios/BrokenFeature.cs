@@ -80,6 +80,36 @@ public enum BrokenFeature
 
     /// <summary>A copy that was hashed or pinned while the clock was ahead counts as checked until that date.</summary>
     BelievesFutureDates,
+
+    /// <summary>A collection spares only what the IPFS daemon pins, even if that has lost its list of pins.</summary>
+    CollectionsTrustPinList,
+
+    /// <summary>An upload whose record has not arrived within an hour is deleted without a check.</summary>
+    SweepsUploadsByAge,
+
+    /// <summary>Clause 1 of the deletion rule: an upload counts as settled although its sender was not asked.</summary>
+    SettlesWithoutSender,
+
+    /// <summary>Clause 2: a moved copy goes although the allocated peers have not confirmed theirs.</summary>
+    ReleasesUnconfirmed,
+
+    /// <summary>Clause 2: a mark is believed, even on a copy that the pinset allocates to the peer.</summary>
+    BelievesMarks,
+
+    /// <summary>Clause 3: a removed copy goes without a round.</summary>
+    MakesNoRound,
+
+    /// <summary>Clause 4: a change of the record does not void a running check.</summary>
+    ChangesVoidNothing,
+
+    /// <summary>Clause 5: a majority is enough for every round.</summary>
+    MajorityNeverWaits,
+
+    /// <summary>Clause 6: a check ignores the grace.</summary>
+    IgnoresGrace,
+
+    /// <summary>Clause 6: a check ignores the minimum retention.</summary>
+    IgnoresRetention,
 }
 
 /// <summary>Breaks a feature by replacing one of its dependencies in the container, so that the product needs no switch for it.</summary>

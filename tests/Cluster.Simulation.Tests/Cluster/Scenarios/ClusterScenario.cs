@@ -108,7 +108,7 @@ internal sealed class ClusterScenario
         Func<Task>[] kinds =
         [
             _faults.PartitionAsync, _faults.PartitionAsync, _faults.KillAsync, _faults.StopIpfsAsync, _faults.LoseDiskAsync,
-            _faults.RotAsync, _faults.SkewClockAsync, _faults.SlowDownAsync, _faults.UnmountDiskAsync,
+            _faults.RotAsync, _faults.SkewClockAsync, _faults.SlowDownAsync, _faults.UnmountDiskAsync, _faults.LosePinListAsync,
         ];
         var faults = _random.Sample(kinds, _random.Next(1, 5));
         if (_cluster.HasVersions || _random.OneIn(4))
@@ -158,6 +158,7 @@ internal sealed class ClusterScenario
         Plan(calls, _cluster.HasSmallDisks ? 3 : _random.Pick([3, 6, 12]), CallsBegin, FaultsEnd);
         Plan(commands, 8, FaultsBegin, FaultsEnd);
         Plan(faults, _random.Pick([10, 20]), FaultsBegin, FaultsEnd);
+        Plan([new Saboteur(_cluster).MarkAsync], 12, CallsBegin, FaultsEnd);
         await RunStepsAsync();
         while (_cluster.Machines.Exists(machine => machine.IsClaimed))
             await _scheduler.DelayAsync(Tick);

@@ -1,3 +1,5 @@
+using Grpc.Core;
+
 namespace Cluster.Simulation.Tests.Clusters;
 
 // The faults that take blocks away.
@@ -54,6 +56,34 @@ internal sealed partial class Faults
         }
 
         Restart(machine);
+    }
+
+    /// <summary>Loses Kubo's list of pins but not its blocks, at times with the disk of the peer. A collection follows at once.</summary>
+    public async Task LosePinListAsync()
+    {
+        var (machine, isWhole) = (PickMachine(), _random.OneIn(2));
+        await StopAsync(machine, "lost pin lists", isWhole ? "loses everything but its blocks" : "loses its list of pins", () =>
+        {
+            cluster.Deletions.OnLosingPinList(machine);
+            _oracle.OnIpfsDiskFailing(machine);
+            machine.SetIpfs(false);
+            machine.Repo.LosePinList();
+            if (isWhole)
+                ErasePeer(machine);
+        });
+        await cluster.Scheduler.DelayAsync(_random.Seconds(0, 0.1));
+        if (machine.Process is not { } peer)
+            return;
+        try
+        {
+            var connector = new Contracts.V1.Connector.ConnectorClient(peer.Channel);
+            using var collection = connector.RepoGc(new(), deadline: DateTime.UtcNow.AddSeconds(20));
+            await collection.ResponseStream.ReadAllAsync().CountAsync();
+        }
+        catch (RpcException error)
+        {
+            cluster.Trace($"ipfs gc fails on {machine}: {error.Status.Detail}");
+        }
     }
 
     public Task RotAsync()
