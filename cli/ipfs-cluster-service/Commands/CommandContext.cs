@@ -32,6 +32,8 @@ internal sealed class CommandContext
     /// <summary>Reads the options; ends the program when a log level has a wrong shape.</summary>
     public static async Task<int?> CreateAsync(Invocation invocation, CancellationToken cancellationToken)
     {
+        if (SecretText.IsMistakenForFolder(invocation.Text("config")))
+            return await invocation.FailAsync("--config takes the directory of the peer, but was given a key or an invite");
         var text = invocation.Text("loglevel");
         var debug = invocation.Boolean("debug");
         var environment = invocation.Channels.Environment;

@@ -10,6 +10,9 @@ public static partial class SecretText
     /// <summary>Hides the keys, invites and passwords of URLs in a message, wherever the user has typed them.</summary>
     public static string Hide(string text) => UrlPassword().Replace(KeyOrInvite().Replace(text, "${prefix}..."), "${prefix}...@");
 
+    /// <summary>Returns true if a new directory would be named after a key or an invite, which every log would then repeat.</summary>
+    public static bool IsMistakenForFolder(string path) => KeyOrInvite().IsMatch(path) && !Directory.Exists(path);
+
     /// <summary>
     /// Returns the secrets in an argument, each with its replacement. A cluster secret looks like a hash, so it only counts as a whole
     /// value, and keeps four digits by which the user can tell the arguments apart.
