@@ -5,20 +5,23 @@ namespace Cluster.Gateway.Adder;
 /// <summary>The next step of an add.</summary>
 public enum AddStep
 {
-    /// <summary>There are enough copies: the add is acknowledged as soon as its pin is committed.</summary>
+    /// <summary>There are enough copies.</summary>
     Acknowledge,
 
-    /// <summary>The pin is committed, and the add waits until more of the allocated peers have pinned.</summary>
+    /// <summary>The add waits until more of the allocated peers have pinned.</summary>
     Wait,
 
-    /// <summary>Failed destinations are replaced; then as <see cref="Wait"/>.</summary>
+    /// <summary>The pin is committed, and then <see cref="AcknowledgementRule"/> decides.</summary>
+    Commit,
+
+    /// <summary>Failed destinations are replaced; then as <see cref="Commit"/>.</summary>
     Substitute,
 
     /// <summary>The add fails.</summary>
     Fail,
 }
 
-/// <summary>Decides when an add has its copies. Does no I/O.</summary>
+/// <summary>Decides whether an add is worth committing, and how long it waits for its copies. Does no I/O.</summary>
 /// <param name="Required">Number of copies that an acknowledgement promises.</param>
 /// <param name="CanWait">Whether peers can pin the root after the commit. They cannot if the upload is a part of a DAG.</param>
 public sealed record CopyGoal(int Required, bool CanWait)
@@ -29,22 +32,26 @@ public sealed record CopyGoal(int Required, bool CanWait)
     /// <summary>Time for which the error of a peer may be older than the record.</summary>
     public static readonly TimeSpan ErrorDelay = TimeSpan.FromSeconds(10);
 
+    /// <summary>Whether only the contacted peer receives the blocks.</summary>
+    public bool IsLocal { get; init; }
+
+    /// <summary>Whether the upload has all blocks below its roots.</summary>
+    public bool IsWhole { get; init; }
+
     /// <summary>Returns the goal of an add that pins.</summary>
     /// <param name="minimum">The minimum replication factor.</param>
     /// <param name="isLocal">Whether only the contacted peer receives the blocks.</param>
     /// <param name="isWhole">Whether the upload has all blocks below its roots.</param>
     /// <param name="requiresMinimum">The setting <c>add_requires_minimum</c>.</param>
     public static CopyGoal Create(int minimum, bool isLocal, bool isWhole, bool requiresMinimum) =>
-        new(requiresMinimum && !isLocal ? Math.Max(minimum, 1) : 1, isWhole && requiresMinimum);
+        new(requiresMinimum && !isLocal ? Math.Max(minimum, 1) : 1, isWhole && requiresMinimum) { IsLocal = isLocal, IsWhole = isWhole };
 
-    /// <summary>Decides before the commit.</summary>
-    /// <param name="pinned">Destinations that have pinned the blocks.</param>
-    /// <param name="stored">Destinations that have only stored them, as older peers do.</param>
-    public AddStep DecideAfterUpload(int pinned, int stored)
+    /// <summary>Decides before the commit, from the number of destinations that have the blocks.</summary>
+    public AddStep DecideAfterUpload(int receivers)
     {
-        if (pinned + stored >= Required)
-            return pinned < Required && CanWait ? AddStep.Wait : AddStep.Acknowledge;
-        return pinned + stored > 0 && CanWait ? AddStep.Substitute : AddStep.Fail;
+        if (receivers >= Required)
+            return AddStep.Commit;
+        return receivers > 0 && CanWait ? AddStep.Substitute : AddStep.Fail;
     }
 
     /// <summary>Returns the allocations with substitutes in place of failed destinations; null if there are too few.</summary>

@@ -6,7 +6,9 @@ using Ipld;
 
 namespace Cluster.Gateway.Adder;
 
-/// <summary>Waits for the copies that peers make after the commit: substitutes and older peers.</summary>
+/// <summary>
+/// Waits until holders report the pins that they make after the commit. <see cref="AcknowledgementRule"/> says whether that is enough.
+/// </summary>
 /// <param name="peer">Clients of the services.</param>
 /// <param name="goal">The required copies.</param>
 /// <param name="pinned">Destinations that have pinned the upload. Their trackers may not know that yet.</param>

@@ -13,11 +13,16 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
     // Concurrent pins share one commit.
     private const int MaxConcurrentPins = 256;
 
+    private readonly DeltaService.DeltaServiceClient _deltas = new(peer.Consensus);
+
     /// <summary>Writes a pin with its final allocations, for a caller that does not want it to become its own pin.</summary>
     public Func<Pin, CancellationToken, Task>? Write { get; init; }
 
     /// <summary>Whether the destinations keep only a part of the root's blocks under an anchor, which is no copy.</summary>
     public bool IsAnchored { get; init; }
+
+    /// <summary>Whether the claims come from a backup, so that only their commit decides on the factors.</summary>
+    public bool IsRestore { get; init; }
 
     /// <summary>The key and the base of an upload that may share stored blocks, which its holders must hash; otherwise null.</summary>
     public ConfirmUploadRequest? Sources { get; init; }
@@ -26,8 +31,7 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
     /// <exception cref="AddException">There are too few copies.</exception>
     public async Task CommitAsync(IReadOnlyList<Pin> pins, CancellationToken cancellationToken)
     {
-        IReadOnlyList<ByteString> pinned = IsAnchored ? [] : upload.PinnedPeers;
-        AddStep step = goal.DecideAfterUpload(pinned.Count, upload.Peers.Count - upload.Failures.Count - pinned.Count);
+        AddStep step = goal.DecideAfterUpload(upload.Peers.Count - upload.Failures.Count);
         if (step == AddStep.Fail)
             throw CreateError(pins[0].Cid.ToCid());
         if (step == AddStep.Substitute)
@@ -47,31 +51,61 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
                 await Task.WhenAll(chunk.Select(pin => PinAsync(pin, cancellationToken)));
         }
 
-        foreach (Pin pin in pins)
+        foreach (Pin[] chunk in pins.Chunk(CopyLimits.MaxCids))
         {
-            if (step != AddStep.Acknowledge && !IsAnchored)
-                await new CopyWaiter(peer, goal, pinned).WaitAsync(pin.Cid.ToCid(), pin.Allocations, cancellationToken);
-
-            // A substitute has received nothing, and may report an old copy as pinned.
-            if (Sources is not null || step == AddStep.Substitute)
-                await ConfirmAsync(pin.Cid, cancellationToken);
+            IReadOnlyList<Pin> records = await ReadRecordsAsync(chunk, cancellationToken);
+            foreach (Pin pin in chunk)
+                await WaitForCopiesAsync(pin, records.FirstOrDefault(record => record.Cid == pin.Cid), cancellationToken);
         }
     }
 
-    private async Task ConfirmAsync(ByteString root, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<Pin>> ReadRecordsAsync(Pin[] pins, CancellationToken cancellationToken)
     {
-        var deltas = new DeltaService.DeltaServiceClient(peer.Consensus);
+        try
+        {
+            var request = new RecordedPinsRequest { Roots = { pins.Select(static pin => pin.Cid) } };
+            return (await peer.SendAsync(_deltas.GetRecordedPinsAsync, request, cancellationToken)).Pins;
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
+        {
+            // An older consensus service does not tell, so the pins count as they were submitted.
+            return [];
+        }
+    }
+
+    private async Task WaitForCopiesAsync(Pin pin, Pin? recorded, CancellationToken cancellationToken)
+    {
+        ByteString[] stored = [.. upload.Peers.Except(upload.PinnedPeers).Except(upload.Failures.Select(static failure => failure.Peer))];
+        var sent = new SentRoot(pin, goal, upload.PinnedPeers, stored)
+        {
+            IsDelta = IsAnchored,
+            SharesBlocks = Sources is not null,
+            PromisesRecordedMinimum = IsRestore && peer.AddRequiresMinimum,
+        };
+        AcknowledgementTerms terms = AcknowledgementRule.Decide(sent, recorded);
+        if (terms.AwaitsPins)
+        {
+            await new CopyWaiter(peer, goal with { Required = terms.Required }, terms.Counted)
+                .WaitAsync(pin.Cid.ToCid(), terms.Holders, cancellationToken);
+        }
+
+        if (terms.AwaitsHashes)
+            await ConfirmAsync(pin.Cid, terms.Required, cancellationToken);
+    }
+
+    private async Task ConfirmAsync(ByteString root, int required, CancellationToken cancellationToken)
+    {
         var request = new ConfirmUploadRequest(Sources ?? new())
         {
             Root = root,
-            MinCopies = goal.Required,
+            MinCopies = required,
             Receivers = { upload.PinnedPeers },
             HasAllBlocks = !IsAnchored,
         };
         try
         {
             await peer.UnaryAsync(
-                "ConfirmUpload", options => deltas.ConfirmUploadAsync(request, options), ServiceClients.ListDeadline, cancellationToken);
+                "ConfirmUpload", options => _deltas.ConfirmUploadAsync(request, options), ServiceClients.ListDeadline, cancellationToken);
         }
         catch (RpcException error) when (error.GetCause() is ErrorCause.CopyNotHealed or ErrorCause.TooFewCopies)
         {

@@ -13,15 +13,13 @@ public sealed class CopyGoalTests
         Assert.Equal(required, CopyGoal.Create(minimum, isLocal, isWhole: true, requiresMinimum).Required);
 
     [Theory]
-    [InlineData(2, 0, true, AddStep.Acknowledge)]
-    [InlineData(1, 1, true, AddStep.Wait)]
-    [InlineData(1, 0, true, AddStep.Substitute)]
-    [InlineData(0, 1, true, AddStep.Substitute)]
-    [InlineData(0, 0, true, AddStep.Fail)]
-    [InlineData(1, 1, false, AddStep.Acknowledge)]
-    [InlineData(1, 0, false, AddStep.Fail)]
-    public void Only_a_whole_DAG_can_get_copies_after_its_upload(int pinned, int stored, bool isWhole, AddStep step) =>
-        Assert.Equal(step, CopyGoal.Create(2, isLocal: false, isWhole, requiresMinimum: true).DecideAfterUpload(pinned, stored));
+    [InlineData(2, true, AddStep.Commit)]
+    [InlineData(1, true, AddStep.Substitute)]
+    [InlineData(0, true, AddStep.Fail)]
+    [InlineData(2, false, AddStep.Commit)]
+    [InlineData(1, false, AddStep.Fail)]
+    public void Only_a_whole_DAG_can_get_copies_after_its_upload(int receivers, bool isWhole, AddStep step) =>
+        Assert.Equal(step, CopyGoal.Create(2, isLocal: false, isWhole, requiresMinimum: true).DecideAfterUpload(receivers));
 
     [Theory]
     [InlineData(2, 0, 500, AddStep.Acknowledge)]

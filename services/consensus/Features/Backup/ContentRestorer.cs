@@ -64,6 +64,10 @@ internal sealed class ContentRestorer(
             await ThrowIfPartsMissingAsync(claims.Pin, cancellationToken);
 
         var combined = claims.Combine();
+
+        // The claim for which the receivers were chosen may have gone during the upload, and the saved one may need more copies.
+        if (holders.Length > 0 && holders.Length < combined.Options.Replication.Minimum)
+            holders = [.. holders.Union(allocator.Allocate(combined, combined with { Allocations = holders }, [], request.Size))];
         var renewal = claims is { IsClaim: false, Existing: { } existing } && holders.Length > 0
             ? await PlanRenewalAsync(existing, cancellationToken)
             : null;

@@ -85,7 +85,8 @@ internal sealed class SavedPinRule(
                 requests.Add(request with { Replication = GetFactors(request.Replication, saved.Options.Replication) });
         }
 
-        return requests;
+        // The upload that has kept a base is over by now, so nothing would end that request again.
+        return requests.FindAll(static request => request.GetUpload() is null);
     }
 
     private ReplicationFactors GetFactors(ReplicationFactors saved, ReplicationFactors fallback)

@@ -1,6 +1,7 @@
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Serving;
 using Cluster.Contracts;
+using Cluster.Model;
 using Cluster.Pinset;
 using Grpc.Core;
 using V1 = Cluster.Contracts.V1;
@@ -45,6 +46,14 @@ internal sealed class DeltaApiService(
 
     public override async Task<V1.Pin> CommitDelta(V1.CommitDeltaRequest request, ServerCallContext context) =>
         (await committer.CommitAsync(context.GetScope(), request, context.CancellationToken)).ToMessage();
+
+    public override Task<V1.RecordedPins> GetRecordedPins(V1.RecordedPinsRequest request, ServerCallContext context)
+    {
+        CopyLimits.ThrowIfTooMany(request.Roots.Count);
+        var pins = request.Roots.Select(root => state.Find(root.ToCid())).OfType<Pin>().Select(static pin =>
+            new Pin { Cid = pin.Cid, Allocations = pin.Allocations, Options = new() { Replication = pin.Options.Replication } });
+        return Task.FromResult(new V1.RecordedPins { Pins = { pins.Select(static pin => pin.ToMessage()) } });
+    }
 
     public override async Task<V1.Empty> ConfirmUpload(V1.ConfirmUploadRequest request, ServerCallContext context)
     {

@@ -127,7 +127,8 @@ internal sealed class PinUpload(
         pin.Allocations.Add(_plan.Peers);
         var goal = CopyGoal.Create(pin.Options.ReplicationFactorMin, isLocal: false, isWhole, peer.AddRequiresMinimum);
         Api.RestoreResult? committed = null;
-        await new UploadCommitter(peer, _destinations, goal, []) { Write = WriteAsync }.CommitAsync([pin], cancellationToken);
+        await new UploadCommitter(peer, _destinations, goal, []) { Write = WriteAsync, IsRestore = true }
+            .CommitAsync([pin], cancellationToken);
         _result = committed;
 
         async Task WriteAsync(Pin placed, CancellationToken token)

@@ -101,6 +101,8 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
     {
         if (request is CommitDeltaRequest { Base.IsEmpty: false, HasResentBytes: false } delta && delta.Base != delta.Pin.Cid)
             UsedBase = _cluster.FindContent(delta.Base);
+        if (request is RecordedPinsRequest records && _cluster.BrokenFeature == BrokenFeature.UploadsKeepOldHolders)
+            records.Roots.Clear();
         var call = continuation(request, context);
         return request is PinRequest or CommitDeltaRequest or CommitRestoreRequest
             ? new(WatchCommitAsync(call.ResponseAsync), call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose)

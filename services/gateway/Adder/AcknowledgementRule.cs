@@ -1,0 +1,62 @@
+using Cluster.Contracts.V1;
+using Google.Protobuf;
+
+namespace Cluster.Gateway.Adder;
+
+/// <summary>One root of an upload whose blocks have been sent.</summary>
+/// <param name="Pin">The pin that was submitted.</param>
+/// <param name="Goal">The copies that the caller has asked for.</param>
+/// <param name="Pinned">The destinations that have pinned the blocks.</param>
+/// <param name="Stored">The destinations that have only stored them, as older peers do.</param>
+public sealed record SentRoot(Pin Pin, CopyGoal Goal, IReadOnlyList<ByteString> Pinned, IReadOnlyList<ByteString> Stored)
+{
+    /// <summary>Whether blocks were left out, so that no destination has a copy from the upload alone.</summary>
+    public bool IsDelta { get; init; }
+
+    /// <summary>Whether the upload names a base or pieces, whose stored blocks may be damaged.</summary>
+    public bool SharesBlocks { get; init; }
+
+    /// <summary>Whether the caller has named no factor, and is promised the minimum of the record, as in a restore.</summary>
+    public bool PromisesRecordedMinimum { get; init; }
+}
+
+/// <summary>The conditions on which a root is acknowledged.</summary>
+/// <param name="Required">The number of copies that the acknowledgement promises.</param>
+/// <param name="Holders">The peers whose copies may count.</param>
+/// <param name="Counted">Those of them that have their copies from the upload.</param>
+/// <param name="AwaitsPins">Whether further holders must pin the root first.</param>
+/// <param name="AwaitsHashes">Whether the holders must hash the root first.</param>
+public sealed record AcknowledgementTerms(
+    int Required, IReadOnlyList<ByteString> Holders, IReadOnlyList<ByteString> Counted, bool AwaitsPins, bool AwaitsHashes);
+
+/// <summary>
+/// Decides whether an upload of any kind may be acknowledged. Another write can come between the choice of the destinations and the
+/// commit, or can outrank the commit. So a destination counts only if the record that the pinset really has names it. Does no I/O.
+/// </summary>
+public static class AcknowledgementRule
+{
+    /// <param name="sent">The upload.</param>
+    /// <param name="recorded">The record after the commit. It is null if the root was unpinned at once, which fails no upload.</param>
+    public static AcknowledgementTerms Decide(SentRoot sent, Pin? recorded)
+    {
+        var goal = sent.Goal;
+        var required = sent.PromisesRecordedMinimum && recorded is not null
+            ? Math.Max(1, recorded.Options.ReplicationFactorMin)
+            : goal.Required;
+
+        // The blocks of a local add, and of a part of a split DAG, stay on their destinations until the holders have all of the root.
+        var isRecursive = sent.Pin is { Type: PinType.Data, MaxDepth: not 0 };
+        var staysAnyway = goal.IsLocal || (isRecursive && !goal.IsWhole);
+        ByteString[] receivers = [.. sent.Pinned, .. sent.Stored];
+        ByteString[] holders = recorded is null || recorded.Options.ReplicationFactorMin < 0 || staysAnyway
+            ? [.. sent.Pin.Allocations.Union(receivers)]
+            : [.. recorded.Allocations];
+        if (sent.IsDelta)
+            return new(required, holders, Counted: [], AwaitsPins: false, AwaitsHashes: true);
+
+        // A holder that has received nothing may report an old, damaged copy as pinned. Only a recursive pin can be proven by a hash.
+        ByteString[] counted = [.. holders.Intersect(goal.CanWait ? sent.Pinned : receivers)];
+        var needsOthers = holders.Intersect(receivers).Count() < required;
+        return new(required, holders, counted, counted.Length < required, sent.SharesBlocks || (needsOthers && isRecursive));
+    }
+}
