@@ -1,6 +1,5 @@
 using System.Text;
 using Cluster.Model;
-using Cluster.Model.PinningService;
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
 using Cluster.Storage;
@@ -65,7 +64,7 @@ public sealed class PinCursor : IDisposable
     {
         while (_rows is not null ? _rows.MoveNext() : FetchNext())
         {
-            if (_filter.OmitsPieces && !PinRecordView.GetPurpose(Record).IsListed() && _snapshot.Uploads.IsOnlyPiece(Current))
+            if (_filter.OmitsPieces && _snapshot.Uploads.IsOnlyPiece(Record))
                 continue;
             if (_everything || Passes(new PinRecordView(Record)))
                 return true;

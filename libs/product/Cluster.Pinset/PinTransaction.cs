@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Cluster.Model;
-using Cluster.Model.PinningService;
 using Cluster.Pinset.Changes;
 using Cluster.Pinset.Claims;
 using Cluster.Pinset.Journal;
@@ -125,7 +124,7 @@ public sealed class PinTransaction : IDisposable
         _removals++;
         _staged[cid] = new StagedChange(number, null);
         _changes.Add(new StateChange(number, ChangeKind.Removed, record));
-        if (PinRecordView.GetPurpose(record).IsListed())
+        if (!PinRecordView.IsPiece(record))
             Events.Add(new JournalEntry(JournalKind.Removed, record) { Sequence = number });
         NotifyPinChanged(cid, CanBeRequested(record), null);
         return true;
@@ -195,7 +194,7 @@ public sealed class PinTransaction : IDisposable
         _counts[pin.Type.ToStoredIndex()]++;
         _staged[pin.Cid] = new StagedChange(number, record);
         _changes.Add(new StateChange(number, ChangeKind.Put, record));
-        if (PutClassifier.GetKind(old, record, isPlain) is { } kind && pin.GetPurpose().IsListed())
+        if (PutClassifier.GetKind(old, record, isPlain) is { } kind && !PinRecordView.IsPiece(record))
             Events.Add(new JournalEntry(kind, record) { Sequence = number });
         NotifyPinChanged(pin.Cid, wasData, pin);
         return number;

@@ -90,7 +90,7 @@ public sealed partial class StateSnapshot : IDisposable
     public long CountListedPins() => (long)Totals.Count - Requests.ListPieces().Count(piece => Find(piece.Cid) is not null);
 
     /// <summary>The unfinished uploads.</summary>
-    public UploadReader Uploads => new(this);
+    public UploadReader Uploads => field ??= new(this);
 
     /// <summary>Walks the records that are no pins. With <see cref="List"/> they are the whole replicated state.</summary>
     public SystemRecordCursor ListSystemRecords() => new(this);

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Cluster.Contracts;
-using Cluster.Model.PinningService;
 using Cluster.Storage;
 using Cluster.Tracker.Operations;
 using Ipld;
@@ -18,11 +17,9 @@ public sealed partial class PinIndex
     /// <summary>Counts the items in a state, without the pieces of unfinished uploads. Thread-safe.</summary>
     public long CountContent(TrackedPinState state) => Math.Max(0, Count(state) - CountPieces(piece => piece.State == state));
 
-    private static bool IsCounted(TrackedPin pin) => PieceStatus.GetPurpose(pin.Details.Span).IsCounted();
-
     private void ReplacePiece(Cid cid, TrackedPin? after)
     {
-        if (after is not null && !IsCounted(after))
+        if (after is not null && PieceStatus.IsPiece(after.Details.Span))
         {
             _pieces[cid] = after;
             _batch.Put(IndexKeys.Piece(cid), default);
@@ -39,7 +36,7 @@ public sealed partial class PinIndex
         while (cursor.MoveNext())
         {
             // An older release changes rows without these keys.
-            if (TryGetCommitted(Cid.FromBytes(cursor.Key[IndexKeys.Pieces.Length..]), out var pin) && !IsCounted(pin))
+            if (TryGetCommitted(Cid.FromBytes(cursor.Key[IndexKeys.Pieces.Length..]), out var pin) && PieceStatus.IsPiece(pin.Details.Span))
                 _pieces[pin.Cid] = pin;
         }
     }

@@ -333,20 +333,61 @@ public sealed class DeltaCommitTests : IAsyncLifetime
         await AddPieceAsync(Alice.GetScope(), 1, 10);
         Assert.Empty((await SearchAsync()).Pins);
         await (isSender ? Alice : Bob).PinAsync(_peer, 1, new() { Metadata = UploadPiece.CreateMark(1) });
-        await AssertListedAndSavedAsync(1, PinPurpose.Content);
+        await AssertListedAndSavedAsync(1, isMarked: false);
 
         await Pieces.DiscardAsync(Alice.GetScope(), Key, default);
-        await AssertListedAndSavedAsync(1, PinPurpose.Content);
+        await AssertListedAndSavedAsync(1, isMarked: false);
     }
 
-    [Fact]
-    public async Task A_pin_that_was_planned_before_the_piece_arrived_is_listed_and_saved_despite_the_mark()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_pin_that_was_planned_before_the_piece_arrived_is_content_and_loses_the_mark(bool endsUpload)
     {
         var write = _peer.Operations.Owned.PlanPin(Bob.Name, TestPeer.Request(1), uploadedBytes: null);
         await AddPieceAsync(Alice.GetScope(), 1, 10);
         await _peer.Operations.WriteAsync(Bob.GetScope(), write, default);
 
-        await AssertListedAndSavedAsync(1, PinPurpose.UploadPiece);
+        await AssertListedAndSavedAsync(1, isMarked: true);
+
+        await (endsUpload ? Pieces.DiscardAsync(Alice.GetScope(), Key, default) : (Task)_peer.Get<UploadExpirer>().StepAsync(default));
+        await AssertListedAndSavedAsync(1, isMarked: false);
+    }
+
+    [Fact]
+    public async Task The_metadata_of_an_administrator_cannot_turn_content_into_a_piece()
+    {
+        var options = SiteUpload with { Metadata = UploadPiece.CreateMark(1) };
+        await _peer.PinAsync(TestPeer.Request(1, options));
+        await CommitAsync(PinScope.All, 2, size: 1, earlier: 1, options);
+        await Bob.PinAsync(_peer, 1);
+
+        Assert.All([1, 2], number => Assert.False(UploadPiece.IsPiece(_peer.State.Find(TestPeer.Cid(number))!.Options.Metadata)));
+    }
+
+    [Fact]
+    public async Task A_piece_lasts_a_week_although_the_clock_that_dated_it_was_behind()
+    {
+        var clock = _peer.Get<PieceClock>();
+        clock.Observe([]);
+        await AddPieceAsync(Alice.GetScope(), 1, 10);
+        var pieces = Pieces.ListReachable(PinScope.All).Single().Pieces;
+        clock.Observe(pieces);
+        var trueTime = _peer.Clock.GetUtcNow().AddDays(30);
+
+        Assert.False(clock.HasExpired(pieces[0], trueTime));
+        _peer.Clock.Advance(UploadPiece.Ttl);
+        Assert.True(clock.HasExpired(pieces[0], trueTime + UploadPiece.Ttl));
+    }
+
+    [Fact]
+    public async Task A_piece_is_dated_by_the_majority_if_the_local_clock_is_behind()
+    {
+        var trueTime = DateTimeOffset.FromUnixTimeSeconds(_peer.Clock.GetUtcNow().AddDays(30).ToUnixTimeSeconds());
+        var store = _peer.Create<UploadStore>(new PieceClock(_peer.Create<RemovalGate>(new FakeMajority(trueTime)), _peer.Clock));
+        await store.AddPieceAsync(Alice.GetScope(), Key, TestPeer.Request(1) with { Allocations = [TestPeer.Self] }, 10, default);
+
+        Assert.Equal(trueTime + UploadPiece.Ttl, UploadPiece.GetExpiry(Pieces.ListReachable(PinScope.All).Single().Pieces[0]));
     }
 
     private async Task<V1.SearchPinsResponse> SearchAsync()
@@ -355,12 +396,12 @@ public sealed class DeltaCommitTests : IAsyncLifetime
         return await new PinSearch(snapshot, _peer.State.Sites.Current, new(), _peer.Get<ICopyCensus>(), _peer.Clock).RunAsync(default);
     }
 
-    private async Task AssertListedAndSavedAsync(int number, PinPurpose marked)
+    private async Task AssertListedAndSavedAsync(int number, bool isMarked)
     {
         using var snapshot = _peer.State.CreateSnapshot();
         using var listed = snapshot.List(new() { OmitsPieces = true });
         Assert.True(listed.MoveNext());
-        Assert.Equal((TestPeer.Cid(number), marked), (listed.Current.Cid, listed.Current.GetPurpose()));
+        Assert.Equal((TestPeer.Cid(number), isMarked), (listed.Current.Cid, UploadPiece.IsPiece(listed.Current.Options.Metadata)));
         Assert.Single((await SearchAsync()).Pins);
 
         var saved = BackupLines.Write(snapshot).SelectMany(BackupLines.Read).ToList();
@@ -400,6 +441,12 @@ public sealed class DeltaCommitTests : IAsyncLifetime
             Pieces = { (pieces ?? []).Select(piece => TestPeer.Cid(piece).ToByteString()) },
         };
         return _peer.Get<DeltaCommitter>().CommitAsync(scope, request, default);
+    }
+
+    private sealed class FakeMajority(DateTimeOffset time) : IExpiryClock
+    {
+        public Task<GoTime?> GetAgreedTimeAsync(CancellationToken cancellationToken) =>
+            Task.FromResult<GoTime?>(GoTime.FromDateTimeOffset(time));
     }
 
     private sealed class FakeProver : ICopyProver

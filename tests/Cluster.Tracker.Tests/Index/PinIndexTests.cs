@@ -41,7 +41,8 @@ public sealed class PinIndexTests : IDisposable
     [Fact]
     public void Pieces_do_not_count_as_content_even_after_a_restart()
     {
-        var mark = new Contracts.V1.PinInfo { Metadata = { [UploadPiece.Key] = "1", [RequestedContent.Key] = "" } };
+        var content = Random(new Random(1), 1).Cid.ToString();
+        var mark = new Contracts.V1.PinInfo { Metadata = { [UploadPiece.Key] = "1", [RequestedContent.Key] = content } };
         var piece = Random(new Random(1), 1) with { State = TrackedPinState.PinError, Details = mark.ToByteArray() };
         using (var first = PinIndex.Open(Folder))
         {

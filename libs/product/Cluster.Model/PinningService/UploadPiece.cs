@@ -17,6 +17,8 @@ public static class UploadPiece
     /// <summary>The number of bytes that the sender and the upload each have at the end of a parent.</summary>
     public const int HashBytes = 16;
 
+    private const string DateKey = "received";
+
     private static readonly byte[] KeyBytes = Encoding.ASCII.GetBytes(Key);
 
     // A raw CID of version 1 with inline content.
@@ -32,8 +34,11 @@ public static class UploadPiece
     public static bool IsPiece(PinningRequest request) => request.Parent.Bytes.StartsWith(ParentPrefix);
 
     /// <summary>Returns whether this is the metadata of a piece's pin.</summary>
+    /// <remarks>An administrator may use any key, so the mark counts only on a pin that exists for requests alone.</remarks>
     public static bool IsPiece(IReadOnlyDictionary<string, string>? metadata) =>
-        metadata is not null && metadata.ContainsKey(Key) && metadata.ContainsKey(RequestedContent.Key);
+        metadata is not null && metadata.ContainsKey(Key)
+        && metadata.GetValueOrDefault(RequestedContent.Key)?.Split(' ') is ([_] or [_, "0"]) and [var content, ..]
+        && Cid.TryParse(content, out _, out _);
 
     /// <summary>Returns false for nearly every encoded pin or status that is not of a piece, which saves decoding it.</summary>
     public static bool MayBeIn(ReadOnlySpan<byte> message) => message.IndexOf(KeyBytes) >= 0;
@@ -41,12 +46,20 @@ public static class UploadPiece
     /// <summary>Returns the metadata of the request for a piece.</summary>
     public static Metadata CreateMark(long size) => Metadata.From([new(Key, size.ToString(CultureInfo.InvariantCulture))]);
 
+    /// <summary>Returns the same metadata with the date from which the life of the piece counts.</summary>
+    public static Metadata CreateMark(long size, DateTimeOffset date) =>
+        Metadata.From([.. CreateMark(size), new(DateKey, date.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture))]);
+
     /// <summary>Returns the bytes of a piece.</summary>
     public static long GetSize(PinningRequest piece) =>
         long.TryParse(piece.Meta.GetValueOrDefault(Key), NumberStyles.None, CultureInfo.InvariantCulture, out var size) ? size : 0;
 
     /// <summary>Returns the time at which a piece is removed.</summary>
-    public static DateTimeOffset GetExpiry(PinningRequest piece) => piece.Id.Created.ToDateTimeOffset() + Ttl;
+    public static DateTimeOffset GetExpiry(PinningRequest piece) =>
+        uint.TryParse(piece.Meta.GetValueOrDefault(DateKey), NumberStyles.None, CultureInfo.InvariantCulture, out var seconds)
+        && seconds > piece.Id.Created.UnixSeconds
+            ? DateTimeOffset.FromUnixTimeSeconds(seconds) + Ttl
+            : piece.Id.Created.ToDateTimeOffset() + Ttl;
 
     /// <summary>Returns the metadata that a request gives to its pin, so that no user can hide a pin from the administrators.</summary>
     public static Metadata RemoveFalseMark(PinningRequest request) => request.Meta.ContainsKey(Key) && !IsPiece(request)

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Cluster.Model.PinningService;
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
 using Cluster.Pinset.SystemRecords;
@@ -95,7 +94,7 @@ public sealed class UnpinHistory
     {
         // An older version has stored system records as pins. A restore must not bring back a revoked key.
         if (_store.Options.HistoryTtl <= TimeSpan.Zero || SystemRecordKinds.IsRecord(cid)
-            || !PinRecordView.GetPurpose(record).IsRestorable())
+            || PinRecordView.IsPiece(record))
             return;
         var timeKey = GetTimeKey(removedAt.UtcTicks, cid);
         batch.Put(timeKey, default);

@@ -94,9 +94,9 @@ public readonly ref struct PinRecordView
     public bool ShouldBePinnedBy(in PeerId peer) =>
         Type != PinType.Meta && (Replication.IsAllPeers || (HasAllocations && IsAllocatedTo(peer)));
 
-    /// <summary>Returns the purpose of a record's pin, nearly always without decoding it.</summary>
-    public static PinPurpose GetPurpose(ReadOnlySpan<byte> record) =>
-        UploadPiece.MayBeIn(record) ? PinRecord.Read(record).GetPurpose() : PinPurpose.Content;
+    /// <summary>Returns whether a record has the mark of an <see cref="UploadPiece"/>, nearly always without decoding it.</summary>
+    public static bool IsPiece(ReadOnlySpan<byte> record) =>
+        UploadPiece.MayBeIn(record) && UploadPiece.IsPiece(PinRecord.Read(record).Options.Metadata);
 
     /// <summary>Whether a peer is named.</summary>
     public bool IsAllocatedTo(in PeerId peer)

@@ -15,6 +15,7 @@ internal static class DeltasRegistration
         services.AddSingleton<BlockListHandler>();
         services.AddPeerStreamHandler(
             BlockListHandler.Method, static provider => provider.GetRequiredService<BlockListHandler>().HandleAsync);
+        services.AddSingleton<PieceClock>();
         services.AddSingleton<UploadStore>();
         services.AddSingleton<ICopyProver, CopyProver>();
         services.AddSingleton<UploadConfirmer>();

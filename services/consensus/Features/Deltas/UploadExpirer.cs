@@ -9,7 +9,8 @@ namespace Cluster.Consensus.Deltas;
 /// Removes the pieces of abandoned uploads when the time of a majority has passed their expiry. It also removes those of a user who was
 /// removed through a peer that had not heard of them.
 /// </summary>
-internal sealed class UploadExpirer(PinStore state, RemovalGate gate, TimeProvider timeProvider) : IWorker
+internal sealed class UploadExpirer(PinStore state, UploadStore uploads, PieceClock clock, RemovalGate gate, TimeProvider timeProvider)
+    : IWorker
 {
     private const int PageSize = 256;
 
@@ -19,6 +20,9 @@ internal sealed class UploadExpirer(PinStore state, RemovalGate gate, TimeProvid
 
     public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
+        var pieces = uploads.ListReachable(PinScope.Background).SelectMany(static upload => upload.Pieces).ToList();
+        clock.Observe(pieces);
+        await uploads.UnmarkAdoptedAsync(pieces, cancellationToken);
         if (ListExpired(timeProvider.GetUtcNow()).Length == 0 || await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
             return Pace.After(Interval);
         var expired = ListExpired(permit.Time.ToDateTimeOffset());
@@ -31,7 +35,8 @@ internal sealed class UploadExpirer(PinStore state, RemovalGate gate, TimeProvid
     {
         using var snapshot = state.CreateSnapshot();
         var access = state.Access.Current;
-        var ended = snapshot.Uploads.List().SelectMany(upload => upload.Pieces.Where(piece => upload.HasEnded(piece, access, now)));
+        var ended = snapshot.Uploads.List()
+            .SelectMany(upload => upload.Pieces.Where(piece => upload.IsOrphan(piece, access) || clock.HasExpired(piece, now)));
         return [.. ended.Take(PageSize)];
     }
 }

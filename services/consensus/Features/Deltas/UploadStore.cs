@@ -9,7 +9,7 @@ using Ipld;
 namespace Cluster.Consensus.Deltas;
 
 /// <summary>Keeps unfinished uploads in the pinset, where any peer finds them for their sender. Thread-safe.</summary>
-internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinPlanner planner, TimeProvider timeProvider)
+internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinPlanner planner, PieceClock clock, TimeProvider timeProvider)
 {
     public const int MaxPieces = 1000;
 
@@ -27,8 +27,9 @@ internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinP
     public List<PinningRequest> ListUsablePieces(StateSnapshot snapshot, PinScope scope, string upload)
     {
         var found = snapshot.Uploads.Get(GetSender(scope), GetKey(scope, upload));
-        var (access, neededUntil) = (consensus.State.Access.Current, timeProvider.GetUtcNow() + MinRemainingLife);
-        return [.. found.Pieces.Where(piece => snapshot.Find(piece.HeldCid) is not null && !found.HasEnded(piece, access, neededUntil))];
+        var (access, now) = (consensus.State.Access.Current, timeProvider.GetUtcNow());
+        var lasting = found.Pieces.Where(piece => !found.IsOrphan(piece, access) && !clock.HasExpired(piece, now, MinRemainingLife));
+        return [.. lasting.Where(piece => snapshot.Find(piece.HeldCid) is not null)];
     }
 
     /// <summary>Returns an upload of the caller whose root is committed.</summary>
@@ -47,6 +48,7 @@ internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinP
     {
         var parent = upload.Length > 0 ? GetKey(scope, upload).Cid : throw CreateKeyError();
         var sender = GetSender(scope);
+        var date = await clock.GetDateAsync(cancellationToken);
         using (var snapshot = consensus.State.CreateSnapshot())
         {
             if (snapshot.Uploads.HasPiece(sender, uploaded.Cid))
@@ -63,7 +65,7 @@ internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinP
             Id = pins.Requests.CreateId(),
             Cid = uploaded.Cid,
             Name = PinName,
-            Meta = UnfinishedUpload.CreatePieceMetadata(size, consensus.State.Access.Current.Users.GetValueOrDefault(sender.Name)),
+            Meta = UnfinishedUpload.CreatePieceMetadata(size, date, consensus.State.Access.Current.Users.GetValueOrDefault(sender.Name)),
             Replication = uploaded.Options.Replication.WithDefaults(planner.DefaultReplication),
             Parent = parent,
         };
@@ -89,8 +91,26 @@ internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinP
     public async Task RemoveAsync(PinScope scope, UnfinishedUpload upload, CancellationToken cancellationToken)
     {
         planner.ThrowIfFollower();
+        await UnmarkAdoptedAsync(upload.Pieces, cancellationToken);
         if (upload.Parts.ToList() is [var first, ..] parts)
             await pins.WriteAsync(scope, first.Cid, RequestPlanner.PlanRemoval(parts), cancellationToken);
+    }
+
+    /// <summary>
+    /// Takes the mark off pieces that are content too, so that they have statuses, events and a grace. A request does that itself, unless
+    /// its peer had not heard of the piece or runs an older release.
+    /// </summary>
+    public async Task UnmarkAdoptedAsync(IEnumerable<PinningRequest> pieces, CancellationToken cancellationToken)
+    {
+        using var snapshot = consensus.State.CreateSnapshot();
+        foreach (var pin in pieces.Select(piece => snapshot.Find(piece.Cid)).OfType<Pin>())
+        {
+            if (snapshot.Uploads.FindAdopter(pin) is not { } adopter || consensus.State.Sites.Current.FindDenial(pin.Cid) is not null)
+                continue;
+            var options = pin.Options with { Name = adopter.Name, Metadata = UploadPiece.RemoveFalseMark(adopter) };
+            var hold = StateOperation.Hold(RequestedContent.Mark(pin with { Options = options, Basis = null }));
+            await pins.WriteAsync(PinScope.Background, pin.Cid, [hold], cancellationToken);
+        }
     }
 
     private static UploadSender GetSender(PinScope scope) => new(scope.Author ?? string.Empty, IsCharged: scope.Owner is not null);

@@ -60,7 +60,7 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
 
         // A metered hold leaves the metadata of a pin alone, and the mark of a piece would hide this content. A piece needs no metering,
         // because the gateway has written the sizes in its links.
-        var adoptsPiece = existing?.GetPurpose() == PinPurpose.UploadPiece && request.KeepsContent();
+        var adoptsPiece = UploadPiece.IsPiece(existing?.Options.Metadata) && request.KeepsContent();
         var isMetered = isOwned && !adoptsPiece;
         var content = requested with
         {

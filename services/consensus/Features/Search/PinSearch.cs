@@ -1,7 +1,6 @@
 using Cluster.Consensus.Census;
 using Cluster.Contracts;
 using Cluster.Model;
-using Cluster.Model.PinningService;
 using Cluster.Pinset;
 using Cluster.Pinset.Search;
 using Cluster.Pinset.SystemRecords;
@@ -51,7 +50,7 @@ public sealed class PinSearch(
 
     private bool Matches(Pin pin) =>
         _query.Matches(pin) && _omitted?.Contains(pin) != true
-        && (HasOwner || pin.GetPurpose().IsListed() || !snapshot.Uploads.IsOnlyPiece(pin));
+        && (HasOwner || !snapshot.Uploads.IsOnlyPiece(pin));
 
     private Pin? Find(Cid cid) => HasOwner ? snapshot.Owned.Find(request.Owner, cid) : snapshot.Find(cid);
 

@@ -1,7 +1,6 @@
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.RawMessages;
 using Cluster.Contracts;
-using Cluster.Model.PinningService;
 using Cluster.Pinset.SystemRecords;
 using Google.Protobuf;
 using Ipld;
@@ -95,7 +94,7 @@ internal sealed class StatusMerger(PinInfoBuilder reports) : IAsyncDisposable
         }
 
         // System records are pins to peers that do not know them.
-        if (!SystemRecordKinds.IsRecord(cid) && PieceStatus.GetPurpose(first.Item).IsListed())
+        if (!SystemRecordKinds.IsRecord(cid) && !PieceStatus.IsPiece(first.Item))
             batch.Field(V1.GlobalPinInfoBatch.ItemsFieldNumber, _global.Span);
         foreach (var source in _sources)
         {

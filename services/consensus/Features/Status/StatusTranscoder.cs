@@ -1,7 +1,6 @@
 using Cluster.Consensus.RawMessages;
 using Cluster.Contracts;
 using Cluster.Model;
-using Cluster.Model.PinningService;
 using Google.Protobuf;
 using V1 = Cluster.Contracts.V1;
 
@@ -24,7 +23,7 @@ internal sealed class StatusTranscoder : IDisposable
         var fields = new ProtobufReader(page);
         while (fields.Next())
         {
-            if (fields.Field == V1.TrackerStatusAllResponse.ItemsFieldNumber && PieceStatus.GetPurpose(fields.Content).IsListed())
+            if (fields.Field == V1.TrackerStatusAllResponse.ItemsFieldNumber && !PieceStatus.IsPiece(fields.Content))
                 TranscodeItem(fields.Content, batch);
         }
     }

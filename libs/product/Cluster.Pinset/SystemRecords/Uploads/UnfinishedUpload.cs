@@ -24,17 +24,19 @@ public sealed record UnfinishedUpload(
     public long Bytes => Pieces.Sum(UploadPiece.GetSize);
 
     /// <summary>Returns the metadata of a new piece. The user is null if the sender has no key.</summary>
-    public static Metadata CreatePieceMetadata(long size, User? user) =>
-        user is null ? UploadPiece.CreateMark(size) : Metadata.From([.. UploadPiece.CreateMark(size), new(UserKey, Identify(user))]);
+    public static Metadata CreatePieceMetadata(long size, DateTimeOffset date, User? user)
+    {
+        var mark = UploadPiece.CreateMark(size, date);
+        return user is null ? mark : Metadata.From([.. mark, new(UserKey, Identify(user))]);
+    }
 
-    /// <summary>Returns whether a piece has ended at a time, because it has expired or its user has been removed.</summary>
-    public bool HasEnded(PinningRequest piece, AccessList access, DateTimeOffset time)
+    /// <summary>Returns whether the user who sent a piece has been removed.</summary>
+    public bool IsOrphan(PinningRequest piece, AccessList access)
     {
         var user = access.Users.GetValueOrDefault(Sender.Name);
-        var isOrphan = piece.Meta.TryGetValue(UserKey, out var created)
+        return piece.Meta.TryGetValue(UserKey, out var created)
             ? user is null || Identify(user) != created
             : user is null && Sender.IsCharged;
-        return isOrphan || UploadPiece.GetExpiry(piece) < time;
     }
 
     private static string Identify(User user) => user.Created.ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture);

@@ -1,6 +1,7 @@
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Claims;
+using Cluster.Pinset.Records;
 using Ipld;
 
 namespace Cluster.Pinset.SystemRecords;
@@ -40,16 +41,25 @@ public sealed class UploadReader(StateSnapshot snapshot)
         snapshot.Requests.CountFor(cid.Bytes) > 0 && snapshot.Requests.ListPieces(sender.StoredName).Any(piece => piece.Cid == cid);
 
     /// <summary>Returns whether a pin exists only as a piece. Its mark alone does not tell, because others may pin its CID too.</summary>
-    public bool IsOnlyPiece(Pin pin)
+    public bool IsOnlyPiece(Pin pin) =>
+        UploadPiece.IsPiece(pin.Options.Metadata) && ClaimRule.GetOwn(pin) is null && FindAdopter(pin) is null;
+
+    /// <inheritdoc cref="IsOnlyPiece(Pin)"/>
+    public bool IsOnlyPiece(ReadOnlySpan<byte> record) => UploadPiece.MayBeIn(record) && IsOnlyPiece(PinRecord.Read(record));
+
+    /// <summary>Returns a request that keeps a pin as content although the pin has the mark of a piece; null if there is none.</summary>
+    public PinningRequest? FindAdopter(Pin pin)
     {
+        if (!UploadPiece.IsPiece(pin.Options.Metadata))
+            return null;
         using var requests = snapshot.Requests.ListFor(pin.Cid);
         while (requests.MoveNext())
         {
-            if (snapshot.Requests.FindRequest(requests.Id)?.KeepsContent() != false)
-                return false;
+            if (snapshot.Requests.FindRequest(requests.Id) is { } request && request.KeepsContent())
+                return request;
         }
 
-        return pin.GetPurpose() == PinPurpose.UploadPiece && ClaimRule.GetOwn(pin) is null;
+        return null;
     }
 
     private static bool IsBase(PinningRequest request) => request.GetPurpose() == RequestPurpose.UploadBase;

@@ -1,6 +1,5 @@
 using Cluster.Consensus.Replication;
 using Cluster.Model;
-using Cluster.Model.PinningService;
 using Cluster.Pinset;
 using Cluster.Pinset.Records;
 using Ipld;
@@ -38,7 +37,7 @@ internal sealed class CensusWalk(
             cancellationToken.ThrowIfCancellationRequested();
 
             // The sender of an unfinished upload still has its bytes, so nothing counts, repairs or waits for its pieces.
-            if (!PinRecordView.GetPurpose(pins.Record).IsCounted() && after.Uploads.IsOnlyPiece(pins.Current))
+            if (after.Uploads.IsOnlyPiece(pins.Record))
                 continue;
             while (FindReportBehind(pins.Record) is { } report)
                 await streams.ReadAsync(report);

@@ -82,7 +82,7 @@ internal sealed class HealingObserver(
         {
             var message = new Event { Type = EventTypes.PinHealed, Peer = peer.ToString(), PeerName = name, Reason = healing.Damage };
             if (Cid.TryFromBytes(healing.Cid.Span, out var cid, out _) && consensus.State.Find(cid) is { } pin
-                && pin.GetPurpose().IsListed())
+                && !UploadPiece.IsPiece(pin.Options.Metadata))
             {
                 yield return message.WithPin(pin).ToEntry();
             }
