@@ -44,7 +44,7 @@ internal sealed class FakeFollower : FakePeerCalls
         if (request is V1.ReadBlockRequest or V1.StoredBlocksRequest && BlockFailure is { } failure)
             return new(new PeerError(failure, $"{failure}"));
         if (request is V1.ScrubRequest scrub)
-            Scrubbed.Add(scrub.Cid.ToCid());
+            Scrubbed.Add(scrub.Cid.ToOptionalCid());
         object response = request switch
         {
             V1.StoredBlocksRequest read => new V1.StoredBlocks { Blocks = { read.Cids.Select(Read) } },

@@ -114,6 +114,35 @@ public sealed class SamplingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task After_one_miss_each_copy_of_a_follower_counts_only_with_a_new_sample()
+    {
+        var pins = await PinAsync(count: 3);
+        await RunRoundAsync();
+        _follower.BlockFailure = PeerFailure.TimedOut;
+        await RunRoundAsync();
+        _follower.BlockFailure = null;
+        _peer.Clock.Advance(TimeSpan.FromSeconds(1));
+        Assert.False(await FailsAfterRecheckAsync(V1.CopyState.Good));
+        Assert.Equal((0, true), await CountAsync());
+
+        await _peer.Get<FollowerSampler>().SampleAsync(Follower, pins[0], FollowerSampler.Paths, default);
+        _follower.BlockFailure = PeerFailure.Busy;
+        await RunRoundAsync();
+        Assert.Equal((1, true), await CountAsync());
+
+        _follower.BlockFailure = null;
+        await RunRoundAsync();
+        Assert.Equal((3, false), await CountAsync());
+
+        async Task<(int Good, bool IsSuspect)> CountAsync()
+        {
+            var counted = await _peer.Create<CopyCensus>().CountAsync(pins.Select(pin => pin.Cid), default);
+            var good = counted.Values.SelectMany(pin => pin.Copies).Count(copy => copy.Peer == Follower && copy.State.IsReportedWhole());
+            return (good, _peer.Get<SampleMisses>().IsSuspect(Follower));
+        }
+    }
+
+    [Fact]
     public async Task A_follower_that_was_replaced_gets_another_chance_after_a_day()
     {
         var pin = (await PinAsync())[0];

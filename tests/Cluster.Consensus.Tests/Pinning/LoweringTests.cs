@@ -20,13 +20,15 @@ public sealed class LoweringTests : IAsyncLifetime
 
     public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
 
-    // The copy of each peer: + good, - failed, ? no response.
+    // The copy of each peer: + good, - failed, ? no response, ~ good by the word of an untrusted peer.
     [Theory]
     [InlineData(3, 1, "+??", "", "1", "")]
     [InlineData(3, 1, "-?+", "", "3", "")]
     [InlineData(3, 2, "+-+", "", "13", "")]
     [InlineData(3, 1, "---", "", "1", "")]
     [InlineData(3, 1, "--?", "", "13", "3")]
+    [InlineData(3, 1, "~-+", "", "3", "")]
+    [InlineData(3, 1, "--~", "", "13", "3")]
     [InlineData(-1, 1, "-+-", "", "2", "")]
     [InlineData(-1, 1, "-+-", "3", "32", "2")]
     public async Task Lowering_keeps_the_good_copies(int from, int to, string copies, string preferred, string allocated, string leaving)
@@ -35,11 +37,14 @@ public sealed class LoweringTests : IAsyncLifetime
         var trackers = Enumerable.Range(1, 3).ToDictionary(Id, n => new FakePinTracker
         {
             Failure = copies[n - 1] == '?' ? new IOException("unreachable") : null,
-            Known = { [Cid(1)] = new() { Status = copies[n - 1] == '+' ? V1.TrackerStatus.Pinned : V1.TrackerStatus.PinError } },
+            Known = { [Cid(1)] = new() { Status = copies[n - 1] is '+' or '~' ? V1.TrackerStatus.Pinned : V1.TrackerStatus.PinError } },
         });
         var logger = NullLogger.Instance;
         var allocator = new MetricAllocator(_peer.Metrics, _peer.Consensus, _peer.Settings, _peer.Clock, new Random(1), logger);
-        var lowering = new LoweringPlanner(allocator, peer => trackers[peer], _peer.Clock, logger);
+        var lowering = new LoweringPlanner(allocator, peer => trackers[peer], _peer.Clock, logger)
+        {
+            GetEvidence = peer => new(V1.CopyState.Good) { IsUntrusted = peer == Id(copies.IndexOf('~') + 1) },
+        };
         var operations = _peer.Create<PinOperations>(lowering);
 
         await operations.PinAsync(PinScope.All, Request(1, Factors(to, to) with { UserAllocations = Parse(preferred) }), default);

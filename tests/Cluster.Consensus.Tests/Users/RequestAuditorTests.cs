@@ -16,6 +16,7 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
 
     private readonly TestPeer _peer = new();
     private readonly Dictionary<Cid, PeerCopy> _copies = [];
+    private bool _isHolderTrusted = true;
 
     private RemovalGate Gate => new(_peer.Consensus, _peer.ExpiryClock, this, _peer.Clock);
 
@@ -87,7 +88,7 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_replaced_version_counts_until_the_new_one_has_a_copy(bool isUpdate)
+    public async Task A_replaced_version_counts_until_the_new_one_has_a_reliable_copy(bool isUpdate)
     {
         await Alice.UnpinAsync(_peer, 1);
         await Alice.UploadAsync(_peer, 2, 900);
@@ -99,6 +100,10 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
         await Expirer.StepAsync(default);
         Assert.Equal((1, 910), Usage);
         Assert.Empty(await ReportAsync(Waiting with { State = CopyState.Good, Size = 50 }));
+        _isHolderTrusted = false;
+        await Expirer.StepAsync(default);
+        Assert.Equal((1, 950), Usage);
+        _isHolderTrusted = true;
         await Expirer.StepAsync(default);
         Assert.Equal((1, 50), Usage);
     }
@@ -157,6 +162,7 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
     private PinCensus WithReportedCopy(PinCensus counted)
     {
         var copy = _copies.GetValueOrDefault(counted.Pin.Cid, Waiting);
+        copy = copy with { IsReliable = copy.State == CopyState.Good && _isHolderTrusted };
         return counted with { Copies = [copy], Count = counted.Count with { Good = copy.State == CopyState.Good ? 1 : 0, Needed = 1 } };
     }
 

@@ -112,7 +112,7 @@ internal sealed class ClaimPeer : TimeProvider, IPeerCalls, ICopyCensus, IPinTra
         {
             // As after an upload, a holder knows the size only when it is asked to measure it.
             var (needed, hasCopies) = (pin.Options.Replication.Minimum, pin.Cid != _world.Unavailable);
-            var copy = new PeerCopy(LocalPeer, hasCopies ? V1.CopyState.Good : V1.CopyState.Waiting);
+            var copy = new PeerCopy(LocalPeer, hasCopies ? V1.CopyState.Good : V1.CopyState.Waiting) { IsReliable = hasCopies };
             var count = default(CopyCount) with { Good = hasCopies ? needed : 0, Needed = needed };
             await visit!(new PinCensus(pin, count, [hasCopies && query.Measure ? copy with { Size = ContentBytes } : copy]));
         }

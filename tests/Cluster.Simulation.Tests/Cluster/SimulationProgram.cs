@@ -16,6 +16,12 @@ internal static class SimulationProgram
 
     public static int Main(string[] args)
     {
+        if (args is ["scripts"] or ["scripts", "trace"])
+        {
+            Scheduler.UseOneThread();
+            return Task.Run(() => PlayScriptsAsync(args is [_] ? null : Console.Out)).GetAwaiter().GetResult();
+        }
+
         if (args is ["traffic", var size, .. var rest] && rest is [] or ["mesh"] && byte.TryParse(size, out var peers) && peers > 3)
         {
             Scheduler.UseOneThread();
@@ -25,7 +31,8 @@ internal static class SimulationProgram
 
         if (SeedOptions.Parse(args) is not { } options)
         {
-            Console.Error.WriteLine($"usage: dotnet Cluster.Simulation.Tests.dll {SeedOptions.Usage} | traffic PEERS [mesh]");
+            Console.Error.WriteLine(
+                $"usage: dotnet Cluster.Simulation.Tests.dll {SeedOptions.Usage} | traffic PEERS [mesh] | scripts [trace]");
             return 2;
         }
 
@@ -85,6 +92,21 @@ internal static class SimulationProgram
             SelectedSteps = options.Steps,
         },
         cluster => new ClusterScenario(cluster).RunAsync());
+
+    private static async Task<int> PlayScriptsAsync(TextWriter? trace)
+    {
+        var exitCode = 0;
+        foreach (var script in Enum.GetValues<Script>())
+        {
+            var played = await RunAsync(
+                folder => new SimCluster(1, folder, trace, ScriptedScenario.CreateSettings(script)),
+                cluster => new ScriptedScenario(cluster).RunAsync(script));
+            Console.WriteLine($"{script}: {played.Failure ?? "passed"}");
+            exitCode = played.Failure is null ? exitCode : 1;
+        }
+
+        return exitCode;
+    }
 
     private static Task<SimCluster> MeasureTrafficAsync(int peers, bool isDirect)
     {

@@ -50,15 +50,26 @@ internal static class PinningRegistration
         services.AddSingleton<PinEditor>();
         services.AddSingleton<RemovalGate>();
         services.AddSingleton<Reallocator>();
-        services.AddSingleton(static provider =>
-        {
-            var local = provider.GetRequiredService<PeerId>();
-            var (tracker, peers) = (provider.GetRequiredService<IPinTracker>(), provider.GetRequiredService<IRemotePeers>());
-            return ActivatorUtilities.CreateInstance<LoweringPlanner>(
-                provider, (PeerId peer) => peer == local ? tracker : peers.TrackerOf(peer));
-        });
+        services.AddSingleton(CreateLoweringPlanner);
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.SizeService.SizeServiceClient(channel));
         services.AddWorker<MeanSizeWorker>();
+    }
+
+    private static LoweringPlanner CreateLoweringPlanner(IServiceProvider provider)
+    {
+        var (local, misses) = (provider.GetRequiredService<PeerId>(), provider.GetRequiredService<Copies.SampleMisses>());
+        var (tracker, peers) = (provider.GetRequiredService<IPinTracker>(), provider.GetRequiredService<IRemotePeers>());
+        var (consensus, time) = (provider.GetRequiredService<IConsensus>(), provider.GetRequiredService<TimeProvider>());
+        var (allocator, logger) = (provider.GetRequiredService<IPinAllocator>(), provider.GetRequiredService<ILogger>());
+        var trust = new TrustPolicy(consensus, provider.GetRequiredService<ClusterOptions>());
+        return new(allocator, peer => peer == local ? tracker : peers.TrackerOf(peer), time, logger)
+        {
+            GetEvidence = peer => new(CopyState.Good)
+            {
+                IsUntrusted = !trust.CountsCopiesOf(peer) || misses.IsFailing(peer) || misses.IsSuspect(peer),
+                IsLeaving = !consensus.IsMember(peer) || consensus.State.Jobs.IsClosed(peer, time),
+            },
+        };
     }
 
     private static void AddRequests(IServiceCollection services)

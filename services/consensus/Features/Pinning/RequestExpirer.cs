@@ -78,7 +78,8 @@ public sealed class RequestExpirer(
         using var before = consensus.State.CreateSnapshot();
         foreach (var page in before.Requests.ListReplaced().Chunk(PageSize))
         {
-            var copies = await CountSuccessorsAsync(before, page, cancellationToken);
+            var successors = page.Select(before.Requests.FindSuccessor).OfType<PinningRequest>();
+            var copies = await census.CountAsync(successors.Select(static request => request.Cid), cancellationToken);
             if (!page.Any(request => HasEnded(before, request, copies)))
                 continue;
             if (await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
@@ -94,23 +95,16 @@ public sealed class RequestExpirer(
         return true;
     }
 
-    private static bool HasEnded(StateSnapshot snapshot, PinningRequest replaced, Dictionary<Cid, CopyCount> copies)
+    private static bool HasEnded(StateSnapshot snapshot, PinningRequest replaced, Dictionary<Cid, PinCensus> copies)
     {
         if (snapshot.Requests.FindSuccessor(replaced) is not { } successor)
             return true;
 
-        // The shared pin may have the higher minimum of another user.
-        return copies.TryGetValue(successor.HeldCid, out var count)
-            && count.Good >= (successor.Replication.Minimum > 0 ? successor.Replication.Minimum : Math.Max(1, count.Needed));
-    }
-
-    private async Task<Dictionary<Cid, CopyCount>> CountSuccessorsAsync(
-        StateSnapshot snapshot, PinningRequest[] replaced, CancellationToken cancellationToken)
-    {
-        var copies = new Dictionary<Cid, CopyCount>();
-        Cid[] contents = [.. replaced.Select(snapshot.Requests.FindSuccessor).OfType<PinningRequest>().Select(request => request.Cid)];
-        await census.TakeAsync(new CensusQuery { Cids = contents }, pin => new(copies.TryAdd(pin.Pin.Cid, pin.Count)), cancellationToken);
-        return copies;
+        // The shared pin may have the higher minimum of another user. Followers and leaving peers may help to reach the minimum,
+        // or a pin on all peers would never reach it, but the old version is not given up on their word alone.
+        var minimum = successor.Replication.Minimum;
+        return copies.TryGetValue(successor.HeldCid, out var counted) && counted.Copies.Any(static copy => copy.IsReliable)
+            && counted.Count.Good >= (minimum > 0 ? minimum : Math.Max(1, counted.Count.Needed));
     }
 
     private T Read<T>(Func<StateSnapshot, T> read)

@@ -1,3 +1,4 @@
+using Cluster.Consensus.Census;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Contracts.Api.V1;
 using static System.FormattableString;
@@ -29,7 +30,7 @@ internal static class HolderRule
     public static PublicFinding CheckCopies(IReadOnlyList<CopyState> states)
     {
         const string Cure = "\"status CID\" shows what the copy is waiting for.";
-        var whole = states.Count(IsWhole);
+        var whole = states.Count(CopyQuestions.IsReportedWhole);
         if (whole == states.Count)
             return PublicCheck.Copy.Good(whole == 1 ? "Its copy is stored." : Invariant($"Its {whole} shards are stored."));
         if (whole > 0)
@@ -56,8 +57,6 @@ internal static class HolderRule
     /// <summary>Returns the verdict on one copy of a peer, whatever the state of its other shards.</summary>
     public static PublicVerdict JudgeCopy(IReadOnlyList<PublicFinding> findings, CopyState state) =>
         Judge([.. findings.Select(each => each.Check == PublicCheck.Copy.Name ? CheckCopies([state]) : each)]);
-
-    private static bool IsWhole(CopyState state) => state is CopyState.Good or CopyState.Retained;
 
     private static PublicFinding DescribeSilence(PeerExposure report) => report.Failure switch
     {

@@ -14,8 +14,9 @@ internal sealed class TimedCensus(
     ClusterOptions options,
     ShardedRootCheck roots,
     SampleMisses misses,
+    PassedSamples passed,
     TimeProvider timeProvider)
 {
     public CopyCensus Census { get; } =
-        new(consensus, new TimedReportSource(reports, timeProvider), knownMembers, metrics, options, roots, misses, timeProvider);
+        new(consensus, new TimedReportSource(reports, timeProvider), knownMembers, metrics, options, roots, misses, passed, timeProvider);
 }

@@ -30,7 +30,7 @@ internal sealed class VersionCopies(IConsensus consensus, ICopyCensus census)
             var (good, needed) = VersionRule.CountCopies(request.Replication, counted, consensus.IsTrusted);
             var error = counted.Copies.Select(static copy => copy.Error).FirstOrDefault(static text => text.Length > 0);
             var holders = counted.Copies
-                .Where(copy => copy.State is CopyState.Good or CopyState.Retained && consensus.IsTrusted(copy.Peer));
+                .Where(copy => copy.State.IsReportedWhole() && consensus.IsTrusted(copy.Peer));
             progress.Add(new(version, good, needed, error, [.. holders.Select(static copy => copy.Peer)]));
         }
 

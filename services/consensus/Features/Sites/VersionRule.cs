@@ -126,7 +126,7 @@ internal static class VersionRule
     public static (int Good, int Needed) CountCopies(ReplicationFactors factors, PinCensus counted, Func<PeerId, bool> isTrusted)
     {
         PeerCopy[] trusted = [.. counted.Copies.Where(copy => isTrusted(copy.Peer) && copy.State != CopyState.Absent)];
-        var good = trusted.Count(static copy => copy.State is CopyState.Good or CopyState.Retained);
+        var good = trusted.Count(static copy => copy.State.IsReportedWhole());
         return factors.IsAllPeers
             ? (good, Math.Max(1, trusted.Length))
             : (good > 0 ? counted.Count.Good : 0, Math.Max(1, factors.Minimum));

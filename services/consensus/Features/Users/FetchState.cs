@@ -21,7 +21,7 @@ public readonly record struct FetchState(bool HasCopy, bool IsCertain, long Byte
     {
         var trusted = copies.Where(copy => isTrusted(copy.Peer)).ToArray();
         var counted = trusted.Length > 0 ? trusted : copies;
-        var hasCopy = copies.Any(copy => copy.State is CopyState.Good or CopyState.Retained or CopyState.Damaged || copy.Size > 0);
+        var hasCopy = copies.Any(CopyQuestions.WasEverWhole);
 
         // A follower that is gone or has failed a sample has no size, and would keep the lowest at 0 for as long as it is allocated.
         var sizes = counted.Where(copy => !(hasCopy && copy.State == CopyState.Absent))

@@ -18,7 +18,7 @@ namespace Cluster.Consensus.Census;
 /// </summary>
 public sealed class CopyCensus(
     IConsensus consensus, ICopyReportSource source, KnownMembers knownMembers, MetricCache metrics, ClusterOptions options,
-    ShardedRootCheck roots, SampleMisses misses, TimeProvider timeProvider) : ICopyCensus
+    ShardedRootCheck roots, SampleMisses misses, PassedSamples passed, TimeProvider timeProvider) : ICopyCensus
 {
     /// <summary>A peer may have gone on accepting content for this long after its last ping.</summary>
     public static readonly TimeSpan SilenceMargin = TimeSpan.FromMinutes(1);
@@ -188,6 +188,7 @@ public sealed class CopyCensus(
                 IsLeaving = query.Leaving.Contains(peer),
                 IsClosed = consensus.State.Jobs.IsClosed(peer, timeProvider),
                 IsTrusted = _trust.CountsCopiesOf(peer),
+                HasNewSample = misses.IsSuspect(peer) ? pin => passed.Contains(peer, pin, TimeSpan.MaxValue) : null,
                 IsCandidate = memberSet.Contains(peer) && latest.Has(peer) && _trust.MayReceive(peer),
                 Region = latest.GetRegion(peer),
             }),

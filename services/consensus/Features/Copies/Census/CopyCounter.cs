@@ -1,5 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Pinset.Records;
+using Ipld;
 using Libp2p;
 
 namespace Cluster.Consensus.Census;
@@ -7,6 +8,8 @@ namespace Cluster.Consensus.Census;
 /// <summary>Counts the copies of one pin after the other, without I/O and without allocating. Not thread-safe.</summary>
 public sealed class CopyCounter
 {
+    private const string NotSampled = "it has missed a block, and this copy has not passed a sample since";
+
     private static readonly CopyState[] States = Enum.GetValues<CopyState>()[1..];
     private static readonly PinHealth[] Healths = Enum.GetValues<PinHealth>()[1..];
 
@@ -68,7 +71,7 @@ public sealed class CopyCounter
     {
         MarkAllocations(pin);
         var mayBeRetained = ReadCopies(pin, isCovered);
-        var good = CountDaemons(static holder => holder.State is CopyState.Good or CopyState.Retained);
+        var good = CountDaemons(static holder => holder.State.IsReportedWhole());
         var reliable = CountDaemons(static holder => holder.IsReliable);
         var needed = Math.Max(1, pin.Replication.IsAllPeers ? _memberDaemons : pin.Replication.Minimum);
         var health = GetHealth(pin, good, needed, rule);
@@ -115,7 +118,7 @@ public sealed class CopyCounter
         {
             IsReliable = holder.IsReliable,
             IsLegacy = holder.Report.Presence == PeerPresence.Legacy,
-            Error = holder.Report.Current?.Error ?? holder.Report.Error,
+            Error = holder.AwaitsSample ? NotSampled : holder.Report.Current?.Error ?? holder.Report.Error,
             LacksSpace = holder.Report.Current is { State: CopyState.Failed } failed
                 && (failed.HasLacksSpace ? failed.LacksSpace : OlderPeerErrors.RecognizeStatus(failed.Error) == ErrorCause.DiskFull),
             Since = ToTime(holder.Report.Current?.Since),
@@ -166,6 +169,10 @@ public sealed class CopyCounter
         {
             var report = holder.Report;
             holder.State = report.GetState(holder.IsAllocated, isCovered is null || isCovered(report.Peer), pin.MaxDepth == 0);
+            holder.AwaitsSample = holder.State.IsReportedWhole()
+                && report.HasNewSample?.Invoke(new() { Cid = Cid.FromBytes(pin.Cid), MaxDepth = pin.MaxDepth }) == false;
+            if (holder.AwaitsSample)
+                holder.State = CopyState.Unknown;
             holder.HasOnlyRoot = report.Current is { Direct: true } && pin.MaxDepth != 0;
             if (holder.State == CopyState.Unspecified)
             {
@@ -251,6 +258,8 @@ public sealed class CopyCounter
         public CopyState State { get; set; }
 
         public bool IsReliable { get; set; }
+
+        public bool AwaitsSample { get; set; }
 
         /// <summary>Whether it reports a direct pin of what is now recursive, whose size is not that of the content.</summary>
         public bool HasOnlyRoot { get; set; }

@@ -28,6 +28,9 @@ public sealed class PeerReport(PeerId peer)
     /// <summary>Whether the peer is believed when it claims a copy.</summary>
     public bool IsTrusted { get; init; } = true;
 
+    /// <summary>For a follower that has missed a block, tells whether a copy has passed a sample since. Null for other peers.</summary>
+    public Func<Pin, bool>? HasNewSample { get; init; }
+
     /// <summary>Whether new copies can be allocated to the peer.</summary>
     public bool IsCandidate { get; init; }
 
@@ -80,7 +83,7 @@ public sealed class PeerReport(PeerId peer)
     public void Fail(PeerPresence presence, string error) => (Presence, Error, _page, _isComplete) = (presence, error, [], true);
 
     /// <summary>Returns whether the present page lists a copy that is good for a pin. The cursor does not move.</summary>
-    public bool ListsGoodCopy(Pin pin) => Array.Exists(_page, copy => copy.State is CopyState.Good or CopyState.Retained
+    public bool ListsGoodCopy(Pin pin) => Array.Exists(_page, copy => copy.State.IsReportedWhole()
         && (!copy.Direct || pin.MaxDepth == 0) && copy.Cid.Span.SequenceEqual(pin.Cid.Bytes));
 
     /// <summary>Moves forward to a CID. Returns false if only the next page can tell whether the report has it.</summary>
@@ -106,7 +109,7 @@ public sealed class PeerReport(PeerId peer)
     internal CopyState GetState(bool isAllocated, bool isCovered, bool isDirect)
     {
         var reported = Current is null ? CopyState.Unspecified : Current.State;
-        var isHeld = reported is CopyState.Good or CopyState.Retained;
+        var isHeld = reported.IsReportedWhole();
         if (isHeld && Current!.Direct && !isDirect)
             return isAllocated ? CopyState.Waiting : CopyState.Unspecified;
         if (!isAllocated)

@@ -15,8 +15,9 @@ public readonly record struct CopyEvidence(CopyState State)
 }
 
 /// <summary>
-/// The rule for "this copy can be relied on", which a drain, <c>ok-to-stop</c>, the removal of a peer, a release and a repair all use
-/// before they give up another copy. What is unknown is never relied on.
+/// The rule for "this copy can be relied on", which a drain, <c>ok-to-stop</c>, the removal of a peer, a release, a repair, the
+/// lowering of a factor and the end of a replaced version all use before they give something up. What is unknown is never relied on.
+/// <see cref="CopyQuestions"/> has the weaker questions.
 /// </summary>
 /// <remarks>
 /// The rule judges what a holder reports, and a block can rot without the holder noticing. So a caller that lets bytes go also has the

@@ -42,6 +42,9 @@ public sealed class FollowerSampler(
     /// <summary>Is set when a follower has missed a block.</summary>
     public Signal Missed { get; } = new();
 
+    /// <summary>Is set when copies are due that should not wait for the next regular round.</summary>
+    public Signal RoundRequested { get; } = new();
+
     /// <summary>Returns whether the local peer samples the copies of a peer. No peer would report to a follower.</summary>
     public bool Covers(PeerId peer) => !options.FollowerMode && peer != calls.LocalPeer && !consensus.IsTrusted(peer);
 
@@ -107,7 +110,10 @@ public sealed class FollowerSampler(
         else if (claimed is [_] && reply == Reply.Withheld)
             misses.OnDenied(miss);
         if (wasFailing && !misses.IsFailing(miss.Follower))
+        {
             SamplingLog.Recovered(logger, miss.Follower);
+            RoundRequested.Set();
+        }
     }
 
     private Pin? FindAllocated(SampleMiss miss) =>
@@ -120,14 +126,23 @@ public sealed class FollowerSampler(
         if (await ListClaimedAsync(miss.Follower, [pin], cancellationToken) is not [_] || FindAllocated(miss)?.MaxDepth != pin.MaxDepth)
             return;
         SamplingLog.Failed(logger, miss.Follower, miss.Pin, miss.Block);
-        misses.OnDenied(miss);
         passed.Forget(miss.Follower);
+        var failures = misses.OnFailed(miss);
         Missed.Set();
 
         // An honest follower then finds the damage and heals it. The reader does not report a block that was merely unreadable.
-        var scrub = new V1.ScrubRequest { Cid = miss.Pin.ToByteString(), Start = true };
-        if ((await calls.CallAsync(miss.Follower, ScrubHandler.Method, scrub, cancellationToken)).Error is { } error)
-            SamplingLog.NotSampled(logger, miss.Follower, error.Message);
+        await StartScrubAsync(miss.Follower, miss.Pin, cancellationToken);
+
+        // A second failure suggests a lost disk, whose copies the samples would find only one at a time.
+        if (failures == 2)
+            await StartScrubAsync(miss.Follower, pin: default, cancellationToken);
+    }
+
+    private async Task StartScrubAsync(PeerId follower, Cid pin, CancellationToken cancellationToken)
+    {
+        var scrub = new V1.ScrubRequest { Cid = pin.ToByteString(), Start = true };
+        if ((await calls.CallAsync(follower, ScrubHandler.Method, scrub, cancellationToken)).Error is { } error)
+            SamplingLog.NotSampled(logger, follower, error.Message);
     }
 
     /// <summary>Reads a block from this follower alone. Repeated silence counts as a miss, or a follower could evade samples.</summary>

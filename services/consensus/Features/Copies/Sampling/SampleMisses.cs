@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Ipld;
 using Libp2p;
 
@@ -9,7 +10,8 @@ public readonly record struct SampleMiss(PeerId Follower, Cid Pin, Cid Block);
 /// <summary>Remembers the blocks that followers owe, and decides from them which followers fail. Does no I/O. Thread-safe.</summary>
 /// <remarks>
 /// A block can rot on an honest follower too. Such a follower reports the damage once it has hashed the copy, and then only that copy is
-/// lost to the count. The miss is kept until the block arrives, so that the follower cannot simply call the copy good again.
+/// taken for damaged. The miss is kept until the block arrives, so that the follower cannot simply call the copy good again.
+/// The follower may also have lost everything, so it stays a suspect until all its other copies have been sampled anew.
 /// </remarks>
 public sealed class SampleMisses(TimeProvider timeProvider)
 {
@@ -21,12 +23,29 @@ public sealed class SampleMisses(TimeProvider timeProvider)
 
     private readonly Lock _lock = new();
     private readonly Dictionary<SampleMiss, (long DeniedAt, bool IsAdmitted)> _misses = [];
+    private readonly ConcurrentDictionary<PeerId, long> _suspects = new();
 
     // Every allocation reads this, so it is replaced as a whole and needs no lock.
     private volatile Dictionary<PeerId, SampleMiss> _failing = [];
 
     /// <summary>Returns whether a follower's copies must not count.</summary>
     public bool IsFailing(PeerId peer) => _failing.ContainsKey(peer);
+
+    /// <summary>Returns whether each copy of a follower counts only with a sample that is newer than its last miss.</summary>
+    public bool IsSuspect(PeerId peer) => _suspects.ContainsKey(peer);
+
+    /// <summary>Returns the number of samples that a follower has failed since it became a suspect.</summary>
+    public long CountFailures(PeerId peer) => _suspects.GetValueOrDefault(peer);
+
+    /// <summary>Notes that a copy has failed its sample. Returns the new result of <see cref="CountFailures"/>.</summary>
+    public long OnFailed(SampleMiss miss)
+    {
+        OnDenied(miss);
+        return _suspects.AddOrUpdate(miss.Follower, 1, static (_, failures) => failures + 1);
+    }
+
+    /// <summary>Ends the suspicion after a round that left out no copy, unless a sample has failed since that round began.</summary>
+    public void OnAllSampled(PeerId peer, long failuresAtStart) => _suspects.TryRemove(new(peer, failuresAtStart));
 
     /// <summary>Returns the reason why a follower's copies do not count; null if they do.</summary>
     public string? FindFailure(PeerId peer) => _failing.TryGetValue(peer, out var miss)

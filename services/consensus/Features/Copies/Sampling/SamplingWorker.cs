@@ -27,7 +27,6 @@ internal sealed class SamplingWorker(
     /// <summary>A follower that has used up this time in a page is left to the next round, or it would hold up the others.</summary>
     private static readonly TimeSpan MaxTimePerPage = TimeSpan.FromMinutes(5);
 
-    private readonly Signal _requested = new();
     private Progress[] _round = [];
     private Cid _after;
     private bool _isLastPage;
@@ -46,7 +45,7 @@ internal sealed class SamplingWorker(
             passed.Forget(peer, pin);
         else
             passed.Forget(peer);
-        _requested.Set();
+        sampler.RoundRequested.Set();
     }
 
     public async Task<Pace> StepAsync(CancellationToken cancellationToken)
@@ -59,19 +58,23 @@ internal sealed class SamplingWorker(
             return Pace.After(TimeSpan.FromSeconds(bytes.Sum() / _bytesPerSecond));
         }
 
+        foreach (var progress in _round)
+            progress.HasGaps |= progress.IsSkipped || progress.Due.Count > 0;
         if (!_isLastPage)
             return Pace.After(ReadPage() * PauseFactor);
+        foreach (var progress in _round.Where(static each => !each.HasGaps))
+            misses.OnAllSampled(progress.Follower, progress.FailuresAtStart);
         passed.Counts = _round.ToDictionary(static each => each.Follower, static each => each.Passed);
         _round = [];
         return Pace.IdleFor(options.StateSyncInterval);
     }
 
-    public Task WaitAsync(CancellationToken cancellationToken) => _requested.WaitAsync(cancellationToken);
+    public Task WaitAsync(CancellationToken cancellationToken) => sampler.RoundRequested.WaitAsync(cancellationToken);
 
     private async Task<bool> TryBeginRoundAsync(CancellationToken cancellationToken)
     {
         var members = await consensus.PeersAsync(cancellationToken);
-        _round = [.. members.Where(sampler.Covers).Select(static peer => new Progress(peer))];
+        _round = [.. members.Where(sampler.Covers).Select(peer => new Progress(peer) { FailuresAtStart = misses.CountFailures(peer) })];
         (_after, _isLastPage) = (default, false);
 
         // Every trusted peer takes its own samples, and together they keep to the rate of one scrub.
@@ -126,6 +129,7 @@ internal sealed class SamplingWorker(
         var paths = isSpotCheck ? 1 : FollowerSampler.Paths;
         var (hasPassed, bytes) = await sampler.SampleAsync(progress.Follower, pin, paths, cancellationToken);
         progress.Passed += (hasPassed == true ? 1 : 0) - (isSpotCheck ? 1 : 0);
+        progress.HasGaps |= hasPassed == false;
         progress.TimeInPage += timeProvider.GetElapsedTime(start);
         progress.IsSkipped = progress.TimeInPage > MaxTimePerPage;
         return Math.Max(bytes, MinBytesPerCopy);
@@ -145,6 +149,11 @@ internal sealed class SamplingWorker(
 
         /// <summary>Whether it is silent or too slow, and gets no further sample in this round.</summary>
         public bool IsSkipped { get; set; }
+
+        /// <summary>Whether a copy that was due in this round has not passed.</summary>
+        public bool HasGaps { get; set; }
+
+        public long FailuresAtStart { get; init; }
 
         public long Passed { get; set; }
 

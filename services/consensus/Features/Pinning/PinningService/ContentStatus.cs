@@ -17,7 +17,7 @@ internal static class ContentStatus
 
     /// <summary>
     /// Returns the state of a pin from the statuses of its holders. It is pinned with its minimum, or for factor -1 with the trusted peers, however slow
-    /// the others are.
+    /// the others are. This only shows progress, so it takes each holder's word, and nothing may be given up because of it.
     /// </summary>
     internal static V1.PinningState Combine(Pin pin, IEnumerable<(TrackerStatus Status, bool IsTrusted)> holders)
     {

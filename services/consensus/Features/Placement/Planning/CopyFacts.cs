@@ -25,7 +25,8 @@ internal static class CopyFacts
     public static long GetFetchedBytes(this PinCensus pin) =>
         (long)Math.Min(MaxSize, pin.Copies.Where(IsPending).Select(static copy => copy.FetchedBytes).DefaultIfEmpty().Min());
 
-    public static bool IsGood(this PeerCopy copy) => copy.State is CopyState.Good or CopyState.Retained;
+    /// <inheritdoc cref="CopyQuestions.IsReportedWhole"/>
+    public static bool IsGood(this PeerCopy copy) => copy.State.IsReportedWhole();
 
     public static bool IsPending(this PeerCopy copy) => copy.State is CopyState.Waiting or CopyState.Unknown;
 

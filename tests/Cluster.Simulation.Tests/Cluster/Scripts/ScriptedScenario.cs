@@ -1,0 +1,208 @@
+using System.Text;
+using Cluster.Consensus;
+using Cluster.Consensus.Census;
+using Cluster.Consensus.Copies;
+using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Replication;
+using Cluster.Contracts;
+using Cluster.Hosting;
+using Cluster.Model;
+using Cluster.Model.PinningService;
+using Cluster.Pinset.Transfer;
+using Cluster.Storage;
+using Google.Protobuf;
+using Grpc.Core;
+using Api = Cluster.Contracts.Api.V1;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>Plays one <see cref="Script"/> on three trusted peers. All calls go through the first.</summary>
+internal sealed class ScriptedScenario(SimCluster cluster)
+{
+    private static readonly V1.Caller Bob = new() { User = "bob", Role = V1.Role.Pin };
+
+    private PeerProcess Peer => cluster.Machines[0].Process!;
+
+    private Machine Follower => cluster.Machines[^1];
+
+    private Content Subject => cluster.Contents[0];
+
+    private Pin? Recorded => Peer.Consensus.State.Find(Subject.Root.Cid);
+
+    public static ClusterSettings CreateSettings(Script script) =>
+        new(Peers: 3, Regions: 1, new() { DisableRepinning = true, StateSyncInterval = TimeSpan.FromSeconds(15) }, new(), new())
+        {
+            Followers = script is Script.LoweringDropsLyingFollower or Script.FollowerLosesAllBlocks ? 1 : 0,
+        };
+
+    /// <summary>Runs the script on the only thread of the pool. A violation is left in <see cref="SimCluster.Failure"/>.</summary>
+    public async Task RunAsync(Script script)
+    {
+        cluster.Scheduler.SeedSharedRandom();
+        var play = PlayAsync(script);
+        await cluster.Scheduler.RunUntilAsync(() => play.IsCompleted || cluster.Failure is not null);
+        if (!play.IsCompletedSuccessfully)
+            cluster.Fail($"the script has not ended: {play.Exception?.InnerException}");
+        cluster.Machines.ForEach(machine => machine.KillPeer());
+        await Scheduler.DrainAsync();
+    }
+
+    private static PinOptions Copies(int count) => new() { Replication = new(count, count) };
+
+    private async Task PlayAsync(Script script)
+    {
+        foreach (var machine in cluster.Machines)
+        {
+            machine.SetIpfs(true);
+            machine.StartPeer();
+        }
+
+        await PassAsync(10);
+        await new Api.UserService.UserServiceClient(Peer.Channel).CreateUserAsync(new() { Name = Bob.User });
+        await (script switch
+        {
+            Script.RestoreOutlastsWeakerPin => RestoreWhileUnpinningAsync(PinType.Data, PinDepth.Recursive),
+            Script.RestoreOutlastsWeakerShard => RestoreWhileUnpinningAsync(PinType.Shard, depth: 1),
+            Script.AddIsOutranked => AddBelowHigherWriteAsync(),
+            Script.BackupHasBaseOfUpload => RestoreBaseAsync(),
+            Script.LoweringDropsLyingFollower => LowerBesideLiarAsync(),
+            Script.FollowerLosesAllBlocks => LoseAllBlocksAsync(),
+            _ => throw new ArgumentOutOfRangeException(nameof(script)),
+        });
+    }
+
+    /// <summary>The restore is planned for a pin with one copy. That is unpinned, so the saved pin with two is committed.</summary>
+    private async Task RestoreWhileUnpinningAsync(PinType type, int depth)
+    {
+        var holder = cluster.Machines[1];
+        await PutAsync(CreatePin(Subject, holder, cluster.Machines[2]) with { Type = type, MaxDepth = depth });
+        var saved = Save();
+        await PutAsync(CreatePin(Subject, holder) with { Type = type, MaxDepth = depth });
+        await PassAsync(15);
+
+        holder.IsSlow = true;
+        var restore = new SimGateway(Peer, caller: null).RestoreAsync(saved);
+        await UntilAsync(() => holder.Repo.Has(Subject.Leaf));
+        await Peer.Consensus.CommitAsync([StateOperation.Remove(Subject.Root.Cid)], default);
+        holder.IsSlow = false;
+
+        Assert.Equal(Api.RestoreOutcome.Restored, (await restore).Outcome);
+        Assert.Equal(2, cluster.Machines.Count(machine => Recorded!.IsAllocatedTo(machine.Id) && machine.Repo.Secures(Subject)));
+    }
+
+    /// <summary>A peer that is catching up shows a higher write instead of its own, and that write names a dead holder.</summary>
+    private async Task AddBelowHigherWriteAsync()
+    {
+        var dead = cluster.Machines[2];
+        dead.KillPeer();
+        await PassAsync(60);
+        var gateway = new SimGateway(Peer, Bob) { Committed = _ => ShowHigherWrite() };
+
+        var error = await Assert.ThrowsAsync<RpcException>(() => gateway.AddAsync(new() { Options = Copies(2) }, Subject, Subject.Blocks));
+        Assert.StartsWith("stored 1 of 2 copies", error.Status.Detail);
+
+        void ShowHigherWrite()
+        {
+            using var transaction = Peer.Consensus.State.Begin();
+            transaction.Put(CreatePin(Subject, dead, Peer.Machine));
+            transaction.Commit(Durability.Buffered);
+        }
+    }
+
+    /// <summary>A backup is taken while only a running upload keeps its base, and is restored after the root was unpinned.</summary>
+    private async Task RestoreBaseAsync()
+    {
+        var (pins, next) = (Peer.Get<PinOperations>(), cluster.Contents[1]);
+        await new SimGateway(Peer, Bob).AddAsync(new() { Options = Copies(2) }, Subject, Subject.Blocks);
+        var delta = new V1.CommitDeltaRequest { Pin = CreatePin(next, Peer.Machine).ToMessage(), Base = Subject.Cid, Upload = "key" };
+        await new V1.DeltaService.DeltaServiceClient(Peer.Channel).CommitDeltaAsync(delta, [CallerHeader.Create(Bob)]);
+        await pins.UnpinAsync(PinScope.FromCaller(Bob), Subject.Root.Cid, default);
+        var saved = Save();
+        await new Api.UploadService.UploadServiceClient(Peer.Channel).DiscardPiecesAsync(new(), [CallerHeader.Create(Bob)]);
+        await pins.UnpinAsync(PinScope.All, next.Root.Cid, default);
+        await UntilAsync(() => Recorded is null);
+
+        await new SimGateway(Peer, caller: null).RestoreAsync(saved);
+        await PassAsync(60);
+        Assert.Null(Recorded);
+
+        // A peer that has missed an announcement deletes only after the next periodic broadcast.
+        await UntilAsync(() => !cluster.Machines.Exists(machine => machine.Repo.Pins.Contains(Subject)));
+    }
+
+    /// <summary>The only copy was on a follower that has failed its sample. A lower factor must not make the pin look new.</summary>
+    private async Task LowerBesideLiarAsync()
+    {
+        await StoreOnFollowerAsync([Subject]);
+        Follower.IsLying = true;
+        await DeleteLeavesAsync();
+        await PutAsync(CreatePin(Subject, Follower, cluster.Machines[1], cluster.Machines[2]));
+        await Peer.Get<PinOperations>().PinAsync(PinScope.All, Pin.WithOptions(Subject.Root.Cid, Copies(1)), default);
+        await PassAsync(1);
+
+        var counted = await Peer.Get<ICopyCensus>().CountAsync([Subject.Root.Cid], default);
+        Assert.Equal(V1.PinHealth.Unavailable, counted[Subject.Root.Cid].Count.Health);
+    }
+
+    /// <summary>An honest follower admits the copy that has failed its sample. That must not make its other copies count.</summary>
+    private async Task LoseAllBlocksAsync()
+    {
+        await StoreOnFollowerAsync(cluster.Contents);
+        await DeleteLeavesAsync();
+        for (var seconds = 0; seconds < 60; seconds++)
+        {
+            var summary = await Peer.Get<ICopyCensus>().TakeAsync(new(), null, default);
+            Assert.Equal(cluster.Contents.Count, summary.Pins[V1.PinHealth.Unavailable]);
+            await PassAsync(1);
+        }
+
+        var counted = await Peer.Get<ICopyCensus>().CountAsync(cluster.Contents.Select(content => content.Root.Cid), default);
+        Assert.All(counted.Values, pin => Assert.Equal(V1.CopyState.Damaged, pin.Copies.Single().State));
+    }
+
+    private async Task StoreOnFollowerAsync(IReadOnlyList<Content> contents)
+    {
+        foreach (var content in contents)
+        {
+            Array.ForEach(content.Blocks, Follower.Repo.Put);
+            await PutAsync(CreatePin(content, Follower));
+        }
+
+        await UntilAsync(() => Peer.Get<PassedSamples>().Counts.GetValueOrDefault(Follower.Id) == contents.Count);
+    }
+
+    private Task DeleteLeavesAsync()
+    {
+        Follower.Repo.DeleteLeaves();
+        return UntilAsync(() => Peer.Get<SampleMisses>().IsFailing(Follower.Id));
+    }
+
+    /// <summary>Returns the pin and the requests of the subject as a backup has them, with its blocks.</summary>
+    private Api.RestoreContentRequest Save()
+    {
+        using var snapshot = Peer.Consensus.State.CreateSnapshot();
+        var lines = Encoding.UTF8.GetString([.. BackupLines.Write(snapshot).SelectMany(part => part.ToArray())])
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(line => IsSubject(BackupLines.Read(Encoding.UTF8.GetBytes(line))[0]));
+        var blocks = Subject.Blocks.Select(block => new Api.RestoredBlock { Cid = block.Cid.ToByteString(), Data = block.Bytes });
+        return new() { Lines = ByteString.CopyFromUtf8(string.Join('\n', lines)), Blocks = { blocks } };
+
+        bool IsSubject(Pin entry) => (PinningRequest.TryFromPin(entry, out var request) ? request!.Cid : entry.Cid) == Subject.Root.Cid;
+    }
+
+    private Pin CreatePin(Content content, params Machine[] holders) => Pin.WithOptions(content.Root.Cid, Copies(holders.Length)) with
+    {
+        Allocations = [.. holders.Select(holder => holder.Id)],
+        Timestamp = GoTime.Now(Peer.Clock),
+    };
+
+    private async Task PutAsync(Pin pin) => await Peer.Consensus.CommitAsync([StateOperation.Put(pin)], default);
+
+    private Task PassAsync(double seconds) => cluster.Scheduler.DelayAsync(TimeSpan.FromSeconds(seconds));
+
+    private async Task UntilAsync(Func<bool> holds)
+    {
+        for (var end = cluster.Scheduler.Now + TimeSpan.FromMinutes(2); !holds(); await PassAsync(0.02))
+            Assert.True(cluster.Scheduler.Now < end, "the script has waited for two minutes");
+    }
+}
