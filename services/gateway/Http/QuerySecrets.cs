@@ -14,24 +14,25 @@ internal static partial class QuerySecrets
     // Of signed links. Their tokens are far longer than the names of the pages that a site may have under this path.
     private const string LinksPath = "/link/";
 
+    // A mistyped link gets an error, but its token is still valid. Every token is this long, and its first field makes it begin with C.
+    private const string StrayToken = @"(?<name>[/\\]|%5[Cc])C[A-Za-z0-9_-]{200,}";
+
     /// <summary>Returns a request target without the values of its credentials, however their names are escaped.</summary>
     public static string Remove(string target)
     {
         var plain = target.Contains('%') ? Escapes().Replace(target, Unescape) : target;
-        var mayHaveSecret = plain.Contains(Name, StringComparison.Ordinal) || plain.Contains(LinkName, StringComparison.Ordinal)
-            || plain.Contains(LinksPath, StringComparison.OrdinalIgnoreCase);
-        return mayHaveSecret && Values().IsMatch(plain) ? Values().Replace(plain, "${name}***") : target;
+        return Values().IsMatch(plain) ? Values().Replace(plain, "${name}***") : target;
     }
 
     // Other characters stay escaped, because they could end a value early or forge a line of the log.
     private static string Unescape(Match escape) =>
-        (char)Convert.FromHexString(escape.ValueSpan[1..])[0] is var c && (char.IsAsciiLetter(c) || c is '-' or '/')
+        (char)Convert.FromHexString(escape.ValueSpan[1..])[0] is var c && (char.IsAsciiLetter(c) || c is '-' or '/' or '.')
             ? c.ToString()
             : escape.Value;
 
     [GeneratedRegex("%[0-9A-Fa-f]{2}")]
     private static partial Regex Escapes();
 
-    [GeneratedRegex($"(?<name>[?&](?:{Name}|{LinkName}))[^&]*|(?<name>(?i:{LinksPath})[./]*)[^./?][^/?]{{99,}}")]
+    [GeneratedRegex($"(?<name>[?&](?:{Name}|{LinkName}))[^&]*|(?<name>(?i:{LinksPath})[./]*)[^./?][^/?]{{99,}}|{StrayToken}")]
     private static partial Regex Values();
 }

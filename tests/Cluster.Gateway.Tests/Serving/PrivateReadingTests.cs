@@ -172,6 +172,31 @@ public sealed class PrivateReadingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_zip_file_has_no_character_that_windows_forbids_in_a_name()
+    {
+        _pin = _content.AddSite("why?=1", "why*=2", ".. /a\nb.=3");
+        AddLink("all", "", "alice");
+        _content.Readers.Links["all"].Name = "Offer: \"ACME\" Inc.";
+
+        using var response = await _content.GetAsync("/link/all/?format=zip");
+        await using var archive = new ZipArchive(new MemoryStream(await response.Content.ReadAsByteArrayAsync()));
+
+        string[] expected = ["", "..%20/", "..%20/a%0Ab%2E", "why%2A", "why%3F"];
+        Assert.Equal(
+            expected.Select(name => "Offer_ _ACME_ Inc_/" + name),
+            archive.Entries.Select(entry => entry.FullName).Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_listing_marks_a_folder_that_follows_hundreds_of_files()
+    {
+        _pin = _content.AddSite([.. Enumerable.Range(0, 300).Select(i => $"file{i}={i}"), "last/a=1"]);
+        AddLink("all", "", "alice");
+
+        Assert.Contains("<a href=\"./last/\">last/</a>", await _content.ReadAsync("/link/all/"));
+    }
+
+    [Fact]
     public async Task A_zip_file_breaks_off_at_a_denied_file()
     {
         _content.Serving.Denied.Add(_content.Stored.Paths["out/a.html"]);
@@ -185,6 +210,10 @@ public sealed class PrivateReadingTests : IAsyncLifetime
     [InlineData("/link/TOKEN/a.pdf?download=true", "/link/***/a.pdf?download=true")]
     [InlineData("/%6cink/TOKEN/%0a%22", "/link/***/%0a%22")]
     [InlineData("/%2Flin%6B%2f//TOKEN%2Fa", "//link///***/a")]
+    [InlineData("/link/%2e/TOKEN/", "/link/./***/")]
+    [InlineData("/link/x/../CTOKEN/", "/link/x/../***/")]
+    [InlineData("/link%5cCTOKEN", "/link%5c***")]
+    [InlineData("/CTOKEN/a", "/***/a")]
     [InlineData("/LINK/./TOKEN/%zz", "/LINK/./***/%zz")]
     [InlineData("/a?%73ecret=a%26TOKEN&api%2Dauth=b", "/a?secret=***&api-auth=***")]
     [InlineData("/link/%61bout", "/link/%61bout")]

@@ -9,14 +9,16 @@ using Microsoft.Net.Http.Headers;
 namespace Cluster.Gateway.Content.Responses;
 
 /// <summary>Sends the page that lists a directory without an index page. A large one is streamed. Thread-safe.</summary>
-internal sealed class ListingResponder(DagWalks walks, RouteResolver routes, Takedowns takedowns)
+internal sealed class ListingResponder(DagWalks walks, RouteResolver routes, Takedowns takedowns, TimeProvider timeProvider)
 {
     // Unlike a file, the page may change with a release.
     private const string Caching = "public, max-age=604800, stale-while-revalidate=2678400";
 
-    // A directory does not say which of its entries are folders. Finding that out takes a read for each, so their number is limited.
-    private const int MaxExaminedEntries = 256;
     private const int ConcurrentReads = 8;
+
+    // A directory does not say which of its entries are folders. Finding that out takes a read for each, which must not hold up the
+    // page for long. A folder that is listed after this time looks like a file, but still opens.
+    private static readonly TimeSpan MaxExaminingTime = TimeSpan.FromSeconds(10);
 
     public async Task SendAsync(Download download, SiteEntry directory, string roots)
     {
@@ -41,11 +43,10 @@ internal sealed class ListingResponder(DagWalks walks, RouteResolver routes, Tak
         await WriteAsync(ListingPage.FormatTop(download.Request));
         await walks.RunAsync(download, directory.Cid, false, takedowns.CreateArchiveCheck(download), async reader =>
         {
-            var reads = 0;
+            var start = timeProvider.GetTimestamp();
             await foreach (var entries in reader.ListAsync(directory.Node!, context.Aborted).Chunk(ConcurrentReads))
             {
-                var examines = download.Request.Link is not null && reads < MaxExaminedEntries;
-                reads += entries.Count(NeedsRead);
+                var examines = download.Request.Link is not null && timeProvider.GetElapsedTime(start) < MaxExaminingTime;
                 await WriteAsync(string.Concat(await Task.WhenAll(entries.Select(entry => FormatRowAsync(download, entry, examines)))));
             }
         });

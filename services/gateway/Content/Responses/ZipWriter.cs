@@ -1,10 +1,11 @@
 using System.IO.Compression;
+using System.Text.RegularExpressions;
 using Ipld;
 
 namespace Cluster.Gateway.Content.Responses;
 
 /// <summary>Streams a directory as a ZIP archive. It does not compress, because most large files are compressed already.</summary>
-internal static class ZipWriter
+internal static partial class ZipWriter
 {
     // An archive ends with an index of its entries, which stays in memory until then.
     private const int MaxIndexBytes = 64 << 20;
@@ -19,7 +20,10 @@ internal static class ZipWriter
     {
         var archive = await ZipArchive.CreateAsync(output, ZipArchiveMode.Create, leaveOpen: true, null, cancellationToken);
         var indexBytes = 0L;
-        if (await reader.VisitAsync(root, name, AddAsync, cancellationToken) is { } error)
+
+        // The top name is often the title of a pin, and should stay readable. The others are escaped, so that they stay distinct.
+        var topName = ForbiddenOnWindows().Replace(name, "_");
+        if (await reader.VisitAsync(root, topName, AddAsync, cancellationToken) is { } error)
             throw new ContentException(500, error);
 
         // This writes the index, with which an archive that has failed would look complete.
@@ -31,10 +35,10 @@ internal static class ZipWriter
             if (indexBytes > MaxIndexBytes || path.Length > ushort.MaxValue / IndexBytesPerCharacter)
                 throw new ContentException(501, "this folder has too many or too long names for a ZIP file: request it with ?format=tar");
 
-            // A symbolic link, and on Windows a backslash or a drive letter, could lead out of the unpacked folder.
+            // A symbolic link could lead out of the unpacked folder.
             if (!node.IsFile && !node.IsDirectory)
                 return;
-            var safePath = path.Replace("\\", "%5C", StringComparison.Ordinal).Replace(":", "%3A", StringComparison.Ordinal);
+            var safePath = ForbiddenOnWindows().Replace(path, static match => Uri.HexEscape(match.ValueSpan[0]));
             var entry = archive.CreateEntry(node.IsDirectory ? safePath + "/" : safePath, CompressionLevel.NoCompression);
             if (node.Fields.Mtime is ( >= MinUnixSeconds and <= uint.MaxValue and var seconds, _))
                 entry.LastWriteTime = DateTimeOffset.FromUnixTimeSeconds(seconds);
@@ -43,4 +47,8 @@ internal static class ZipWriter
                 await reader.WriteRangeAsync(node, 0, 0, content, cancellationToken);
         }
     }
+
+    // Windows cannot create such names, and a backslash or a drive letter could lead out of the unpacked folder there.
+    [GeneratedRegex("""[\x00-\x1f"*:<>?\\|]|[. ](?=/|\z)""")]
+    private static partial Regex ForbiddenOnWindows();
 }
