@@ -78,6 +78,15 @@ public sealed class CollectionPlannerTests
     }
 
     [Fact]
+    public void The_blocks_of_a_rejected_upload_are_collected_without_the_long_rest()
+    {
+        var waiting = Full with { HasWaitingUploads = true };
+        _planner.OnCollected(waiting, waiting, Minute, Minute);
+
+        Assert.True(_planner.IsCollectionDue(Full with { Unpins = 1 }, Minute * 2));
+    }
+
+    [Fact]
     public void A_waiting_upload_cuts_the_long_rest_after_a_futile_collection_short()
     {
         _planner.OnCollected(Full with { Size = 950 }, Full with { Size = 950 }, Minute, Minute);

@@ -62,7 +62,9 @@ public sealed class CollectionPlanner(TimeSpan interval)
         // Even a useful collection is followed by a rest of its own length, in which adds go on and other peers get their turn.
         var wasUseful = before.Size - after.Size >= after.MinGain;
         _minRestUntil = now + LimitRest(duration);
-        _restUntil = now + LimitRest(wasUseful ? duration : duration * FutileRestFactor);
+
+        // The blocks of a paused upload are pinned. If it is rejected now, the peer stays full until the next collection.
+        _restUntil = now + LimitRest(wasUseful || after.HasWaitingUploads ? duration : duration * FutileRestFactor);
     }
 
     /// <summary>Records a collection that has failed. No grace ends before one has succeeded.</summary>
