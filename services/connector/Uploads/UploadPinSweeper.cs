@@ -128,8 +128,12 @@ internal sealed class UploadPinSweeper(
     private async Task CheckAsync(IGrouping<Cid, UploadPin>[] roots, CancellationToken cancellationToken)
     {
         var ticket = uploads.Unsettled.BeginCheck(roots.Select(static root => root.Key));
-        var judged = roots.Select(root =>
-            new JudgeUploadsRequest.Types.Upload { Root = root.Key.ToByteString(), KeptSeconds = (ulong)root.Min(GetAge).TotalSeconds });
+        var judged = roots.Select(root => new JudgeUploadsRequest.Types.Upload
+        {
+            Root = root.Key.ToByteString(),
+            KeptSeconds = (ulong)root.Min(GetAge).TotalSeconds,
+            Failed = root.All(static entry => entry.IsAbandoned),
+        });
         var deletable = await pinset.JudgeAsync(new() { Uploads = { judged } }, cancellationToken);
         await ForEachAsync(
             roots.IntersectBy(deletable, static root => root.Key).SelectMany(static entries => entries),

@@ -91,7 +91,8 @@ public sealed class DeletionChecks(IPinIndex index, TrackerOptions settings, Ope
     /// <param name="before">The records when the check began.</param>
     /// <param name="findings">The results of the check.</param>
     public IReadOnlyList<Cid> JudgeUploads(
-        IReadOnlyDictionary<Cid, TimeSpan> keptFor, IReadOnlyDictionary<Cid, PinsetEntry> before, Findings findings)
+        IReadOnlyDictionary<Cid, TimeSpan> keptFor, IReadOnlyDictionary<Cid, PinsetEntry> before, Findings findings,
+        IReadOnlySet<Cid>? failed = null)
     {
         List<Cid> deletable = [];
         foreach (var (root, time) in keptFor)
@@ -109,6 +110,10 @@ public sealed class DeletionChecks(IPinIndex index, TrackerOptions settings, Ope
                     ? kind == SpareKind.Narrowed && row is { State: TrackedPinState.Pinned, Spare: null }
                     : row is null or { State: TrackedPinState.Remote, MayBePinned: false },
             };
+
+            // An add of a file that is sharded is rejected only at its commit. No peer could ever confirm the root that it leaves.
+            if (record is { Kind: PinsetEntryType.Meta } && row is { MayBePinned: false } && failed?.Contains(root) == true)
+                facts = facts with { Kind = SpareKind.Narrowed, MatchesPinset = true, Unconfirmed = null };
             if (settings.DeletionRule(facts) is null)
                 deletable.Add(root);
             else if (facts.IsNeededByUpdate)

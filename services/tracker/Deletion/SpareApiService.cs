@@ -32,9 +32,10 @@ public sealed class SpareApiService(PinTracker tracker, FindingsReader reader, T
         Cid[] roots = [.. keptFor.Keys];
         var before = await reader.ReadRecordsAsync(roots, deadline.Token);
         var moved = before.Values.Where(static record => record is { ShouldBePinnedHere: false, Kind: not PinsetEntryType.Meta });
-        var needsRound = roots.Any(root => before.GetValueOrDefault(root) is null or { MaxDepth: 0 });
+        var needsRound = roots.Any(root => before.GetValueOrDefault(root) is null or { MaxDepth: 0 } or { Kind: PinsetEntryType.Meta });
         var findings = await reader.AskPeersAsync(roots, [.. moved.Select(static record => record.Cid)], needsRound, deadline.Token);
-        var deletable = tracker.Apply((core, _) => core.Deletions.JudgeUploads(keptFor, before, findings)) ?? [];
+        var failed = request.Uploads.Where(static upload => upload.Failed).Select(static upload => upload.Root.ToCid()).ToHashSet();
+        var deletable = tracker.Apply((core, _) => core.Deletions.JudgeUploads(keptFor, before, findings, failed)) ?? [];
         return new() { Deletable = { deletable.Select(static root => root.ToByteString()) } };
     }
 
