@@ -56,6 +56,17 @@ public sealed class StopCheckTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_forgotten_peer_can_be_drained_while_a_member_waits_for_its_upload()
+    {
+        await Assert.ThrowsAsync<ClusterException>(StartAsync);
+        _peer.Copies.UnreportedUploads = [new() { Sender = Google.Protobuf.ByteString.CopyFrom(Id(7).Bytes) }];
+        await StartAsync();
+        Assert.Equal(Id(7), Assert.Single(_peer.Consensus.State.Jobs.All).Peer);
+
+        Task StartAsync() => _peer.Get<PlacementCommands>().StartAsync(ClusterJobType.Drain, Id(7), default);
+    }
+
+    [Fact]
     public async Task A_plan_of_a_drain_and_a_maintenance_have_nothing_hashed()
     {
         await PinAsync();

@@ -12,7 +12,7 @@ namespace Cluster.Consensus.Tests.Placement;
 /// <summary>The copies on all peers of a pinset. They are good unless a test says otherwise.</summary>
 internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICopyConfirmer
 {
-    public V1.MoveReport.Types.Item[]? UnreportedUploads { get; set; } = [];
+    public V1.BeginCheckResponse.Types.Upload[]? UnreportedUploads { get; set; } = [];
 
     /// <summary>The state of all copies of a peer.</summary>
     public ConcurrentDictionary<PeerId, CopyState> States { get; } = [];
@@ -91,7 +91,7 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
     public Task<V1.RepoStatResponse?> GetRepoStatAsync(PeerId peer, CancellationToken cancellationToken) =>
         Task.FromResult<V1.RepoStatResponse?>(new() { StorageMax = Room * Size });
 
-    public Task<V1.MoveReport.Types.Item[]?> FindUnreportedUploadsAsync(PeerId peer, CancellationToken cancellationToken) =>
+    public Task<V1.BeginCheckResponse.Types.Upload[]?> FindUnreportedUploadsAsync(PeerId peer, CancellationToken cancellationToken) =>
         Task.FromResult(UnreportedUploads);
 
     public void Link(PeerId peer) => Linked.Add(peer);

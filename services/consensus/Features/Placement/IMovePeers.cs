@@ -17,7 +17,7 @@ public interface IMovePeers
     Task<V1.RepoStatResponse?> GetRepoStatAsync(PeerId peer, CancellationToken cancellationToken);
 
     /// <inheritdoc cref="UnreportedUploads.FindAsync"/>
-    Task<V1.MoveReport.Types.Item[]?> FindUnreportedUploadsAsync(PeerId peer, CancellationToken cancellationToken);
+    Task<V1.BeginCheckResponse.Types.Upload[]?> FindUnreportedUploadsAsync(PeerId peer, CancellationToken cancellationToken);
 
     /// <summary>Has the local IPFS daemon connect to that of another peer, in the background.</summary>
     void Link(PeerId peer);

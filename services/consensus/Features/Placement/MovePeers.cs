@@ -48,7 +48,7 @@ public sealed class MovePeers(
     }
 
     /// <inheritdoc/>
-    public Task<V1.MoveReport.Types.Item[]?> FindUnreportedUploadsAsync(PeerId peer, CancellationToken cancellationToken) =>
+    public Task<V1.BeginCheckResponse.Types.Upload[]?> FindUnreportedUploadsAsync(PeerId peer, CancellationToken cancellationToken) =>
         uploads.FindAsync(peer, cancellationToken);
 
     /// <inheritdoc/>

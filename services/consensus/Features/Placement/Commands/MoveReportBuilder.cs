@@ -57,10 +57,15 @@ internal sealed class MoveReportBuilder(ICopyCensus census, bool isInForce)
     }
 
     /// <summary>Adds a copy that the pinset may not list.</summary>
-    public void AddBlocked(V1.MoveReport.Types.Item copy)
+    public void AddBlocked(V1.BeginCheckResponse.Types.Upload upload)
     {
         _report.Blocked++;
-        _report.Pins.Add(copy);
+        _report.Pins.Add(new V1.MoveReport.Types.Item
+        {
+            Cid = upload.Cid,
+            Stage = MoveStage.Blocked,
+            Obstacle = $"an upload through {upload.Sender.ToOptionalPeerId()} is not settled; start that peer, or drain it if it is gone",
+        });
     }
 
     /// <summary>Completes the report. A census of all pins has no sizes, so they are estimated from a sample.</summary>

@@ -12,7 +12,7 @@ namespace Cluster.Consensus.Placement;
 /// <summary>Checks and stores the jobs of operators. They work whatever <c>disable_repinning</c> says. Thread-safe.</summary>
 public sealed class PlacementCommands(
     IConsensus consensus, KnownMembers knownMembers, StopCheckFactory stopChecks, Reallocator reallocator, PlacementReader placement,
-    ClusterJobWriter jobWriter, ClusterOptions options, TimeProvider timeProvider)
+    ClusterJobWriter jobWriter, IMovePeers movePeers, ClusterOptions options, TimeProvider timeProvider)
 {
     private static readonly TimeSpan MaxMaintenance = TimeSpan.FromDays(365);
 
@@ -94,7 +94,12 @@ public sealed class PlacementCommands(
         var known = await knownMembers.GetQuorumAsync(cancellationToken);
         var members = known.Members.Union(await consensus.PeersAsync(cancellationToken));
         using var snapshot = consensus.State.CreateSnapshot();
-        if (!members.Concat(snapshot.GetAllocatedPeers()).Concat(consensus.State.Jobs.All.Select(static job => job.Peer)).Contains(peer))
+        if (members.Concat(snapshot.GetAllocatedPeers()).Concat(consensus.State.Jobs.All.Select(static job => job.Peer)).Contains(peer))
+            return;
+
+        // A silent peer is forgotten after a day, but only its drain ends the wait for its uploads.
+        var awaited = await Task.WhenAll(members.Select(member => movePeers.FindUnreportedUploadsAsync(member, cancellationToken)));
+        if (!awaited.SelectMany(static uploads => uploads ?? []).Any(upload => upload.Sender.Span.SequenceEqual(peer.Bytes)))
             throw Reject($"{peer} is neither a member nor allocated any pin; see \"peers ls\"");
     }
 }

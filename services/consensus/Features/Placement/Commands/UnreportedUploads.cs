@@ -1,5 +1,4 @@
 using Cluster.Consensus.PeerCalls;
-using Cluster.Contracts;
 using Grpc.Core;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
@@ -18,19 +17,13 @@ public sealed class UnreportedUploads(IPeerCalls calls, V1.Connector.ConnectorCl
         Timeout = TimeSpan.FromSeconds(5),
     };
 
-    /// <summary>Returns what the drain of a running peer waits for; null if it cannot tell now.</summary>
-    public async Task<V1.MoveReport.Types.Item[]?> FindAsync(PeerId peer, CancellationToken cancellationToken)
+    /// <summary>Returns one upload of each sender that a peer waits for; null if it cannot tell now.</summary>
+    public async Task<V1.BeginCheckResponse.Types.Upload[]?> FindAsync(PeerId peer, CancellationToken cancellationToken)
     {
         var result = await calls.CallAsync(peer, Method, new(), cancellationToken);
         if (!result.Succeeded)
             return result.Error.Kind is PeerFailure.Busy or PeerFailure.TimedOut ? null : [];
-        return [.. result.Value.Unsettled.Select(upload => new V1.MoveReport.Types.Item
-        {
-            Cid = upload.Cid,
-            Stage = MoveStage.Blocked,
-            From = { peer.ToByteString() },
-            Obstacle = $"an upload through {upload.Sender.ToOptionalPeerId()} is not settled; start that peer, or drain it if it is gone",
-        })];
+        return [.. result.Value.Unsettled];
     }
 
     public async Task<V1.BeginCheckResponse> HandleAsync(PeerId caller, V1.Empty request, CancellationToken cancellationToken)
