@@ -33,8 +33,12 @@ internal sealed class FollowerOracle(SimCluster cluster)
             return follower.HasLostBlocks ? null : $"does not count {follower}, which has never lost a block";
         }
 
-        if (follower.IsLying && good > 0)
-            return $"counts {good} copies on {follower}, which has none";
+
+        // A liar does have the copies that need no leaf: lists of shards and direct pins.
+        var real = cluster.AllContents.Count(content => follower.Repo.KeepsRoot(content)
+            && (!content.HasMoreThanRoot || cluster.Oracle.GetLedger(content).MayHaveBeenDirect));
+        if (follower.IsLying && (long)good > real)
+            return $"counts {good} copies on {follower}, which has {real}";
         if (counted.Sampled > 0)
             cluster.Count("followers that passed their samples");
         return counted.Sampled == good ? null : $"has sampled {counted.Sampled} of the {good} copies on {follower}";

@@ -87,5 +87,7 @@ internal sealed class ShardOracle(SimCluster cluster)
 
     private bool IsPinned(Content content) => cluster.Machines.Exists(machine => machine.Repo.Pins.Contains(content));
 
-    private bool IsStored(Content content) => cluster.Machines.Exists(machine => content.Blocks.All(machine.Repo.Has));
+    /// <summary>The copy of a follower that lies counts until it fails a sample.</summary>
+    private bool IsStored(Content content) => cluster.Machines.Exists(
+        machine => content.Blocks.All(machine.Repo.Has) || (machine.IsLying && machine.Repo.Pins.Contains(content)));
 }

@@ -299,7 +299,7 @@ internal sealed class ClusterScenario
             await _operators.CancelOrdersAsync();
             await _operators.ScrubAsync();
             if (_scheduler.Now > deadline - (MaxRecovery / 2))
-                await Task.WhenAll(_users.UnpinLeftoverShardsAsync(), DrainDeadSendersAsync());
+                await Task.WhenAll(_users.UnpinLeftoverShardsAsync(), _operators.DrainDestroyedAsync());
             if (_cluster.Settings.Cluster.DisableRepinning)
                 await _operators.RepairAsync();
         }
@@ -315,7 +315,7 @@ internal sealed class ClusterScenario
             {
                 // A drain whose operator was interrupted can leave too few peers for a pin to get its lower factor.
                 await _operators.CancelOrdersAsync();
-                await DrainDeadSendersAsync();
+                await _operators.DrainDestroyedAsync();
                 _cluster.Leap(LeapPastExpiries, isSuspension: _random.OneIn(4));
             }
 
@@ -329,9 +329,6 @@ internal sealed class ClusterScenario
         if (FindUnsettled() is var (content, reason))
             _cluster.Fail(reason, content);
     }
-
-    /// <summary>An upload whose sender is dead for good stays until that is drained.</summary>
-    private Task DrainDeadSendersAsync() => _operators.DrainDestroyedAsync();
 
     private (Content? Content, string Reason)? FindUnsettled()
     {

@@ -95,7 +95,7 @@ internal sealed class Operators(SimCluster cluster, Faults faults)
         cluster.Note("scrubs", $"all copies are scrubbed through {peer.Machine}");
     });
 
-    /// <summary>Drains the machines that were destroyed for good, which ends every wait for them.</summary>
+    /// <summary>Drains the machines that were destroyed for good, because their unsettled uploads stay until then.</summary>
     public Task DrainDestroyedAsync() => CallAsync("peers drain", async peer =>
     {
         foreach (var gone in cluster.TrustedPeers.Except(cluster.Machines.Select(machine => machine.Id)))
