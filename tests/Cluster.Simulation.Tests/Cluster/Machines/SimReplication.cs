@@ -35,6 +35,21 @@ internal sealed class SimReplication(PeerProcess process) : ICrdtNetwork, IState
         });
     }
 
+    public async Task<IReadOnlyList<byte[]>?> RequestHeadsAsync(CancellationToken cancellationToken)
+    {
+        List<byte[]> responses = [];
+        await Task.WhenAll(GetSources().Select(async peer =>
+        {
+            if (await TryReachAsync(peer, cancellationToken) is not { } other)
+                return;
+            var heads = other.Consensus.CurrentHeads();
+            responses.Add(heads.ToArray());
+            if (!heads.IsEmpty)
+                process.Consensus.HeadsAnnounced(peer, heads);
+        }));
+        return responses;
+    }
+
     public async Task<ReadOnlyMemory<byte>> FetchAsync(Cid block, PeerId? announcedBy, CancellationToken cancellationToken)
     {
         while (true)
