@@ -71,7 +71,7 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.CollectionsTrustPinList, "check 23")]
     [InlineData(BrokenFeature.SweepsUploadsByAge, "check")]
     [InlineData(BrokenFeature.SettlesWithoutSender, "check")]
-    [InlineData(BrokenFeature.ReleasesUnconfirmed, "check")]
+    [InlineData(BrokenFeature.ReleasesUnconfirmed, "last")]
     [InlineData(BrokenFeature.BelievesMarks, "assertion")]
     [InlineData(BrokenFeature.MakesNoRound, "check 22")]
     [InlineData(BrokenFeature.ChangesVoidNothing, "assertion")]

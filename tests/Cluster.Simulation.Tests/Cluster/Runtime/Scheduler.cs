@@ -52,12 +52,21 @@ internal sealed class Scheduler(Random random)
     /// <summary>Moves the clock without running events, as if all machines were suspended. Those that fall due run late.</summary>
     public void Skip(TimeSpan time) => (Now, Skipped) = (Now + time, Skipped + time);
 
-    /// <summary>Completes after a delay, whatever becomes of the simulated machines.</summary>
+    /// <summary>Completes after some running time, so that a leap does not end the other faults and steps.</summary>
     public Task DelayAsync(TimeSpan delay)
     {
         var elapsed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Schedule(delay, elapsed.SetResult);
+        var end = RunningTime + delay;
+        Schedule(delay, Wake);
         return elapsed.Task;
+
+        void Wake()
+        {
+            if (RunningTime < end)
+                Schedule(end - RunningTime, Wake);
+            else
+                elapsed.SetResult();
+        }
     }
 
     /// <summary>Completes when the thread pool has nothing left to do. The clock does not move.</summary>

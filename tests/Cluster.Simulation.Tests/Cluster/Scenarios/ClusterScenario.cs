@@ -131,10 +131,10 @@ internal sealed class ClusterScenario
         }
 
         if (_cluster.Has(RunFeature.LongFaults))
-            faults = [.. faults, _coincidences.AddAndKillSenderAsync];
+            Plan([_coincidences.AddAndKillSenderAsync], 120, CallsBegin, FaultsEnd);
         if (_cluster.Has(RunFeature.Races))
         {
-            faults = [.. faults, _coincidences.PartitionAndDisagreeAsync, _coincidences.PartitionAndDisagreeAsync];
+            Plan([_coincidences.PartitionAndDisagreeAsync], 80, CallsBegin + _random.Seconds(0, 15), FaultsEnd);
             Plan([_users.OverlapAsync, _users.UnpinAndAddAgainAsync], 12, CallsBegin, FaultsEnd);
         }
 

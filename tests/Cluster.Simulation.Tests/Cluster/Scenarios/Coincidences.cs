@@ -47,7 +47,9 @@ internal sealed class Coincidences(SimCluster cluster, Users users, Operators op
         while (await Task.WhenAny(absence, _scheduler.DelayAsync(TimeSpan.FromSeconds(6))) != absence)
             await operators.ScrubAsync();
         await absence;
-        await _scheduler.DelayAsync(_random.Seconds(18, 28));
+        await _scheduler.DelayAsync(_random.Seconds(0, 5));
+        await operators.CheckHealthAsync();
+        await _scheduler.DelayAsync(_random.Seconds(18, 24));
         await operators.StopIfSafeAsync(holders[1]);
     }
 }

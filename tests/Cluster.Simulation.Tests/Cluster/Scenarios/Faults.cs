@@ -117,7 +117,7 @@ internal sealed partial class Faults(SimCluster cluster)
         var hours = _random.Pick([2, 25, 60]);
         cluster.Count(hours < 24 ? "faults of hours" : "faults of days");
         cluster.Leap(TimeSpan.FromHours(hours));
-        await cluster.Scheduler.DelayAsync(_random.Seconds(5, 25));
+        await cluster.Scheduler.DelayAsync(_random.Seconds(8, 25));
     }
 
     private void ErasePeer(Machine machine)

@@ -27,10 +27,12 @@ internal sealed partial class Users
         await AddOneCopyAsync(content, through: null);
     }
 
-    /// <summary>Asks for a content on one side of a partition, and then unpins it on the other.</summary>
+    /// <summary>Asks for a content on one side of a partition, and then unpins it on the other, which has the copies.</summary>
     public async Task DisagreeAsync()
     {
-        var (content, side) = (PickContent(isUnused: false), _random.OneIn(4) ? 0 : 1);
+        var side = _random.OneIn(4) ? 0 : 1;
+        var content = _random.PickOrNull(cluster.Contents, each => _oracle.CountCopies(each) > 0
+            && !cluster.Machines.Exists(machine => machine.Side == side && machine.Repo.Keeps(each))) ?? PickContent(isUnused: false);
         var keeper = PickKeeper(content);
         await WishAsync(content, _random.PickOrNull(cluster.Members, machine => machine.Side == side)?.Process);
         await UnpinAsync(content, keeper, _random.PickOrNull(cluster.Members, machine => machine.Side != side)?.Process);
