@@ -33,6 +33,9 @@ internal enum RunFeature
     /// <summary>The peers have a minimum retention.</summary>
     Retention,
 
+    /// <summary>A disk with a rotten copy returns after another one has stood in for it.</summary>
+    ReturningDisk,
+
     /// <summary>
     /// The only actions are adds and partitions. Nearly everything else gives a copy a reason to move, and so hides the moves that have
     /// none.
@@ -57,7 +60,7 @@ internal static class RunFeatures
     {
         RunFeature.OnlyPartitions or RunFeature.OnlyRot => 20,
         RunFeature.Followers or RunFeature.Retention => 15,
-        RunFeature.Limits => 10,
+        RunFeature.Limits or RunFeature.ReturningDisk => 10,
         RunFeature.DirectPins or RunFeature.Shards => 7,
         _ => 5,
     };

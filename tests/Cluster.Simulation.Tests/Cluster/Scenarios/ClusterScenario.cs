@@ -153,7 +153,7 @@ internal sealed class ClusterScenario
             _steps.Add((CallsBegin, _users.BackUpAsync));
         if (_cluster.HasLimits)
             _steps.Add((CallsBegin, _coincidences.PinAndPartitionAsync));
-        if (_random.OneIn(10))
+        if (_cluster.Has(RunFeature.ReturningDisk))
             _steps.Add((CallsBegin, _coincidences.ReturnRottenDiskAsync));
         Plan(calls, _cluster.HasSmallDisks ? 3 : _random.Pick([3, 6, 12]), CallsBegin, FaultsEnd);
         Plan(commands, 8, FaultsBegin, FaultsEnd);

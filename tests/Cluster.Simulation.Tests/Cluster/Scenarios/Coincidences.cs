@@ -25,15 +25,16 @@ internal sealed class Coincidences(SimCluster cluster, Users users, Operators op
         await faults.PartitionAsync();
     }
 
-    public Task PartitionAndDisagreeAsync() => Task.WhenAll(faults.PartitionAsync(), users.DisagreeAsync());
+    public Task PartitionAndDisagreeAsync() => users.DisagreeAsync(faults.PartitionAsync());
 
     /// <summary>Kills the peer that has acknowledged an upload, before another one has fetched the record.</summary>
     public async Task AddAndKillSenderAsync()
     {
         if (cluster.PickPeer() is not { } sender)
             return;
-        await users.AddOneCopyAsync(users.PickContent(isUnused: true), sender);
-        await faults.RebootAsync(sender.Machine);
+        var content = users.PickContent(isUnused: true);
+        await users.AddOneCopyAsync(content, sender);
+        await users.LeaveAloneAsync(content, faults.RebootAsync(sender.Machine));
     }
 
     /// <summary>Brings back a disk with a rotten copy after its stand-in was scrubbed, and then tries to retire a good copy.</summary>
@@ -43,7 +44,7 @@ internal sealed class Coincidences(SimCluster cluster, Users users, Operators op
             return;
         var holders = _random.Sample(cluster.Machines.Where(machine => machine.Repo.Keeps(content)), 2);
         faults.Rot(content.Leaf, [holders[0]]);
-        var absence = faults.UnmountDiskAsync(holders[0], isOperatorsKubo: true);
+        var absence = users.LeaveAloneAsync(content, faults.UnmountDiskAsync(holders[0], isOperatorsKubo: true));
         while (await Task.WhenAny(absence, _scheduler.DelayAsync(TimeSpan.FromSeconds(6))) != absence)
             await operators.ScrubAsync();
         await absence;

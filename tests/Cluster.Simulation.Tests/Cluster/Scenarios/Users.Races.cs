@@ -3,9 +3,21 @@ namespace Cluster.Simulation.Tests.Clusters;
 // Calls for one content that conflict. By chance they are seldom close enough to each other.
 internal sealed partial class Users
 {
+    private readonly List<Content> _leftAlone = [];
+
+    private static Contracts.V1.PinOptions OneCopy => new() { ReplicationFactorMin = 1, ReplicationFactorMax = 1 };
+
+    /// <summary>Makes no call for a content during a fault, because a further wish would rescue it.</summary>
+    public async Task LeaveAloneAsync(Content content, Task fault)
+    {
+        _leftAlone.Add(content);
+        await fault;
+        _leftAlone.Remove(content);
+    }
+
     /// <summary>Uploads a content with a single copy, which leaves no room for a mistake.</summary>
     public Task AddOneCopyAsync(Content content, PeerProcess? through) =>
-        AddWholeAsync("adds", new(content, PickParty(), new() { ReplicationFactorMin = 1, ReplicationFactorMax = 1 }), through);
+        AddWholeAsync("adds", new(content, PickParty(), OneCopy), through);
 
     /// <summary>Starts several calls for one content within a moment.</summary>
     public Task OverlapAsync()
@@ -28,14 +40,16 @@ internal sealed partial class Users
     }
 
     /// <summary>Asks for a content on one side of a partition, and then unpins it on the other, which has the copies.</summary>
-    public async Task DisagreeAsync()
+    public async Task DisagreeAsync(Task partition)
     {
         var side = _random.OneIn(4) ? 0 : 1;
         var content = _random.PickOrNull(cluster.Contents, each => _oracle.CountCopies(each) > 0
             && !cluster.Machines.Exists(machine => machine.Side == side && machine.Repo.Keeps(each))) ?? PickContent(isUnused: false);
         var keeper = PickKeeper(content);
-        await WishAsync(content, _random.PickOrNull(cluster.Members, machine => machine.Side == side)?.Process);
+        var through = _random.PickOrNull(cluster.Members, machine => machine.Side == side)?.Process;
+        await (_random.OneIn(3) ? WishAsync(content, through) : PinAsync(content, _random.Pick(Owners), OneCopy, through));
         await UnpinAsync(content, keeper, _random.PickOrNull(cluster.Members, machine => machine.Side != side)?.Process);
+        await LeaveAloneAsync(content, partition);
     }
 
     private Task WishAsync(Content content, PeerProcess? through) =>

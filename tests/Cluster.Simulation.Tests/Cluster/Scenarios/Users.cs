@@ -250,6 +250,8 @@ internal sealed partial class Users(SimCluster cluster)
         var running = _oracle.GetLedger(content).Running;
         if (!running.TrueForAll(other => isSimple && other.IsSimple) || (through ?? cluster.PickPeer()) is not { IsAlive: true } peer)
             return null;
+        if (_leftAlone.Contains(content))
+            return null;
         if (running.Count > 0)
             cluster.Count("overlapping calls");
         var call = Begin(peer, content);
