@@ -55,7 +55,16 @@ internal static class FollowApplication
             [
                 Create("info", InfoCommand.RunAsync),
                 Create("init", InitCommand.RunAsync) with { Options = [InitCommand.GatewayOption] },
-                Create("run", RunCommand.RunAsync) with { Options = [Option.Text("first set the follower up from this URL, unless it exists", "init"), InitCommand.GatewayOption] },
+                Create("run", RunCommand.RunAsync) with
+                {
+                    Options =
+                    [
+                        Option.Text("first set the follower up from this URL, unless it exists", "init"),
+                        Option.Text("run an own IPFS daemon, and hold only what fits this size", "max-size"),
+                        Option.Boolean("run as a systemd service of this user from now on", "install"),
+                        InitCommand.GatewayOption,
+                    ],
+                },
                 Create("list", ListCommand.RunAsync),
             ],
             // Unknown commands are treated like info, as in v1.1.6.

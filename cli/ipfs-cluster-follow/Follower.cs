@@ -25,6 +25,9 @@ internal sealed class Follower
 
     public ConfigurationFolder Folder { get; }
 
+    /// <summary>The folder of all followers.</summary>
+    public required string Parent { get; init; }
+
     /// <summary>The Unix socket of the REST API, unless the environment configures another address.</summary>
     public string SocketPath => Path.Combine(Folder.Root, "api-socket");
 
@@ -38,9 +41,13 @@ internal sealed class Follower
     {
         var path = Path.GetFullPath(Path.Combine(folder, name));
         return path.StartsWith(Path.TrimEndingDirectorySeparator(folder) + "/", StringComparison.Ordinal)
-            ? new Follower(name, new ConfigurationFolder(path), environment)
+            ? new Follower(name, new ConfigurationFolder(path), environment) { Parent = folder }
             : null;
     }
+
+    /// <summary>Returns this follower with further variables. Those of the user outrank them.</summary>
+    public Follower WithDefaults(IReadOnlyDictionary<string, string> variables) =>
+        new(Name, Folder, _environment.UnionBy(variables, static variable => variable.Key).ToDictionary()) { Parent = Parent };
 
     /// <summary>Creates the context for loading the configuration.</summary>
     public ConfigurationContext CreateContext() => CreateContext(_environment);

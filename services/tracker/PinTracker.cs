@@ -309,7 +309,12 @@ public sealed partial class PinTracker : IDisposable
     {
         if (_operations.IsEnabled(LogLevel.Debug) && _core.FindRunning(result.Id) is { } cid)
             TrackerLog.OperationFailed(_operations, cid, result.Error!);
+        var withoutRoom = result.Failure == RequestFailureKind.NoSpace ? _core.FindRunning(result.Id) : null;
         _core.Failed(result.Id, result.Error!, result.Failure, now);
+
+        // A volunteer skips such a pin in the same commit, so that no tool sees an error.
+        if (withoutRoom is { } skipped)
+            GiveUpChosen(skipped, IsFirstFetch, now);
     }
 
     private void ApplyChanges(StateWatchResponse response, int from, int to, ReadOnlySpan<byte> self, WatchPosition? reached)
@@ -326,9 +331,9 @@ public sealed partial class PinTracker : IDisposable
             if (!Cid.TryFromBytes(pin.Cid.Span, out var cid, out var error))
                 TrackerLog.UnreadableCid(_logger, change.Sequence, error);
             else if (change.ChangeCase == StateChange.ChangeOneofCase.Put)
-                changes[i - from].Put = pin.ToPinsetEntry(cid, self) with { Sequence = change.Sequence, IsListed = IsListed(cid, pin) };
+                changes[i - from].Put = pin.ToPinsetEntry(cid, self, IsVolunteer) with { Sequence = change.Sequence, IsListed = IsListed(cid, pin) };
             else
-                changes[i - from] = (null, cid, change, pin.IsRemote(self));
+                changes[i - from] = (null, cid, change, pin.IsRemote(self, IsVolunteer));
             if (!cid.IsDefined)
                 continue;
             if (change.ChangeCase == StateChange.ChangeOneofCase.Put)
@@ -342,6 +347,7 @@ public sealed partial class PinTracker : IDisposable
         {
             if (!_core.InSnapshot && _bursts.Add(changes.Length, now) is { } end)
                 _core.BurstUntil(end);
+            _lastChange = to > from ? response.Changes[to - 1].Sequence : 0;
             foreach (var (put, removed, change, wasRemote) in changes)
             {
                 if (put is not null)

@@ -6,6 +6,7 @@ using Cluster.Tracker.Index;
 using Cluster.Tracker.Pinset;
 using Cluster.Tracker.Reconciliation;
 using Cluster.Tracker.Services;
+using Cluster.Tracker.Share;
 using Grpc.Core;
 
 namespace Cluster.Tracker;
@@ -22,6 +23,7 @@ public sealed class TrackerComponents : IDisposable
     private readonly CheckScheduler _removals;
     private readonly CheckScheduler _moves;
     private readonly CopyVerifier _verifier;
+    private readonly ShareScheduler? _share;
     private readonly CancellationTokenSource _stopping = new();
 
     /// <param name="folder">Folder of the index.</param>
@@ -52,7 +54,13 @@ public sealed class TrackerComponents : IDisposable
         var pinset = new PinsetStatuses(Tracker, state, peer);
         Service = new TrackerService(
             Tracker, statuses, pinset, new LocalStatusListing(Tracker, statuses, pinset, daemon), daemon, _verifier, time, logger, _stopping.Token);
-        var findings = new FindingsReader(Tracker, consensus, connector, peer);
+        if (settings.Share is { } share)
+        {
+            _share = new ShareScheduler(Tracker, share, peer, consensus, connector, time, logger);
+            _watcher.Handled += _share.Changed.Set;
+        }
+
+        var findings = new FindingsReader(Tracker, consensus, connector, peer) { Share = _share };
         _removals = new CheckScheduler(Tracker, Tracker.Read(static core => core.Deletions.Removals)!, findings, time, logger);
         _moves = new CheckScheduler(Tracker, Tracker.Read(static core => core.Deletions.Moves)!, findings, time, logger);
         Spare = new SpareApiService(Tracker, findings, time);
@@ -87,6 +95,7 @@ public sealed class TrackerComponents : IDisposable
         [
             _scrubs.RunAsync(ended.Token),
             _finder.RunAsync(ended.Token),
+            .. _share is null ? [] : (Task[])[_share.RunAsync(ended.Token)],
             _unpins.RunAsync(ended.Token),
             _watcher.RunAsync(ended.Token), _link.RunAsync(ended.Token), _link.WatchHealthAsync(ended.Token), _recovery.RunAsync(ended.Token),
             _removals.RunAsync(ended.Token), _moves.RunAsync(ended.Token), _verifier.RunAsync(ended.Token),

@@ -5,6 +5,9 @@ namespace Cluster.Tracker;
 /// <summary>Options of the queues.</summary>
 public sealed record TrackerOptions
 {
+    /// <summary>The settings of a volunteer; null on any other peer.</summary>
+    public Share.ShareOptions? Share { get; init; }
+
     /// <summary>Pins at a time, and as many unpins.</summary>
     public int ConcurrentPins { get; init; } = 10;
 

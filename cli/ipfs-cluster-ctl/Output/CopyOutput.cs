@@ -15,7 +15,7 @@ internal static class CopyOutput
         degraded    {summary.Pins.Degraded,9}
         unavailable {summary.Pins.Unavailable,9}
         pending     {summary.Pins.Pending,9}
-        {FormatRules(summary.Pins)}
+        {FormatRules(summary.Pins)}{FormatVolunteers(summary.Volunteers)}
         Copies by peer:
         {Sort(summary.Peers.Select(FormatPeer))}
         """;
@@ -39,6 +39,10 @@ internal static class CopyOutput
         Pins whose placement rule admits too few peers: {pins.LimitedByRule}
 
         """;
+
+    private static string FormatVolunteers(VolunteerCoverage? coverage) => coverage is null
+        ? string.Empty
+        : $"\nVolunteers: {coverage.Peers}. Pins that are on no volunteer: {coverage.UncoveredPins} of {coverage.Pins}\n";
 
     private static string FormatCopy(CountedCopy copy)
     {

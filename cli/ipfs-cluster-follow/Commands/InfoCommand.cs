@@ -1,4 +1,5 @@
 using Cluster.CommandLine;
+using Cluster.Follow.Volunteering;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Model.Configuration;
@@ -15,6 +16,8 @@ internal static class InfoCommand
     {
         if (!follower.IsInitialized)
             return await NotInitializedAsync(invocation, follower);
+        var volunteer = Volunteer.Find(follower);
+        follower = follower.WithDefaults(volunteer?.Variables ?? []);
         using var loggers = FollowerLog.Create(invocation, "error");
         var (configuration, source) = await LoadAsync(invocation, follower, loggers, cancellationToken);
         await invocation.SayAsync(
@@ -29,6 +32,7 @@ internal static class InfoCommand
         await invocation.SayAsync($"Cluster Peer online: {Text(runs)}\n");
         var ipfs = await IpfsDaemon.IsOnlineAsync(configuration.IpfsHttp.NodeAddress, cancellationToken);
         await invocation.Output.WriteAsync($"IPFS peer online: {Text(ipfs)}\n");
+        await invocation.Output.WriteAsync(volunteer?.DescribeShare() ?? "");
         return 0;
     }
 

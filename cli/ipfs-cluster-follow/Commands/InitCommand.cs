@@ -1,4 +1,5 @@
 using Cluster.CommandLine;
+using Cluster.Follow.Volunteering;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Model.Configuration;
@@ -29,18 +30,19 @@ internal static class InitCommand
             return 1;
         }
 
-        await InitializeAsync(invocation, follower, url, cancellationToken);
+        await InitializeAsync(invocation, follower, url, volunteer: null, cancellationToken);
         return 0;
     }
 
     /// <summary>Creates the folder, which must not exist.</summary>
     /// <exception cref="StartupException">The identity in the environment is invalid, or a file cannot be written.</exception>
-    public static async Task InitializeAsync(Invocation invocation, Follower follower, string url, CancellationToken cancellationToken)
+    public static async Task InitializeAsync(Invocation invocation, Follower follower, string url, Volunteer? volunteer, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         if (!url.StartsWith("http://", StringComparison.Ordinal) && !url.StartsWith("https://", StringComparison.Ordinal))
         {
-            var gateway = invocation.Text("gateway");
+            var isChosen = invocation.IsGiven("gateway") || invocation.Channels.Environment.ContainsKey("IPFS_GATEWAY");
+            var gateway = volunteer is null || isChosen ? invocation.Text("gateway") : volunteer.Gateway;
             await invocation.Output.WriteAsync(
                 $"""
                 {url} will be assumed to be an DNSLink-powered address: /ipns/{url}.
@@ -68,7 +70,7 @@ internal static class InitCommand
             Cluster "{follower.Name}" follower peer initialized.
 
             You can now use "{FollowApplication.Name} {follower.Name} run" to start a follower peer for this cluster.
-            (Remember to start your IPFS daemon before)
+            ({(volunteer is null ? "Remember to start your IPFS daemon before" : "It runs its own IPFS daemon")})
 
             """);
     }
@@ -85,7 +87,7 @@ internal static class InitCommand
         }
     }
 
-    private static void Write(string path, Action write)
+    public static void Write(string path, Action write)
     {
         try
         {

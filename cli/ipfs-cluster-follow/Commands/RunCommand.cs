@@ -1,8 +1,10 @@
 using System.Text;
 using Cluster.CommandLine;
+using Cluster.Follow.Volunteering;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Supervision;
+using Microsoft.Extensions.Logging;
 
 namespace Cluster.Follow.Commands;
 
@@ -14,17 +16,48 @@ internal static class RunCommand
 
     public static async Task<int> RunAsync(Invocation invocation, Follower follower, CancellationToken cancellationToken)
     {
+        var volunteer = Volunteer.Find(follower, invocation.IsGiven("max-size") ? invocation.Text("max-size") : null);
         if (invocation.Text("init") is { Length: > 0 } url)
         {
             if (follower.IsInitialized)
                 await invocation.SayAsync($"Configuration for this cluster already exists. Skipping initialization.\nIf you wish to re-initialize, simply delete {follower.Folder.Root}\n\n");
             else
-                await InitCommand.InitializeAsync(invocation, follower, url, cancellationToken);
+                await InitCommand.InitializeAsync(invocation, follower, url, volunteer, cancellationToken);
         }
 
         if (!follower.IsInitialized)
             return await InfoCommand.NotInitializedAsync(invocation, follower);
+        if (invocation.IsGiven("max-size"))
+            volunteer!.Save();
+        follower = follower.WithDefaults(volunteer?.Variables ?? []);
+        if (volunteer is not null)
+            _ = KuboSetup.FindBinary(follower.LoadDefaults(), invocation.Channels.Environment);
+        if (invocation.Boolean("install"))
+            return await UserService.InstallAsync(invocation, follower, cancellationToken);
+
         using var peer = new SupervisedPeer();
+        using var loggers = FollowerLog.Create(invocation, "info");
+        return volunteer is null
+            ? await FollowAsync(invocation, follower, null, peer, loggers, cancellationToken)
+            : await VolunteerAsync(invocation, follower, volunteer, peer, loggers, cancellationToken);
+    }
+
+    /// <summary>Runs Kubo around the follower. Its settings come from this machine alone, because the fetch may need its gateway.</summary>
+    private static async Task<int> VolunteerAsync(
+        Invocation invocation, Follower follower, Volunteer volunteer, SupervisedPeer peer, ILoggerFactory loggers,
+        CancellationToken cancellationToken)
+    {
+        using var held = ExecutionLock.Acquire(follower.Folder.Root);
+        var options = new KuboSetupOptions(Init: true, StorageMax: volunteer.Budget);
+        var setup = new KuboSetup(follower.LoadDefaults(), options, invocation.Channels.Environment, invocation.Error.WriteLine);
+        var ipfs = await setup.PrepareAsync([], cancellationToken);
+        return await peer.RunWithIpfsAsync(ipfs, () => FollowAsync(invocation, follower, volunteer, peer, loggers, cancellationToken), loggers);
+    }
+
+    private static async Task<int> FollowAsync(
+        Invocation invocation, Follower follower, Volunteer? volunteer, SupervisedPeer peer, ILoggerFactory loggers,
+        CancellationToken cancellationToken)
+    {
         using var starting = CancellationTokenSource.CreateLinkedTokenSource(peer.Stop, cancellationToken);
         ExecutionLock? held = null;
         try
@@ -40,10 +73,12 @@ internal static class RunCommand
             if (!await IpfsDaemon.WaitAsync(follower.LoadDefaults().IpfsHttp.NodeAddress, invocation, TimeProvider.System, starting.Token))
                 return await invocation.FailAsync("timed out waiting for IPFS to be available");
 
-            using var loggers = FollowerLog.Create(invocation, "info");
-            held = ExecutionLock.Acquire(follower.Folder.Root);
+            held = volunteer is null ? ExecutionLock.Acquire(follower.Folder.Root) : null;
             var loaded = await follower.LoadConfigurationAsync(loggers, starting.Token);
             var configuration = FollowerConfiguration.Create(loaded.Configuration, follower);
+            configuration = volunteer?.AddTag(configuration) ?? configuration;
+            var variables = FollowerConfiguration.Environment.ToDictionary();
+            variables[Volunteers.BudgetVariable] = FormattableString.Invariant($"{volunteer?.Budget}");
             if (Encoding.UTF8.GetByteCount(follower.SocketPath) > MaxSocketPathLength)
                 throw new StartupException("creating REST API component", $"the path of its socket is longer than {MaxSocketPathLength} bytes: {follower.SocketPath}. Choose another folder with --config");
             _ = IdentityLoader.Load(follower.Folder.Root, invocation.Channels.Environment, invocation.Error.WriteLine);
@@ -52,7 +87,7 @@ internal static class RunCommand
                 {
                     ConfigurationText = configuration.ToJson(),
                     LogLevels = FollowerLog.ServiceLevels,
-                    ServiceEnvironment = FollowerConfiguration.Environment,
+                    ServiceEnvironment = variables,
                 },
                 invocation.Channels.Environment,
                 loggers);

@@ -105,7 +105,7 @@ internal static class DaemonCommand
         try
         {
             if (options.WithIpfs)
-                ipfs = await new KuboSetup(configuration, options, invocation.Channels.Environment, invocation.Error.WriteLine).PrepareAsync(environment, loading.Token);
+                ipfs = await new KuboSetup(configuration, options.Kubo, invocation.Channels.Environment, invocation.Error.WriteLine).PrepareAsync(environment, loading.Token);
         }
         catch (OperationCanceledException) when (peer.Stop.IsCancellationRequested)
         {

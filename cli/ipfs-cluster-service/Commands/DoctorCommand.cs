@@ -5,7 +5,7 @@ using Cluster.Hosting.Configuration;
 using Cluster.Hosting.Stores;
 using Cluster.Model.Configuration;
 using Cluster.Service.Doctor;
-using Cluster.Service.Setup;
+using Cluster.Supervision;
 using Grpc.Core;
 
 namespace Cluster.Service.Commands;

@@ -4,6 +4,7 @@ using Cluster.Contracts.V1;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Service.Setup;
+using Cluster.Supervision;
 using Google.Protobuf;
 using Grpc.Core;
 using Libp2p;

@@ -3,7 +3,7 @@ using Cluster.CommandLine;
 using Cluster.Hosting;
 using Cluster.Model;
 using Cluster.Model.Configuration;
-using Cluster.Service.Setup;
+using Cluster.Supervision;
 using Libp2p;
 
 namespace Cluster.Service.Commands;

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Configuration;
-using Cluster.Service.Setup;
+using Cluster.Supervision;
 using Grpc.Core;
 using KuboRpc;
 using Libp2p;

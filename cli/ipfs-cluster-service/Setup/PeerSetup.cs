@@ -9,6 +9,7 @@ using Cluster.Hosting.Stores;
 using Cluster.Model;
 using Cluster.Model.Configuration;
 using Cluster.Service.Commands;
+using Cluster.Supervision;
 using Libp2p;
 
 namespace Cluster.Service.Setup;
@@ -46,7 +47,7 @@ internal sealed class PeerSetup(
         CheckInvite(configuration);
 
         // Pins are allocated to the identity, so the loss of one that has data stays an error.
-        if (HasRun(configuration))
+        if (KuboSetup.HasRun(configuration))
             return;
         RecordInvite(configuration);
         try
@@ -105,13 +106,9 @@ internal sealed class PeerSetup(
         return configuration.WithContentApi() with { ContentApi = configuration.ContentApi with { ListenAddresses = [address] } };
     }
 
-    internal static bool HasRun(ClusterConfiguration configuration) =>
-        Directory.Exists(DatabaseFolder.Get(configuration.Folder, configuration, "tracker"))
-        || Directory.Exists(configuration.DefaultDataPath);
-
     private void RecordInvite(ClusterConfiguration configuration)
     {
-        if (options.Invite is not { } invite || HasRun(configuration))
+        if (options.Invite is not { } invite || KuboSetup.HasRun(configuration))
             return;
         Write(JoiningPath, FormatAddresses(invite, ','));
         if (!File.Exists(configuration.Cluster.PeerstorePath))
@@ -134,7 +131,7 @@ internal sealed class PeerSetup(
         }
 
         // An invite changes no configuration that exists already.
-        if (invite.Protections is { ContentNeedsKey: true } && !HasRun(configuration)
+        if (invite.Protections is { ContentNeedsKey: true } && !KuboSetup.HasRun(configuration)
             && ContentProtection.GetAccess(configuration) == Contracts.Api.V1.GatewayAccess.OpenByDefault)
         {
             throw new StartupException(

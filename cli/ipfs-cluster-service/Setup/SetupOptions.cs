@@ -4,6 +4,7 @@ using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Model;
 using Cluster.Model.Configuration;
+using Cluster.Supervision;
 
 namespace Cluster.Service.Setup;
 
@@ -24,6 +25,8 @@ internal sealed record SetupOptions(bool Init, bool WithIpfs, string Network, st
     ];
 
     /// <exception cref="StartupException">The options contradict each other, or the invite is invalid.</exception>
+    public KuboSetupOptions Kubo => new(Init, Network, Invite is { SwarmKey.IsEmpty: false } ? Invite.SwarmKey.ToByteArray() : null);
+
     public static async Task<SetupOptions> ParseAsync(Invocation invocation, CancellationToken cancellationToken)
     {
         var (withIpfs, network) = (invocation.Boolean("with-ipfs"), invocation.Text("ipfs-network"));

@@ -77,8 +77,14 @@ public sealed class SupervisedPeer : IDisposable
         ArgumentNullException.ThrowIfNull(loggers);
         if (start.Ipfs is null)
             return await RunServicesAsync(start, environment, loggers);
-        _ipfs = new IpfsSupervisor(start.Ipfs, TimeProvider.System, loggers.CreateLogger("service"));
-        return await _ipfs.RunAsync(() => RunServicesAsync(start, environment, loggers), _signals.Stop);
+        return await RunWithIpfsAsync(start.Ipfs, () => RunServicesAsync(start, environment, loggers), loggers);
+    }
+
+    /// <summary>Runs Kubo around some work, for a peer that needs Kubo before it has its configuration.</summary>
+    public Task<int> RunWithIpfsAsync(IpfsStartInfo ipfs, Func<Task<int>> run, ILoggerFactory loggers)
+    {
+        _ipfs = new IpfsSupervisor(ipfs, TimeProvider.System, loggers.CreateLogger("service"));
+        return _ipfs.RunAsync(run, _signals.Stop);
     }
 
     private async Task<int> RunServicesAsync(PeerStartInfo start, IReadOnlyDictionary<string, string> environment, ILoggerFactory loggers)

@@ -286,6 +286,11 @@ public sealed class ConnectorService(
     });
 
     /// <inheritdoc/>
+    public override Task<GetStatedSizeResponse> GetStatedSize(GetStatedSizeRequest request, ServerCallContext context) =>
+        CallAsync(context, async cancelled =>
+            new GetStatedSizeResponse { Bytes = await client.GetStatedSizeAsync(request.Cid.ToCid(), missingOnly: false, cancelled) });
+
+    /// <inheritdoc/>
     public override Task<MeasurePinResponse> MeasurePin(MeasurePinRequest request, ServerCallContext context) =>
         CallAsync(context, async cancelled =>
             new MeasurePinResponse { Bytes = await PinMeter.MeasureAsync(client, request.Cid.ToCid(), cancelled) });

@@ -35,11 +35,19 @@ public sealed record DeletionFacts(SpareKind Kind)
     /// <summary>Why the allocated peers have not confirmed enough copies. It is null if they have, or if none are needed.</summary>
     public string? Unconfirmed { get; init; }
 
+    /// <summary>Set on a volunteer for a listed pin that it is free to choose; null for every other copy.</summary>
+    public Displacement? Displacement { get; init; }
+
     public Round? Round { get; init; }
 
     /// <summary>Whether the content was purged or the disk is full.</summary>
     public bool IsUrgent { get; init; }
 }
+
+/// <summary>The facts that replace confirmations for a volunteer, because a peer of v1.1.6 cannot confirm its copies.</summary>
+/// <param name="IsSkipped">Whether the volunteer has decided against the pin.</param>
+/// <param name="HasPublisher">Whether a trusted peer is alive. The pin is on all peers, so that peer is allocated it.</param>
+public sealed record Displacement(bool IsSkipped, bool HasPublisher);
 
 /// <summary>The result of merging the changes of all known members.</summary>
 public sealed record Round(IReadOnlyList<MissingMember> Missing, bool HasMajority);

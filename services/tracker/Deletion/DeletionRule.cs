@@ -16,6 +16,8 @@ public static class DeletionRule
         { IsNeededByUpdate: true } => new(SpareReason.Update),
         { IsVoid: true } or { MatchesPinset: false } => new(SpareReason.Checking),
         { UnsettledUpload: { } sender } => new(SpareReason.Upload, sender),
+        { Displacement.HasPublisher: false } => new(SpareReason.Confirmation, Detail: "no trusted peer is alive"),
+        { Displacement: { } share } => share.IsSkipped ? null : new(SpareReason.Checking),
         { Unconfirmed: { } reason } => new(SpareReason.Confirmation, Detail: reason),
         { Kind: SpareKind.Moved } => null,
         { Round: { } round } => FindAwaitedMember(round, facts.IsUrgent) is { } member ? new(SpareReason.Member, member.Peer) : null,

@@ -15,6 +15,8 @@ public sealed record Findings(IReadOnlyDictionary<Cid, PinsetEntry> Records)
     /// <summary>The answer for each copy whose holders were asked: null if they have confirmed, and otherwise the reason.</summary>
     public IReadOnlyDictionary<Cid, string?> Confirmations { get; init; } = new Dictionary<Cid, string?>();
 
+    public IReadOnlyDictionary<Cid, Displacement> Displacements { get; init; } = new Dictionary<Cid, Displacement>();
+
     public Round? Round { get; init; }
 
     public bool IsDiskFull { get; init; }
@@ -27,6 +29,7 @@ public sealed record Findings(IReadOnlyDictionary<Cid, PinsetEntry> Records)
             MatchesPinset = facts.Kind == GetKind(record),
             UnsettledUpload = Unsettled.GetValueOrDefault(cid),
             Unconfirmed = record is { ShouldBePinnedHere: false } ? Confirmations.GetValueOrDefault(cid, "no holder was asked") : null,
+            Displacement = Displacements.GetValueOrDefault(cid),
             Round = Round,
             IsUrgent = facts.IsUrgent || IsDiskFull,
         };

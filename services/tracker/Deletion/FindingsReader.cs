@@ -3,6 +3,7 @@ using Cluster.Contracts.V1;
 using Cluster.Hosting.PublicApi;
 using Cluster.Tracker.Operations;
 using Cluster.Tracker.Pinset;
+using Cluster.Tracker.Share;
 using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
@@ -20,6 +21,9 @@ public sealed class FindingsReader(PinTracker tracker, CallInvoker consensus, Ca
 
     /// <summary>The number of peers that the last round has called.</summary>
     public uint CallsPerRound { get; private set; }
+
+    /// <summary>The share of a volunteer; null on any other peer.</summary>
+    internal ShareScheduler? Share { get; init; }
 
     /// <summary>Takes a ticket, and then collects the findings for copies that are all moved, or all removed or narrowed.</summary>
     public async Task<Findings> CheckAsync(Cid[] cids, bool areMoved, CancellationToken cancellationToken)
@@ -41,7 +45,14 @@ public sealed class FindingsReader(PinTracker tracker, CallInvoker consensus, Ca
         var round = needsRound ? await MakeRoundAsync(cancellationToken) : null;
         var confirmations = await ConfirmAsync(moved, cancellationToken);
         var records = await ReadRecordsAsync(cids, cancellationToken);
-        return new(records) { Round = round, Confirmations = confirmations, IsDiskFull = !tracker.DiskSpaceAvailable.IsCompleted };
+        Cid[] choosable = [.. records.Values.Where(static record => record.IsChoosable).Select(static record => record.Cid)];
+        return new(records)
+        {
+            Round = round,
+            Confirmations = confirmations,
+            Displacements = Share is null ? [] : await Share.DescribeAsync(choosable, cancellationToken),
+            IsDiskFull = !tracker.DiskSpaceAvailable.IsCompleted,
+        };
     }
 
     /// <summary>Reads records, and waits until the tracker has handled all changes up to then, because they may void the check.</summary>
@@ -52,7 +63,7 @@ public sealed class FindingsReader(PinTracker tracker, CallInvoker consensus, Ca
         {
             var page = await _state.GetAsync(new() { Cids = { ToBytes(cids) }, Paged = true }, cancellationToken: cancellationToken);
             await tracker.Sequence.WaitAsync(page.Sequence, cancellationToken);
-            foreach (var entry in page.Pins.Select(pin => pin.ToPinsetEntry(pin.Cid.ToCid(), peer.Id.Span)))
+            foreach (var entry in page.Pins.Select(pin => pin.ToPinsetEntry(pin.Cid.ToCid(), peer.Id.Span, tracker.IsVolunteer)))
                 records[entry.Cid] = entry;
             cids = cids[^(int)page.Remaining..];
         }

@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Hosting;
 using Cluster.Hosting.Clocks;
 using Cluster.Hosting.Configuration;
@@ -39,6 +40,8 @@ public static class TrackerFactory
         var consensus = context.Channels.For(ServiceName.Consensus);
         var id = await IdentityLoader.LoadPeerIdAsync(context, time, cancellation);
         var peer = new LocalPeer(id.ToBytes(), configuration.Cluster.PeerName);
+        if (Volunteers.ParseBudget(context.Options.Variable(Volunteers.BudgetVariable)) is { } budget)
+            settings = settings with { Share = new(budget, Path.Combine(context.Folder, Volunteers.ShareFileName), id.ToByteString()) };
         try
         {
             return new TrackerComponents(

@@ -109,7 +109,8 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         index.TryGet(wanted.Cid, out var before);
         _byCid.TryGetValue(wanted.Cid, out var operation);
         Deletions.Void(wanted.Cid);
-        if (wanted.ShouldBePinnedHere && wanted.Kind != PinsetEntryType.Meta)
+        var isChosen = wanted.IsChoosable && before is { IsAllocated: true };
+        if ((wanted.ShouldBePinnedHere || isChosen) && wanted.Kind != PinsetEntryType.Meta)
             TrackHeld(wanted, before, operation, now);
         else
             TrackNotHeld(wanted, before, operation, now);

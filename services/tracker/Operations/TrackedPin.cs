@@ -88,6 +88,10 @@ public sealed record TrackedPin
     public bool InPinset =>
         State is not (TrackedPinState.UnpinQueued or TrackedPinState.UnpinError or TrackedPinState.Deferred or TrackedPinState.InGrace);
 
+    /// <summary>Whether this peer is to hold the item.</summary>
+    public bool IsAllocated =>
+        State is TrackedPinState.Pinned or TrackedPinState.PinQueued or TrackedPinState.PinError or TrackedPinState.UnexpectedlyUnpinned;
+
     /// <summary>Why the copy is marked as spare; null if it is not.</summary>
     public SpareKind? Spare => this switch
     {
@@ -124,6 +128,9 @@ public sealed record PinsetEntry
 
     /// <summary>Allocated to this peer, or to be held everywhere.</summary>
     public required bool ShouldBePinnedHere { get; init; }
+
+    /// <summary>Whether this peer is a volunteer that decides for itself. A new write of the record leaves its choice alone.</summary>
+    public bool IsChoosable { get; init; }
 
     public int MaxDepth { get; init; } = -1;
 

@@ -12,7 +12,7 @@ internal static class PinsetEntryMapper
     /// <summary>
     /// Returns the entry of a pin. A pin is on all peers if both replication factors say so; meta pins have no allocations either.
     /// </summary>
-    public static PinsetEntry ToPinsetEntry(this Pin pin, Cid cid, ReadOnlySpan<byte> localPeer)
+    public static PinsetEntry ToPinsetEntry(this Pin pin, Cid cid, ReadOnlySpan<byte> localPeer, bool isVolunteer)
     {
         var options = pin.Options ?? new PinOptions();
         return new PinsetEntry
@@ -25,7 +25,8 @@ internal static class PinsetEntryMapper
                 PinType.Shard => PinsetEntryType.Shard,
                 _ => PinsetEntryType.Data,
             },
-            ShouldBePinnedHere = IsAllocated(pin, localPeer),
+            ShouldBePinnedHere = IsAllocated(pin, localPeer, isVolunteer),
+            IsChoosable = isVolunteer && pin.IsChoosable(localPeer),
             IsMoving = pin.LeavingPeers.Count > 0,
             IsRenewed = pin.Type is PinType.Shard or PinType.ClusterDag && options.Metadata.ContainsKey(Model.ShardParts.RenewedKey),
             MaxDepth = pin.MaxDepth,
@@ -48,7 +49,12 @@ internal static class PinsetEntryMapper
     }
 
     /// <summary>Returns whether other peers hold the content of a pin, and the local one does not.</summary>
-    public static bool IsRemote(this Pin pin, ReadOnlySpan<byte> localPeer) => pin.Type != PinType.Meta && !IsAllocated(pin, localPeer);
+    public static bool IsRemote(this Pin pin, ReadOnlySpan<byte> localPeer, bool isVolunteer) =>
+        pin.Type != PinType.Meta && !IsAllocated(pin, localPeer, isVolunteer);
+
+    /// <summary>Returns whether a volunteer decides for itself about a pin: it is on all peers, and is more than one block.</summary>
+    public static bool IsChoosable(this Pin pin, ReadOnlySpan<byte> localPeer) =>
+        pin is { Type: not PinType.Meta, MaxDepth: not 0 } && IsOnAllPeers(pin) && !Names(pin, localPeer);
 
     /// <summary>Returns the fields that every status of the pin repeats.</summary>
     public static PinInfo ToDetails(this Pin pin)
@@ -62,11 +68,16 @@ internal static class PinsetEntryMapper
         return details;
     }
 
-    private static bool IsAllocated(Pin pin, ReadOnlySpan<byte> localPeer)
+    private static bool IsOnAllPeers(Pin pin) => pin.Options is { ReplicationFactorMin: -1, ReplicationFactorMax: -1 };
+
+    private static bool IsAllocated(Pin pin, ReadOnlySpan<byte> localPeer, bool isVolunteer) =>
+        (IsOnAllPeers(pin) && !(isVolunteer && pin.IsChoosable(localPeer))) || Names(pin, localPeer);
+
+    private static bool Names(Pin pin, ReadOnlySpan<byte> localPeer)
     {
-        var isAllocated = pin.Options is { ReplicationFactorMin: -1, ReplicationFactorMax: -1 };
+        var isNamed = false;
         for (var i = 0; i < pin.Allocations.Count; i++)
-            isAllocated |= pin.Allocations[i].Span.SequenceEqual(localPeer);
-        return isAllocated;
+            isNamed |= pin.Allocations[i].Span.SequenceEqual(localPeer);
+        return isNamed;
     }
 }

@@ -156,8 +156,8 @@ public sealed class CopyFinder(
         {
             var request = new StateGetRequest { Cids = { cids }, MinSequence = from };
             var response = await state.GetAsync(request, null, DateTime.UtcNow + CallTimeout, cancellationToken);
-            var remote = response.Pins.Where(pin => pin.IsRemote(peer.Id.Span));
-            tracker.ReportFound([.. remote.Select(pin => pin.ToPinsetEntry(pin.Cid.ToCid(), peer.Id.Span))]);
+            var remote = response.Pins.Where(pin => pin.IsRemote(peer.Id.Span, tracker.IsVolunteer));
+            tracker.ReportFound([.. remote.Select(pin => pin.ToPinsetEntry(pin.Cid.ToCid(), peer.Id.Span, tracker.IsVolunteer))]);
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.ResourceExhausted && cids.Length > 1)
         {

@@ -77,6 +77,8 @@ public sealed class CopyApiService(PinTracker tracker, ConnectorConnection conne
     {
         if (connector.Health is not { Up: true })
             return "its IPFS daemon is unavailable";
+        if (tracker.IsVolunteer && tracker.IsChosen(tracker.View(cid).Pin))
+            return "it is a volunteer, which may give this copy up at any time";
         var status = tracker.ConfirmCopy(cid, direct, stop);
         if (status == CopyStatus.Unverified)
             verifier.Enqueue(cid);

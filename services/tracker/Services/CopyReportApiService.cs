@@ -32,6 +32,9 @@ public sealed class CopyReportApiService(
         Cid[] cids = [.. request.Cids.Select(cid => cid.ToCid())];
         var (presence, error) = await PrepareAsync(request, cids, cancellationToken);
         var page = new ReportCopiesResponse { Header = new() { Presence = presence, Error = error, IpfsPeerId = connector.DaemonId } };
+
+        // Silence about a copy would count as a good one, also for a pin that a volunteer has skipped.
+        request.ListGood |= tracker.IsVolunteer;
         page.Header.ListsGood = request.ListGood;
         if (presence == PeerPresence.Present && cids.Length == 0)
             page.Header.MayRetainMore = !await finder.TryRefreshAsync(cancellationToken);

@@ -49,17 +49,20 @@ public sealed class PinsetStatuses(PinTracker tracker, State.StateClient state, 
         var id = UnsafeByteOperations.UnsafeWrap(peer.Id);
         var request = new StateListRequest
         {
-            KnownBy = id,
+            // A volunteer has no rows for the pins that it skips.
+            KnownBy = tracker.IsVolunteer ? ByteString.Empty : id,
             KnownSequence = handled,
             HeldBy = (wanted & NotHeld) == 0 ? id : ByteString.Empty,
         };
         using var call = state.List(request, cancellationToken: cancellationToken);
         await foreach (var page in call.ResponseStream.ReadAllAsync(cancellationToken))
-            yield return page.Pins.Select(pin => Describe(pin, progress));
+            yield return page.Pins.Where(pin => !IsHeldByVolunteer(pin)).Select(pin => Describe(pin, progress));
+
+        bool IsHeldByVolunteer(Pin pin) => tracker.IsVolunteer && tracker.View(pin.Cid.ToCid()).Pin is { IsAllocated: true };
     }
 
     /// <summary>Returns whether a pin needs a local copy that the row of an earlier write does not stand for.</summary>
-    private bool RequiresMore(Pin pin, TrackedPin row) => pin.Type != PinType.Meta && !pin.IsRemote(peer.Id.Span)
+    private bool RequiresMore(Pin pin, TrackedPin row) => pin.Type != PinType.Meta && !pin.IsRemote(peer.Id.Span, tracker.IsVolunteer)
         && (row is { InPinset: false } or { State: TrackedPinState.Remote or TrackedPinState.Retained or TrackedPinState.Sharded }
             || (row.MaxDepth == 0 && pin.MaxDepth != 0));
 
@@ -67,7 +70,7 @@ public sealed class PinsetStatuses(PinTracker tracker, State.StateClient state, 
     {
         var info = pin.ToDetails();
         (info.Cid, info.Timestamp) = (pin.Cid, pin.Timestamp);
-        (info.Status, info.Error) = pin.IsRemote(peer.Id.Span) ? (TrackerStatus.Remote, string.Empty)
+        (info.Status, info.Error) = pin.IsRemote(peer.Id.Span, tracker.IsVolunteer) ? (TrackerStatus.Remote, string.Empty)
             : pin.Type == PinType.Meta ? (TrackerStatus.Sharded, string.Empty)
             : (TrackerStatus.PinQueued, progress);
         return info;

@@ -24,7 +24,8 @@ public sealed class MinimumReachedTests
         local.Core.Tracker.Known[pin.Cid] = FakePinTracker.Report(pin.Cid, V1.TrackerStatus.Pinned);
         slow.Core.Tracker.Known[pin.Cid] = FakePinTracker.Report(pin.Cid, V1.TrackerStatus.Pinning);
 
-        var unfinished = new UnfinishedContents(local.Consensus, local.Tracker, local.Remote, local.Core.SelfPeer, local.Core.Clock);
+        var unfinished = new UnfinishedContents(
+            local.Consensus, local.Tracker, local.Remote, local.Core.SelfPeer, local.Core.Metrics, local.Core.Clock);
         var filter = new PinningFilter { States = new HashSet<V1.PinningState> { expected } };
         var list = new PinningRequestList(local.Consensus, local.Status, unfinished, local.Core.Get<ListIndexWorker>());
         var (count, items) = await list.ListAsync(PinScope.All, filter, 10, default);

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text.Json.Nodes;
-using Cluster.Service.Setup;
+using Cluster.Supervision;
 using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.Service.Tests.Setup;

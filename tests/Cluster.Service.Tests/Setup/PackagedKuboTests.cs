@@ -2,7 +2,7 @@ using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Model.Configuration;
 using Cluster.Service.Doctor;
-using Cluster.Service.Setup;
+using Cluster.Supervision;
 using KuboRpc;
 
 namespace Cluster.Service.Tests.Setup;

@@ -152,7 +152,7 @@ public sealed class SetupTests : IDisposable
     public async Task An_upgrade_of_Kubo_adds_no_public_nodes_to_a_repository(string network, bool whileRunning)
     {
         var repository = await PrepareAsync(Options() with { Network = network });
-        var setup = new KuboSetup(Initialize(Options()).Configuration, Options(), _environment, static _ => { });
+        var setup = new KuboSetup(Initialize(Options()).Configuration, Options().Kubo, _environment, static _ => { });
         var running = await setup.PrepareAsync([], default);
 
         // As Kubo 0.36 wrote it.
@@ -439,7 +439,7 @@ public sealed class SetupTests : IDisposable
     {
         _environment["CLUSTER_KUBO_BINARY"] = KuboCommand.Executable;
         var (_, configuration) = Initialize(options with { WithIpfs = true });
-        await new KuboSetup(configuration, options, _environment, static _ => { }).PrepareAsync(_services, default);
+        await new KuboSetup(configuration, options.Kubo, _environment, static _ => { }).PrepareAsync(_services, default);
         return new KuboRepository(configuration);
     }
 

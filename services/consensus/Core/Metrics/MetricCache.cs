@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cluster.Hosting;
 using Cluster.Model;
 using Libp2p;
 
@@ -178,6 +179,9 @@ public sealed class MetricCache(TimeProvider clock)
         lock (_lock)
             return _tags.Find(peer, name);
     }
+
+    /// <summary>Returns whether a peer says that it holds only a share of the pins that are on all peers.</summary>
+    public bool IsVolunteer(PeerId peer) => Volunteers.ParseBudget(FindTag(peer, Volunteers.Tag).Value) is not null;
 
     /// <summary>Returns the lookup for placement rules, in which an untrusted peer has no tags.</summary>
     public TagLookup GetTrustedTags(Func<PeerId, bool> isTrusted) =>

@@ -51,6 +51,7 @@ internal static class CopiesRegistration
         services.AddPeerStreamHandler(
             CopyReportHandler.Method, static provider => provider.GetRequiredService<CopyReportHandler>().HandleAsync);
         services.AddSingleton<CopyQueries>();
+        services.AddGrpcService<PublisherApiService>();
         services.AddGrpcService<CopyApiService>();
 
         // The other peers do not report to a follower.

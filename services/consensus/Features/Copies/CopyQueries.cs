@@ -30,6 +30,8 @@ public sealed class CopyQueries(
         var summary = await SummarizeAsync(request, cancellationToken);
         var count = CopyMapper.ToMessage(ToMessage(summary));
         (count.Pins.BreakingRule, count.Pins.LimitedByRule) = (summary.BreakingRule, summary.LimitedByRule);
+        if (summary.Peers.Count(peer => metrics.IsVolunteer(peer.Peer)) is > 0 and var volunteers)
+            count.Volunteers = new() { Peers = volunteers, Pins = summary.Choosable.All, UncoveredPins = summary.Choosable.Uncovered };
         return count;
     }
 

@@ -35,7 +35,7 @@ public sealed class PeerFiguresReader(
     {
         var (lastSeen, live) = (metrics.GetLastSeen(), placement.GetLivePeers());
         var tags = options.AllocateBy.Where(name => name.StartsWith(TagPrefix, StringComparison.Ordinal))
-            .SelectMany(metrics.Latest).ToLookup(metric => metric.Peer);
+            .Append(TagPrefix + Hosting.Volunteers.Tag).SelectMany(metrics.Latest).ToLookup(metric => metric.Peer);
         var all = await Task.WhenAll((await GetPeersAsync(lastSeen, cancellationToken)).Select(async peer =>
         {
             var figures = new V1.PeerFigures

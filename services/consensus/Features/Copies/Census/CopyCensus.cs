@@ -86,7 +86,7 @@ public sealed class CopyCensus(
     private async Task<Pin[]?> TryAskHoldersAsync(Cid[] cids, PeerReport[] members, Func<IEnumerable<PeerReport>, Task> askAsync)
     {
         var pins = FindPins();
-        await askAsync(members.Where(report => Array.Exists(pins, pin => !pin.IsRemoteFor(report.Peer))));
+        await askAsync(members.Where(report => Array.Exists(pins, pin => IsHolder(report, pin))));
 
         // A pin may have been added or moved in the meantime.
         pins = FindPins();
@@ -96,12 +96,14 @@ public sealed class CopyCensus(
             report.Fail(PeerPresence.Lagging, "it was not asked");
         return pins;
 
+        static bool IsHolder(PeerReport report, Pin pin) => pin.IsOnAllPeers ? !report.IsVolunteer : pin.IsAllocatedTo(report.Peer);
+
         Pin[] FindPins() => [.. cids.Select(consensus.State.Find).OfType<Pin>().Where(static pin => pin.Type != PinType.Meta)];
 
         // A retained copy matters to a pin that has fewer allocations than it needs, or one on a peer that is no member.
         bool HasAllCopies(Pin pin)
         {
-            var holders = Array.FindAll(members, report => !pin.IsRemoteFor(report.Peer));
+            var holders = Array.FindAll(members, report => IsHolder(report, pin));
             var needed = pin.IsOnAllPeers ? 1 : Math.Max(pin.Options.Replication.Minimum, pin.Allocations?.Count ?? 0);
             return holders.Length >= Math.Max(1, needed) && Array.TrueForAll(holders, report => report.ListsGoodCopy(pin));
         }
@@ -184,7 +186,8 @@ public sealed class CopyCensus(
         [
             .. sorted.Select(peer => new PeerReport(peer)
             {
-                IsMember = memberSet.Contains(peer),
+                IsMember = memberSet.Contains(peer) && !metrics.IsVolunteer(peer),
+                IsVolunteer = metrics.IsVolunteer(peer),
                 IsLeaving = query.Leaving.Contains(peer),
                 IsClosed = consensus.State.Jobs.IsClosed(peer, timeProvider),
                 IsTrusted = _trust.CountsCopiesOf(peer),

@@ -25,6 +25,7 @@ public sealed class CopyCounter
 
     private long _lastCopies;
     private long _breakingRule;
+    private (long All, long Uncovered) _choosable;
     private long _limitedByRule;
 
     /// <param name="reports">One for each member, allocated peer and leaving peer, after its first page.</param>
@@ -51,6 +52,8 @@ public sealed class CopyCounter
     /// <summary>Pins made up to this time, in Unix seconds, may have their only copy on a peer that does not answer now.</summary>
     public long UnknownUntil { get; init; } = long.MinValue;
 
+    private bool IsOnVolunteer => _involved.Exists(static holder => holder is { IsChosen: true, State: CopyState.Good });
+
     /// <summary>Moves all reports to a CID. Returns one that needs its next page first; null when all are there.</summary>
     public PeerReport? Seek(ReadOnlySpan<byte> cid)
     {
@@ -71,7 +74,7 @@ public sealed class CopyCounter
     {
         MarkAllocations(pin);
         var mayBeRetained = ReadCopies(pin, isCovered);
-        var good = CountDaemons(static holder => holder.State.IsReportedWhole());
+        var good = CountDaemons(static holder => holder.State.IsReportedWhole() && !holder.IsChosen);
         var reliable = CountDaemons(static holder => holder.IsReliable);
         var needed = Math.Max(1, pin.Replication.IsAllPeers ? _memberDaemons : pin.Replication.Minimum);
         var health = GetHealth(pin, good, needed, rule);
@@ -84,6 +87,8 @@ public sealed class CopyCounter
             && (mayBeRetained || _involved.Exists(static holder => holder.Report.IsLeaving && holder.State != CopyState.Failed));
         _pinsByHealth[(int)health]++;
         _lastCopies += losesLastCopy ? 1 : 0;
+        if (pin.Replication.IsAllPeers)
+            _choosable = (_choosable.All + 1, _choosable.Uncovered + (IsOnVolunteer ? 0 : 1));
         _breakingRule += breaksRule ? 1 : 0;
         _limitedByRule += health != PinHealth.Healthy && rule?.Possible.Count < needed ? 1 : 0;
         return new CopyCount(health, good, needed, reliable, isOnLeaving, hasFault)
@@ -139,7 +144,7 @@ public sealed class CopyCounter
             holder.Report.Peer, holder.Report.Presence, holder.Report.Error,
             holder.Copies.ContainsAnyExcept(0) ? States.ToDictionary(state => state, state => holder.Copies[(int)state]) : NoCopies));
         var pins = Healths.ToDictionary(health => health, health => _pinsByHealth[(int)health]);
-        return new(pins, _lastCopies, [.. peers]) { BreakingRule = _breakingRule, LimitedByRule = _limitedByRule };
+        return new(pins, _lastCopies, [.. peers]) { BreakingRule = _breakingRule, LimitedByRule = _limitedByRule, Choosable = _choosable };
     }
 
     // Another peer may send any number.
@@ -169,6 +174,15 @@ public sealed class CopyCounter
         {
             var report = holder.Report;
             holder.State = report.GetState(holder.IsAllocated, isCovered is null || isCovered(report.Peer), pin.MaxDepth == 0);
+
+            // No copy is expected on a volunteer. One that it lists is shown, but does not make up for a missing one of a member.
+            holder.IsChosen = report.IsVolunteer && pin.Replication.IsAllPeers;
+            if (holder.IsChosen)
+            {
+                holder.IsAllocated = report.GetState(isAllocated: true, isCovered: false, pin.MaxDepth == 0) == CopyState.Good;
+                holder.State = holder.IsAllocated ? CopyState.Good : CopyState.Unspecified;
+            }
+
             holder.AwaitsSample = holder.State.IsReportedWhole()
                 && report.HasNewSample?.Invoke(new() { Cid = Cid.FromBytes(pin.Cid), MaxDepth = pin.MaxDepth }) == false;
             if (holder.AwaitsSample)
@@ -182,7 +196,7 @@ public sealed class CopyCounter
 
             holder.IsReliable = RelianceRule.Accepts(new CopyEvidence(holder.State)
             {
-                IsUntrusted = !report.IsTrusted,
+                IsUntrusted = !report.IsTrusted || holder.IsChosen,
                 IsLeaving = report.IsLeaving || report.IsClosed || pin.IsLeaving(report.Peer),
                 SharesIpfsDaemon = LosesIpfsDaemons && holder.Daemon.ServesLeavingPeer,
             });
@@ -212,7 +226,7 @@ public sealed class CopyCounter
 
     private PinHealth GetHealth(in PinRecordView pin, int good, int needed, RuleVerdict? rule)
     {
-        if (good == 0)
+        if (good == 0 && !IsOnVolunteer)
             return IsFirstFetch(pin) ? PinHealth.Pending : PinHealth.Unavailable;
         if (good < needed)
             return PinHealth.Degraded;
@@ -254,6 +268,9 @@ public sealed class CopyCounter
         public long[] Copies { get; } = new long[(int)CopyState.Unknown + 1];
 
         public bool IsAllocated { get; set; }
+
+        /// <summary>Whether it is a volunteer that may give the copy up at any time.</summary>
+        public bool IsChosen { get; set; }
 
         public CopyState State { get; set; }
 

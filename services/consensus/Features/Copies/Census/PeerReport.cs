@@ -31,6 +31,9 @@ public sealed class PeerReport(PeerId peer)
     /// <summary>For a follower that has missed a block, tells whether a copy has passed a sample since. Null for other peers.</summary>
     public Func<Pin, bool>? HasNewSample { get; init; }
 
+    /// <summary>Whether the peer holds only those of the pins on all peers that it chooses.</summary>
+    public bool IsVolunteer { get; init; }
+
     /// <summary>Whether new copies can be allocated to the peer.</summary>
     public bool IsCandidate { get; init; }
 

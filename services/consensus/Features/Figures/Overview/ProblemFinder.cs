@@ -115,6 +115,8 @@ internal static class ProblemFinder
             yield return Create(ProblemType.NotCounted, peer, 0, $"The copies of {name} are not counted: {copies.Error}");
         if ((peer.Counts?.Failed ?? copies?.Failed) is > 0 and long failed)
             yield return Create(ProblemType.CopiesFailed, peer, failed, $"{name} fails on {Pins(failed)}.");
+        if (UsableSpace.IsVolunteer(peer))
+            yield break;
         if (peer.Space is { CapacityBytes: > 0 } space && space.UsedBytes * 100 / space.CapacityBytes is >= FullPercent and var percent)
             yield return Create(ProblemType.PeerFull, peer, percent, $"{name} uses {percent} % of its space (StorageMax or the disk).");
     }

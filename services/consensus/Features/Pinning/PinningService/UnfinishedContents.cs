@@ -1,4 +1,5 @@
 using Cluster.Consensus.Clients;
+using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
 using Cluster.Hosting.Workers;
 using Cluster.Model;
@@ -14,7 +15,8 @@ namespace Cluster.Consensus.PinningService;
 /// Collects from all peers the contents that are queued, being pinned or failed: usually few, and found by the trackers' indexes. All others
 /// are pinned. Lists filter by this without asking for the status of every content. Thread-safe.
 /// </summary>
-public sealed class UnfinishedContents(IConsensus consensus, IPinTracker tracker, IRemotePeers remote, LocalPeer self, TimeProvider timeProvider)
+public sealed class UnfinishedContents(
+    IConsensus consensus, IPinTracker tracker, IRemotePeers remote, LocalPeer self, MetricCache metrics, TimeProvider timeProvider)
 {
     // A peer that hangs must not hold up a list for as long as the status of a single content may take.
     private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(5);
@@ -49,7 +51,7 @@ public sealed class UnfinishedContents(IConsensus consensus, IPinTracker tracker
                 }
             }
 
-            return new ContentReport(peer, consensus.IsTrusted(peer), contents);
+            return new ContentReport(peer, consensus.IsTrusted(peer), metrics.IsVolunteer(peer), contents);
         }
         catch (Exception e) when (e is ClusterException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
@@ -59,7 +61,7 @@ public sealed class UnfinishedContents(IConsensus consensus, IPinTracker tracker
 }
 
 /// <summary>The unfinished contents of one peer.</summary>
-internal sealed record ContentReport(PeerId Peer, bool IsTrusted, Dictionary<Cid, TrackerStatus> Contents);
+internal sealed record ContentReport(PeerId Peer, bool IsTrusted, bool IsVolunteer, Dictionary<Cid, TrackerStatus> Contents);
 
 /// <summary>States of contents as of one moment.</summary>
 /// <param name="peers">The peers that answered.</param>
@@ -87,8 +89,8 @@ internal sealed class ContentStates(IReadOnlyList<ContentReport> peers, bool isC
 
     private V1.PinningState Of(Pin pin)
     {
-        // A holder that answered and did not name the content has it pinned.
-        var holders = peers.Where(peer => pin.IsOnAllPeers || pin.IsAllocatedTo(peer.Peer));
+        // A holder that answered and did not name the content has it pinned. A volunteer may have skipped it.
+        var holders = peers.Where(peer => (pin.IsOnAllPeers && !peer.IsVolunteer) || pin.IsAllocatedTo(peer.Peer));
         return ContentStatus.Combine(pin, holders.Select(peer => (peer.Contents.GetValueOrDefault(pin.Cid, TrackerStatus.Pinned), peer.IsTrusted)));
     }
 }

@@ -2,16 +2,23 @@ using System.ComponentModel;
 using System.Net;
 using System.Security.Cryptography;
 using Cluster.Hosting;
+using Cluster.Hosting.Configuration;
 using Cluster.Hosting.Stores;
 using Cluster.Model.Configuration;
-using Cluster.Supervision;
 using static System.FormattableString;
 
-namespace Cluster.Service.Setup;
+namespace Cluster.Supervision;
 
-/// <summary>Prepares the Kubo of <c>daemon --with-ipfs</c>.</summary>
-internal sealed class KuboSetup(
-    ClusterConfiguration configuration, SetupOptions options, IReadOnlyDictionary<string, string> environment, Action<string> notify)
+/// <summary>The wishes of a command line for the Kubo that it runs.</summary>
+/// <param name="Init">Whether a missing repository is created.</param>
+/// <param name="Network">One of <see cref="IpfsNetworks"/>; empty for that of the settings.</param>
+/// <param name="SwarmKey">The key of a private network that the peer joins.</param>
+/// <param name="StorageMax">The bytes that the repository may take; null to keep its setting.</param>
+public sealed record KuboSetupOptions(bool Init, string Network = "", byte[]? SwarmKey = null, long? StorageMax = null);
+
+/// <summary>Prepares the Kubo of <c>daemon --with-ipfs</c> or of a volunteer.</summary>
+public sealed class KuboSetup(
+    ClusterConfiguration configuration, KuboSetupOptions options, IReadOnlyDictionary<string, string> environment, Action<string> notify)
 {
     private const string Operation = "starting the IPFS daemon";
 
@@ -40,6 +47,11 @@ internal sealed class KuboSetup(
                 + "\"npm install -g kubo\", or set CLUSTER_KUBO_BINARY to its path");
     }
 
+    /// <summary>Returns whether a peer has left data in its configuration directory.</summary>
+    public static bool HasRun(ClusterConfiguration configuration) =>
+        Directory.Exists(DatabaseFolder.Get(configuration.Folder, configuration, "tracker"))
+        || Directory.Exists(configuration.DefaultDataPath);
+
     /// <summary>Creates or checks the repository, and adds the variables that tell the services about Kubo.</summary>
     /// <exception cref="StartupException">Kubo cannot run as the settings say.</exception>
     public async Task<IpfsStartInfo> PrepareAsync(Dictionary<string, string> serviceEnvironment, CancellationToken cancellationToken)
@@ -51,12 +63,15 @@ internal sealed class KuboSetup(
             var network = await OpenAsync(binary, serviceEnvironment.ContainsKey(ServiceOptions.BootstrapVariable), cancellationToken);
             var kubo = _repository.ReadConfiguration();
             kubo.Apply(configuration);
+            if (options.StorageMax is { } bytes)
+                kubo.LimitStorage(bytes);
 
             // The services would take another IPFS daemon on the port for theirs, and give it the content.
             if (PortProbe.Check(kubo).FirstOrDefault() is { } port)
             {
                 // The other IPFS daemon is probably public, and would publish the content.
-                var advice = network == IpfsNetworks.Public ? ". Beside a running IPFS daemon, omit --with-ipfs" : "";
+                var hasChoice = network == IpfsNetworks.Public && options.StorageMax is null;
+                var advice = hasChoice ? ". Beside a running IPFS daemon, omit --with-ipfs" : "";
                 throw new StartupException(Operation, $"{port.Description}; {port.Cure}{advice}");
             }
 
@@ -107,7 +122,7 @@ internal sealed class KuboSetup(
     private async Task<string> OpenAsync(string binary, bool joins, CancellationToken cancellationToken)
     {
         var wanted = options.Network.Length > 0 ? options.Network : configuration.Kubo.Network;
-        var key = options.Invite is { SwarmKey.IsEmpty: false } invite ? invite.SwarmKey.ToByteArray() : null;
+        var key = options.SwarmKey;
         if (!_repository.Exists)
         {
             if (!options.Init)

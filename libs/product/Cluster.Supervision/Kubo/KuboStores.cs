@@ -3,7 +3,7 @@ using Cluster.Hosting.Stores;
 using Cluster.Model.Configuration;
 using DurableFiles;
 
-namespace Cluster.Service.Setup;
+namespace Cluster.Supervision;
 
 /// <summary>Records the repository of the peer's own Kubo and each of its datastores, because any of them may have its own disk.</summary>
 internal sealed class KuboStores(ClusterConfiguration configuration, IReadOnlyDictionary<string, string> environment, Action<string> notify)
@@ -54,7 +54,7 @@ internal sealed class KuboStores(ClusterConfiguration configuration, IReadOnlyDi
         var (record, root) = (_file.Read(), StoreLocation.FromRepository(_repository.Root));
 
         // Earlier releases kept no record, so the origin of their repository can only be told from its place and its settings.
-        var isUpgrade = record.Stores.Count == 0 && PeerSetup.HasRun(configuration);
+        var isUpgrade = record.Stores.Count == 0 && KuboSetup.HasRun(configuration);
         var isOwn = isCreated
             || (isUpgrade && StoreLocation.IsWithin(root.Folder, _file.Folder) && new DirectoryInfo(root.Folder).LinkTarget is null)
             || (record.Stores.Count == 0 && _repository.ReadConfiguration().LooksInitialized);

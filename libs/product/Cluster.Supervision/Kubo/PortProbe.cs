@@ -4,10 +4,10 @@ using Cluster.Hosting.Configuration;
 using Cluster.Model.Configuration;
 using Libp2p;
 
-namespace Cluster.Service.Setup;
+namespace Cluster.Supervision;
 
 /// <summary>Finds TCP addresses on which a program of this machine cannot listen.</summary>
-internal static class PortProbe
+public static class PortProbe
 {
     public static IEnumerable<Finding> Check(ClusterConfiguration configuration) =>
     [

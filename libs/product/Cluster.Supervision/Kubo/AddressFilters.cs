@@ -4,14 +4,14 @@ using System.Net.Sockets;
 using Libp2p;
 using static System.FormattableString;
 
-namespace Cluster.Service.Setup;
+namespace Cluster.Supervision;
 
 /// <summary>
 /// Adapts the filters of Kubo's <c>server</c> profile to a cluster. They keep Kubo from dialing the private addresses that nodes of the
 /// public network announce, which hosting providers report as a port scan. But members often reach each other at such addresses.
 /// </summary>
 /// <param name="interfaces">The addresses of this machine, each with the prefix length of its subnet.</param>
-internal sealed class AddressFilters(IReadOnlyList<(IPAddress Address, int PrefixLength)> interfaces)
+public sealed class AddressFilters(IReadOnlyList<(IPAddress Address, int PrefixLength)> interfaces)
 {
     /// <summary>Whether the machine has a public IPv4 address. If not, it is behind a NAT, in a home network or a private cloud.</summary>
     public bool IsExposed { get; } = interfaces.Any(static local =>

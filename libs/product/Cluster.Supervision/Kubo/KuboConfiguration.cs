@@ -6,10 +6,10 @@ using Cluster.Model.Configuration;
 using Libp2p;
 using static System.FormattableString;
 
-namespace Cluster.Service.Setup;
+namespace Cluster.Supervision;
 
 /// <summary>Kubo's file <c>config</c>. Keys that are not set here keep their values. Not thread-safe.</summary>
-internal sealed partial class KuboConfiguration(JsonNode? root)
+public sealed partial class KuboConfiguration(JsonNode? root)
 {
     // Kubo replaces this value by nodes of the public network.
     private const string AutoPlaceholder = "auto";
@@ -105,6 +105,9 @@ internal sealed partial class KuboConfiguration(JsonNode? root)
         if (configuration.RunsContentApi)
             Set("Gateway.NoFetch", true);
     }
+
+    /// <summary>Sets the limit of the repository. Exactly 10 GB would pass for Kubo's default, which the connector ignores.</summary>
+    public void LimitStorage(long bytes) => Set("Datastore.StorageMax", Invariant($"{(bytes == 10_000_000_000 ? bytes - 1 : bytes)}B"));
 
     public override string ToString() => _root.ToString();
 

@@ -8,10 +8,10 @@ using Cluster.Model;
 using Cluster.Model.Configuration;
 using DurableFiles;
 
-namespace Cluster.Service.Setup;
+namespace Cluster.Supervision;
 
 /// <summary>The files of the Kubo that a peer runs.</summary>
-internal sealed class KuboRepository(ClusterConfiguration peer)
+public sealed class KuboRepository(ClusterConfiguration peer)
 {
     private const string Reading = "reading the IPFS repository";
     private const string KeyFormat = "/key/swarm/psk/1.0.0/";

@@ -2,13 +2,13 @@ using Cluster.Hosting.Stores;
 using Cluster.Model;
 using Cluster.Model.Configuration;
 
-namespace Cluster.Service.Setup;
+namespace Cluster.Supervision;
 
 /// <summary>
 /// Confines the garbage collection that <c>daemon --init</c> turns on to a repository that the peer has created. Any other one may hold
 /// unpinned content of its owner. Does no I/O.
 /// </summary>
-internal static class CollectionRule
+public static class CollectionRule
 {
     public const string Variable = "CLUSTER_REPLICAS_GCINTERVAL";
 

@@ -1,9 +1,9 @@
 using System.Globalization;
 
-namespace Cluster.Ctl.Commands;
+namespace Cluster.CommandLine;
 
 /// <summary>Sizes as people write them: 500000, 20GB, 1.5 TiB.</summary>
-internal static class ByteSize
+public static class ByteSize
 {
     private const string Prefixes = "KMGTP";
 

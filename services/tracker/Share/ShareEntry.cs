@@ -1,0 +1,50 @@
+using Google.Protobuf;
+using Ipld;
+
+namespace Cluster.Tracker.Share;
+
+/// <summary>The settings of a volunteer.</summary>
+/// <param name="Budget">The bytes that its IPFS repository may take.</param>
+/// <param name="Path">The file that caches sizes and ranks.</param>
+/// <param name="Peer">Its peer ID.</param>
+public sealed record ShareOptions(long Budget, string Path, ByteString Peer);
+
+/// <summary>The decision of a volunteer about one pin.</summary>
+public enum ShareChoice
+{
+    Undecided,
+    Taken,
+    Skipped,
+
+    /// <summary>The pin names the volunteer or is direct, so the tracker holds it as on any peer.</summary>
+    Required,
+}
+
+/// <summary>A pin that a volunteer could hold.</summary>
+/// <param name="cid">The content.</param>
+/// <param name="rank">Its place in the volunteer's order. The versions of one content share a rank.</param>
+public sealed class ShareEntry(Cid cid, ulong rank)
+{
+    /// <summary>The <see cref="Size"/> of a pin that states none, or a false one.</summary>
+    public const long NoSize = -1;
+
+    private static readonly TimeSpan MinBackoff = TimeSpan.FromSeconds(5);
+
+    public Cid Cid => cid;
+
+    public ulong Rank => rank;
+
+    /// <summary>The stated bytes; 0 until they have been read.</summary>
+    public long Size { get; set; }
+
+    public ShareChoice Choice { get; set; }
+
+    /// <summary>The number of failed attempts to read its size, or after that to find room for it.</summary>
+    public int Failures { get; set; }
+
+    /// <summary>The monotonic time of the next attempt.</summary>
+    public TimeSpan RetryAt { get; private set; }
+
+    /// <summary>Puts the next attempt off, twice as long after each failure and for about a day at most.</summary>
+    public void Postpone(TimeSpan now) => RetryAt = now + (MinBackoff * (1 << Math.Min(Failures++, 14)));
+}

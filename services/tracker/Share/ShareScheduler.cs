@@ -1,0 +1,152 @@
+using Cluster.Contracts.V1;
+using Cluster.Hosting.Workers;
+using Cluster.Tracker.Deletion;
+using Cluster.Tracker.Operations;
+using Grpc.Core;
+using Ipld;
+
+namespace Cluster.Tracker.Share;
+
+/// <summary>
+/// Keeps the share of a volunteer in line with the <see cref="ShareRule"/>. The tracker's rows are the durable record of what was chosen,
+/// so a restart changes nothing. A displaced copy is only marked as spare, and the <see cref="DeletionRule"/> decides about it.
+/// </summary>
+internal sealed class ShareScheduler(
+    PinTracker tracker, ShareOptions options, LocalPeer peer, CallInvoker consensus, CallInvoker connector, TimeProvider timeProvider,
+    ILogger logger)
+{
+    /// <summary>A review reads the whole pinset, and is followed by a rest of so many times its duration.</summary>
+    private const int RestFactor = 10;
+
+    private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxRest = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(5);
+
+    private static readonly TrackedPinState[] HeldStates =
+    [
+        TrackedPinState.Pinned, TrackedPinState.PinQueued, TrackedPinState.PinError, TrackedPinState.UnexpectedlyUnpinned,
+        TrackedPinState.Retained,
+    ];
+
+    private readonly Connector.ConnectorClient _connector = new(connector);
+    private readonly PublisherService.PublisherServiceClient _publishers = new(consensus);
+    private readonly State.StateClient _state = new(consensus);
+    private readonly ShareCatalog _catalog = new(options, peer, logger);
+    private readonly SizeReader _sizes = new(new(connector), timeProvider, logger);
+    private readonly ShareFetcher _fetches = new(tracker, new(consensus), peer, logger);
+    private (ulong Sequence, uint Generation)? _listed;
+    private TimeSpan _nextReview;
+
+    /// <summary>Whether the repository has been within the budget since the start, which it is not after the budget was lowered.</summary>
+    private bool _hasFitted;
+
+    /// <summary>Is set when the tracker has handled changes of the pinset.</summary>
+    public Signal Changed { get; } = new();
+
+    private TimeSpan Now => timeProvider.GetElapsedTime(0);
+
+    private bool IsBusy => _sizes.IsBusy || _fetches.IsBusy;
+
+    /// <summary>Runs until it is cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        _catalog.Load();
+        while (true)
+        {
+            Changed.Reset();
+            var delay = await StepAsync(cancellationToken);
+            await Task.Delay(BusyInterval, timeProvider, cancellationToken);
+            var waiting = delay > TimeSpan.Zero ? Changed.WhenSet.WaitAsync(delay, timeProvider, cancellationToken) : Task.CompletedTask;
+            await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+    }
+
+    /// <summary>Tells the deletion rule about copies that the volunteer was free to choose. Thread-safe.</summary>
+    public async Task<Dictionary<Cid, Displacement>> DescribeAsync(Cid[] cids, CancellationToken cancellationToken)
+    {
+        var hasPublisher = cids.Length > 0 && await HasPublisherAsync(cancellationToken);
+        return cids.ToDictionary(
+            static cid => cid, cid => new Displacement(_catalog.Find(cid) is { Choice: ShareChoice.Skipped }, hasPublisher));
+    }
+
+    private async Task<bool> HasPublisherAsync(CancellationToken cancellationToken) =>
+        (await _publishers.FindPublisherAsync(new(), cancellationToken: cancellationToken)).Alive;
+
+    private async Task<long> ReadRoomAsync(CancellationToken cancellationToken) =>
+        options.Budget - long.CreateSaturating((await _connector.RepoStatAsync(new(), cancellationToken: cancellationToken)).RepoSize);
+
+    /// <summary>Returns the time for which nothing is to be done, unless the pinset changes.</summary>
+    private async Task<TimeSpan> StepAsync(CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(StepTimeout, timeProvider, cancellationToken);
+        try
+        {
+            await _sizes.CollectAsync();
+            _fetches.Watch(Now);
+            var (began, isDue) = (Now, Now >= _nextReview);
+            if (isDue && !tracker.InSnapshot)
+            {
+                await ReviewAsync(deadline.Token);
+                _nextReview = Now + TimeSpan.FromTicks(Math.Min((Now - began).Ticks * RestFactor, MaxRest.Ticks));
+            }
+
+            if (!IsBusy)
+                return isDue ? IdleInterval : _nextReview - Now;
+            var room = await _fetches.StartAsync(await ReadRoomAsync(deadline.Token), deadline.Token);
+            _sizes.Start(room, cancellationToken);
+            return TimeSpan.Zero;
+        }
+        catch (Exception error) when (error is RpcException or OperationCanceledException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            ShareLog.StepFailed(logger, error is RpcException rpc ? rpc.Status.Detail : "it took too long");
+            return IdleInterval;
+        }
+    }
+
+    private async Task ReviewAsync(CancellationToken cancellationToken)
+    {
+        var position = (tracker.Position.Sequence, tracker.Position.Generation);
+        if (position != _listed)
+            await _catalog.RefreshAsync(_state, cancellationToken);
+        _listed = position;
+        _hasFitted = _hasFitted || await ReadRoomAsync(cancellationToken) >= 0;
+
+        // Without a publisher, the copies here may be the last ones.
+        var hasPublisher = await HasPublisherAsync(cancellationToken);
+        var rows = ReadRows();
+        if (hasPublisher && !tracker.Read(static core => core.Deletions.AreHeld))
+            Choose(rows);
+        _catalog.Save(cid => rows.GetValueOrDefault(cid).HasCopy, isFrozen: !hasPublisher);
+    }
+
+    private void Choose(Dictionary<Cid, Row> rows)
+    {
+        var held = _catalog.Entries.Where(pin => pin.Choice != ShareChoice.Required && IsAllocated(pin)).ToList();
+        held.ForEach(static pin => pin.Choice = ShareChoice.Taken);
+
+        // Versions that share few blocks could keep the repository above a lowered budget, so until it fits each is charged in full.
+        var ranked = _hasFitted ? _catalog.Ranked : [.. _catalog.Entries.Chunk(1)];
+        _sizes.Plan(ShareRule.Choose(ranked, options.Budget, Now));
+        foreach (var pin in held.Where(static pin => pin.Choice == ShareChoice.Skipped))
+            tracker.DisplaceChosen(pin.Cid);
+        _fetches.Plan(
+            _catalog.Entries.Where(pin => pin is { Choice: ShareChoice.Taken, Size: > 0 } && !IsAllocated(pin) && pin.RetryAt <= Now),
+            _catalog.Entries.Where(pin => pin.Choice != ShareChoice.Skipped && rows.GetValueOrDefault(pin.Cid).IsQueued));
+
+        bool IsAllocated(ShareEntry pin) => rows.GetValueOrDefault(pin.Cid).IsAllocated;
+    }
+
+    private Dictionary<Cid, Row> ReadRows()
+    {
+        Dictionary<Cid, Row> rows = [];
+        using var reader = tracker.OpenListing(HeldStates).Reader;
+        while (reader.MoveNext() && reader.Current is var row)
+            rows[row.Cid] = new(row.IsAllocated, row.HasCopy, row.State == TrackedPinState.PinQueued);
+        return rows;
+    }
+
+    private readonly record struct Row(bool IsAllocated, bool HasCopy, bool IsQueued);
+}

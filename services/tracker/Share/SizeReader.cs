@@ -1,0 +1,62 @@
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Hosting.Workers;
+using Grpc.Core;
+using Ipld;
+
+namespace Cluster.Tracker.Share;
+
+/// <summary>Reads the stated sizes of pins in the background, because a root may take long to find. Not thread-safe.</summary>
+internal sealed class SizeReader(Connector.ConnectorClient connector, TimeProvider timeProvider, ILogger logger)
+{
+    private const int MaxReads = 32;
+    private const int MaxBlockBytes = 2 << 20;
+
+    // A size of 0 would stand for an unread one, and a size of 1 for a direct pin.
+    private const long MinSize = 2;
+
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly Dictionary<ShareEntry, Task<long>> _running = [];
+    private Queue<ShareEntry> _queued = [];
+
+    public bool IsBusy => _queued.Count + _running.Count > 0;
+
+    public void Plan(IEnumerable<ShareEntry> pins) => _queued = new(pins.Where(pin => !_running.ContainsKey(pin)));
+
+    /// <summary>Stores the results that have arrived.</summary>
+    public async Task CollectAsync()
+    {
+        foreach (var (pin, read) in _running.Where(static each => each.Value.IsCompleted).ToList())
+        {
+            _running.Remove(pin);
+            if (await read is > 0 and var size)
+                (pin.Size, pin.Failures) = (size, 0);
+            else
+                pin.Postpone(timeProvider.GetElapsedTime(0));
+        }
+    }
+
+    /// <summary>Starts as many reads as there is room for, because each leaves a block behind until the next collection.</summary>
+    public void Start(long room, CancellationToken cancellationToken)
+    {
+        while (_running.Count < Math.Clamp(room / MaxBlockBytes, 1, MaxReads) && _queued.TryDequeue(out var pin))
+            _running[pin] = ReadAsync(pin.Cid, cancellationToken);
+    }
+
+    /// <returns>The size; 0 if it could not be read.</returns>
+    private async Task<long> ReadAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(ReadTimeout, timeProvider, cancellationToken);
+        try
+        {
+            var stated = await connector.GetStatedSizeAsync(new() { Cid = cid.ToByteString() }, cancellationToken: deadline.Token);
+            return Math.Max(MinSize, long.CreateSaturating(stated.Bytes));
+        }
+        catch (Exception error) when (error is RpcException or OperationCanceledException)
+        {
+            ShareLog.SizeUnknown(logger, cid, error.Message);
+            return 0;
+        }
+    }
+}
