@@ -221,6 +221,8 @@ export const text = {
 
   problems: {
     title: 'Problems',
+    misplaced: 'Pins with a copy in the wrong place',
+    rule: (rule: string) => `Rule: ${rule}.`,
     away: (peer: string, seconds: number, count: Count) => [
       named`Peer ${peer} `,
       seconds > 0 ? `has been offline${forTime(seconds)}.` : 'is offline.',
@@ -590,6 +592,8 @@ export const text = {
     ],
     tooFew: (needed: number, available: number) =>
       `This pin needs ${counted(needed, 'peer')}, but only ${available} can store it. Choose fewer copies, or free up space.`,
+    tooFewForRule: (needed: number, available: number) =>
+      `This pin needs ${counted(needed, 'peer')}, but only ${available} can store it under this rule. Change the copies or the rule.`,
     tooMany: (max: number) => `The console can upload at most ${number(max)} files at a time. Use this command instead:`,
     repeated: (path: string) => named`Two of the files are named ${path}. Rename one, or add them separately.`,
     overQuota: (size: number, left: number) => `The upload needs ${bytes(size)}, but only ${bytes(left)} of your quota is left.`,
@@ -607,6 +611,10 @@ export const text = {
     copies: { all: 'On all peers', range: 'Custom…' },
     min: 'At least',
     max: 'At most',
+    only: 'Only on peers with the tag',
+    onlyHint: 'For example region=eu. Repairs and moves obey this too.',
+    onePer: 'One copy per tag',
+    onePerHint: 'For example org, so that no organization holds two copies.',
     otherExpiry: 'Custom…',
     days: 'Days',
     key: 'Key',

@@ -1,7 +1,7 @@
 import { visible } from '../format';
 import { mayManage, peerName, peers } from '../state/cluster';
 import { text } from '../text';
-import { Checkbox, LinesField, Select } from '../ui/fields';
+import { Checkbox, LinesField, Select, TextField } from '../ui/fields';
 import type { DraftProps } from './draft';
 
 export function MoreFields({ draft, onChange, hasFiles }: DraftProps & { hasFiles: boolean }) {
@@ -24,6 +24,12 @@ export function MoreFields({ draft, onChange, hasFiles }: DraftProps & { hasFile
               />
             ))}
           </fieldset>
+        )}
+        {mayManage.value && (
+          <div class="fields">
+            <TextField label={words.only} hint={words.onlyHint} value={draft.only} onChange={(only) => onChange({ only })} />
+            <TextField label={words.onePer} hint={words.onePerHint} value={draft.onePer} onChange={(onePer) => onChange({ onePer })} />
+          </div>
         )}
         {hasFiles ? (
           <Select label={words.chunks} options={words.chunkers} value={draft.chunker} onChange={(chunker) => onChange({ chunker })} />

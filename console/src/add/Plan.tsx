@@ -7,7 +7,7 @@ import { type Draft, toPlacement } from './draft';
 
 /** Says where a pin with these options would go, or why it would be rejected. */
 export function Plan({ draft }: { draft: Draft }) {
-  const placement = toPlacement(draft);
+  const placement = { ...toPlacement(draft), only: draft.only.trim(), onePer: draft.onePer.trim() };
   const { data, error } = useCall('OverviewService/PlanPin', placement.minCopies <= placement.maxCopies && placement, 10_000);
   if (error)
     return (
@@ -16,7 +16,8 @@ export function Plan({ draft }: { draft: Draft }) {
       </Status>
     );
   if (!data) return null;
-  if (!data.possible) return <Status tone="bad">{text.add.tooFew(data.needed, data.available)}</Status>;
+  const tooFew = placement.only || placement.onePer ? text.add.tooFewForRule : text.add.tooFew;
+  if (!data.possible) return <Status tone="bad">{tooFew(data.needed, data.available)}</Status>;
   return (
     <small>
       {text.add.goesTo(

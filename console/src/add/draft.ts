@@ -13,6 +13,8 @@ export const EMPTY_DRAFT = {
   keptExpireTime: '',
   metadata: [['', '']] as [string, string][],
   preferredPeers: [] as string[],
+  only: '',
+  onePer: '',
   origins: '',
   chunker: '',
 };
@@ -53,10 +55,13 @@ function toExpireTime({ expiry, days, keptExpireTime }: Draft) {
     : undefined;
 }
 
+const toRuleEntries = ({ only, onePer }: Draft) =>
+  Object.entries({ 'placement-only': only.trim(), 'placement-one-per': onePer.trim() }).filter(([, value]) => value);
+
 export const toOptions = (draft: Draft): PinOptions => ({
   ...toPlacement(draft),
   name: draft.name,
-  metadata: Object.fromEntries(draft.metadata.filter(([key]) => key)),
+  metadata: Object.fromEntries([...draft.metadata.filter(([key]) => key), ...toRuleEntries(draft)]),
   expireTime: toExpireTime(draft),
   origins: toLines(draft.origins),
   direct: false,

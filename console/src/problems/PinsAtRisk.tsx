@@ -10,6 +10,7 @@ import { Loaded } from '../ui/Loaded';
 import { Card } from '../ui/layout';
 import { Pager, usePages } from '../ui/Pager';
 import { Table } from '../ui/Table';
+import { UserText } from '../ui/UserText';
 import { PinLink } from '../ui/values';
 
 const describeFaults = ({ copies }: CountedPin) =>
@@ -24,17 +25,30 @@ const describeFaults = ({ copies }: CountedPin) =>
     );
   });
 
+const describeCause = (pin: CountedPin) => (
+  <>
+    {describeFaults(pin)}
+    {pin.ruleProblems.length > 0 && (
+      <p>
+        <UserText>{[text.problems.rule(pin.rule), ...pin.ruleProblems].join(' ')}</UserText>
+      </p>
+    )}
+  </>
+);
+
 export function PinsAtRisk({ health, title }: { health: PinHealth; title: string }) {
   const pages = usePages();
   // A page can cost the peers a pass over the pinset.
   const interval = Number(overview.value?.pinCount) > 10_000 ? 60_000 : 5000;
   const list = useCall('CopyService/ListCopies', { health, pageSize: 10, pageToken: pages.token }, interval);
-  const mayRepair = mayManage.value && health === 'PIN_HEALTH_DEGRADED';
+  const mayRepair = mayManage.value && health !== 'PIN_HEALTH_UNAVAILABLE';
   const actions = (
     <>
-      <a class="button" href={links.pins({ status: 'degraded' })}>
-        {text.problems.showPins}
-      </a>
+      {health !== 'PIN_HEALTH_MISPLACED' && (
+        <a class="button" href={links.pins({ status: 'degraded' })}>
+          {text.problems.showPins}
+        </a>
+      )}
       {mayRepair && <Button onClick={() => openDialog(<RepairDialog />)}>{text.repair.open}</Button>}
     </>
   );
@@ -48,7 +62,7 @@ export function PinsAtRisk({ health, title }: { health: PinHealth; title: string
             columns={[
               { title: text.columns.name, cell: (pin) => <PinLink {...pin} /> },
               { title: text.columns.copies, cell: (pin) => text.of(pin.good, pin.needed) },
-              { title: text.columns.cause, kind: 'wide', cell: describeFaults },
+              { title: text.columns.cause, kind: 'wide', cell: describeCause },
             ]}
           />
         )}

@@ -6,6 +6,14 @@ import { Notice } from '../ui/Status';
 import { UserText } from '../ui/UserText';
 import { RepairState } from './RepairState';
 
+const PROBLEMS_OF_PINS: Problem['type'][] = [
+  'PROBLEM_TYPE_PINS_UNAVAILABLE',
+  'PROBLEM_TYPE_PINS_DEGRADED',
+  'PROBLEM_TYPE_COPIES_FAILED',
+  'PROBLEM_TYPE_RULE_BROKEN',
+  'PROBLEM_TYPE_RULE_LIMITS',
+];
+
 const isOutage = ({ type }: Problem) => type === 'PROBLEM_TYPE_PEER_AWAY' || type === 'PROBLEM_TYPE_IPFS_DOWN';
 
 function describe({ type, count, message, peer: subject }: Problem) {
@@ -24,7 +32,7 @@ function describe({ type, count, message, peer: subject }: Problem) {
 }
 
 function linkTo({ type, peer }: Problem) {
-  if (type === 'PROBLEM_TYPE_PINS_UNAVAILABLE' || type === 'PROBLEM_TYPE_PINS_DEGRADED' || type === 'PROBLEM_TYPE_COPIES_FAILED') {
+  if (PROBLEMS_OF_PINS.includes(type)) {
     return (
       location.pathname !== links.problems && (
         <a class="button" href={links.problems}>

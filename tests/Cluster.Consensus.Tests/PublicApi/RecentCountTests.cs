@@ -1,5 +1,6 @@
 using Cluster.Consensus.Figures;
 using Google.Protobuf;
+using Api = Cluster.Contracts.Api.V1;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Tests.PublicApi;
@@ -45,20 +46,20 @@ public sealed class RecentCountTests
         Assert.Equal((1, true), await reading);
     }
 
-    /// <summary>Returns the number of the count in place of its last copies. Without a duration it never ends.</summary>
-    private Task<V1.CountCopiesResponse> CountAsync(V1.CountCopiesRequest request, CancellationToken cancellationToken)
+    /// <summary>Returns the number of the count in place of its healthy pins. Without a duration it never ends.</summary>
+    private Task<Api.CountCopiesResponse> CountAsync(V1.CountCopiesRequest request, CancellationToken cancellationToken)
     {
         _counts.Add((request, cancellationToken));
         if (_duration is not { } duration)
-            return new TaskCompletionSource<V1.CountCopiesResponse>().Task;
+            return new TaskCompletionSource<Api.CountCopiesResponse>().Task;
         _timeProvider.Advance(duration);
-        return Task.FromResult(new V1.CountCopiesResponse { LastCopies = _counts.Count });
+        return Task.FromResult(new Api.CountCopiesResponse { Pins = new() { Healthy = _counts.Count } });
     }
 
     private async Task<(long Number, bool IsOutdated)> GetAsync(V1.PeerPresence presence = V1.PeerPresence.Present)
     {
         var peer = new V1.PeerFigures { Peer = new() { Id = Peer }, Presence = presence };
         var (count, isOutdated) = await _recent.GetAsync(new() { Pins = 10_000, Peers = { peer } });
-        return (count!.Value!.LastCopies, isOutdated);
+        return (count!.Value!.Pins.Healthy, isOutdated);
     }
 }

@@ -62,6 +62,10 @@ internal sealed class OverviewApiService(
     {
         var options = ApiPinMapper.ToMessage(
             new PinOptions { MinCopies = request.MinCopies, MaxCopies = request.MaxCopies, PreferredPeers = { request.PreferredPeers } });
+        if (request.Only.Length > 0)
+            options.Metadata[Model.PlacementKeys.Only] = request.Only;
+        if (request.OnePer.Length > 0)
+            options.Metadata[Model.PlacementKeys.OnePer] = request.OnePer;
         var plan = PinPreview.ToPlan(figures.PreviewAllocation(context.GetScope(), options));
         if (!context.GetCaller().SeesCluster())
             plan.Peers.Clear();

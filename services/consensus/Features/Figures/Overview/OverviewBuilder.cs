@@ -19,8 +19,8 @@ internal sealed class OverviewBuilder(
     private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(2);
 
     private readonly RecentCount _census = new(
-        (request, cancellationToken) =>
-            steps.RunAsync("CountCopies", ApiTimeout.Count.ToTimeSpan(), token => copies.CountAsync(request, token), cancellationToken),
+        (request, cancellationToken) => steps.RunAsync(
+            "CountCopies", ApiTimeout.Count.ToTimeSpan(), token => copies.CountForApiAsync(request, token), cancellationToken),
         timeProvider,
         lifetime.ApplicationStopping);
 
@@ -36,7 +36,7 @@ internal sealed class OverviewBuilder(
 
         // The other peers do not report to a follower, so all its pins would look degraded.
         var (census, isOutdated) = isFollower ? default : await _census.GetAsync(figures);
-        var count = census?.Value is { } counted ? CopyMapper.ToMessage(counted) : null;
+        var count = census?.Value;
         var plan = isFollower ? null : PinPreview.ToPlan(cluster.PreviewAllocation(PinScope.Background, new()));
         var errors = await AddProgressAsync(isFollower ? [] : Array.FindAll(jobs, job => job.Type != JobType.Maintenance));
         var overview = new Overview

@@ -93,6 +93,10 @@ internal static class ProblemFinder
             yield return Create(ProblemType.PinsUnavailable, null, unavailable, $"No good copy is left of {Pins(unavailable)}.");
         if (overview.Pins is { Degraded: > 0 and var degraded })
             yield return Create(ProblemType.PinsDegraded, null, degraded, $"There are too few good copies of {Pins(degraded)}.");
+        if (overview.Pins is { BreakingRule: > 0 and var breaking })
+            yield return Create(ProblemType.RuleBroken, null, breaking, $"Copies of {Pins(breaking)} break their placement rule.");
+        if (overview.Pins is { LimitedByRule: > 0 and var limited })
+            yield return Create(ProblemType.RuleLimits, null, limited, $"Too few peers meet the placement rule of {Pins(limited)}.");
         if (plan is { Possible: false })
             yield return Create(ProblemType.TooFewPeers, null, plan.Needed, $"{plan.Reason}");
         foreach (var job in overview.Jobs.Where(job => job.Progress is { BlockedPins: > 0 }))

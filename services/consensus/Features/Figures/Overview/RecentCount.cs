@@ -1,5 +1,6 @@
 using Google.Protobuf;
-using Count = Cluster.Consensus.Figures.SharedResult<Cluster.Contracts.V1.CountCopiesResponse>.Outcome;
+using Api = Cluster.Contracts.Api.V1;
+using Count = Cluster.Consensus.Figures.SharedResult<Cluster.Contracts.Api.V1.CountCopiesResponse>.Outcome;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Figures;
@@ -12,7 +13,7 @@ namespace Cluster.Consensus.Figures;
 /// <param name="timeProvider">The source of time.</param>
 /// <param name="stopping">Cancelled when the service stops.</param>
 internal sealed class RecentCount(
-    Func<V1.CountCopiesRequest, CancellationToken, Task<V1.CountCopiesResponse>> countAsync,
+    Func<V1.CountCopiesRequest, CancellationToken, Task<Api.CountCopiesResponse>> countAsync,
     TimeProvider timeProvider,
     CancellationToken stopping)
 {
@@ -68,6 +69,6 @@ internal sealed class RecentCount(
     /// <summary>The counts that are made while the peers keep their states.</summary>
     private sealed record Series(
         HashSet<(ByteString Peer, V1.PeerPresence Presence)> States,
-        SharedResult<V1.CountCopiesResponse> Counts,
+        SharedResult<Api.CountCopiesResponse> Counts,
         CancellationTokenSource Cancellation);
 }
