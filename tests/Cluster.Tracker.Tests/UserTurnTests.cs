@@ -17,6 +17,7 @@ public sealed class UserTurnTests
     private static ulong GetSource(string author, params ByteString[] origins)
     {
         var options = new PinOptions { Origins = { origins }, Metadata = { [RequestedContent.Key] = "bafkqaaa 0" } };
-        return new Pin { Author = author, Options = options, Timestamp = new() }.ToPinsetEntry(Ipld.Cid.Parse("bafkqaaa"), []).Source;
+        return new Pin { Author = author, Options = options, Timestamp = new() }
+            .ToPinsetEntry(Ipld.Cid.Parse("bafkqaaa"), [], isVolunteer: false).Source;
     }
 }

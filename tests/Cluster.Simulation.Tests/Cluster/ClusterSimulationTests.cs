@@ -25,6 +25,7 @@ public sealed class ClusterSimulationTests
         "pins without room", "pins that met a full disk", "graces ended early", "uploads resumed", "uploads without room",
         "deltas", "pieces", "uploads continued", "runs with abandoned pieces", "publications of uploads", "repeated uploads",
         "whole uploads after a delta", "blocks healed by an upload", "pins saved", "restores of backups", "absent disks",
+        "writes under a rule", "changes of tags", "broken rules that were reported", "shares that have shrunk",
         "lying followers", "followers that failed a sample", "followers that passed their samples",
         "unpins of needed bases", "versions that share their charge", "restores of sharded backups",
         "marks of the saboteur", "faults of hours", "faults of days", "lost pin lists", "collections beside a lost pin",
@@ -64,6 +65,10 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.DeltasTrustBase, "check 16")]
     [InlineData(BrokenFeature.DeltasForgetBase, "check 16")]
     [InlineData(BrokenFeature.VersionsShareNoCharge, "check 17")]
+    [InlineData(BrokenFeature.AllocatesAgainstRules, "check 25")]
+    [InlineData(BrokenFeature.HidesMisplacedCopies, "check 26")]
+    [InlineData(BrokenFeature.CountsSkippedCopies, "check")]
+    [InlineData(BrokenFeature.ImaginesPublisher, "check 28")]
     [InlineData(BrokenFeature.BelievesFollowers, "check")]
     [InlineData(BrokenFeature.ForgetsItsStores, "check 20")]
     [InlineData(BrokenFeature.DisksInheritHashes, "check")]

@@ -6,7 +6,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Copies;
 
 /// <summary>The contract <c>PublisherService</c>.</summary>
-internal sealed class PublisherApiService(LocalPeer local, IConsensus consensus, MetricCache metrics)
+public sealed class PublisherApiService(LocalPeer local, IConsensus consensus, MetricCache metrics)
     : V1.PublisherService.PublisherServiceBase
 {
     public override Task<V1.FindPublisherResponse> FindPublisher(V1.FindPublisherRequest request, ServerCallContext context)

@@ -56,6 +56,12 @@ internal sealed record ClusterSettings(int Peers, int Regions, ClusterOptions Cl
         Cluster = Cluster with { PinOnlyOnUntrustedPeers = storeEverything },
     };
 
+    /// <summary>Returns these settings for three trusted peers with volunteers, which get only the pins that they choose.</summary>
+    public ClusterSettings WithVolunteers() => WithFollowers(storeEverything: false) with
+    {
+        Cluster = Cluster with { PinOnlyOnTrustedPeers = true, DefaultReplication = ReplicationFactors.AllPeers },
+    };
+
     public override string ToString() =>
         $"{Peers} peers in {Regions} regions, default factors {Cluster.DefaultReplication.Minimum}/{Cluster.DefaultReplication.Maximum}, "
         + $"disable_repinning {Cluster.DisableRepinning}, auto_rebalance {Cluster.AutoRebalance}, "

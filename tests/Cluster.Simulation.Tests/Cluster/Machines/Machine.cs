@@ -40,7 +40,12 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
 
     public SimRepo Repo { get; private set; } = new();
 
-    public SimDiskSize Disk { get; set; } = SimDiskSize.Ample;
+    public bool IsVolunteer => IsFollower && cluster.HasVolunteers;
+
+    /// <summary>The bytes that it gives if it is a volunteer.</summary>
+    public long Budget { get; set; } = 7L * Content.BlockBytes;
+
+    public SimDiskSize Disk { get => IsVolunteer ? new(Budget, long.MaxValue) : field; set; } = SimDiskSize.Ample;
 
     public bool IsIpfsUp { get; private set; }
 

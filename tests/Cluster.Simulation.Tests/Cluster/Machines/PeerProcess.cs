@@ -47,7 +47,11 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         _services = CreateFeatures();
         _tracker = new TrackerComponents(
             Path.Combine(machine.Folder, "tracker"),
-            _cluster.Settings.Tracker.Break(_cluster.BrokenFeature) with { CopyBeforeRelease = !machine.ReleasesAtOnce },
+            _cluster.Settings.Tracker.Break(_cluster.BrokenFeature) with
+            {
+                CopyBeforeRelease = !machine.ReleasesAtOnce,
+                Share = machine.IsVolunteer ? new(machine.Budget, Path.Combine(machine.Folder, "share"), machine.Peer) : null,
+            },
             new Tracker.LocalPeer(machine.Id.ToBytes(), machine.ToString()),
             Channel,
             Channel,
@@ -170,7 +174,9 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         services.AddSingleton<INetworkView>(links).AddSingleton<IClosureWatcher>(links);
         services.AddSingleton<IPinTracker>(new SimTrackerClient(Channel)).AddSingleton<IIpfsConnector>(new IpfsConnectorClient(Channel));
         var options = _cluster.Settings.Cluster with { PeerName = Machine.ToString(), FollowerMode = Machine.IsFollower };
-        services.AddFeatures(Machine.Identity, options);
+        services.AddFeatures(Machine.Identity, Machine.IsVolunteer ? options with { GcInterval = TimeSpan.FromSeconds(30) } : options);
+        if (_cluster.Rules.IsActive)
+            services.WatchWrites(operations => _cluster.Rules.CheckWrite(Machine, operations));
         services.Break(_cluster.BrokenFeature);
 
         // The host offers these two services. Only joining and the bandwidth need its libp2p parts.

@@ -24,6 +24,12 @@ internal enum RunFeature
     /// <summary>The disks fill up. They are enlarged when the faults end.</summary>
     SmallDisks,
 
+    /// <summary>The administrator gives pins placement rules, and the tags of the peers change. Not together with followers.</summary>
+    Rules,
+
+    /// <summary>Two followers have a budget for about three contents. Not together with the other kind of followers.</summary>
+    Volunteers,
+
     /// <summary>Up to two faults last for hours or days.</summary>
     LongFaults,
 
@@ -60,7 +66,7 @@ internal static class RunFeatures
     {
         RunFeature.OnlyPartitions or RunFeature.OnlyRot => 20,
         RunFeature.Followers or RunFeature.Retention => 15,
-        RunFeature.Limits or RunFeature.ReturningDisk => 10,
+        RunFeature.Limits or RunFeature.ReturningDisk or RunFeature.Volunteers => 10,
         RunFeature.DirectPins or RunFeature.Shards => 7,
         _ => 5,
     };

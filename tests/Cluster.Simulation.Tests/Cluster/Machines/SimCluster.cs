@@ -31,6 +31,8 @@ internal sealed class SimCluster : IDisposable
         Settings = settings ?? ClusterSettings.Choose(Choices);
         if (Has(RunFeature.Followers))
             Settings = Settings.WithFollowers(storeEverything: !Choices.OneIn(3));
+        if (HasVolunteers)
+            Settings = Settings.WithVolunteers();
         if (HasOnlyPartitions)
             Settings = Settings with { Cluster = Settings.Cluster with { DisableRepinning = false, AutoRebalance = false } };
         Files = Has(RunFeature.Shards) ? ShardedFile.Create(seed) : [];
@@ -62,6 +64,7 @@ internal sealed class SimCluster : IDisposable
         Claims = new ClaimOracle(this);
         Sites = new SiteOracle(this);
         Fetches = new FetchOracle(this);
+        Rules = new RuleOracle(this);
     }
 
     public int Seed { get; }
@@ -91,6 +94,8 @@ internal sealed class SimCluster : IDisposable
     public bool HasDirectPins => Has(RunFeature.DirectPins);
 
     public bool HasVersions => Has(RunFeature.Versions);
+
+    public bool HasVolunteers => Has(RunFeature.Volunteers) && !Has(RunFeature.Followers);
 
     public bool HasSite => Has(RunFeature.Site);
 
@@ -136,6 +141,8 @@ internal sealed class SimCluster : IDisposable
     public SiteOracle Sites { get; }
 
     public FetchOracle Fetches { get; }
+
+    public RuleOracle Rules { get; }
 
     /// <summary>How often each kind of event has happened.</summary>
     public Dictionary<string, int> Tally { get; } = [];

@@ -57,6 +57,19 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
         return responseStream.WriteAsync(new ListPinsResponse { Items = { pins } });
     }
 
+    public override async Task<GetStatedSizeResponse> GetStatedSize(GetStatedSizeRequest request, ServerCallContext context)
+    {
+        try
+        {
+            var bytes = await ((KuboRpc.IKuboRepository)this).GetStatedSizeAsync(request.Cid.ToCid(), false, context.CancellationToken);
+            return new() { Bytes = bytes };
+        }
+        catch (KuboRpc.KuboException error)
+        {
+            throw new RpcException(new Status(StatusCode.Unavailable, error.Message));
+        }
+    }
+
     // The IPFS daemons reach each other whenever their machines do.
     public override Task<Empty> SwarmConnect(SwarmConnectRequest request, ServerCallContext context) => Task.FromResult(new Empty());
 

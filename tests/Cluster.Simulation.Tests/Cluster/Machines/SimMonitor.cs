@@ -69,6 +69,13 @@ internal sealed class SimMonitor(PeerProcess process, ILogger logger)
         var ping = $$"""{"peer_name":"{{_machine}}","ipfs_id":"{{_machine.IpfsId}}","ipfs_down":{{isDown}} }""";
         yield return metric with { Name = "ping", Value = ping };
         yield return metric with { Name = "tag:group", Value = _machine.Region, Partitionable = true };
+        if (_machine.IsVolunteer && _machine.Cluster.BrokenFeature != BrokenFeature.CountsSkippedCopies)
+            yield return metric with { Name = "tag:volunteer", Value = $"{_machine.Budget}" };
+        if (_machine.Cluster.Rules is { IsActive: true } rules)
+        {
+            yield return metric with { Name = "tag:zone", Value = rules.GetTags(_machine).Zone };
+            yield return metric with { Name = "tag:org", Value = rules.GetTags(_machine).Org };
+        }
 
         // A full peer has no valid metric, so that it gets no allocations.
         var free = Math.Max(0, (long)space.StorageMax - (long)space.RepoSize);

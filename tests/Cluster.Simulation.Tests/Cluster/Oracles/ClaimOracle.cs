@@ -24,7 +24,7 @@ internal sealed class ClaimOracle(SimCluster cluster)
                 var pin = Find(machine, content);
                 foreach (var wish in ledger.Standing)
                 {
-                    if (FindShortfall(pin, wish) is { } shortfall && wish.Acknowledgement.IsKnownTo(machine))
+                    if (FindShortfall(pin, wish, cluster.Rules.HasHadRule(content)) is { } shortfall && wish.Acknowledgement.IsKnownTo(machine))
                         cluster.Fail($"check 5: {machine} knows that {wish.Party} wants {content}, but {shortfall}", content);
                 }
 
@@ -53,11 +53,13 @@ internal sealed class ClaimOracle(SimCluster cluster)
 
     private static Pin? Find(Machine machine, Content content) => machine.Replica!.State.Find(content.Root.Cid);
 
-    private static string? FindShortfall(Pin? pin, Wish wish)
+    private static string? FindShortfall(Pin? pin, Wish wish, bool hasHadRule)
     {
         if (pin is null)
             return "does not list it";
-        if (Wish.ToCopies(pin.Options.Replication.Minimum) < wish.MinCopies)
+
+        // A wish for all peers takes the factors of a pin that has a placement rule.
+        if (Wish.ToCopies(pin.Options.Replication.Minimum) < wish.MinCopies && !(hasHadRule && wish.MinCopies == Wish.AllPeers))
             return $"shows it with the factor {pin.Options.Replication.Minimum}";
 
         // The root of a sharded file always has the depth 0, because its shards hold the blocks.

@@ -200,7 +200,8 @@ internal sealed class Oracle(SimCluster cluster)
         foreach (var (content, ledger) in cluster.AllContents.Except(cluster.Pieces).Select(content => (content, GetLedger(content))))
         {
             var copies = ledger.IsWantedAsRoot ? CountRoots(content) : ledger.IsWantedWhole ? CountCopies(content) : 0;
-            if (ledger.IsWanted && CountPossibleCopies(ledger.MinCopies) is var needed && copies > 0 && copies < needed)
+            var wanted = ledger.IsWanted ? cluster.Rules.LimitCopies(content, ledger.MinCopies) : 0;
+            if (ledger.IsWanted && CountPossibleCopies(wanted) is var needed && copies > 0 && copies < needed)
                 return (content, $"{content} has {copies} of {needed} copies");
 
             // The real connector removes the pin of an upload whose record never arrives.
@@ -241,7 +242,7 @@ internal sealed class Oracle(SimCluster cluster)
     /// <summary>Returns how many of the wanted copies have a machine. A follower that has failed a sample gets none for a day.</summary>
     public int CountPossibleCopies(int wanted)
     {
-        var honest = cluster.Machines.Where(machine => !machine.IsLying);
+        var honest = cluster.Machines.Where(machine => !machine.IsLying && !machine.IsVolunteer);
         return wanted == Wish.AllPeers ? honest.Count() : Math.Min(wanted, honest.Count(MayReceive));
 
         bool MayReceive(Machine machine) => machine.IsFollower

@@ -12,6 +12,7 @@ using Cluster.Pinset.Claims;
 using Grpc.Core;
 using Libp2p;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Pin = Cluster.Model.Pin;
 
 namespace Cluster.Simulation.Tests.Clusters;
@@ -71,6 +72,18 @@ public enum BrokenFeature
 
     /// <summary>No sample ever counts against a follower.</summary>
     BelievesFollowers,
+
+    /// <summary>The allocator overlooks the placement rule of a pin.</summary>
+    AllocatesAgainstRules,
+
+    /// <summary>A pin with enough copies is healthy wherever they are.</summary>
+    HidesMisplacedCopies,
+
+    /// <summary>A volunteer passes for an ordinary follower, whose silence about a copy means that it is good.</summary>
+    CountsSkippedCopies,
+
+    /// <summary>A volunteer takes it for granted that a trusted peer is alive.</summary>
+    ImaginesPublisher,
 
     /// <summary>A peer keeps no record of its stores, and so takes a missing disk for a first start.</summary>
     ForgetsItsStores,
@@ -137,9 +150,27 @@ internal static class BrokenFeatureRegistration
             BrokenFeature.DeltasTrustBase => services.AddSingleton<ICopyProver, CredulousProver>(),
             BrokenFeature.DeltasForgetBase => services.ChangeConsensusOf<PinOperations>(BrokenDeltas.DropBases),
             BrokenFeature.VersionsShareNoCharge => services.ChangeConsensusOf<PinOperations>(BrokenDeltas.DropLineages),
+            BrokenFeature.AllocatesAgainstRules => services.Wrap<IPinAllocator>(inner => new BrokenPlacement.RulelessAllocator(inner)),
+            BrokenFeature.HidesMisplacedCopies => services.Wrap<ICopyCensus>(inner => new BrokenPlacement.RulelessCensus(inner)),
+            BrokenFeature.CountsSkippedCopies =>
+                services.Wrap<ICopyReportSource>(inner => new BrokenPlacement.ExceptionsOnlyReports(inner)),
+            BrokenFeature.ImaginesPublisher => services.RemoveAll<PublisherApiService>().AddSingleton<BrokenPlacement.ImaginedPublisher>(),
             BrokenFeature.BelievesFollowers => services.AddTransient<SampleMisses>(),
             _ => services,
         };
+    }
+
+    /// <summary>Shows an oracle the writes of users and the automatic ones, just before they are committed.</summary>
+    public static void WatchWrites(this IServiceCollection services, Action<IReadOnlyList<StateOperation>> watch)
+    {
+        services.ChangeConsensusOf<PinOperations>(Handle).ChangeConsensusOf<RemovalGate>(Handle);
+
+        object? Handle(IConsensus inner, MethodInfo method, object?[]? arguments)
+        {
+            if (arguments is [IReadOnlyList<StateOperation> operations, ..])
+                watch(operations);
+            return method.Invoke(inner, BindingFlags.DoNotWrapExceptions, null, arguments, null);
+        }
     }
 
     private static object? TurnHoldsIntoPins(IConsensus inner, MethodInfo method, object?[]? arguments)

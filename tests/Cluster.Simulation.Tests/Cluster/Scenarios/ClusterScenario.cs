@@ -65,6 +65,8 @@ internal sealed class ClusterScenario
 
     private async Task PlayAsync()
     {
+        // A volunteer gives up a copy whenever a better one needs the room.
+        _cluster.Oracle.OnDisturbed(_cluster.Machines.Where(machine => machine.IsVolunteer));
         if (_cluster.Settings.Cluster.AutoRebalance)
             _cluster.Oracle.OnDisturbed(_cluster.Machines);
         foreach (var machine in _cluster.Machines)
@@ -113,7 +115,13 @@ internal sealed class ClusterScenario
         var faults = _random.Sample(kinds, _random.Next(1, 5));
         if (_cluster.HasVersions || _random.OneIn(4))
             faults = [.. faults, _coincidences.StrikeAndUploadAsync];
-        if (_cluster.Settings.Followers > 0)
+        if (_cluster.Rules.IsActive)
+        {
+            calls = [.. calls, _users.AddWithRuleAsync, _users.AddWithRuleAsync, _users.PinWithRuleAsync, _users.PinWithRuleAsync];
+            commands = [.. commands, _cluster.Rules.ChangeTagsAsync, _cluster.Rules.ChangeTagsAsync];
+        }
+
+        if (_cluster.Has(RunFeature.Followers))
             faults = [.. faults.Take(2), _faults.LieAsync, _faults.LieAsync];
         if (_cluster.HasSmallDisks)
             calls = [.. calls, _users.AddAsync, _users.UnpinAsync, _users.UnpinAsync, _users.PinEverywhereAsync];
@@ -167,7 +175,11 @@ internal sealed class ClusterScenario
 
         _cluster.Note("ends of all faults", "all faults have ended");
         _cluster.IsRecovering = true;
+        if (_cluster.Rules.IsActive)
+            await _cluster.Rules.CheckAtRestAsync();
         await CheckRecoveryAsync();
+        if (_cluster.HasVolunteers)
+            await new VolunteerOracle(_cluster).CheckAsync();
         await _operators.CheckHealthAsync();
         if (_faults.ClockErrors > TimeSpan.Zero)
             await _cluster.Scrubs.CheckAsync(_operators.ScrubAsync);

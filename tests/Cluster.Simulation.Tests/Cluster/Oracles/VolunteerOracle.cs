@@ -1,0 +1,69 @@
+using Cluster.Contracts.V1;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>Checks that volunteers keep to their budgets, are counted for what they have, and keep it without a publisher.</summary>
+internal sealed class VolunteerOracle(SimCluster cluster)
+{
+    /// <summary>A side of a partition that no other fault uses.</summary>
+    private const int LoneSide = -1;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
+
+    /// <summary>Longer than a ping and a check that relied on it are valid.</summary>
+    private static readonly TimeSpan Absence = TimeSpan.FromSeconds(45);
+
+    /// <summary>Checks a cluster at rest. Then one volunteer loses its publishers, gets a smaller budget, and finds them again.</summary>
+    public async Task CheckAsync()
+    {
+        await CheckAtRestAsync();
+        if (cluster.Machines.Where(machine => machine.IsVolunteer).MaxBy(machine => ListChosen(machine).Count) is not { } volunteer
+            || ListChosen(volunteer).Count == 0)
+        {
+            return;
+        }
+
+        volunteer.Side = LoneSide;
+        await cluster.Scheduler.DelayAsync(Absence);
+        var held = ListChosen(volunteer);
+        cluster.Note("volunteers without a publisher", $"{volunteer} is alone, and restarts with a smaller budget");
+        volunteer.KillPeer();
+        volunteer.Budget = 3L * Content.BlockBytes;
+        await cluster.Scheduler.DelayAsync(PollInterval);
+        volunteer.StartPeer();
+        await cluster.Scheduler.DelayAsync(2 * Absence);
+        foreach (var content in held.Except(volunteer.Repo.Pins))
+            cluster.Fail($"check 28: {volunteer} has given up {content} while no trusted peer was alive", content);
+        volunteer.Side = 0;
+        await cluster.Scheduler.DelayAsync(3 * PollInterval);
+        await CheckAtRestAsync();
+        if (held.Except(volunteer.Repo.Pins).Any())
+            cluster.Count("shares that have shrunk");
+    }
+
+    private static List<Content> ListChosen(Machine volunteer) =>
+        [.. volunteer.Repo.Pins.Where(each => volunteer.Replica!.State.Find(each.Root.Cid) is { IsOnAllPeers: true, MaxDepth: not 0 })];
+
+    private async Task CheckAtRestAsync()
+    {
+        var (census, end) = (new CensusService.CensusServiceClient(cluster.PickPeer()!.Channel), cluster.Scheduler.Now + Patience);
+        while ((await census.CountCopiesAsync(new())).Peers.Select(FindError).OfType<string>().FirstOrDefault() is { } error)
+        {
+            if (cluster.Scheduler.Now > end)
+                cluster.Fail(error);
+            await cluster.Scheduler.DelayAsync(PollInterval);
+        }
+    }
+
+    private string? FindError(CountCopiesResponse.Types.Holder counted)
+    {
+        if (cluster.Machines.Find(machine => machine.Peer == counted.Peer.Id) is not { IsVolunteer: true } volunteer)
+            return null;
+        var (good, pins) = (counted.Copies.GetValueOrDefault((int)CopyState.Good), volunteer.Repo.Pins.Union(volunteer.Repo.DirectPins));
+        if (good > pins.Count())
+            return $"check 27: {good} copies count on {volunteer}, which has fewer";
+        var bytes = ListChosen(volunteer).SelectMany(content => content.Blocks).Distinct().Sum(block => block.Size);
+        return bytes > volunteer.Budget ? $"check 28: {volunteer} holds {bytes} bytes with a budget of {volunteer.Budget}" : null;
+    }
+}
