@@ -79,6 +79,10 @@ internal static class RunCommand
             configuration = volunteer?.AddTag(configuration) ?? configuration;
             var variables = FollowerConfiguration.Environment.ToDictionary();
             variables[Volunteers.BudgetVariable] = FormattableString.Invariant($"{volunteer?.Budget}");
+
+            // A volunteer's IPFS daemon has nothing of its owner, and must collect garbage to stay within the budget.
+            if (volunteer is not null)
+                variables[ServiceOptions.RepoGcClosedVariable] = "0";
             if (Encoding.UTF8.GetByteCount(follower.SocketPath) > MaxSocketPathLength)
                 throw new StartupException("creating REST API component", $"the path of its socket is longer than {MaxSocketPathLength} bytes: {follower.SocketPath}. Choose another folder with --config");
             _ = IdentityLoader.Load(follower.Folder.Root, invocation.Channels.Environment, invocation.Error.WriteLine);

@@ -32,7 +32,6 @@ internal sealed class Volunteer(Follower follower, long budget)
         ["CLUSTER_KUBO_SWARMPORT"] = Invariant($"{FirstPort}"),
         ["CLUSTER_IPFSHTTP_NODEMULTIADDRESS"] = Invariant($"/ip4/127.0.0.1/tcp/{FirstPort + 1}"),
         ["CLUSTER_KUBO_GATEWAYMULTIADDRESS"] = Invariant($"/ip4/127.0.0.1/tcp/{FirstPort + 2}"),
-        ["CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY"] = "2s",
         ["CLUSTER_IPFSHTTP_UNPINDISABLE"] = "false",
         ["CLUSTER_REPLICAS_UNPINGRACE"] = "0s",
         ["CLUSTER_REPLICAS_GCINTERVAL"] = "24h",

@@ -66,13 +66,13 @@ internal sealed class ShareScheduler(
     /// <summary>Tells the deletion rule about copies that the volunteer was free to choose. Thread-safe.</summary>
     public async Task<Dictionary<Cid, Displacement>> DescribeAsync(Cid[] cids, CancellationToken cancellationToken)
     {
-        var hasPublisher = cids.Length > 0 && await HasPublisherAsync(cancellationToken);
+        var hasPublisher = cids.Length > 0 && await HasPublisherAsync(connects: false, cancellationToken);
         return cids.ToDictionary(
             static cid => cid, cid => new Displacement(_catalog.Find(cid) is { Choice: ShareChoice.Skipped }, hasPublisher));
     }
 
-    private async Task<bool> HasPublisherAsync(CancellationToken cancellationToken) =>
-        (await _publishers.FindPublisherAsync(new(), cancellationToken: cancellationToken)).Alive;
+    private async Task<bool> HasPublisherAsync(bool connects, CancellationToken cancellationToken) =>
+        (await _publishers.FindPublisherAsync(new() { Connect = connects }, cancellationToken: cancellationToken)).Alive;
 
     private async Task<long> ReadRoomAsync(CancellationToken cancellationToken) =>
         options.Budget - long.CreateSaturating((await _connector.RepoStatAsync(new(), cancellationToken: cancellationToken)).RepoSize);
@@ -115,7 +115,7 @@ internal sealed class ShareScheduler(
         _hasFitted = _hasFitted || await ReadRoomAsync(cancellationToken) >= 0;
 
         // Without a publisher, the copies here may be the last ones.
-        var hasPublisher = await HasPublisherAsync(cancellationToken);
+        var hasPublisher = await HasPublisherAsync(connects: IsBusy, cancellationToken);
         var rows = ReadRows();
         if (hasPublisher && !tracker.Read(static core => core.Deletions.AreHeld))
             Choose(rows);
