@@ -33,7 +33,11 @@ internal sealed class CommandContext
     public static async Task<int?> CreateAsync(Invocation invocation, CancellationToken cancellationToken)
     {
         if (SecretText.IsMistakenForFolder(invocation.Text("config")))
-            return await invocation.FailAsync("--config takes the directory of the peer, but was given a key or an invite");
+        {
+            await invocation.Error.WriteAsync("--config takes the directory of the peer, but was given a key or an invite\n");
+            return 1;
+        }
+
         var text = invocation.Text("loglevel");
         var debug = invocation.Boolean("debug");
         var environment = invocation.Channels.Environment;
