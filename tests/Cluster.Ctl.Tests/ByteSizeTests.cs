@@ -1,5 +1,5 @@
 using System.Text;
-using Cluster.Ctl.Commands;
+using Cluster.CommandLine;
 using Cluster.Fuzzing;
 
 namespace Cluster.Ctl.Tests;
