@@ -49,8 +49,8 @@ internal enum RunFeature
     OnlyPartitions,
 
     /// <summary>
-    /// The only actions are adds, rotten blocks and retirements of machines. In the other runs, the machine to be retired seldom has the
-    /// last good copy of a content.
+    /// The only actions are adds, rotten blocks, lower factors and retirements of machines. In the other runs, the machine to be retired
+    /// seldom has the last good copy of a content.
     /// </summary>
     OnlyRot,
 }

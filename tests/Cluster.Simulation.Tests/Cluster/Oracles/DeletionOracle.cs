@@ -33,7 +33,7 @@ internal sealed class DeletionOracle(SimCluster cluster)
         _uploads.RemoveAll(upload => upload.Wish.State == WishState.Ended);
         foreach (var (content, wish) in _uploads.Where(upload => upload.Wish is { State: WishState.Standing, MayBeDirect: false }))
         {
-            if (!IsSecured(content) && !cluster.Oracle.HasHadFalseEvidence(content))
+            if (!IsSecured(content) && !cluster.Oracle.HasHadExcuse(content))
                 cluster.Fail($"check 21: no copy is left of {content}, although no unpin has seen the upload of {wish.Party}", content);
         }
     }

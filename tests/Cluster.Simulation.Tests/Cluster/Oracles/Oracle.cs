@@ -28,13 +28,24 @@ internal sealed class Oracle(SimCluster cluster)
 
     public bool HasHadCopy(Content content) => _facts[content].HasHadCopy;
 
-    /// <summary>Returns whether a copy has rotted after it was hashed, so that a peer may have relied on it.</summary>
-    public bool HasHadFalseEvidence(Content content) => _facts[content].ExcusedUntil > TimeSpan.Zero || HasHashedCopy(content);
+    /// <summary>Returns whether the loss of a content may be no fault of the product, such as after rot in a hashed copy.</summary>
+    public bool HasHadExcuse(Content content) => _facts[content].ExcusedUntil > TimeSpan.Zero || HasHashedCopy(content);
 
     public void ExpireWishes()
     {
         foreach (var facts in _facts.Values)
             facts.Ledger.Expire();
+        cluster.Sites.ExpireVersions();
+    }
+
+    /// <summary>Called when a copy has gone. The drain of a silent sender gives up the uploads whose records have not spread.</summary>
+    public void ExcuseDrainedSenders(Machine machine, Content content)
+    {
+        var standing = GetLedger(content).Standing;
+        if (!standing.Any(wish => wish.Sender is { } sender && _drained.Contains(sender) && !wish.Acknowledgement.IsKnownTo(machine)))
+            return;
+        Excuse(content);
+        _facts[content].HasHadCopy &= CountCopies(content) > 0;
     }
 
     public bool IsDisturbed(Machine machine) => _disturbed.Contains(machine);
@@ -256,6 +267,7 @@ internal sealed class Oracle(SimCluster cluster)
     private void CheckRoot(Machine machine, Content content)
     {
         ExcuseLoneClock();
+        ExcuseDrainedSenders(machine, content);
         cluster.Fetches.CheckFailures();
         var facts = _facts[content];
         if (facts.Ledger is { IsRootProtected: true, IsProtected: false } && CountRoots(content) == 0 && Now >= facts.ExcusedUntil)

@@ -37,6 +37,19 @@ internal sealed class SiteOracle(SimCluster cluster)
     /// <summary>Ends the promise that the site is served, because it is about to be removed.</summary>
     public void Excuse() => _isExcused = true;
 
+    /// <summary>Gives up the versions that may be dropped for their age: old previews, and those that never got their copies.</summary>
+    public void ExpireVersions()
+    {
+        foreach (var version in cluster.Members.Where(machine => machine.Replica is not null).SelectMany(machine => Read(machine).Versions))
+        {
+            var age = SimClock.Start + cluster.Scheduler.Now - version.Created;
+            var isOld = (!version.HadCopies && age >= TimeSpan.FromDays(1)) || (version.IsPreview && age >= TimeSpan.FromDays(7));
+            var ledger = cluster.Oracle.GetLedger(cluster.Contents.First(content => content.Root.Cid == version.Cid));
+            if (isOld && ledger.Standing.Any(wish => wish.Party == $"{version.Id}"))
+                ledger.BeginRemoval($"{version.Id}", known: []);
+        }
+    }
+
     /// <summary>Checks that a peer which knows of a served version serves that one or a newer one.</summary>
     public void CheckServed()
     {

@@ -66,6 +66,7 @@ internal sealed class UploadOracle(SimCluster cluster)
     public void OnSwept(Machine machine, Content content, string? uploadId)
     {
         cluster.Note("uploads swept", $"  {machine} sweeps its upload of {content}", content);
+        cluster.Oracle.ExcuseDrainedSenders(machine, content);
         if (_acknowledged.Contains(uploadId))
             cluster.Oracle.OnUnpinned(machine, content, wasKept: true);
     }

@@ -167,6 +167,8 @@ internal sealed class ClusterScenario
         Plan(commands, 8, FaultsBegin, FaultsEnd);
         Plan(faults, _random.Pick([10, 20]), FaultsBegin, FaultsEnd);
         Plan([new Saboteur(_cluster).MarkAsync], 12, CallsBegin, FaultsEnd);
+        if (_cluster.HasOnlyRot)
+            Plan([_coincidences.RotAndLowerFactorAsync], 30, CallsBegin, FaultsEnd);
         await RunStepsAsync();
         while (_cluster.Machines.Exists(machine => machine.IsClaimed))
             await _scheduler.DelayAsync(Tick);

@@ -37,6 +37,16 @@ internal sealed class Coincidences(SimCluster cluster, Users users, Operators op
         await users.LeaveAloneAsync(content, faults.RebootAsync(sender.Machine));
     }
 
+    /// <summary>Lowers the factor of a content to one, while all its copies but one have rotted unnoticed.</summary>
+    public async Task RotAndLowerFactorAsync()
+    {
+        if (_random.PickOrNull(cluster.Contents, each => cluster.Oracle.CountCopies(each) > 1) is not { } content)
+            return;
+        var holders = cluster.Machines.FindAll(machine => machine.Repo.Keeps(content));
+        faults.Rot(content.Leaf, [.. _random.Sample(holders, holders.Count - 1)]);
+        await users.LowerFactorAsync(content);
+    }
+
     /// <summary>Brings back a disk with a rotten copy after its stand-in was scrubbed, and then tries to retire a good copy.</summary>
     public async Task ReturnRottenDiskAsync()
     {

@@ -19,6 +19,8 @@ internal sealed partial class Users
     public Task AddOneCopyAsync(Content content, PeerProcess? through) =>
         AddWholeAsync("adds", new(content, PickParty(), OneCopy), through);
 
+    public Task LowerFactorAsync(Content content) => PinAsync(content, PickKeeper(content), OneCopy);
+
     /// <summary>Starts several calls for one content within a moment.</summary>
     public Task OverlapAsync()
     {

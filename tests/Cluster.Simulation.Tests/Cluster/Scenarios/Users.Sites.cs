@@ -148,7 +148,10 @@ internal sealed partial class Users
         var copies = GetMinCopies(new() { ReplicationFactorMin = _site!.ReplicationMin });
         var publication = new Publication(version, call.Content, call.AddWish(version.Id, copies, TimeSpan.MaxValue, TimeSpan.MaxValue));
         publication.Wish.Payer = _site.Owner.Length > 0 ? _site.Owner : null;
-        if (_hasUnknownVersion || _publications.Exists(earlier => earlier.Version.Number >= version.Number))
+
+        // A version fails if it exceeds the quota or the fetch timeout of its owner.
+        var mayFail = cluster.HasLimits && _site.Owner.Length > 0;
+        if (mayFail || _hasUnknownVersion || _publications.Exists(earlier => earlier.Version.Number >= version.Number))
             Doubt(publication);
         _publications.Add(publication);
         cluster.Deltas.CheckPublished(call.Peer.Machine, call.Content);
