@@ -34,6 +34,8 @@ internal sealed class ConnectorFixture : IAsyncDisposable
 
     public Contract.ConnectorClient Client { get; }
 
+    public required PinKeeper Pins { get; init; }
+
     public required string JournalFolder { get; init; }
 
     public ConnectorObserver Observer { get; }
@@ -62,7 +64,7 @@ internal sealed class ConnectorFixture : IAsyncDisposable
             Healer = heals ? CreateHealer(kubo, new(kubo, uploads, parts.Deleter, TimeProvider.System), journal, meter) : null,
         };
         var server = await GrpcTestServer.StartAsync(service);
-        return new ConnectorFixture(kubo, observer, health, server, stopping, meter) { JournalFolder = journal };
+        return new ConnectorFixture(kubo, observer, health, server, stopping, meter) { JournalFolder = journal, Pins = pins };
     }
 
     /// <summary>Signals the service that its process is stopping.</summary>

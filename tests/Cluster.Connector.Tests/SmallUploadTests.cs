@@ -118,9 +118,15 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
         var blocks = await CreateFileAsync();
         var before = await _kubo.ListPinsAsync("recursive").CountAsync();
         var uploads = Enumerable.Range(0, 8).Select(_ => CreateUpload(blocks)).ToArray();
+        uploads[0].End.Sender = Libp2p.PeerId.Parse(ipfs.Daemon.Id).ToByteString();
         await Task.WhenAll(uploads.Select(upload => _connector.Client.StoreUploadAsync(upload)));
         foreach (var upload in uploads[1..])
             await _connector.Client.AbortUploadAsync(new AbortUploadRequest { UploadId = upload.End.UploadId });
+
+        // No pin of the file goes while one of its uploads is unsettled.
+        Assert.Equal(before + uploads.Length, await _kubo.ListPinsAsync("recursive").CountAsync());
+        Assert.Empty((await _connector.Client.BeginCheckAsync(new())).Unsettled);
+        await _connector.Pins.Sweeper.SweepAsync(default);
         Assert.Equal(before + 1, await _kubo.ListPinsAsync("recursive").CountAsync());
         await _kubo.RepoGcAsync().ToListAsync();
         foreach (var block in blocks)
