@@ -4,6 +4,7 @@ using Cluster.Model;
 using Cluster.Pinset;
 using Cluster.Storage;
 using Cluster.Tracker;
+using Cluster.Tracker.Deletion;
 using Cluster.Tracker.Index;
 using Cluster.Tracker.Operations;
 using Grpc.Core;
@@ -94,8 +95,12 @@ internal sealed class TrackedPinsetFixture : IDisposable
         {
             Received += response.Changes.Count;
             tracker.Apply(response, first: messages++ == 0, TestPeer.Self.Bytes);
-            while (sink.Commands.TryDequeue(out var command))
-                tracker.Report([Execute(command)]);
+            do
+            {
+                while (sink.Commands.TryDequeue(out var command))
+                    tracker.Report([Execute(command)]);
+            }
+            while (PassChecks(tracker) > 0);
             isDone = !response.CatchingUp || messages == maxMessages;
             if (isDone)
                 throw new OperationCanceledException();
@@ -112,6 +117,15 @@ internal sealed class TrackedPinsetFixture : IDisposable
     {
         State.Database.Dispose();
         Directory.Delete(_folder, recursive: true);
+    }
+
+    /// <summary>Lets the checks of removed items pass without a look at the pinset, so that a wrong mark shows as an unpin.</summary>
+    private static int PassChecks(PinTracker tracker)
+    {
+        var lane = tracker.Read(core => core.Deletions.Removals)!;
+        var findings = new Findings(new Dictionary<Ipld.Cid, PinsetEntry>()) { Round = new([], HasMajority: true) };
+        tracker.EnqueueWaiting(lane, after: null);
+        return tracker.Apply((core, now) => core.Deletions.Conclude(core.Deletions.Begin(lane, now), findings, now));
     }
 
     private RequestResult Execute(TrackerCommand command)
