@@ -68,6 +68,10 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
         cluster.BrokenFeature == BrokenFeature.ForgetsItsStores ? null : new StoreEntry("ipfs", IpfsId),
         new StoreSighting(HasData: false, Id: null)) is StoreVerdict.New or StoreVerdict.Same;
 
+    /// <summary>Whether it is a follower with records that all trusted peers have lost with their disks. No peer removes those.</summary>
+    public bool HasOrphanedRecords =>
+        IsFollower && cluster.Oracle.HasLostReplica && !cluster.Members.Any(Acknowledgement.From(this).IsKnownTo);
+
     public bool IsSlow { get; set; }
 
     public TimeSpan ClockError { get; set; }

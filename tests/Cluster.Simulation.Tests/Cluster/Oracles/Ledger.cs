@@ -123,7 +123,7 @@ internal sealed class Ledger(SimCluster cluster)
         cluster.Scheduler.Schedule(LateWriteMargin, () =>
         {
             if (doubt == Doubts)
-                _afterDoubt = [.. from machine in cluster.Members where machine.Replica is not null select Acknowledgement.From(machine)];
+                _afterDoubt = [.. from machine in cluster.Machines where machine.Replica is not null select Acknowledgement.From(machine)];
         });
     }
 

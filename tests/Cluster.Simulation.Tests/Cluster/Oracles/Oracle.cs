@@ -14,6 +14,8 @@ internal sealed class Oracle(SimCluster cluster)
     private readonly HashSet<Machine> _disturbed = [];
     private readonly HashSet<Machine> _drained = [];
 
+    public bool HasLostReplica { get; private set; }
+
     private TimeSpan Now => cluster.Scheduler.RunningTime;
 
     public void Add(Content piece) => _facts.Add(piece, new(new(cluster)));
@@ -154,6 +156,7 @@ internal sealed class Oracle(SimCluster cluster)
 
     public void OnReplicaLost()
     {
+        HasLostReplica = true;
         foreach (var facts in _facts.Values)
             facts.Ledger.OnReplicaLost();
         cluster.Deletions.OnMemberForgotten();

@@ -73,7 +73,7 @@ internal sealed class SiteOracle(SimCluster cluster)
     public string? FindUnsettled()
     {
         var (site, versions) = Read(cluster.Machines[0]);
-        if (cluster.Machines.Find(machine => !Read(machine).Versions.SequenceEqual(versions)) is { } other)
+        if (cluster.Machines.Find(machine => !Read(machine).Versions.SequenceEqual(versions) && !machine.HasOrphanedRecords) is { } other)
             return $"check 9: {cluster.Machines[0]} and {other} list different versions of the site";
         if (versions.Count(version => version.IsLive) > site?.Keep)
             return $"check 9: the site has more than {site!.Keep} live versions";

@@ -85,7 +85,7 @@ internal sealed class UploadOracle(SimCluster cluster)
                     return excess;
             }
 
-            if (HavePiecesExpired && FindPiece(machine) is { } piece)
+            if (HavePiecesExpired && FindPiece(machine) is { } piece && !machine.HasOrphanedRecords)
                 return $"check 18: {machine} still has {piece}";
         }
 
