@@ -54,6 +54,9 @@ internal sealed class DeletionOracle(SimCluster cluster)
     /// <summary>Notes the wanted copies whose pins a machine is about to lose. It can learn of each from any member.</summary>
     public void OnLosingPinList(Machine machine)
     {
+        // A volunteer chooses its share itself, and may give up any copy at once.
+        if (machine.IsVolunteer)
+            return;
         foreach (var content in machine.Repo.Pins)
         {
             if (cluster.Oracle.GetLedger(content) is { IsProtected: true } ledger && cluster.Members.All(ledger.IsKnownTo))
