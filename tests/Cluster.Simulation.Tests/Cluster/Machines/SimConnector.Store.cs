@@ -44,7 +44,6 @@ internal sealed partial class SimConnector : IKuboStore
             _cluster.Count("pins that became direct");
         }
 
-        _cluster.Deletions.OnUnpinning(_machine, content);
         _cluster.Graces.OnUnpinning(_machine, content);
         _cluster.Uploads.OnUnpinning(_machine, content);
         RemovePin(content);

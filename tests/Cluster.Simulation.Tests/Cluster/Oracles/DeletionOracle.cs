@@ -64,10 +64,6 @@ internal sealed class DeletionOracle(SimCluster cluster)
         }
     }
 
-    /// <summary>A volunteer may displace a copy whose pin it has lost, although the pin is allocated to all peers.</summary>
-    public void OnUnpinning(Machine machine, Content content) =>
-        _unlisted.RemoveAll(copy => machine.IsVolunteer && copy.Repo == machine.Repo && copy.Content == content);
-
     /// <summary>Runs a collection of the product, and checks that it spares those of these copies that are still allocated.</summary>
     public void CheckCollection(Machine machine, Action collect)
     {
