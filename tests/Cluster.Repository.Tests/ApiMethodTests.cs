@@ -51,7 +51,7 @@ public sealed partial class ApiMethodTests
     /// <summary>A new field belongs in the public contract. Raise a number only for a message that peers exchange too.</summary>
     [Theory]
     [InlineData("Census", 68)]
-    [InlineData("Figures", 34)]
+    [InlineData("Figures", 35)]
     [InlineData("Placement", 46)]
     [InlineData("Search", 37)]
     [InlineData("Undo", 16)]

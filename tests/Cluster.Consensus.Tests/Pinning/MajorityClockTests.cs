@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Cluster.Consensus.Copies;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Tests.PeerRpc;

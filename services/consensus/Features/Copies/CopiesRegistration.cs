@@ -86,7 +86,6 @@ internal static class CopiesRegistration
         services.AddPeerHandler(
             ConfirmationHandler.Method, static provider => provider.GetRequiredService<ConfirmationHandler>().HandleAsync);
         services.AddGrpcService<ReleaseApiService>();
-        services.AddGrpcService<RoundApiService>();
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.SpareService.SpareServiceClient(channel));
         services.AddSingleton<SpareReporter>();
         services.AddPeerHandler(SpareReporter.Method, static provider => provider.GetRequiredService<SpareReporter>().HandleAsync);

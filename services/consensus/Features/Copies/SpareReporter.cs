@@ -1,8 +1,7 @@
-using Cluster.Consensus.Figures;
+using Cluster.Consensus.Metrics;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts.Api.V1;
-using Cluster.Hosting.PublicApi;
 using Grpc.Core;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
@@ -11,10 +10,12 @@ namespace Cluster.Consensus.Copies;
 
 /// <summary>Both sides of the report of the copies that wait for deletion. Thread-safe.</summary>
 internal sealed class SpareReporter(
-    IPeerCalls calls, IConsensus consensus, KnownMembers known, PeerFiguresReader names, V1.SpareService.SpareServiceClient tracker)
+    IPeerCalls calls, IConsensus consensus, KnownMembers known, MetricCache metrics, LocalPeer local,
+    V1.SpareService.SpareServiceClient tracker)
 {
     private const string NotTrusted = "it does not trust the contacted peer";
     private const int MaxCidBytes = 2 << 20;
+    private const int MaxNameLength = 500;
     private const int MaxTextBytes = 64 << 10;
 
     public static PeerMethod<V1.ReportSpareCopiesRequest, PeerSpareCopies> Method { get; } = new()
@@ -31,8 +32,7 @@ internal sealed class SpareReporter(
     public async Task<CountSpareCopiesResponse> CountAsync(bool listsCids, CancellationToken cancellationToken)
     {
         HashSet<PeerId> live = [calls.LocalPeer, .. await consensus.PeersAsync(cancellationToken)];
-        var peers = live.Union((await known.GetQuorumAsync(cancellationToken)).Members)
-            .ToDictionary(static peer => peer, peer => names.GetName(peer).ToApi());
+        var peers = live.Union((await known.GetQuorumAsync(cancellationToken)).Members).ToDictionary(static peer => peer, GetName);
         var request = new V1.ReportSpareCopiesRequest { CidBytes = listsCids ? (uint)(MaxCidBytes / live.Count) : 0 };
         var reports = await Task.WhenAll(peers.Select(async peer =>
         {
@@ -73,6 +73,12 @@ internal sealed class SpareReporter(
             SpareReason.Failed => $"the unpin has failed: {group.Message}",
             _ => group.Message,
         };
+    }
+
+    private PeerName GetName(PeerId peer)
+    {
+        var name = peer == local.Id ? local.Name : metrics.PingOf(peer).PeerName;
+        return new() { Id = peer.ToString(), Name = name[..Math.Min(name.Length, MaxNameLength)] };
     }
 
     private async Task<PeerSpareCopies> RequestAsync(PeerId peer, V1.ReportSpareCopiesRequest request, CancellationToken cancellationToken)

@@ -92,6 +92,7 @@ internal static class PinningRegistration
         services.AddSingleton<MajorityClock>();
         services.AddSingleton<IExpiryClock>(static provider => provider.GetRequiredService<MajorityClock>());
         services.AddPeerHandler(MajorityClock.Method, static provider => provider.GetRequiredService<MajorityClock>().HandleAsync);
+        services.AddGrpcService<RoundApiService>();
         services.AddSingleton<ExpiryDiagnosis>();
         services.AddSingleton<Metrics.PeerMemory>();
         services.AddWorker<KnownMembersWorker>();

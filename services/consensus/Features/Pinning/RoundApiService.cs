@@ -1,11 +1,10 @@
-using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Grpc.Core;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
-namespace Cluster.Consensus.Copies;
+namespace Cluster.Consensus.Pinning;
 
 /// <summary>The contract <c>RoundService</c>.</summary>
 public sealed class RoundApiService(
