@@ -136,7 +136,10 @@ internal sealed partial class GuideFixture(Network network) : IAsyncDisposable
     private async Task StartAsync(string name, string command)
     {
         Assert.True(_running.Add(name), $"the peer on {name} is running already");
-        await _machines[name].StartAsync(command);
+
+        // Of the reader's variables, a peer gets only the settings of its Kubo.
+        const string settings = "$([ ! -e ~/.variables ] || bash -c '. ~/.variables; env' | grep ^CLUSTER_KUBO_)";
+        await _machines[name].StartAsync($"{settings} {command}");
     }
 
     private async Task StopAsync(string name)
