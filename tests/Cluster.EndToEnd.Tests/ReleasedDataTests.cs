@@ -107,7 +107,15 @@ public sealed class ReleasedDataTests
         await RunInAsync(unpacked, "tar", "-xf", Path.Combine(folder, "peer.tar.xz"));
         await RunInAsync(unpacked, "tar", "-xf", Path.Combine(folder, "backup.tar.xz"));
 
-        await using var ipfs = await IpfsDaemon.StartAsync();
+        using var ports = PortReservation.Take();
+        await using var ipfs = await IpfsDaemon.StartAsync(new()
+        {
+            ConfigureKubo = json =>
+            {
+                json["Addresses"]!["Gateway"] = $"/ip4/127.0.0.1/tcp/{ports.First}";
+                json["Gateway"]!["NoFetch"] = true;
+            },
+        });
         await using (var peer = await PeerProcess.OpenAsync(Path.Combine(unpacked, "peer1"), ipfs.ApiMultiaddress))
         {
             peer.Variables["CLUSTER_CONTENT_LISTENMULTIADDRESS"] = $"/ip4/127.0.0.1/tcp/{ContentPort(peer)}";
@@ -115,11 +123,15 @@ public sealed class ReleasedDataTests
             await KeepPreviewsAliveAsync(peer, folder);
             await peer.StartDaemonAsync();
             var key = $"CLUSTER_API_KEY={(await ReadIfRecordedAsync(folder, "credentials.json"))!["admin"]}";
-            await RunInAsync(unpacked, "env", key, PublishedPrograms.Ctl, "--host", $"{peer.Rest}", "backup", "restore", "backup");
+            await RunInAsync(
+                unpacked, "env", key, PublishedPrograms.Ctl, "--host", $"{peer.Rest}", "backup", "restore", "--merge", "backup");
 
             var link = new UriBuilder((await File.ReadAllTextAsync(Path.Combine(folder, "link.txt"))).Trim()) { Port = ContentPort(peer) };
             using var stored = await peer.Http.PostAsync(new Uri(ipfs.ApiUri, $"cat?arg={LinkedFile}&offline=true"), null);
-            Assert.Equal(await stored.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync(), await peer.Http.GetByteArrayAsync(link.Uri));
+            using var served = await peer.Http.GetAsync(link.Uri);
+            Assert.True(served.IsSuccessStatusCode, await served.Content.ReadAsStringAsync());
+            Assert.Equal(
+                await stored.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync(), await served.Content.ReadAsByteArrayAsync());
         }
         Directory.Delete(unpacked, recursive: true);
     }
