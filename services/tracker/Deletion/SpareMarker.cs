@@ -105,7 +105,11 @@ public sealed class SpareMarker(IPinIndex index, TrackerOptions settings, Deleti
     {
         index.Replace(before, row with
         {
-            State = TrackedPinState.UnpinQueued, Stage = stage, RetryAt = null, Error = string.Empty, IpfsUnavailable = false,
+            State = TrackedPinState.UnpinQueued,
+            Stage = stage,
+            RetryAt = null,
+            Error = string.Empty,
+            IpfsUnavailable = false,
         });
         checks.Enqueue(row.Cid);
     }

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
-using Cluster.Testing;
 using Cluster.Testing.LocalIpfs;
 using Ipld;
 

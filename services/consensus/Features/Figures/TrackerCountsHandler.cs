@@ -22,14 +22,14 @@ public sealed class TrackerCountsHandler(
 
     public async Task<V1.TrackerCounts> HandleAsync(
         PeerId caller, V1.TrackerCountsRequest request, CancellationToken cancellationToken) => new()
-    {
-        Queue = await tracker.QueueSizeAsync(new V1.Empty(), cancellationToken: cancellationToken),
-        Scrub = await scrubs.ScrubAsync(new V1.ScrubRequest(), cancellationToken: cancellationToken),
-        CollectionObstacle = collection.Obstacle,
-        ClockJump = Format(notices.ClockJump),
-        IpfsReplacement = Format(notices.IpfsReplacement),
-        GatewayAccess = request.WithGatewayAccess ? (int)options.GatewayAccess : 0,
-    };
+        {
+            Queue = await tracker.QueueSizeAsync(new V1.Empty(), cancellationToken: cancellationToken),
+            Scrub = await scrubs.ScrubAsync(new V1.ScrubRequest(), cancellationToken: cancellationToken),
+            CollectionObstacle = collection.Obstacle,
+            ClockJump = Format(notices.ClockJump),
+            IpfsReplacement = Format(notices.IpfsReplacement),
+            GatewayAccess = request.WithGatewayAccess ? (int)options.GatewayAccess : 0,
+        };
 
     private static string Format(V1.Finding? finding) => finding is { IsNote: false } ? $"{finding.Description} {finding.Cure}" : "";
 }
