@@ -35,9 +35,8 @@ public sealed partial class OwnKuboTests
             $"CLUSTER_SECRET={new string('a', 64)} CLUSTER_DISABLEREPINNING=true "
             + $"CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS=/ip4/0.0.0.0/tcp/9094 {Daemon}");
         var findings = await one.RunAsync(Doctor, exitCode: 1);
-        Assert.Equal(["repair", "access", "storage", "sync"], GetTopics(findings));
-        await one.RunAsync(StorageCure().Match(findings).Value);
-        Assert.DoesNotContain("9PB", await one.RunAsync("cat .ipfs-cluster/ipfs/config"));
+        Assert.Equal(["repair", "access", "sync"], GetTopics(findings));
+        Assert.Contains("note [storage]", findings);
         Assert.Contains("the peer runs with another secret", await one.RunAsync("ipfs-cluster-service invite", exitCode: 1));
 
         await one.SignalAsync("KILL");
@@ -122,9 +121,6 @@ public sealed partial class OwnKuboTests
     }
 
     private static IEnumerable<string> GetTopics(string findings) => Topic().Matches(findings).Select(static match => match.Value);
-
-    [GeneratedRegex("(?<=run \")[^\"]*StorageMax[^\"]*")]
-    private static partial Regex StorageCure();
 
     [GeneratedRegex(@"(?<=link: )http\S+")]
     private static partial Regex Link();
