@@ -48,6 +48,7 @@ internal static class HttpScenarios
             else await MistakeScenario.AdaptAsync(relaxed);
             await SmallAddScenario.AdaptAsync(relaxed);
             if (scenario == "add-shard.json") await ShardScenario.AdaptAsync(relaxed);
+            if (scenario == "ipfs-down.json") await CollectionScenario.AdaptAsync(relaxed);
             (code, lines) = await ScenarioRunner.ReplayAsync(relaxed);
         }
         finally

@@ -79,7 +79,7 @@ public sealed partial class Deleter
             cancellationToken.ThrowIfCancellationRequested();
             var reason = (error as RpcException)?.Status.Detail ?? error.Message;
             throw new RpcException(new Status(
-                StatusCode.FailedPrecondition, $"nothing was collected, because content without a pin could not be protected: {reason}"));
+                StatusCode.Unknown, $"nothing was collected, because content without a pin could not be protected: {reason}"));
         }
 
         async Task<Cid> PutNodeAsync()
