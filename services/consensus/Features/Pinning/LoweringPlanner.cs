@@ -25,7 +25,7 @@ public sealed class LoweringPlanner(
     {
         Good,
 
-        /// <summary>The holder reports a copy that cannot be relied on.</summary>
+        /// <summary>The holder has or had a copy that cannot be relied on.</summary>
         Doubtful,
         Unknown,
         Missing,
@@ -77,6 +77,9 @@ public sealed class LoweringPlanner(
                 {
                     V1.TrackerStatus.Pinned => RelianceRule.Accepts(GetEvidence(peer)) ? Copy.Good : Copy.Doubtful,
                     V1.TrackerStatus.ClusterError => Copy.Unknown,
+
+                    // A follower that has failed a sample has had a copy. Without it in the record, a lost pin would look like a new one.
+                    _ when GetEvidence(peer).IsUntrusted && !allocator.IsEligible(peer) => Copy.Doubtful,
                     _ => Copy.Missing,
                 });
             }
