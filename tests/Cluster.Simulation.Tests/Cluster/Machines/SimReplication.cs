@@ -29,8 +29,8 @@ internal sealed class SimReplication(PeerProcess process) : ICrdtNetwork, IState
         _network.Traffic?.PublishHeads(process.Machine, message);
         _network.Broadcast(process, other =>
         {
-            // Gossip is not reliable. The periodic broadcast makes up for it.
-            if (!_cluster.Random.OneIn(30))
+            // Gossip is not reliable. The periodic broadcast makes up for it, but that wait would distort a count of messages.
+            if (!_cluster.Random.OneIn(30) || _network.Traffic is not null)
                 other.Consensus.HeadsAnnounced(process.Machine.Id, message);
         });
     }
