@@ -24,8 +24,11 @@ internal sealed class ClaimOracle(SimCluster cluster)
                 var pin = Find(machine, content);
                 foreach (var wish in ledger.Standing)
                 {
-                    if (FindShortfall(pin, wish, cluster.Rules.HasHadRule(content)) is { } shortfall && wish.Acknowledgement.IsKnownTo(machine))
+                    if (FindShortfall(pin, wish, cluster.Rules.HasHadRule(content)) is { } shortfall
+                        && wish.Acknowledgement.IsKnownTo(machine))
+                    {
                         cluster.Fail($"check 5: {machine} knows that {wish.Party} wants {content}, but {shortfall}", content);
+                    }
                 }
 
                 if (pin is null && ledger.IsRenewedFor(machine) && machine.Replica!.Includes(Beginning))
