@@ -24,7 +24,9 @@ public sealed class ReflectionService(DescriptorCatalog catalog) : ServerReflect
                 response.FileDescriptorResponse = new() { FileDescriptorProto = { files.FileDescriptorProto.Select(TextIdentifiers.Describe) } };
             response.ValidHost = request.Host;
             response.OriginalRequest = request;
-            await responseStream.WriteAsync(response, context.CancellationToken);
+
+            // A cancelled write resets the stream, so at a shutdown the client would get CANCELLED in place of the status of the call.
+            await responseStream.WriteAsync(response, CancellationToken.None);
         }
     }
 
