@@ -216,7 +216,7 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
     private async Task<NoRoomException?> FindShortageLaterAsync(
         KuboPinRequest request, ulong roomBefore, Task rootStored, CancellationToken cancellationToken)
     {
-        // A second request for a root that nobody has would double the connections of stalled pins. An update reports no progress.
+        // A second request for a root that no node has would double the connections of stalled pins. An update reports no progress.
         if (request.UpdateFrom is null)
             await rootStored.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!await WaitForCheckAsync(cancellationToken))

@@ -1,6 +1,6 @@
 namespace Cluster.Tracker.Deletion;
 
-/// <summary>Why a copy was marked as spare.</summary>
+/// <summary>The reason why a copy was marked as spare.</summary>
 public enum SpareKind
 {
     /// <summary>The pinset does not list the content.</summary>
@@ -13,7 +13,7 @@ public enum SpareKind
     Narrowed,
 }
 
-/// <summary>What the <see cref="DeletionRule"/> knows about one copy. With the default values it keeps the copy.</summary>
+/// <summary>The facts about one copy for the <see cref="DeletionRule"/>. With the default values, the rule keeps the copy.</summary>
 public sealed record DeletionFacts(SpareKind Kind)
 {
     public bool IsInRetention { get; init; }
@@ -32,7 +32,7 @@ public sealed record DeletionFacts(SpareKind Kind)
     /// <summary>The sender of an upload whose record may still arrive. It is empty if unknown, and null without such an upload.</summary>
     public string? UnsettledUpload { get; init; }
 
-    /// <summary>Why the allocated peers have not confirmed enough copies. It is null if they have, or if none are needed.</summary>
+    /// <summary>The reason why too few allocated peers have confirmed copies; null if enough have, or if none are needed.</summary>
     public string? Unconfirmed { get; init; }
 
     /// <summary>Set on a volunteer for a listed pin that it is free to choose; null for every other copy.</summary>

@@ -28,7 +28,7 @@ public static class DeletionRule
         round.Missing.FirstOrDefault(member => !round.HasMajority || (!isUrgent && member.Silence < MaxSilence));
 }
 
-/// <summary>Why a spare copy stays.</summary>
+/// <summary>The reason why a spare copy stays.</summary>
 /// <param name="Reason">The kind of the reason.</param>
 /// <param name="Peer">The ID of the peer that the copy waits for, if there is one.</param>
 /// <param name="Detail">An error or the answer of another peer.</param>

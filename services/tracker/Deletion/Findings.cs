@@ -3,7 +3,7 @@ using Ipld;
 
 namespace Cluster.Tracker.Deletion;
 
-/// <summary>What the connector, the other peers and the pinset have said during the check of some copies.</summary>
+/// <summary>The responses of the connector, the other peers and the pinset during the check of some copies.</summary>
 /// <param name="Records">The records of those copies that the pinset lists at the end of the check.</param>
 public sealed record Findings(IReadOnlyDictionary<Cid, PinsetEntry> Records)
 {

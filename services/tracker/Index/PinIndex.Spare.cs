@@ -10,7 +10,7 @@ public sealed partial class PinIndex
     private readonly HashSet<Cid> _pendingMarks = [];
     private TimeSpan? _runningTime;
 
-    /// <summary>How long the tracker has been running with a minimum retention, summed over all its runs.</summary>
+    /// <summary>The time for which the tracker has been running with a minimum retention, summed over all its runs.</summary>
     public TimeSpan RunningTime
     {
         get => _runningTime ??= ReadTime(RunningTimeKey);

@@ -92,7 +92,7 @@ public sealed record TrackedPin
     public bool IsAllocated =>
         State is TrackedPinState.Pinned or TrackedPinState.PinQueued or TrackedPinState.PinError or TrackedPinState.UnexpectedlyUnpinned;
 
-    /// <summary>Why the copy is marked as spare; null if it is not.</summary>
+    /// <summary>The reason why the copy is marked as spare; null if it is not.</summary>
     public SpareKind? Spare => this switch
     {
         { InPinset: false } => SpareKind.Removed,

@@ -33,7 +33,7 @@ public enum TrackedPinState : byte
     InGrace = 13,
 }
 
-/// <summary>How far a removed or narrowed copy is on its way to deletion. The numbers are stored.</summary>
+/// <summary>The stage in the deletion of a removed or narrowed copy. The numbers are stored.</summary>
 public enum SpareStage : byte
 {
     None = 0,

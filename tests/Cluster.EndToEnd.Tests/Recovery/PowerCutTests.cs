@@ -80,7 +80,7 @@ public sealed class PowerCutTests : IAsyncLifetime
         await StartAsync(syncsBlocks);
         await KeepAsync(600_000);
 
-        // Nobody has the leaf of this root, so every collection has to protect the root.
+        // No node has the leaf of this root, so every collection has to protect the root.
         var node = DagPbNode.Encode([new DagPbLink(CidPrefix.V1.Sum(Multicodec.Raw, "absent"u8), "leaf", 6)], new byte[] { 8, 1 });
         using var form = new MultipartFormDataContent { { new ByteArrayContent(node), "file", "file" } };
         var root = JsonNode.Parse(await CallKuboAsync("block/put?cid-codec=dag-pb", form))!["Key"];

@@ -69,7 +69,7 @@ public sealed partial class PinPlanner
 
     /// <summary>
     /// Checks holders that were not allocated for this pin, such as the receivers of an upload or the holders of an older version. If
-    /// the rule does not admit them all, the pin is allocated anew, and they are only preferred.
+    /// the rule does not admit them all, the pin is allocated again, and they are only preferred.
     /// </summary>
     private Pin ObeyRule(Pin pin, Pin? existing)
     {

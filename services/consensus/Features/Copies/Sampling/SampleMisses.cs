@@ -11,7 +11,7 @@ public readonly record struct SampleMiss(PeerId Follower, Cid Pin, Cid Block);
 /// <remarks>
 /// A block can rot on an honest follower too. Such a follower reports the damage once it has hashed the copy, and then only that copy is
 /// taken for damaged. The miss is kept until the block arrives, so that the follower cannot simply call the copy good again.
-/// The follower may also have lost everything, so it stays a suspect until all its other copies have been sampled anew.
+/// The follower may also have lost everything, so it stays a suspect until all its other copies have been sampled again.
 /// </remarks>
 public sealed class SampleMisses(TimeProvider timeProvider)
 {
