@@ -35,8 +35,10 @@ internal sealed class NetworkHost : IAsyncDisposable
     public async Task ExpectAsync(string command, string answer)
     {
         string actual = await AskAsync(command);
-        if (actual != answer) Assert.Fail($"{command}: {actual} instead of {answer}\n{(await AskAsync("log")).Replace(" | ", "\n", StringComparison.Ordinal)}");
+        if (actual != answer) Assert.Fail($"{command}: {actual} instead of {answer}\n{await ReadLogAsync()}");
     }
+
+    public async Task<string> ReadLogAsync() => (await AskAsync("log")).Replace(" | ", "\n", StringComparison.Ordinal);
 
     public async ValueTask DisposeAsync()
     {

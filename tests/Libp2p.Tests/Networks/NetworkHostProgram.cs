@@ -10,7 +10,7 @@ namespace Libp2p.Tests.Networks;
 /// <summary>
 /// The program of a <see cref="NetworkHost"/>. Options: <c>listen=ADDRESS</c>, <c>key=N</c> for a fixed identity, <c>dht</c>, <c>wan</c> for the public
 /// DHT, <c>autonat</c>, <c>mdns</c>, <c>relay</c>
-/// to relay for others, <c>map</c> for port mapping, <c>patient</c> for longer time limits. With <c>natpmp=ADDRESS</c> it is
+/// to relay for others, <c>map</c> for port mapping, <c>patient=FACTOR</c> for longer time limits. With <c>natpmp=ADDRESS</c> it is
 /// a <see cref="NatPmpRouter"/> instead, with <c>upnp=OWN,ADDRESS</c> an <see cref="UpnpRouter"/>. It prints its
 /// peer id, and then an answer for each command that it reads.
 /// </summary>
@@ -39,7 +39,7 @@ internal static class NetworkHostProgram
             Secret = TestHosts.Secret,
             DialTimeout = TimeSpan.FromSeconds(10),
             // Longer timers keep a busy machine within the product's limits.
-            Time = options.Contains("patient") ? new RetimedTimeProvider(static due => due * 10) : TimeProvider.System,
+            Time = Value("patient") is { } factor ? new RetimedTimeProvider(due => due * byte.Parse(factor)) : TimeProvider.System,
             Relay = true,
             PortMapping = options.Contains("map"),
         }, Log);

@@ -40,19 +40,25 @@ public sealed class ReachabilityTests
     public async Task Peers_behind_closed_routers_meet_through_a_relay_and_then_directly()
     {
         await using var network = await Network.CreateAsync(TwoPrivateNetworks.Replace("router nat$1 10.$2.0.2", "router nat$1", StringComparison.Ordinal));
-        var hosts = await Task.WhenAll(network.StartHostAsync("p", "relay"), network.StartHostAsync("a", "key=1"), network.StartHostAsync("b"));
+        // A host has five seconds to learn its public address, and cannot punch a hole without it.
+        const string Patient = "patient=3";
+        var hosts = await Task.WhenAll(
+            network.StartHostAsync("p", "relay", Patient), network.StartHostAsync("a", "key=1", Patient), network.StartHostAsync("b", Patient));
         var (p, before, b) = (hosts[0], hosts[1], hosts[2]);
         string relay = $"/ip4/45.0.0.10/tcp/9096/p2p/{p.Id}";
         foreach (var inside in new[] { before, b }) await inside.ExpectAsync($"dial {relay}", "/ip4/45.0.0.10/tcp/9096");
         // After a restart the connection from the listen port is not possible for a minute.
         await before.DisposeAsync();
-        var a = await network.StartHostAsync("a", "key=1");
+        var a = await network.StartHostAsync("a", "key=1", Patient);
         await a.ExpectAsync($"dial {relay}", "/ip4/45.0.0.10/tcp/9096");
         // Routers remember dials that failed.
         await Task.WhenAll(a.AskAsync($"dial /ip4/45.0.0.2/tcp/9096/p2p/{b.Id}"), b.AskAsync($"dial /ip4/45.0.0.1/tcp/9096/p2p/{a.Id}"));
         await a.ExpectAsync($"announces {relay}/p2p-circuit", "yes");
-        await b.AskAsync($"dial {relay}/p2p-circuit/p2p/{a.Id}");
-        Assert.StartsWith("/ip4/45.0.0.1/tcp/", await b.AskAsync($"connected {a.Id}"), StringComparison.Ordinal);
+        await b.ExpectAsync("announces /ip4/45.0.0.2/tcp/9096", "yes");
+        string dialled = await b.AskAsync($"dial {relay}/p2p-circuit/p2p/{a.Id}");
+        Assert.True(
+            (await b.AskAsync($"connected {a.Id}")).StartsWith("/ip4/45.0.0.1/tcp/", StringComparison.Ordinal),
+            $"{dialled}\na: {await a.ReadLogAsync()}\nb: {await b.ReadLogAsync()}\nrelay: {await p.ReadLogAsync()}");
         await a.ExpectAsync("punched initiator", "yes");
         await b.ExpectAsync("punched receiver", "yes");
         // Others still need the relay to reach them.
@@ -78,7 +84,7 @@ public sealed class ReachabilityTests
         await network.StartHostAsync("nat", router);
 
         // A router has only seconds to respond, and the next attempt follows ten minutes later.
-        var a = await network.StartHostAsync("a", "map", "patient");
+        var a = await network.StartHostAsync("a", "map", "patient=10");
         var p = await network.StartHostAsync("p");
         await a.ExpectAsync("announces /ip4/45.0.0.1/tcp/9096", "yes");
         await p.ExpectAsync($"dial /ip4/45.0.0.1/tcp/9096/p2p/{a.Id}", "/ip4/45.0.0.1/tcp/9096");

@@ -35,8 +35,10 @@ internal sealed class SimultaneousDialer(
         {
             // An ordinary dial does not leave from the listen port: its router would remember a failed one.
             var raw = await (dial is null ? transport.DialFromAnyPortAsync(address, cancellationToken) : dial(transport, address, cancellationToken));
-            using var abort = cancellationToken.UnsafeRegister(static state => ((Stream)state!).Dispose(), raw.Stream);
-            var secured = await upgrader.UpgradeAsync(raw, client, peer, cancellationToken) with { IsPunched = dial is not null };
+            SecuredConnection secured;
+            // The attempts are cancelled as soon as the host has a connection, so only a handshake may be aborted.
+            using (cancellationToken.UnsafeRegister(static state => ((Stream)state!).Dispose(), raw.Stream))
+                secured = await upgrader.UpgradeAsync(raw, client, peer, cancellationToken) with { IsPunched = dial is not null };
             if (secured.RemoteKey.PeerId == peer)
             {
                 await add(secured, !client);
