@@ -13,7 +13,7 @@ public sealed partial class PinTracker
     /// <summary>Has a copy checked at once. This is safe for any copy, because the check takes back one that is still wanted.</summary>
     public void MarkSpare(Cid cid) => ApplyInput(now =>
     {
-        if (_index.TryGet(cid, out var pin) && pin is { HasCopy: true, Spare: null } && !_core.IsBusy(cid))
+        if (_index.TryGet(cid, out var pin) && pin is { HasCopy: true, Spare: null } && !_core.Scheduler.IsBusy(cid))
             _core.Marks.MarkRemoved(pin, cid, now, skipsGrace: true);
         else
             _core.Deletions.Enqueue(cid);
@@ -42,9 +42,8 @@ public sealed partial class PinTracker
             return _disposed ? default : query(_core);
     }
 
-    /// <inheritdoc cref="DeletionChecks.Fail"/>
-    internal void FailChecks(IReadOnlyList<DeletionCheck> checks, string error) =>
-        ApplyInput(now => _core.Deletions.Fail(checks, error, now));
+    /// <summary>Applies an input without a result, and commits it.</summary>
+    internal void Apply(Action<OperationTracker, DateTimeOffset> input) => ApplyInput(now => input(_core, now));
 
     /// <summary>Makes the checks of the next waiting copies due. Returns the cursor for the next call, which is null at the end.</summary>
     internal Cid? EnqueueWaiting(CheckLane lane, Cid? after) => Apply((_, _) =>
@@ -63,14 +62,14 @@ public sealed partial class PinTracker
     internal IEnumerable<(TrackedPin Pin, Obstacle Obstacle)> ListSpare()
     {
         HashSet<Cid> needed = [];
-        return _index.ListSpare().Chunk(SweepPage)
+        return _index.ListSpare().Chunk(RowsPerInput)
             .SelectMany(page => Read(core => Array.ConvertAll(page, pin => (pin, core.Deletions.Explain(pin, needed)))) ?? []);
     }
 
     /// <summary>Returns a page of the removed items in a state. Those in their grace come with the oldest first.</summary>
     /// <remarks>A tracker that is still catching up returns none. It unpins nothing, so a grace would be lost without any gain.</remarks>
     internal IReadOnlyList<TrackedPin> PageRemoved(TrackedPinState state, TrackedPin? after, int limit) => Apply((core, _) =>
-        core.UnpinsHeld ? []
+        core.Scheduler.UnpinsHeld ? []
         : state == TrackedPinState.InGrace ? _index.GetOldestInGrace(after, limit)
         : _index.Page(state, after?.Cid, limit)) ?? [];
 

@@ -63,27 +63,17 @@ public sealed partial class PinTracker
     }
 
     /// <inheritdoc cref="CopyChecks.RequestCheck"/>
-    internal bool RequestCheck(Cid cid)
-    {
-        var hasCopy = false;
-        ApplyInput(_ => hasCopy = _core.Checks.RequestCheck(cid));
-        return hasCopy;
-    }
+    internal bool RequestCheck(Cid cid) => Apply((core, _) => core.Checks.RequestCheck(cid));
 
     /// <summary>Selects all copies for an urgent check.</summary>
     internal void SelectAllChecks() => ApplyInput(now => _core.Checks.Select(DateTimeOffset.MinValue, now));
 
     /// <summary>Queues some of the selected checks. Returns whether more are left.</summary>
-    internal bool QueueSelectedChecks()
+    internal bool QueueSelectedChecks() => Apply(static (core, now) =>
     {
-        var hasMore = false;
-        ApplyInput(now =>
-        {
-            _core.Checks.QueueSelected(ChangesPerCommit, now);
-            hasMore = _core.Checks.IsSelecting;
-        });
-        return hasMore;
-    }
+        core.Checks.QueueSelected(RowsPerInput, now);
+        return core.Checks.IsSelecting;
+    });
 
     /// <inheritdoc cref="CopyChecks.BeginLife"/>
     internal void BeginLife(string ipfsId) => ApplyInput(_ => _core.Checks.BeginLife(ipfsId));
@@ -105,12 +95,8 @@ public sealed partial class PinTracker
     }
 
     /// <inheritdoc cref="CopyChecks.Verified"/>
-    internal bool ReportVerified(HashEvidence hash, Verification verification, long bytes)
-    {
-        var isStored = false;
-        ApplyInput(now => isStored = _core.Checks.Verified(hash, verification, now, bytes));
-        return isStored;
-    }
+    internal bool ReportVerified(HashEvidence hash, Verification verification, long bytes) =>
+        Apply((core, now) => core.Checks.Verified(hash, verification, now, bytes));
 
     private void SignalScrubWork()
     {

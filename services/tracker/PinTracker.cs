@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Telemetry;
 using Cluster.Storage;
@@ -26,8 +25,7 @@ public readonly record struct RequestResult(ulong Id, string? Error, RequestFail
 /// </summary>
 public sealed partial class PinTracker : IDisposable
 {
-    private const int ChangesPerCommit = 256;
-    private const int SweepPage = 500;
+    private const int RowsPerInput = 256;
 
     /// <summary>Interval of attempts to write to a full disk.</summary>
     private static readonly TimeSpan DiskFullRetryDelay = TimeSpan.FromSeconds(1);
@@ -35,7 +33,6 @@ public sealed partial class PinTracker : IDisposable
     private readonly Lock _lock = new();
     private readonly PinIndex _index;
     private readonly OperationTracker _core;
-    private readonly BurstDetector _bursts = new();
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly ILogger _operations;
@@ -67,12 +64,27 @@ public sealed partial class PinTracker : IDisposable
         _runningTimeOffset = index.RunningTime - time.GetElapsedTime(0);
         _timer = time.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Sequence.Advance(index.Position.Sequence);
-        _core.HoldUnpins();
-        (_lastRemoval, _confirmed) = (index.Position.Sequence, index.Position.Confirmed);
+        _core.Scheduler.HoldUnpins();
+        Changes = new ChangeApplier(this, _core, index, logger);
         ApplyInput(now => _core.Load(now));
     }
 
     public TrackerOptions Settings { get; }
+
+    public ChangeApplier Changes { get; }
+
+    /// <summary>The progress of the running snapshot; null if there is none.</summary>
+    public StateLoad? Load { get; internal set; }
+
+    /// <inheritdoc cref="IPinIndex.Omissions"/>
+    public Omissions Omissions
+    {
+        get
+        {
+            lock (_lock)
+                return _index.Omissions;
+        }
+    }
 
     /// <summary>Traces that the operations belong to. An operation may wait in the queue for long.</summary>
     internal TraceContexts<Cid> Traces { get; }
@@ -122,63 +134,19 @@ public sealed partial class PinTracker : IDisposable
         }
     }
 
-    public QueueCounts Counts
-    {
-        get
-        {
-            lock (_lock)
-                return _core.Counts;
-        }
-    }
-
-    /// <summary>Handles one message of the watch. True when a snapshot has just ended.</summary>
-    /// <exception cref="IOException">The disk is full; watch again from <see cref="Position"/>.</exception>
-    public bool Apply(StateWatchResponse response, bool first, ReadOnlySpan<byte> self)
-    {
-        ArgumentNullException.ThrowIfNull(response);
-        if (response.Reset || first)
-            Begin(response);
-        bool inSnapshot;
-        uint generation;
-        lock (_lock)
-        {
-            (inSnapshot, generation) = (_core.InSnapshot, _core.Generation);
-            if (response.CatchingUp)
-                _core.HoldUnpins();
-        }
-
-        var sequence = response.Sequence != 0 || response.Changes.Count == 0 ? response.Sequence : response.Changes[^1].Sequence;
-        var reached = new WatchPosition(sequence, response.Epoch.Memory, generation) { Run = response.Run };
-        if (inSnapshot)
-            ApplyLoad(response, self);
-        else
-            NoteGap(response);
-        for (var at = 0; !inSnapshot && at < response.Changes.Count; at += ChangesPerCommit)
-        {
-            var end = Math.Min(response.Changes.Count, at + ChangesPerCommit);
-            ApplyChanges(response, at, end, self, end == response.Changes.Count ? reached : null);
-        }
-
-        if (inSnapshot && !response.SnapshotDone)
-            return false;
-        if (inSnapshot)
-            EndSnapshot(response);
-        Commit(response.CatchingUp ? static _ => { } : _core.ResumeUnpins, reached);
-        Sequence.Advance(sequence);
-        return response.SnapshotDone;
-    }
+    public QueueCounts Counts => Read(static core => core.Scheduler.Counts);
 
     /// <summary>The connector is there: waiting requests go to the sink, now and later.</summary>
     public void Connect(IRequestSink sink) => ApplyInput(now =>
     {
         _sink = sink;
-        _core.Connected(now);
+        _core.Scheduler.Connected(now);
     });
 
     /// <summary>The connector is gone.</summary>
     public void Disconnect() => ApplyInput(_ =>
     {
-        _core.Disconnected();
+        _core.Scheduler.Disconnected();
         _sink = null;
     });
 
@@ -188,14 +156,14 @@ public sealed partial class PinTracker : IDisposable
         foreach (var result in results)
         {
             if (result.Error is null)
-                _core.Completed(result.Id, now, result.Found);
+                _core.Scheduler.Completed(result.Id, now, result.Found);
             else
                 Fail(result, now);
         }
 
         if (_operations.IsEnabled(LogLevel.Debug))
         {
-            var counts = _core.Counts;
+            var counts = _core.Scheduler.Counts;
             TrackerLog.Operations(_operations, results.Count, counts.Pinning, counts.NormalQueued + counts.PriorityQueued, counts.UnpinQueued);
         }
     });
@@ -205,26 +173,26 @@ public sealed partial class PinTracker : IDisposable
     {
         lock (_lock)
         {
-            _core.Progressed(id, _time.GetUtcNow(), (long)progress.Bytes, (long)progress.Nodes, progress.Batched, progress.TakenOver);
-            _core.SetRoute(id, progress.Route);
+            _core.Scheduler.Progressed(id, _time.GetUtcNow(), (long)progress.Bytes, (long)progress.Nodes, progress.Batched, progress.TakenOver);
+            _core.Scheduler.SetRoute(id, progress.Route);
         }
     }
 
-    /// <inheritdoc cref="OperationTracker.GetRunningPins"/>
+    /// <inheritdoc cref="OperationScheduler.GetRunningPins"/>
     public Dictionary<Cid, RunningPin> GetRunningPins()
     {
         lock (_lock)
-            return _core.GetRunningPins();
+            return _core.Scheduler.GetRunningPins();
     }
 
     /// <summary>The IPFS daemon is away.</summary>
-    public void ReportDaemonLost() => ApplyInput(_core.DaemonLost);
+    public void ReportDaemonLost() => ApplyInput(_core.Scheduler.DaemonLost);
 
     /// <summary>The IPFS daemon is back, or another one is in its place.</summary>
-    public void ReportDaemonReturned() => ApplyInput(_core.DaemonReturned);
+    public void ReportDaemonReturned() => ApplyInput(_core.Scheduler.DaemonReturned);
 
     /// <summary>A garbage collection of the IPFS daemon began or ended.</summary>
-    public void ReportGarbageCollection(bool running) => ApplyInput(now => _core.CollectingGarbage(running, now));
+    public void ReportGarbageCollection(bool running) => ApplyInput(now => _core.Scheduler.CollectingGarbage(running, now));
 
     /// <summary>Status of one CID as the tracker knows it. Does not wait for commits of others.</summary>
     public PinStatus View(Cid cid)
@@ -236,7 +204,7 @@ public sealed partial class PinTracker : IDisposable
         }
 
         _index.TryGetCommitted(cid, out var pin);
-        return _core.ViewCommitted(cid, pin);
+        return _core.Scheduler.ViewCommitted(cid, pin);
     }
 
     /// <summary>What the daemon said of some CIDs at a time; with <paramref name="recover"/> those it lost are queued again.</summary>
@@ -272,7 +240,7 @@ public sealed partial class PinTracker : IDisposable
     public (PinIndexReader Reader, Dictionary<Cid, PinStatus> Running) OpenListing(IReadOnlyCollection<TrackedPinState>? states)
     {
         lock (_lock)
-            return (_index.Read(states), _core.RunningCids.ToDictionary(c => c, _core.View));
+            return (_index.Read(states), _core.Scheduler.RunningCids.ToDictionary(c => c, _core.View));
     }
 
     /// <summary>Opens the rows of some states after a CID; null while a full disk keeps changes from being committed.</summary>
@@ -307,66 +275,14 @@ public sealed partial class PinTracker : IDisposable
 
     private void Fail(RequestResult result, DateTimeOffset now)
     {
-        if (_operations.IsEnabled(LogLevel.Debug) && _core.FindRunning(result.Id) is { } cid)
+        if (_operations.IsEnabled(LogLevel.Debug) && _core.Scheduler.FindRunning(result.Id) is { } cid)
             TrackerLog.OperationFailed(_operations, cid, result.Error!);
-        var withoutRoom = result.Failure == RequestFailureKind.NoSpace ? _core.FindRunning(result.Id) : null;
-        _core.Failed(result.Id, result.Error!, result.Failure, now);
+        var withoutRoom = result.Failure == RequestFailureKind.NoSpace ? _core.Scheduler.FindRunning(result.Id) : null;
+        _core.Scheduler.Failed(result.Id, result.Error!, result.Failure, now);
 
         // A volunteer skips such a pin in the same commit, so that no tool sees an error.
         if (withoutRoom is { } skipped)
             GiveUpChosen(skipped, IsFirstFetch, now);
-    }
-
-    private void ApplyChanges(StateWatchResponse response, int from, int to, ReadOnlySpan<byte> self, WatchPosition? reached)
-    {
-        // Outside of the lock: encoding is the dear part.
-        var changes = new (PinsetEntry? Put, Cid Removed, StateChange? Change, bool WasRemote)[to - from];
-        List<Activity>? spans = null;
-        for (var i = from; i < to; i++)
-        {
-            var change = response.Changes[i];
-            var pin = change.ChangeCase == StateChange.ChangeOneofCase.Put ? change.Put : change.Removed;
-            if (pin is null)
-                continue;
-            if (!Cid.TryFromBytes(pin.Cid.Span, out var cid, out var error))
-                TrackerLog.UnreadableCid(_logger, change.Sequence, error);
-            else if (change.ChangeCase == StateChange.ChangeOneofCase.Put)
-                changes[i - from].Put = pin.ToPinsetEntry(cid, self, IsVolunteer) with { Sequence = change.Sequence, IsListed = IsListed(cid, pin) };
-            else
-                changes[i - from] = (null, cid, change, pin.IsRemote(self, IsVolunteer));
-            if (!cid.IsDefined)
-                continue;
-            if (change.ChangeCase == StateChange.ChangeOneofCase.Put)
-                TrackerLog.Tracking(_logger, cid);
-            else
-                TrackerLog.Untracking(_logger, cid);
-            StartTrace(cid, change, ref spans);
-        }
-
-        Commit(now =>
-        {
-            if (!_core.InSnapshot && _bursts.Add(changes.Length, now) is { } end)
-                _core.BurstUntil(end);
-            _lastChange = to > from ? response.Changes[to - 1].Sequence : 0;
-            foreach (var (put, removed, change, wasRemote) in changes)
-            {
-                if (put is not null)
-                    _core.Track(put, now);
-                else if (removed.IsDefined)
-                    ApplyRemoval(removed, change!, wasRemote, now);
-            }
-        }, reached);
-        spans?.ForEach(static span => span.Dispose());
-    }
-
-    /// <summary>Continues the trace of the request that made a change; the operation on the CID belongs to it, too.</summary>
-    private void StartTrace(Cid cid, StateChange change, ref List<Activity>? spans)
-    {
-        var name = change.ChangeCase == StateChange.ChangeOneofCase.Put ? "tracker/Track" : "tracker/Untrack";
-        var span = Tracing.ContinueDetached(name, change.TraceParent, ActivityKind.Consumer);
-        Traces.Set(cid, span?.Id);
-        if (span is not null)
-            (spans ??= []).Add(span);
     }
 
     private void OnTimer()
@@ -386,7 +302,7 @@ public sealed partial class PinTracker : IDisposable
     }
 
     /// <summary>Applies an input of the watch, which is repeated if the disk is full.</summary>
-    private void Commit(Action<DateTimeOffset> input, WatchPosition? reached = null)
+    internal void Commit(Action<DateTimeOffset> input, WatchPosition? reached = null)
     {
         if (!ApplyInput(input, reached))
             throw new IOException(Volatile.Read(ref _diskFull)?.Message ?? "the disk was full");
@@ -400,7 +316,7 @@ public sealed partial class PinTracker : IDisposable
             if (_disposed)
                 return true;
             var committed = TryApply(input, reached);
-            foreach (var action in _core.DequeueCommands())
+            foreach (var action in _core.Scheduler.DequeueCommands())
             {
                 if (action is StartPin start)
                     TrackerLog.IssuingPin(_logger, start.Pin.Cid);
@@ -426,9 +342,8 @@ public sealed partial class PinTracker : IDisposable
             if (Settings.MinRetention > TimeSpan.Zero)
                 _index.RunningTime = _runningTimeOffset + _time.GetElapsedTime(0);
             input(now);
-            _index.Commit(reached is null ? null : reached with { Confirmed = _confirmed });
-            NoteCompletedUnpins();
-            _core.OnCommitted();
+            Changes.CommitIndex(reached);
+            _core.Scheduler.OnCommitted();
             if (_diskFull is not null)
                 TrackerLog.DiskHasSpace(_logger);
             Volatile.Write(ref _diskFull, null);
@@ -453,7 +368,7 @@ public sealed partial class PinTracker : IDisposable
 
     private void SetTimer()
     {
-        var next = _diskFull is null ? _core.NextWake : _time.GetUtcNow() + DiskFullRetryDelay;
+        var next = _diskFull is null ? _core.Scheduler.NextWake : _time.GetUtcNow() + DiskFullRetryDelay;
         if (next == _wake)
             return;
         _wake = next;

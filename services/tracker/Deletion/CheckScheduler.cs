@@ -79,7 +79,7 @@ internal sealed class CheckScheduler(PinTracker tracker, CheckLane lane, Finding
         var due = tracker.Read(core => core.Deletions.AreHeld ? 0 : lane.Count);
         for (var left = due; left > 0; left -= lane.BatchSize)
         {
-            while (tracker.Read(static core => core.PermittedUnpins) >= MaxQueuedUnpins)
+            while (tracker.Read(static core => core.Scheduler.PermittedUnpins) >= MaxQueuedUnpins)
                 await Task.Delay(QueuePollInterval, timeProvider, cancellationToken);
             if (tracker.Apply((core, now) => core.Deletions.Begin(lane, now)) is not [_, ..] checks)
                 continue;
@@ -106,7 +106,8 @@ internal sealed class CheckScheduler(PinTracker tracker, CheckLane lane, Finding
         catch (Exception error) when (error is RpcException or OperationCanceledException)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            tracker.FailChecks(checks, error is RpcException rpc && !deadline.HasExpired ? rpc.Status.Detail : "it took too long");
+            var reason = error is RpcException rpc && !deadline.HasExpired ? rpc.Status.Detail : "it took too long";
+            tracker.Apply((core, now) => core.Deletions.Fail(checks, reason, now));
         }
     }
 }

@@ -34,7 +34,7 @@ public sealed class DeletionChecks(IPinIndex index, TrackerOptions settings, Ope
     public CheckLane Moves { get; } = new(isForMoves: true);
 
     /// <summary>Whether checks must wait, because the tracker has not caught up with the pinset.</summary>
-    public bool AreHeld => operations.UnpinsHeld || operations.InSnapshot;
+    public bool AreHeld => operations.Scheduler.UnpinsHeld || operations.InSnapshot;
 
     /// <summary>Makes the check of a copy due, if it is spare.</summary>
     public void Enqueue(Cid cid)
@@ -57,7 +57,7 @@ public sealed class DeletionChecks(IPinIndex index, TrackerOptions settings, Ope
         HashSet<Cid> needed = [];
         foreach (var cid in AreHeld ? [] : lane.TakeBatch())
         {
-            if (!index.TryGet(cid, out var pin) || GetKind(pin) is not { } kind || GetLane(kind) != lane || operations.IsBusy(cid))
+            if (!index.TryGet(cid, out var pin) || GetKind(pin) is not { } kind || GetLane(kind) != lane || IsBusy(cid))
                 continue;
 
             // A new mark is always compared with the pinset, so that a wrong one does not last for as long as something keeps the copy.
@@ -160,6 +160,8 @@ public sealed class DeletionChecks(IPinIndex index, TrackerOptions settings, Ope
     private static SpareKind? GetKind(TrackedPin pin) =>
         pin is { State: TrackedPinState.Remote, NeededVersions.Count: > 0 } ? SpareKind.Moved : pin.Spare;
 
+    private bool IsBusy(Cid cid) => operations.Scheduler.IsBusy(cid);
+
     private CheckLane GetLane(SpareKind kind) => kind == SpareKind.Moved ? Moves : Removals;
 
     private bool Conclude(DeletionCheck check, Findings findings, HashSet<Cid> needed, DateTimeOffset now)
@@ -169,7 +171,7 @@ public sealed class DeletionChecks(IPinIndex index, TrackerOptions settings, Ope
             return false;
 
         // The row also changes without its record, such as when the IPFS daemon has lost the pin.
-        isCurrent &= GetKind(pin) == check.Kind && !operations.IsBusy(pin.Cid);
+        isCurrent &= GetKind(pin) == check.Kind && !IsBusy(pin.Cid);
         var facts = findings.AddTo(GetLocalFacts(pin, check.Kind, needed), pin.Cid) with { IsVoid = !isCurrent };
         var record = findings.Records.GetValueOrDefault(pin.Cid);
         if (settings.DeletionRule(facts) is not { } obstacle)
@@ -186,19 +188,21 @@ public sealed class DeletionChecks(IPinIndex index, TrackerOptions settings, Ope
         var isAllocated = record is { ShouldBePinnedHere: true } && permit.Check.Kind != SpareKind.Narrowed;
         if (!Invariant.Holds(!isAllocated, "a copy that is allocated to this peer is never deleted", pin.Cid, logger)
             || !Invariant.Holds(GetKind(pin) == permit.Check.Kind, "only a copy that is marked as spare is deleted", pin.Cid, logger)
-            || !Invariant.Holds(!operations.IsBusy(pin.Cid), "a CID has one operation at a time", pin.Cid, logger))
+            || !Invariant.Holds(!IsBusy(pin.Cid), "a CID has one operation at a time", pin.Cid, logger))
         {
             return false;
         }
 
         _waits.Remove(pin.Cid);
         if (pin is { InPinset: true, NeededVersions.Count: > 0 })
-            operations.StoreOrOmit(pin, pin with { NeededVersions = [] });
+            operations.Omitted.StoreOrOmit(pin, pin with { NeededVersions = [] });
         else if (pin.State == TrackedPinState.Deferred)
             index.Replace(pin, pin with { State = TrackedPinState.UnpinQueued });
         EnqueueEarlierVersions(pin);
-        if (pin.Spare is not null)
-            operations.QueueUnpin(pin, permit, now);
+        if (pin.Spare is null)
+            return true;
+        operations.Scheduler.Add(OperationType.Unpin, pin.Cid, now, pin.Attempts).Permit = permit;
+        operations.Scheduler.StartNext(now);
         return true;
     }
 

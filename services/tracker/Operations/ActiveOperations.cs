@@ -16,8 +16,7 @@ internal sealed class ActiveOperations
     public void Add(Operation operation)
     {
         if (operation.Kind != OperationType.Lookup)
-            _views[operation.Cid] =
-                new View(operation.Id, operation.Kind, operation.Since, operation.Attempts, operation.Priority, operation.Route);
+            _views[operation.Cid] = ToView(operation);
     }
 
     public void Remove(Operation operation)
@@ -35,12 +34,21 @@ internal sealed class ActiveOperations
     }
 
     /// <summary>Returns the status of a CID with its committed row. Thread-safe.</summary>
-    public PinStatus Status(Cid cid, TrackedPin? pin)
+    public PinStatus Status(Cid cid, TrackedPin? pin) => Combine(pin, _views.GetValueOrDefault(cid));
+
+    /// <summary>Returns the status of a row that may not be committed yet.</summary>
+    public static PinStatus GetStatus(TrackedPin? pin, Operation? operation) =>
+        Combine(pin, operation is { Running: true } ? ToView(operation) : null);
+
+    private static View ToView(Operation operation) =>
+        new(operation.Id, operation.Kind, operation.Since, operation.Attempts, operation.Priority, operation.Route);
+
+    private static PinStatus Combine(TrackedPin? pin, View? view)
     {
         if (pin is null)
             return new PinStatus(TrackedPinState.Unpinned, default, 0, false, string.Empty, null);
-        if (pin.State is (TrackedPinState.PinQueued or TrackedPinState.UnpinQueued) && _views.TryGetValue(cid, out var view)
-            && view.Type == (pin.State == TrackedPinState.PinQueued ? OperationType.Pin : OperationType.Unpin))
+        if (view is not null && (pin.State, view.Type)
+            is (TrackedPinState.PinQueued, OperationType.Pin) or (TrackedPinState.UnpinQueued, OperationType.Unpin))
         {
             var state = view.Type == OperationType.Pin ? TrackedPinState.Pinning : TrackedPinState.Unpinning;
             return new PinStatus(state, view.Since, view.Attempts, view.Priority, string.Empty, pin) { Route = view.Route };

@@ -7,36 +7,15 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Cluster.Tracker.Operations;
 
 /// <summary>
-/// State machine of the tracker. Does no I/O: changes of the pinset and results of the connector are inputs, requests to the IPFS daemon are returned as
-/// <see cref="TrackerCommand"/>s. Queued and active operations are in memory; completed and failed items only in the <see cref="IPinIndex"/>. Not thread-safe.
+/// Decides which operation an item needs after its record has changed, the IPFS daemon has reported on it, or its retry is due. It does no
+/// I/O. Queued and running operations are in the <see cref="Scheduler"/>, and all other items only in the index. Not thread-safe.
 /// </summary>
-public sealed partial class OperationTracker(IPinIndex index, TrackerOptions settings, uint generation = 0, ILogger? logger = null)
+public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, uint generation = 0, ILogger? logger = null)
 {
     /// <summary>Error of an operation that found the queue full, as in v1.1.6.</summary>
     public const string QueueFullError = "pin/unpin operation queue is full. Try increasing max_pin_queue_size";
 
-    // More lookups than this need not wait in memory: their rows are due for retry anyway.
-    private const int MaxLookups = 10_000;
-
-    private readonly Dictionary<Cid, Operation> _byCid = [];
-    private readonly Dictionary<Cid, Operation> _ending = [];
-    private readonly Dictionary<ulong, Operation> _running = [];
-    private readonly Queue<(DateTimeOffset At, Operation Operation)> _cancelled = new();
-    private readonly OperationQueue _priority = new();
-    private readonly OperationQueue _normal = new();
-    private readonly OperationQueue _unpins = new();
-    private readonly OperationQueue _lookups = new();
-    private readonly List<TrackerCommand> _actions = [];
-    private readonly ActiveOperations _active = new();
-    private readonly int[] _runningOf = new int[3];
     private readonly ILogger _logger = logger ?? NullLogger.Instance;
-    private ulong _lastId;
-    private int _priorityStartsSinceNormal;
-    private bool _connected;
-    private bool _pinsetReplaced;
-
-    /// <summary>Number of the last snapshot of the pinset.</summary>
-    public uint Generation { get; private set; } = generation;
 
     /// <summary>The checks of the local copies.</summary>
     public CopyChecks Checks { get; } = new(index, settings);
@@ -46,75 +25,45 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
 
     public SpareMarker Marks => field ??= new(index, settings, Deletions);
 
-    /// <summary>Whether nothing is deleted, because the index or the pinset may be as old as a backup.</summary>
-    public bool UnpinsHeld { get; private set; }
+    public OperationScheduler Scheduler => field ??= new(index, settings, Results, Deletions, Checks);
 
-    /// <summary>The number of unpins that have passed their checks and wait for their turn.</summary>
-    public int PermittedUnpins => _unpins.Count;
+    public PinsetSnapshot Snapshot => field ??= new(index, this, generation);
 
-    /// <summary>Whether a snapshot of the pinset is being read.</summary>
-    public bool InSnapshot { get; private set; }
+    public OmittedPins Omitted => field ??= new(index, Snapshot);
 
-    /// <summary>Numbers of queued and active operations; cancelled requests that have not ended count as active.</summary>
-    public QueueCounts Counts => new(
-        _priority.Count, _normal.Count, (int)index.Count(TrackedPinState.UnpinQueued) - RunningRemovals,
-        _runningOf[0] + _stalled.Count, _runningOf[1], _runningOf[2]);
+    public bool InSnapshot => Snapshot.IsRunning;
 
-    private int RunningRemovals => _running.Values.Count(static o => o is { Cancelled: false, Permit.Check.Kind: SpareKind.Removed });
-
-    /// <summary>Time of the next call of <see cref="Tick"/>; null if none is needed.</summary>
-    public DateTimeOffset? NextWake
-    {
-        get
-        {
-            var next = Earlier(NextDelayedStart, _nextStallCheck);
-            if (!IsDaemonAway && index.NextRetry is { } retry)
-                next = Earlier(next, retry > _retriesFrom ? retry : _retriesFrom);
-            return _cancelled.TryPeek(out var oldest) ? Earlier(next, oldest.At + settings.CancelGrace) : next;
-        }
-    }
-
-    /// <summary>Returns the pending actions in order; each is returned once.</summary>
-    public IReadOnlyList<TrackerCommand> DequeueCommands()
-    {
-        if (_actions.Count == 0)
-            return [];
-        var taken = _actions.ToArray();
-        _actions.Clear();
-        return taken;
-    }
+    private OperationResults Results => field ??= new(index, settings, Marks, Deletions, Checks, Omitted);
 
     /// <summary>Continues the pins that were queued or active when the last process ended.</summary>
     public void Load(DateTimeOffset now)
     {
         Checks.Restarted(now);
-        var found = new List<Operation>();
-        Cid? after = null;
-        while (index.Page(TrackedPinState.PinQueued, after, 1000) is { Count: > 0 } page)
-        {
-            found.AddRange(page.Select(pin => NewOperation(OperationType.Pin, pin.Cid, pin.Attempts, pin.Priority, pin.Since)));
-            after = page[^1].Cid;
-        }
-
-        found.Sort((a, b) => a.Since.CompareTo(b.Since));
-        foreach (var operation in found)
-            Add(operation);
-        StartNext(now);
+        List<(Cid Cid, DateTimeOffset Since, int Attempts, bool Priority)> found = [];
+        for (Cid? after = null; index.Page(TrackedPinState.PinQueued, after, 1000) is { Count: > 0 } page; after = page[^1].Cid)
+            found.AddRange(page.Select(static pin => (pin.Cid, pin.Since, pin.Attempts, pin.Priority)));
+        found.Sort(static (a, b) => a.Since.CompareTo(b.Since));
+        foreach (var (cid, since, attempts, priority) in found)
+            Scheduler.Add(OperationType.Pin, cid, since, attempts, priority);
+        Scheduler.StartNext(now);
     }
+
+    /// <summary>Returns the status of one CID according to the index.</summary>
+    public PinStatus View(Cid cid) => ActiveOperations.GetStatus(index.TryGet(cid, out var pin) ? pin : null, Scheduler.Find(cid));
 
     /// <summary>An entry of the pinset was written.</summary>
     public void Track(PinsetEntry wanted, DateTimeOffset now)
     {
         ArgumentNullException.ThrowIfNull(wanted);
         index.TryGet(wanted.Cid, out var before);
-        _byCid.TryGetValue(wanted.Cid, out var operation);
+        var operation = Scheduler.Find(wanted.Cid);
         Deletions.Void(wanted.Cid);
         var isChosen = wanted.IsChoosable && before is { IsAllocated: true };
         if ((wanted.ShouldBePinnedHere || isChosen) && wanted.Kind != PinsetEntryType.Meta)
             TrackHeld(wanted, before, operation, now);
         else
             TrackNotHeld(wanted, before, operation, now);
-        StartNext(now);
+        Scheduler.StartNext(now);
     }
 
     /// <summary>Handles a removed entry of the pinset. Every peer whose IPFS daemon may have it marks it as spare.</summary>
@@ -124,7 +73,7 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
     public void Untrack(Cid cid, DateTimeOffset now, bool wasRemote = false)
     {
         index.TryGet(cid, out var before);
-        _byCid.TryGetValue(cid, out var operation);
+        var operation = Scheduler.Find(cid);
         Deletions.Void(cid);
         if (before is { State: TrackedPinState.Sharded, MayBePinned: false })
         {
@@ -133,19 +82,19 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         else if (before is null && wasRemote && !InSnapshot && index.Omissions.UncheckedFrom is null)
         {
             // Only a pin made by hand since the last write of the record can be there. The lookup drops the mark if there is none.
-            if (TryAcquireSingleRequest(now))
+            if (Omitted.TryAcquireSingleRequest(now))
             {
                 Marks.MarkRemoved(null, cid, now);
-                Add(NewOperation(OperationType.Lookup, cid, 0, false, now));
+                Scheduler.Add(OperationType.Lookup, cid, now);
             }
         }
         else
         {
-            Cancel(operation, now);
+            Scheduler.Cancel(operation, now);
             Marks.MarkRemoved(before, cid, now);
         }
 
-        StartNext(now);
+        Scheduler.StartNext(now);
     }
 
     /// <summary>Handles a removal that may be a repeated one: it counts only for the pin that was submitted at that time.</summary>
@@ -155,34 +104,21 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
             Untrack(cid, now);
     }
 
-    /// <summary>Starts no further checks and unpins, because changes that are still to come may cancel them.</summary>
-    public void HoldUnpins() => UnpinsHeld = true;
-
-    /// <summary>Ends <see cref="HoldUnpins"/>.</summary>
-    public void ResumeUnpins(DateTimeOffset now)
+    /// <summary>Handles a pin of other peers that the search has found. It is checked, because the listing may be outdated.</summary>
+    public void Found(PinsetEntry entry, DateTimeOffset now)
     {
-        UnpinsHeld = false;
-        StartNext(now);
+        if (!Omitted.IsSearchValid || index.TryGet(entry.Cid, out _))
+            return;
+        QueueLookup(null, Row(entry, null, TrackedPinState.Remote, now) with { NeededVersions = [] }, now);
+        Scheduler.StartNext(now);
     }
-
-    /// <summary>Drops the rows of some removed items; the IPFS daemon keeps their pins. Returns whether there were any.</summary>
-    public bool ForgetUnpins(int limit, DateTimeOffset now)
-    {
-        var page = TrackedPin.RemovedStates.SelectMany(state => index.Page(state, null, limit)).Take(limit).ToList();
-        foreach (var pin in page)
-            Forget(pin.Cid, now);
-        return page.Count > 0;
-    }
-
-    /// <summary>Returns whether an operation for a CID is queued or running.</summary>
-    public bool IsBusy(Cid cid) => _byCid.ContainsKey(cid);
 
     /// <summary>Queues a failed or missing item again, also a failed unpin, which v1.1.6 cannot. Returns false if there is nothing to do.</summary>
     public bool Recover(Cid cid, DateTimeOffset now)
     {
-        if (_byCid.ContainsKey(cid) || !index.TryGet(cid, out var pin) || !Requeue(pin, now))
+        if (Scheduler.IsBusy(cid) || !index.TryGet(cid, out var pin) || !Requeue(pin, now))
             return false;
-        StartNext(now);
+        Scheduler.StartNext(now);
         return true;
     }
 
@@ -194,13 +130,13 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
     {
         if (!index.TryGet(cid, out var pin) || pin.HasChangedAfter(asOf, now))
             return;
-        if (_byCid.TryGetValue(cid, out var operation))
+        if (Scheduler.Find(cid) is { } operation)
         {
             if (operation is not { Kind: OperationType.Pin, Running: false, WasBlocked: false } || !pin.IsSatisfiedBy(kind))
                 return;
-            Cancel(operation, now);
-            MarkPinned(pin, 0, now, now, pin.Route);
-            StartNext(now);
+            Scheduler.Cancel(operation, now);
+            Results.MarkPinned(pin, 0, now, now, pin.Route);
+            Scheduler.StartNext(now);
             return;
         }
 
@@ -227,122 +163,18 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         return ConfirmationRule.Judge(pin, direct, stop, Checks, settings, now);
     }
 
-    /// <summary>Returns the status of one CID according to the index.</summary>
-    public PinStatus View(Cid cid)
-    {
-        index.TryGet(cid, out var pin);
-        return View(cid, pin);
-    }
-
-    /// <summary>Returns the status of one CID with its committed row. Thread-safe.</summary>
-    public PinStatus ViewCommitted(Cid cid, TrackedPin? pin) => _active.Status(cid, pin);
-
-    /// <summary>Call after the changes of the index have been committed.</summary>
-    public void OnCommitted() => _active.OnCommitted();
-
-    /// <summary>Returns the status of one CID with a given row.</summary>
-    public PinStatus View(Cid cid, TrackedPin? pin)
-    {
-        if (pin is null)
-            return new PinStatus(TrackedPinState.Unpinned, default, 0, false, string.Empty, null);
-        if (pin.State is (TrackedPinState.PinQueued or TrackedPinState.UnpinQueued) && _byCid.TryGetValue(cid, out var operation) && operation.Running)
-        {
-            var state = pin.State == TrackedPinState.PinQueued ? TrackedPinState.Pinning : TrackedPinState.Unpinning;
-            return new PinStatus(state, operation.Since, operation.Attempts, operation.Priority, string.Empty, pin)
-            {
-                Route = operation.Route,
-            };
-        }
-
-        return new PinStatus(pin.State, pin.Since, pin.Attempts, pin.Priority, pin.Error, pin);
-    }
-
-    /// <summary>The CIDs of active requests, without cancelled ones.</summary>
-    public IEnumerable<Cid> RunningCids => _running.Values
-        .Where(o => !o.Cancelled && o is { Kind: OperationType.Pin } or { Permit.Check.Kind: SpareKind.Removed }).Select(o => o.Cid);
-
     /// <summary>Time has passed: retries become due, cancelled requests are no longer waited for.</summary>
     public void Tick(DateTimeOffset now)
     {
-        while (_cancelled.TryPeek(out var oldest) && oldest.At + settings.CancelGrace <= now)
-        {
-            _cancelled.Dequeue();
-            if (_running.ContainsKey(oldest.Operation.Id))
-                Release(oldest.Operation);
-        }
-
-        CheckStalls(now);
-        // Without an IPFS daemon a retry would only fail again.
-        foreach (var pin in IsDaemonAway || now < _retriesFrom ? [] : index.DueForRetry(now, 500))
+        foreach (var pin in Scheduler.Tick(now) ? index.DueForRetry(now, 500) : [])
         {
             if (pin.Spare is SpareKind.Removed or SpareKind.Narrowed)
                 Marks.OnDue(pin, now);
-            else if (_byCid.ContainsKey(pin.Cid) || !Requeue(pin, now))
+            else if (Scheduler.IsBusy(pin.Cid) || !Requeue(pin, now))
                 index.Replace(pin, pin with { RetryAt = pin.MayBePinned ? now + settings.Backoff(pin.Attempts) : null });
         }
 
-        StartNext(now);
-    }
-
-    /// <summary>Starts a snapshot; the whole pinset follows as calls of <see cref="Track"/>.</summary>
-    /// <param name="anotherLife">
-    /// Whether the pinset was removed or replaced: items that it lacks were not unpinned by a user, and stay in the IPFS daemon.
-    /// </param>
-    /// <param name="isResumed">Whether the items of the interrupted snapshot before belong to this one.</param>
-    public void BeginSnapshot(bool anotherLife = false, bool isResumed = false)
-    {
-        _pinsetReplaced = anotherLife;
-        if (!isResumed)
-            Generation++;
-
-        // The numbers of a replaced pinset do not compare with the noted one.
-        if (index.Omissions.UncheckedFrom is not null)
-            NoteUnchecked(0);
-        InSnapshot = true;
-    }
-
-    /// <summary>The snapshot was cut off, and changes follow instead of it.</summary>
-    public void CancelSnapshot() => InSnapshot = false;
-
-    /// <summary>
-    /// Ends a snapshot: of the next items after the cursor, those that the snapshot lacks are untracked, or only removed from the index if the pinset was replaced.
-    /// Returns the cursor for the next call; null at the end.
-    /// </summary>
-    public Cid? Sweep(Cid? after, int limit, DateTimeOffset now)
-    {
-        var page = index.Page(after, limit);
-        foreach (var pin in page)
-        {
-            if (!pin.InPinset || pin.Generation == Generation)
-                continue;
-            if (_pinsetReplaced)
-                Forget(pin.Cid, now);
-            else
-                Untrack(pin.Cid, now);
-        }
-
-        if (page.Count == limit)
-            return page[^1].Cid;
-        InSnapshot = false;
-        return null;
-    }
-
-    /// <summary>Leaves an item in the IPFS daemon with the removed versions that it needs, because it was lost, not unpinned.</summary>
-    private void Forget(Cid item, DateTimeOffset now)
-    {
-        var queued = new Stack<Cid>([item]);
-        while (queued.TryPop(out var cid))
-        {
-            if (!index.TryGet(cid, out var pin) || (cid != item && pin.InPinset))
-                continue;
-            Cancel(_byCid.GetValueOrDefault(cid), now);
-            Deletions.Void(cid);
-            index.Replace(pin, null);
-            foreach (var version in pin.NeededVersions)
-                queued.Push(version);
-        }
-
-        StartNext(now);
+        Scheduler.StartNext(now);
     }
 
     private void TrackHeld(PinsetEntry wanted, TrackedPin? before, Operation? operation, DateTimeOffset now)
@@ -385,7 +217,7 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
             return;
         }
 
-        Cancel(operation, now);
+        Scheduler.Cancel(operation, now);
         QueuePin(before, row, before is { State: TrackedPinState.PinError } ? before.Attempts : 0, now, wanted.Source);
     }
 
@@ -393,9 +225,10 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
     private void TrackNotHeld(PinsetEntry wanted, TrackedPin? before, Operation? operation, DateTimeOffset now)
     {
         var isMeta = wanted.Kind == PinsetEntryType.Meta;
-        if (!isMeta && before is null && wanted.PinUpdate is null && !_ending.ContainsKey(wanted.Cid) && !TryAcquireSingleRequest(now))
+        if (!isMeta && before is null && wanted.PinUpdate is null && !Scheduler.IsEnding(wanted.Cid)
+            && !Omitted.TryAcquireSingleRequest(now))
         {
-            NoteOmitted(wanted.Sequence);
+            Omitted.NoteOmitted(wanted.Sequence);
             return;
         }
 
@@ -403,14 +236,14 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         var row = isMeta
             ? Row(wanted, before, TrackedPinState.Sharded, now) with { NeededVersions = [] }
             : Row(wanted, before, TrackedPinState.Remote, now) with { MayBeLost = HasLostPin(before) };
-        Cancel(operation, now);
+        Scheduler.Cancel(operation, now);
 
         // An add may have pinned the content before it wrote the record again. A meta pin was never pinned.
         var wasAbsent = before is { State: TrackedPinState.Remote or TrackedPinState.Sharded, MayBePinned: false };
         if (!isMeta && operation is null && before is { HasCopy: true } && (before.MaxDepth != 0 || wanted.MaxDepth == 0))
             Marks.MarkMoved(before, row);
         else if (isMeta ? wasAbsent || before is null : wasAbsent && InSnapshot)
-            StoreOrOmit(before, row);
+            Omitted.StoreOrOmit(before, row);
         else
             QueueLookup(before, row, now);
     }
@@ -424,8 +257,6 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         _ => pin is { State: TrackedPinState.Pinned } or { InPinset: false },
     };
 
-    private static DateTimeOffset? Earlier(DateTimeOffset? a, DateTimeOffset? b) => a is null || b < a ? b ?? a : a;
-
     private static bool IsUnchanged(TrackedPin before, PinsetEntry wanted) =>
         before.State is TrackedPinState.Pinned or TrackedPinState.UnexpectedlyUnpinned or TrackedPinState.PinError &&
         before.MaxDepth == 0 == (wanted.MaxDepth == 0);
@@ -435,7 +266,7 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         Cid = wanted.Cid,
         State = state,
         Since = since,
-        Generation = Generation,
+        Generation = Snapshot.Generation,
         Kind = wanted.Kind,
         MaxDepth = wanted.MaxDepth,
         PinUpdate = wanted.PinUpdate,
@@ -443,4 +274,59 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         Created = wanted.Created,
         Details = wanted.Details,
     }, before);
+
+    /// <summary>Queues a row again by what it failed at.</summary>
+    private bool Requeue(TrackedPin pin, DateTimeOffset now)
+    {
+        switch (pin.State)
+        {
+            case TrackedPinState.PinError when pin.IsDamaged:
+                return Checks.RequestCheck(pin.Cid);
+            case TrackedPinState.PinError:
+                QueuePin(pin, pin, pin.Attempts, now);
+                return true;
+            case TrackedPinState.UnexpectedlyUnpinned:
+                QueuePin(pin, WithoutCopy(pin) with { MayBeLost = true }, 0, now);
+                return true;
+            case TrackedPinState.UnpinError:
+                Marks.OnDue(pin, now);
+                return true;
+            case TrackedPinState.Remote or TrackedPinState.Sharded
+                when pin is { MayBePinned: true, RetryAt: not null } && Scheduler.HasRoomForLookup:
+                index.Replace(pin, pin with { RetryAt = now + settings.Backoff(pin.Attempts) });
+                Scheduler.Add(OperationType.Lookup, pin.Cid, now, pin.Attempts);
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    private void QueuePin(TrackedPin? before, TrackedPin row, int attempts, DateTimeOffset now, ulong source = 0)
+    {
+        var priority = now - row.Created < settings.PriorityPinMaxAge && attempts <= settings.PriorityPinMaxRetries;
+        var queued = row with
+        {
+            State = TrackedPinState.PinQueued, Since = now, Attempts = attempts, Priority = priority, Error = string.Empty,
+            RetryAt = null, IpfsUnavailable = false, MayBePinned = false,
+        };
+        if (!Scheduler.HasRoomForPin(priority))
+        {
+            index.Replace(before, queued with
+            {
+                State = TrackedPinState.PinError, Error = QueueFullError, LacksSpace = false, RetryAt = now + settings.Backoff(attempts),
+            });
+            return;
+        }
+
+        index.Replace(before, queued);
+        Scheduler.Add(OperationType.Pin, row.Cid, now, attempts, priority, source);
+    }
+
+    private void QueueLookup(TrackedPin? before, TrackedPin row, DateTimeOffset now)
+    {
+        // Due once more by itself, so that neither a restart nor a full queue loses it.
+        index.Replace(before, row with { MayBePinned = true, RetryAt = now + settings.Backoff(1) });
+        if (Scheduler.HasRoomForLookup)
+            Scheduler.Add(OperationType.Lookup, row.Cid, now);
+    }
 }

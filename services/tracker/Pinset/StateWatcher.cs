@@ -29,7 +29,7 @@ public sealed class StateWatcher(
         // Changes could not be stored.
         await tracker.DiskSpaceAvailable.WaitAsync(cancellation);
         var position = tracker.Position;
-        using var call = client.Watch(tracker.CreateWatchRequest(peer.Id.Span), cancellationToken: cancellation);
+        using var call = client.Watch(tracker.Changes.CreateWatchRequest(peer.Id.Span), cancellationToken: cancellation);
         var first = true;
         while (await call.ResponseStream.MoveNext(cancellation))
         {
@@ -39,7 +39,7 @@ public sealed class StateWatcher(
                 TrackerLog.Watching(logger, position.Sequence);
             }
 
-            var snapshotDone = tracker.Apply(call.ResponseStream.Current, first, peer.Id.Span);
+            var snapshotDone = tracker.Changes.Apply(call.ResponseStream.Current, first, peer.Id.Span);
             first = false;
             if (Observer is not null)
                 await Observer.ObserveAsync(call.ResponseStream.Current, cancellation);

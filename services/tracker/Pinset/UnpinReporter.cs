@@ -26,7 +26,7 @@ public sealed class UnpinReporter(PinTracker tracker, State.StateClient client, 
                 await Task.Delay(MinInterval, timeProvider, cancellationToken);
             }
 
-            await tracker.WaitForCompletedUnpinsAsync(cancellationToken);
+            await tracker.Changes.WaitForCompletedUnpinsAsync(cancellationToken);
         }
     }
 }

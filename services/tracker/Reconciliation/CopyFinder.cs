@@ -75,7 +75,7 @@ public sealed class CopyFinder(
         {
             await _due.WaitAsync(cancellationToken);
             var (round, started) = (Interlocked.Exchange(ref _next, new()), timeProvider.GetTimestamp());
-            var from = tracker.BeginSearch();
+            var from = tracker.Apply(static (core, _) => core.Omitted.BeginSearch());
             round.Completed.SetResult(
                 from is not null && connector.Health is not { Up: false } && await TrySearchAsync(from.Value, cancellationToken));
             if (from is null)
@@ -120,7 +120,7 @@ public sealed class CopyFinder(
             var pinset = await state.InfoAsync(new Empty(), null, DateTime.UtcNow + CallTimeout, cancellationToken);
             var handled = tracker.Sequence.WaitAsync(pinset.Sequence, cancellationToken).AsTask();
             await handled.WaitAsync(CallTimeout, timeProvider, cancellationToken);
-            return tracker.TryCompleteSearch();
+            return tracker.Apply(static (core, _) => core.Omitted.TryCompleteSearch());
         }
         catch (Exception error) when (error is RpcException or TimeoutException)
         {
@@ -157,7 +157,8 @@ public sealed class CopyFinder(
             var request = new StateGetRequest { Cids = { cids }, MinSequence = from };
             var response = await state.GetAsync(request, null, DateTime.UtcNow + CallTimeout, cancellationToken);
             var remote = response.Pins.Where(pin => pin.IsRemote(peer.Id.Span, tracker.IsVolunteer));
-            tracker.ReportFound([.. remote.Select(pin => pin.ToPinsetEntry(pin.Cid.ToCid(), peer.Id.Span, tracker.IsVolunteer))]);
+            var entries = remote.Select(pin => pin.ToPinsetEntry(pin.Cid.ToCid(), peer.Id.Span, tracker.IsVolunteer)).ToList();
+            tracker.Apply((core, now) => entries.ForEach(entry => core.Found(entry, now)));
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.ResourceExhausted && cids.Length > 1)
         {

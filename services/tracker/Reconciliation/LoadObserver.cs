@@ -36,7 +36,7 @@ public sealed class LoadObserver(PinTracker tracker, PinReconciler reconciler, T
         try
         {
             // A part of the listing serves too.
-            await reconciler.ListAsync(tracker.Listed = new PinHashSet(MaxListedPins), null, deadline.Token);
+            await reconciler.ListAsync(tracker.Changes.Listed = new PinHashSet(MaxListedPins), null, deadline.Token);
         }
         catch (Exception error) when (error is RpcException or OperationCanceledException)
         {

@@ -9,9 +9,6 @@ namespace Cluster.Tracker;
 // On a volunteer, a pin on all peers counts as allocated to others until the volunteer takes it.
 public sealed partial class PinTracker
 {
-    /// <summary>The last change that has reached the rows. The position follows only at the end of its message.</summary>
-    private ulong _lastChange;
-
     internal bool IsVolunteer => Settings.Share is not null;
 
     /// <summary>Returns whether a row is allocated here only because the volunteer has chosen it.</summary>
@@ -21,7 +18,7 @@ public sealed partial class PinTracker
     /// <summary>Queues chosen pins. Returns false if the pinset has changed since their records were read.</summary>
     internal bool TryTakeChosen(StateGetResponse records, LocalPeer peer) => Apply((core, now) =>
     {
-        if (core.InSnapshot || _index.Position.Sequence != records.Sequence || _lastChange > records.Sequence)
+        if (core.InSnapshot || _index.Position.Sequence != records.Sequence || Changes.LastChange > records.Sequence)
             return false;
         foreach (var pin in records.Pins.Where(pin => pin.IsChoosable(peer.Id.Span)))
             core.Track(pin.ToPinsetEntry(pin.Cid.ToCid(), peer.Id.Span, isVolunteer: false), now);

@@ -94,7 +94,7 @@ internal sealed class TrackedPinsetFixture : IDisposable
         var writer = new FakeWriter(response =>
         {
             Received += response.Changes.Count;
-            tracker.Apply(response, first: messages++ == 0, TestPeer.Self.Bytes);
+            tracker.Changes.Apply(response, first: messages++ == 0, TestPeer.Self.Bytes);
             do
             {
                 while (sink.Commands.TryDequeue(out var command))
@@ -105,7 +105,7 @@ internal sealed class TrackedPinsetFixture : IDisposable
             if (isDone)
                 throw new OperationCanceledException();
         });
-        var request = tracker.CreateWatchRequest(TestPeer.Self.Bytes);
+        var request = tracker.Changes.CreateWatchRequest(TestPeer.Self.Bytes);
         using var watch = new StateWatch(
             State, _ => peerCaughtUp ?? Task.CompletedTask, request, writer, _timeProvider, logger);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => watch.RunAsync(stop.Token));

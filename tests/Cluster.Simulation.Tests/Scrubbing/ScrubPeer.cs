@@ -100,14 +100,14 @@ internal sealed class ScrubPeer
     {
         _tracker = new OperationTracker(_index, Options);
         _tracker.Load(_world.Now);
-        _tracker.Connected(_world.Now);
+        _tracker.Scheduler.Connected(_world.Now);
     }
 
     private void WriteRecord(Cid root)
     {
         _tracker.Track(new PinsetEntry { Cid = root, ShouldBePinnedHere = true, Created = _world.Now }, _world.Now);
-        foreach (var command in _tracker.DequeueCommands())
-            _tracker.Completed(command.Id, _world.Now);
+        foreach (var command in _tracker.Scheduler.DequeueCommands())
+            _tracker.Scheduler.Completed(command.Id, _world.Now);
     }
 
     private async Task VerifyAsync(Cid root)

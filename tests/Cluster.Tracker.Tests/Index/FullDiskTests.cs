@@ -81,7 +81,7 @@ public class FullDiskTests
     private static void Put(PinTracker tracker, int number)
     {
         var change = new StateChange { Sequence = (ulong)number + 1, Put = FakeState.PinOf(OperationTrackerFixture.CidOf(number), name: Noise()) };
-        tracker.Apply(new StateWatchResponse { Sequence = change.Sequence, Epoch = ByteString.CopyFrom(1), Changes = { change } }, first: false, TrackerFixture.Self);
+        tracker.Changes.Apply(new StateWatchResponse { Sequence = change.Sequence, Epoch = ByteString.CopyFrom(1), Changes = { change } }, first: false, TrackerFixture.Self);
     }
 
     /// <summary>Text that does not compress.</summary>

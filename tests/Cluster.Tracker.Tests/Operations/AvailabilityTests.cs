@@ -60,11 +60,11 @@ public class AvailabilityTests
         Assert.Equal((TrackedPinState.PinError, 1, Refused), (bench.State(1), bench.View(1).Attempts, bench.View(1).Error));
         bench.Tick(TimeSpan.FromHours(1));
         Assert.Equal(TrackedPinState.PinError, bench.State(1));
-        Assert.Null(bench.Tracker.NextWake);
+        Assert.Null(bench.Tracker.Scheduler.NextWake);
 
         bench.Return();
         Assert.Equal(TrackedPinState.PinError, bench.State(1));
-        Assert.Equal(bench.Now + bench.Settings.UnavailableRetryDelay, bench.Tracker.NextWake);
+        Assert.Equal(bench.Now + bench.Settings.UnavailableRetryDelay, bench.Tracker.Scheduler.NextWake);
         bench.Tick(bench.Settings.UnavailableRetryDelay);
         Assert.Equal(TrackedPinState.Pinning, bench.State(1));
     }
@@ -121,13 +121,13 @@ public class AvailabilityTests
         var bench = new OperationTrackerFixture(new TrackerOptions { ConcurrentPins = 1 });
         bench.Track(1);
         bench.Track(2);
-        bench.Tracker.CollectingGarbage(true, bench.Now);
+        bench.Tracker.Scheduler.CollectingGarbage(true, bench.Now);
         bench.Track(3);
         bench.Tick(TimeSpan.FromHours(3));
         Assert.Single(bench.Requests);
-        Assert.Null(bench.Tracker.NextWake);
+        Assert.Null(bench.Tracker.Scheduler.NextWake);
 
-        bench.Tracker.CollectingGarbage(false, bench.Now);
+        bench.Tracker.Scheduler.CollectingGarbage(false, bench.Now);
         bench.Take();
         bench.Tick(bench.Settings.StallDelay / 2);
         Assert.Single(bench.Requests);

@@ -42,7 +42,7 @@ public sealed class BatchWindowTests
 
     private void CompleteInBatch(ulong id)
     {
-        _fixture.Tracker.Progressed(id, _fixture.Now, isBatched: true);
+        _fixture.Tracker.Scheduler.Progressed(id, _fixture.Now, isBatched: true);
         _fixture.Complete(id);
     }
 }

@@ -12,12 +12,12 @@ public class BurstTests
     {
         var bench = new OperationTrackerFixture();
         var end = bench.Now + TimeSpan.FromMilliseconds(400);
-        bench.Tracker.BurstUntil(end);
+        bench.Tracker.Scheduler.BurstUntil(end);
         for (var i = 0; i < 1000; i++)
             bench.Track(i);
         Assert.Single(bench.Requests);
 
-        bench.Tick(bench.Tracker.NextWake!.Value - bench.Now);
+        bench.Tick(bench.Tracker.Scheduler.NextWake!.Value - bench.Now);
         Assert.Equal(bench.Settings.ConcurrentPins, bench.Requests.Count);
         bench.Complete(0);
         Assert.Equal(bench.Settings.ConcurrentPins - 1, bench.Requests.Count);
@@ -30,12 +30,12 @@ public class BurstTests
     public void A_burst_of_uploads_is_taken_over_without_a_pause()
     {
         var bench = new OperationTrackerFixture();
-        bench.Tracker.BurstUntil(bench.Now + TimeSpan.FromSeconds(30));
+        bench.Tracker.Scheduler.BurstUntil(bench.Now + TimeSpan.FromSeconds(30));
         for (var i = 0; i < 100; i++)
             bench.Track(i);
         for (var i = 0; i < 100; i++)
         {
-            bench.Tracker.Progressed(bench.RequestOf(i), bench.Now, isTakenOver: true);
+            bench.Tracker.Scheduler.Progressed(bench.RequestOf(i), bench.Now, isTakenOver: true);
             bench.Complete(i);
         }
 

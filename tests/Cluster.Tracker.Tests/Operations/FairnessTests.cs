@@ -31,7 +31,7 @@ public class FairnessTests
             bench.Track(200 + i, here: false);
         }
 
-        var counts = bench.Tracker.Counts;
+        var counts = bench.Tracker.Scheduler.Counts;
         Assert.Equal((3, 3, 3), (counts.Pinning, counts.Unpinning, counts.LookingUp));
         Assert.Equal((7, 7), (counts.PriorityQueued, counts.UnpinQueued));
     }
@@ -72,7 +72,7 @@ public class FairnessTests
         bench.Track(2);
         for (var second = 0; second < 60; second++)
         {
-            bench.Tracker.Progressed(bench.RequestOf(1), bench.Now);
+            bench.Tracker.Scheduler.Progressed(bench.RequestOf(1), bench.Now);
             bench.Tick(TimeSpan.FromSeconds(1));
         }
 
@@ -90,7 +90,7 @@ public class FairnessTests
         for (var end = bench.Now + TimeSpan.FromDays(30); bench.Now < end; attempts++)
         {
             bench.Fail(1, "context canceled", RequestFailureKind.NoProgress);
-            bench.Tick(bench.Tracker.NextWake!.Value - bench.Now);
+            bench.Tick(bench.Tracker.Scheduler.NextWake!.Value - bench.Now);
         }
 
         Assert.InRange(attempts, 30, 45);

@@ -25,7 +25,7 @@ public sealed class GraceTests
         Assert.False(_peer.Recover(1));
         _peer.Tick(Grace - TimeSpan.FromSeconds(1));
         Assert.Empty(_peer.Requests);
-        Assert.Equal(Start + Grace, _peer.Tracker.NextWake);
+        Assert.Equal(Start + Grace, _peer.Tracker.Scheduler.NextWake);
         _peer.Tick(TimeSpan.FromSeconds(1));
         Assert.Equal(TrackedPinState.Unpinning, _peer.State(1));
     }
@@ -98,7 +98,7 @@ public sealed class GraceTests
     public void An_index_from_a_backup_unpins_nothing_when_its_grace_ends()
     {
         _peer.Untrack(1);
-        Assert.True(_peer.Tracker.ForgetUnpins(10, _peer.Now));
+        Assert.True(_peer.Tracker.Snapshot.ForgetUnpins(10, _peer.Now));
         _peer.Tick(Grace);
         Assert.Empty(_peer.Requests);
     }

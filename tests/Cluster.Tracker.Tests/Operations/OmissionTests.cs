@@ -9,7 +9,7 @@ public sealed class OmissionTests
 
     public OmissionTests()
     {
-        for (var i = 0; i < OperationTracker.MaxSingleRequests; i++)
+        for (var i = 0; i < OmittedPins.MaxSingleRequests; i++)
         {
             _peer.Track(0, here: false);
             _peer.Complete(0);
@@ -21,8 +21,8 @@ public sealed class OmissionTests
     [Fact]
     public void A_pin_that_the_search_did_not_find_costs_no_row_and_no_request()
     {
-        Assert.NotNull(_peer.Tracker.BeginSearch());
-        _peer.Tracker.CompleteSearch();
+        Assert.NotNull(_peer.Tracker.Omitted.BeginSearch());
+        _peer.Tracker.Omitted.TryCompleteSearch();
         _peer.Untrack(1, wasRemote: true);
         Assert.Empty(_peer.Requests);
         Assert.Empty(_peer.Index.Rows);
@@ -31,9 +31,9 @@ public sealed class OmissionTests
     [Fact]
     public void A_pin_that_came_during_the_search_is_unpinned_in_any_case()
     {
-        _peer.Tracker.BeginSearch();
+        _peer.Tracker.Omitted.BeginSearch();
         _peer.Track(2, here: false);
-        _peer.Tracker.CompleteSearch();
+        _peer.Tracker.Omitted.TryCompleteSearch();
         _peer.Untrack(2, wasRemote: true);
         Assert.IsType<StartUnpin>(Assert.Single(_peer.Requests).Value);
     }

@@ -76,10 +76,10 @@ public class OperationTests
         bench.Untrack(1);
         bench.Tick(bench.Settings.CancelGrace - TimeSpan.FromMilliseconds(1));
         Assert.Equal(TrackedPinState.UnpinQueued, bench.State(1));
-        Assert.NotNull(bench.Tracker.NextWake);
+        Assert.NotNull(bench.Tracker.Scheduler.NextWake);
         bench.Tick(TimeSpan.FromMilliseconds(1));
         Assert.Equal(TrackedPinState.Unpinning, bench.State(1));
-        bench.Tracker.Completed(pin, bench.Now);
+        bench.Tracker.Scheduler.Completed(pin, bench.Now);
         Assert.Equal(TrackedPinState.Unpinning, bench.State(1));
     }
 
@@ -124,7 +124,7 @@ public class OperationTests
         var bench = new OperationTrackerFixture(connected: false);
         bench.Track(1);
         bench.Track(1, depth: 0);
-        Assert.Equal(1, bench.Tracker.Counts.PriorityQueued);
+        Assert.Equal(1, bench.Tracker.Scheduler.Counts.PriorityQueued);
         bench.Connect();
         Assert.Equal(0, ((StartPin)Assert.Single(bench.Requests).Value).Pin.MaxDepth);
     }
@@ -166,7 +166,7 @@ public class OperationTests
         var bench = new OperationTrackerFixture(settings);
         bench.Track(1);
         bench.Fail(1);
-        Assert.Equal(bench.Now + TimeSpan.FromMinutes(3), bench.Tracker.NextWake);
+        Assert.Equal(bench.Now + TimeSpan.FromMinutes(3), bench.Tracker.Scheduler.NextWake);
         bench.Tick(TimeSpan.FromMinutes(3) - TimeSpan.FromTicks(1));
         Assert.Equal(TrackedPinState.PinError, bench.State(1));
         bench.Tick(TimeSpan.FromTicks(1));
@@ -246,7 +246,7 @@ public class OperationTests
         bench.Confirm(bench.RequestConfirmations());
         bench.Complete(1);
         Assert.Empty(bench.Index.Rows);
-        Assert.Null(bench.Tracker.NextWake);
+        Assert.Null(bench.Tracker.Scheduler.NextWake);
     }
 
     [Fact]
@@ -294,11 +294,11 @@ public class OperationTests
         bench.Track(1);
         bench.Complete(1);
         bench.Tracker.Observe(OperationTrackerFixture.CidOf(1), IpfsPinStatus.Unpinned, bench.Now, bench.Now);
-        Assert.Equal(bench.Now + bench.Settings.LostPinDelay, bench.Tracker.NextWake);
+        Assert.Equal(bench.Now + bench.Settings.LostPinDelay, bench.Tracker.Scheduler.NextWake);
         bench.Tick(bench.Settings.LostPinDelay);
         bench.Complete(1);
         Assert.Equal(TrackedPinState.Pinned, bench.State(1));
-        Assert.Null(bench.Tracker.NextWake);
+        Assert.Null(bench.Tracker.Scheduler.NextWake);
     }
 
     [Fact]
@@ -330,7 +330,7 @@ public class OperationTests
         bench.Complete(3);
         bench.Complete(4);
         Assert.Empty(bench.Requests);
-        Assert.Equal(default, bench.Tracker.Counts);
+        Assert.Equal(default, bench.Tracker.Scheduler.Counts);
     }
 
     [Fact]

@@ -16,7 +16,7 @@ internal sealed class OperationTrackerFixture
         Tracker = new OperationTracker(Index, Settings);
         Pass(TimeSpan.Zero);
         if (connected)
-            Tracker.Connected(Now);
+            Tracker.Scheduler.Connected(Now);
     }
 
     public InMemoryPinIndex Index { get; } = new();
@@ -130,7 +130,7 @@ internal sealed class OperationTrackerFixture
     public void Complete(ulong id, IpfsPinStatus found)
     {
         Forget(id);
-        Tracker.Completed(id, Now, found);
+        Tracker.Scheduler.Completed(id, Now, found);
         Take();
     }
 
@@ -140,7 +140,7 @@ internal sealed class OperationTrackerFixture
     public void Fail(ulong id, string error, RequestFailureKind kind = RequestFailureKind.Refused)
     {
         Forget(id);
-        Tracker.Failed(id, error, kind, Now);
+        Tracker.Scheduler.Failed(id, error, kind, Now);
         Take();
     }
 
@@ -149,40 +149,40 @@ internal sealed class OperationTrackerFixture
     {
         Requests.Clear();
         Cancelled.Clear();
-        Tracker = new OperationTracker(Index, Settings, Tracker.Generation);
+        Tracker = new OperationTracker(Index, Settings, Tracker.Snapshot.Generation);
         Pass(TimeSpan.Zero);
         Tracker.Load(Now);
         foreach (var row in Index.Rows)
             Tracker.Deletions.Enqueue(row.Cid);
-        Tracker.Connected(Now);
+        Tracker.Scheduler.Connected(Now);
         Take();
     }
 
     public void Disconnect()
     {
-        Tracker.Disconnected();
+        Tracker.Scheduler.Disconnected();
         Requests.Clear();
         Cancelled.Clear();
-        Assert.Empty(Tracker.DequeueCommands());
+        Assert.Empty(Tracker.Scheduler.DequeueCommands());
     }
 
     public void Connect()
     {
-        Tracker.Connected(Now);
+        Tracker.Scheduler.Connected(Now);
         Take();
     }
 
     /// <summary>The IPFS daemon is known to be away.</summary>
     public void Lose()
     {
-        Tracker.DaemonLost(Now);
+        Tracker.Scheduler.DaemonLost(Now);
         Take();
     }
 
     /// <summary>The IPFS daemon is back.</summary>
     public void Return()
     {
-        Tracker.DaemonReturned(Now);
+        Tracker.Scheduler.DaemonReturned(Now);
         Take();
     }
 
@@ -190,7 +190,7 @@ internal sealed class OperationTrackerFixture
     {
         while (Round is not null && Tracker.Deletions.Begin(Tracker.Deletions.Removals, Now) is [_, ..] checks)
             Tracker.Deletions.Conclude(checks, Find(checks), Now);
-        foreach (var action in Tracker.DequeueCommands())
+        foreach (var action in Tracker.Scheduler.DequeueCommands())
         {
             if (action is CancelOperation)
                 Cancelled.Add(action.Id);

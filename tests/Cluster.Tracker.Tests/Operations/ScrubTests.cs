@@ -103,7 +103,7 @@ public sealed class ScrubTests
     public void A_size_comes_from_the_fetch_or_a_verification_and_ends_with_the_copy()
     {
         _peer.Track(1);
-        _peer.Tracker.Progressed(_peer.RequestOf(1), _peer.Now, 100);
+        _peer.Tracker.Scheduler.Progressed(_peer.RequestOf(1), _peer.Now, 100);
         _peer.Complete(1);
         Pin(2, 3);
         _peer.Tracker.Verified(CidOf(2), new Verification(_peer.Now, ""), _peer.Now, 300);

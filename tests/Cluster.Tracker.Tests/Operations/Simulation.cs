@@ -78,7 +78,7 @@ internal sealed class Simulation
             case < 44:
                 _daemonUp = !_daemonUp;
                 break;
-            case < 47 when _daemonUp == _bench.Tracker.IsDaemonAway:
+            case < 47 when _daemonUp == _bench.Tracker.Scheduler.IsDaemonAway:
                 ReportHealth();
                 break;
             case < 47:
@@ -109,9 +109,9 @@ internal sealed class Simulation
     private void ReportHealth()
     {
         if (_daemonUp)
-            _bench.Tracker.DaemonReturned(_bench.Now);
+            _bench.Tracker.Scheduler.DaemonReturned(_bench.Now);
         else
-            _bench.Tracker.DaemonLost(_bench.Now);
+            _bench.Tracker.Scheduler.DaemonLost(_bench.Now);
         _pausedUntil = default;
         _bench.Take();
     }
@@ -149,11 +149,11 @@ internal sealed class Simulation
 
     private void Snapshot()
     {
-        _bench.Tracker.BeginSnapshot();
+        _bench.Tracker.Snapshot.Begin();
         foreach (var number in _pinset.Keys.OrderBy(OperationTrackerFixture.CidOf))
             Track(number);
-        for (var at = _bench.Tracker.Sweep(null, 7, _bench.Now); at is not null;)
-            at = _bench.Tracker.Sweep(at, 7, _bench.Now);
+        for (var at = _bench.Tracker.Snapshot.Sweep(null, 7, _bench.Now); at is not null;)
+            at = _bench.Tracker.Snapshot.Sweep(at, 7, _bench.Now);
         _bench.Take();
     }
 
@@ -269,7 +269,7 @@ internal sealed class Simulation
     private void Check()
     {
         var limit = _bench.Settings.ConcurrentPins;
-        var counts = _bench.Tracker.Counts;
+        var counts = _bench.Tracker.Scheduler.Counts;
         Assert.InRange(counts.Pinning, 0, limit + _bench.Settings.MaxStalledPins + limit);
         Assert.InRange(counts.Unpinning, 0, limit);
         Assert.InRange(counts.LookingUp, 0, limit);
@@ -277,7 +277,7 @@ internal sealed class Simulation
         Assert.True(counts is { PriorityQueued: >= 0, NormalQueued: >= 0, UnpinQueued: >= 0 });
         // At most one request per CID: a pin and an unpin must not run concurrently in the IPFS daemon.
         Assert.Equal(_bench.Requests.Count, _bench.Requests.Values.Select(OperationTrackerFixture.CidOf).Distinct().Count());
-        if (_connected && !_bench.Tracker.IsDaemonAway && _bench.Now >= _pausedUntil && counts.Pinning < limit)
+        if (_connected && !_bench.Tracker.Scheduler.IsDaemonAway && _bench.Now >= _pausedUntil && counts.Pinning < limit)
             Assert.Equal(0, counts.PriorityQueued + counts.NormalQueued);
         foreach (var row in _bench.Index.Rows)
         {
@@ -308,7 +308,7 @@ internal sealed class Simulation
         }
 
         Assert.Empty(_bench.Requests);
-        Assert.Equal(default, _bench.Tracker.Counts);
+        Assert.Equal(default, _bench.Tracker.Scheduler.Counts);
         for (var number = 0; number < Cids; number++)
         {
             var inDaemon = _daemon.GetValueOrDefault(OperationTrackerFixture.CidOf(number));
@@ -333,7 +333,7 @@ internal sealed class Simulation
             }
         }
 
-        Assert.Null(_bench.Tracker.NextWake);
+        Assert.Null(_bench.Tracker.Scheduler.NextWake);
     }
 
     private static DateTimeOffset Min(DateTimeOffset a, DateTimeOffset b) => a < b ? a : b;

@@ -14,11 +14,11 @@ public class SnapshotTests
             bench.Complete(i);
         bench.Track(4, kind: PinsetEntryType.Meta);
 
-        bench.Tracker.BeginSnapshot();
+        bench.Tracker.Snapshot.Begin();
         bench.Track(1);
         bench.Track(3);
         bench.Track(5);
-        Assert.Null(bench.Tracker.Sweep(null, 100, bench.Now));
+        Assert.Null(bench.Tracker.Snapshot.Sweep(null, 100, bench.Now));
         bench.Take();
 
         Assert.False(bench.Tracker.InSnapshot);
@@ -40,16 +40,16 @@ public class SnapshotTests
         bench.Complete(3);
         bench.Take();
 
-        bench.Tracker.BeginSnapshot(anotherLife: true);
+        bench.Tracker.Snapshot.Begin(anotherLife: true);
         bench.Track(3);
         bench.Track(4);
-        Assert.Null(bench.Tracker.Sweep(null, 100, bench.Now));
+        Assert.Null(bench.Tracker.Snapshot.Sweep(null, 100, bench.Now));
 
         Assert.Equal(TrackedPinState.Unpinned, bench.State(1));
         Assert.Equal(TrackedPinState.Unpinned, bench.State(2));
         Assert.Equal(TrackedPinState.Pinned, bench.State(3));
         Assert.Equal(TrackedPinState.Pinning, bench.State(4));
-        Assert.Equal(0, bench.Tracker.Counts.UnpinQueued + bench.Tracker.Counts.Unpinning);
+        Assert.Equal(0, bench.Tracker.Scheduler.Counts.UnpinQueued + bench.Tracker.Scheduler.Counts.Unpinning);
         bench.Track(1);
         Assert.Equal(TrackedPinState.Pinning, bench.State(1));
     }
@@ -61,9 +61,9 @@ public class SnapshotTests
         bench.Track(1);
         bench.Fail(1, "no");
         bench.Pass(TimeSpan.FromSeconds(5));
-        bench.Tracker.BeginSnapshot();
+        bench.Tracker.Snapshot.Begin();
         bench.Track(1);
-        bench.Tracker.Sweep(null, 100, bench.Now);
+        bench.Tracker.Snapshot.Sweep(null, 100, bench.Now);
         Assert.Equal((TrackedPinState.PinError, "no", bench.Now), (bench.State(1), bench.View(1).Error, bench.View(1).Pin!.Created));
         bench.Tick(bench.Settings.Backoff(1));
         Assert.Equal(TrackedPinState.Pinning, bench.State(1));
@@ -73,11 +73,11 @@ public class SnapshotTests
     public void A_snapshot_queues_all_unknown_pins_at_once()
     {
         var bench = new OperationTrackerFixture(new TrackerOptions { ConcurrentPins = 2 });
-        bench.Tracker.BeginSnapshot();
+        bench.Tracker.Snapshot.Begin();
         for (var i = 1; i <= 5000; i++)
             bench.Track(i);
-        bench.Tracker.Sweep(null, 10_000, bench.Now);
-        Assert.Equal((2, 4998), (bench.Tracker.Counts.Pinning, bench.Tracker.Counts.PriorityQueued));
+        bench.Tracker.Snapshot.Sweep(null, 10_000, bench.Now);
+        Assert.Equal((2, 4998), (bench.Tracker.Scheduler.Counts.Pinning, bench.Tracker.Scheduler.Counts.PriorityQueued));
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public class SnapshotTests
         var bench = new OperationTrackerFixture();
         bench.Track(1, depth: 0);
         bench.Complete(1);
-        bench.Tracker.BeginSnapshot();
+        bench.Tracker.Snapshot.Begin();
         bench.Track(1, depth: -1);
         Assert.Equal(TrackedPinState.Pinning, bench.State(1));
     }
@@ -99,10 +99,10 @@ public class SnapshotTests
             bench.Track(i);
         foreach (var id in bench.Requests.Keys.ToArray())
             bench.Complete(id);
-        bench.Tracker.BeginSnapshot();
+        bench.Tracker.Snapshot.Begin();
         bench.Track(6);
         var pages = 0;
-        for (var at = bench.Tracker.Sweep(null, 3, bench.Now); at is not null; at = bench.Tracker.Sweep(at, 3, bench.Now))
+        for (var at = bench.Tracker.Snapshot.Sweep(null, 3, bench.Now); at is not null; at = bench.Tracker.Snapshot.Sweep(at, 3, bench.Now))
             pages++;
         bench.Take();
         Assert.Equal(2, pages);

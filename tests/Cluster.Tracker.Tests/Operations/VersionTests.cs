@@ -88,8 +88,8 @@ public sealed class VersionTests
     [Fact]
     public void The_old_version_stays_in_the_IPFS_daemon_when_the_pinset_is_lost()
     {
-        _peer.Tracker.BeginSnapshot(anotherLife: true);
-        _peer.Tracker.Sweep(null, 10, _peer.Now);
+        _peer.Tracker.Snapshot.Begin(anotherLife: true);
+        _peer.Tracker.Snapshot.Sweep(null, 10, _peer.Now);
         Assert.Equal(TrackedPinState.Unpinned, Review(1));
         Assert.Empty(_peer.Requests);
     }

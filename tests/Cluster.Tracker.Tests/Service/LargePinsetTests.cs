@@ -22,7 +22,7 @@ public sealed class LargePinsetTests
         peer.State.Put([.. Enumerable.Range(2, 998).Select(number => CreatePin(number, TrackerFixture.Other))]);
         await TrackerFixture.UntilAsync(() => peer.Tracker is { Total: 2, RetainedCount: 1, Omissions.UncheckedFrom: null });
         Assert.Equal(TrackedPinState.Retained, peer.Tracker.View(CidOf(900)).State);
-        Assert.Equal(OperationTracker.MaxSingleRequests, peer.Connector.Questions - checks);
+        Assert.Equal(OmittedPins.MaxSingleRequests, peer.Connector.Questions - checks);
         Assert.Empty(peer.Connector.Unpinned);
 
         await peer.StopTrackerAsync();
@@ -42,7 +42,7 @@ public sealed class LargePinsetTests
         await using var peer = await TrackerFixture.OpenAsync();
         await UntilReportAsync(report => report.Header.Presence == PeerPresence.Present);
         var released = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (pins > OperationTracker.MaxSingleRequests)
+        if (pins > OmittedPins.MaxSingleRequests)
             peer.Connector.Listing = released.Task;
         else
             peer.Connector.Answering = released.Task;

@@ -1,7 +1,7 @@
 namespace Cluster.Tracker.Operations;
 
 // Operations while the IPFS daemon is away or collects garbage.
-public sealed partial class OperationTracker
+public sealed partial class OperationScheduler
 {
     private readonly DateTimeOffset[] _nextProbe = new DateTimeOffset[3];
     private DateTimeOffset? _pausedUntil;
@@ -22,7 +22,7 @@ public sealed partial class OperationTracker
         IsDaemonAway = true;
 
         // Now already: a probe may complete a pin before the return is reported, and would hide the time of the outage.
-        Checks.Restarted(now);
+        checks.Restarted(now);
         _pausedUntil = _nextStallCheck = null;
         Array.Fill(_nextProbe, now);
         StartNext(now);
@@ -34,7 +34,7 @@ public sealed partial class OperationTracker
     /// </summary>
     public void DaemonReturned(DateTimeOffset now)
     {
-        Checks.Restarted(now);
+        checks.Restarted(now);
         if (IsDaemonAway)
         {
             IsDaemonAway = false;
@@ -121,9 +121,8 @@ public sealed partial class OperationTracker
 
     private void SendAgain(Operation operation, DateTimeOffset now)
     {
-        var again = NewOperation(operation.Kind, operation.Cid, operation.Attempts - 1, operation.Priority, operation.Since, operation.Source);
-        again.Permit = operation.Permit;
         Cancel(operation, now);
-        Add(again);
+        var again = Add(operation.Kind, operation.Cid, operation.Since, operation.Attempts - 1, operation.Priority, operation.Source);
+        again.Permit = operation.Permit;
     }
 }

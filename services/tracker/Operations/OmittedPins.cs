@@ -1,8 +1,10 @@
 namespace Cluster.Tracker.Operations;
 
-// Pins of other peers have no rows. The IPFS daemon may have one all the same, from an add or by hand. Occasional changes therefore
-// cost a request each. For all beyond that rate, one search through the IPFS daemon's own pins does the same.
-public sealed partial class OperationTracker
+/// <summary>
+/// Keeps account of the pins of other peers, which have no rows. The IPFS daemon may have one all the same, from an add or by hand, so
+/// occasional changes cost a request each. Beyond that rate, one search through its pins does the same. Not thread-safe.
+/// </summary>
+public sealed class OmittedPins(IPinIndex index, PinsetSnapshot snapshot)
 {
     /// <summary>Maximum number of such requests at once.</summary>
     internal const int MaxSingleRequests = 256;
@@ -11,6 +13,10 @@ public sealed partial class OperationTracker
 
     private DateTimeOffset _singleRequestsUntil;
     private ulong? _uncheckedSinceSearch;
+    private uint _searchGeneration;
+
+    /// <summary>Whether the search may act, because no snapshot has begun since it did.</summary>
+    internal bool IsSearchValid => !snapshot.IsRunning && snapshot.Generation == _searchGeneration;
 
     /// <summary>Notes that the IPFS daemon may have the CIDs of changes from a number on, although they have no rows.</summary>
     public void NoteUnchecked(ulong sequence)
@@ -29,23 +35,20 @@ public sealed partial class OperationTracker
     /// <summary>Begins a search, before the IPFS daemon lists its pins. Returns the first change to cover; null if none is due.</summary>
     public ulong? BeginSearch()
     {
-        _uncheckedSinceSearch = null;
-        return InSnapshot || !index.Omissions.HasAny ? null : index.Omissions.UncheckedFrom;
-    }
-
-    /// <summary>Handles a pin of other peers that the search has found. It is checked, because the listing may be outdated.</summary>
-    public void Found(PinsetEntry entry, DateTimeOffset now)
-    {
-        if (index.TryGet(entry.Cid, out _))
-            return;
-        QueueLookup(null, Row(entry, null, TrackedPinState.Remote, now) with { NeededVersions = [] }, now);
-        StartNext(now);
+        (_uncheckedSinceSearch, _searchGeneration) = (null, snapshot.Generation);
+        return snapshot.IsRunning || !index.Omissions.HasAny ? null : index.Omissions.UncheckedFrom;
     }
 
     /// <summary>Ends a search. The changes up to its last lookup in the pinset must have been handled.</summary>
-    public void CompleteSearch() => index.Omissions = index.Omissions with { UncheckedFrom = _uncheckedSinceSearch };
+    /// <returns>False if a snapshot has voided the search.</returns>
+    public bool TryCompleteSearch()
+    {
+        if (IsSearchValid)
+            index.Omissions = index.Omissions with { UncheckedFrom = _uncheckedSinceSearch };
+        return IsSearchValid;
+    }
 
-    private bool TryAcquireSingleRequest(DateTimeOffset now)
+    internal bool TryAcquireSingleRequest(DateTimeOffset now)
     {
         if (_singleRequestsUntil - now >= MaxSingleRequests * SingleRequestInterval)
             return false;

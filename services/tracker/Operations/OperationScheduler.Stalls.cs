@@ -4,7 +4,7 @@ using FetchRoute = Cluster.Contracts.V1.FetchRoute;
 namespace Cluster.Tracker.Operations;
 
 // Pins without progress: content that cannot be found must not keep other content waiting.
-public sealed partial class OperationTracker
+public sealed partial class OperationScheduler
 {
     /// <summary>Error of a pin that was ended in favour of others.</summary>
     public const string StalledError = "no part of the content was found for some time, and other pins are waiting; it is tried again later";
@@ -76,7 +76,7 @@ public sealed partial class OperationTracker
             if (oldest is null)
                 return;
             Cancel(oldest, now);
-            Fail(oldest, StalledError, RequestFailureKind.NoProgress, now);
+            results.Fail(oldest, StalledError, RequestFailureKind.NoProgress, IsDaemonAway, now);
         }
     }
 }

@@ -1,0 +1,373 @@
+using Cluster.Tracker.Deletion;
+using Cluster.Tracker.Evidence;
+using Ipld;
+
+namespace Cluster.Tracker.Operations;
+
+/// <summary>
+/// Decides when each queued operation runs, and returns its request as a <see cref="TrackerCommand"/>. It writes no rows, and does no I/O.
+/// Not thread-safe.
+/// </summary>
+public sealed partial class OperationScheduler(
+    IPinIndex index, TrackerOptions settings, OperationResults results, DeletionChecks deletions, CopyChecks checks)
+{
+    // A connector or IPFS daemon that stops interrupts its requests; an error that repeats itself is one that the user must see.
+    private const int MaxRequeues = 3;
+
+    // More lookups than this need not wait in memory: their rows are due for retry anyway.
+    private const int MaxLookups = 10_000;
+
+    private readonly Dictionary<Cid, Operation> _byCid = [];
+    private readonly Dictionary<Cid, Operation> _ending = [];
+    private readonly Dictionary<ulong, Operation> _running = [];
+    private readonly Queue<(DateTimeOffset At, Operation Operation)> _cancelled = new();
+    private readonly OperationQueue _priority = new();
+    private readonly OperationQueue _normal = new();
+    private readonly OperationQueue _unpins = new();
+    private readonly OperationQueue _lookups = new();
+    private readonly List<TrackerCommand> _actions = [];
+    private readonly ActiveOperations _active = new();
+    private readonly int[] _runningOf = new int[3];
+    private readonly BatchWindow _batchWindow = new();
+    private ulong _lastId;
+    private int _priorityStartsSinceNormal;
+    private bool _connected;
+    private DateTimeOffset _burstEnd;
+    private DateTimeOffset _nextBurstStart;
+
+    /// <summary>Whether nothing is deleted, because the index or the pinset may be as old as a backup.</summary>
+    public bool UnpinsHeld { get; private set; }
+
+    /// <summary>The number of unpins that have passed their checks and wait for their turn.</summary>
+    public int PermittedUnpins => _unpins.Count;
+
+    /// <summary>Numbers of queued and active operations; cancelled requests that have not ended count as active.</summary>
+    public QueueCounts Counts => new(
+        _priority.Count, _normal.Count, (int)index.Count(TrackedPinState.UnpinQueued) - RunningRemovals,
+        _runningOf[0] + _stalled.Count, _runningOf[1], _runningOf[2]);
+
+    /// <summary>The CIDs of active requests, without cancelled ones.</summary>
+    public IEnumerable<Cid> RunningCids => _running.Values
+        .Where(o => !o.Cancelled && o is { Kind: OperationType.Pin } or { Permit.Check.Kind: SpareKind.Removed }).Select(o => o.Cid);
+
+    /// <summary>Time of the next call of <see cref="Tick"/>; null if none is needed.</summary>
+    public DateTimeOffset? NextWake
+    {
+        get
+        {
+            var next = Earlier(NextDelayedStart, _nextStallCheck);
+            if (!IsDaemonAway && index.NextRetry is { } retry)
+                next = Earlier(next, retry > _retriesFrom ? retry : _retriesFrom);
+            return _cancelled.TryPeek(out var oldest) ? Earlier(next, oldest.At + settings.CancelGrace) : next;
+        }
+    }
+
+    internal bool HasRoomForLookup => _lookups.Count < MaxLookups;
+
+    private int RunningRemovals => _running.Values.Count(static o => o is { Cancelled: false, Permit.Check.Kind: SpareKind.Removed });
+
+    /// <summary>Returns the pending actions in order; each is returned once.</summary>
+    public IReadOnlyList<TrackerCommand> DequeueCommands()
+    {
+        if (_actions.Count == 0)
+            return [];
+        var taken = _actions.ToArray();
+        _actions.Clear();
+        return taken;
+    }
+
+    /// <summary>Starts no further checks and unpins, because changes that are still to come may cancel them.</summary>
+    public void HoldUnpins() => UnpinsHeld = true;
+
+    /// <summary>Ends <see cref="HoldUnpins"/>.</summary>
+    public void ResumeUnpins(DateTimeOffset now)
+    {
+        UnpinsHeld = false;
+        StartNext(now);
+    }
+
+    /// <summary>Returns whether an operation for a CID is queued or running.</summary>
+    public bool IsBusy(Cid cid) => _byCid.ContainsKey(cid);
+
+    /// <summary>Returns the status of one CID with its committed row. Thread-safe.</summary>
+    public PinStatus ViewCommitted(Cid cid, TrackedPin? pin) => _active.Status(cid, pin);
+
+    /// <summary>Call after the changes of the index have been committed.</summary>
+    public void OnCommitted() => _active.OnCommitted();
+
+    /// <summary>Handles a burst of changes of the pinset, which ends at the given time unless more follow.</summary>
+    public void BurstUntil(DateTimeOffset end) => _burstEnd = end;
+
+    /// <summary>Handles a new connection to the connector.</summary>
+    public void Connected(DateTimeOffset now)
+    {
+        _connected = true;
+        StartNext(now);
+    }
+
+    /// <summary>
+    /// Handles the loss of the connection to the connector: active requests are queued again, at the front, without counting an attempt.
+    /// </summary>
+    public void Disconnected()
+    {
+        _connected = false;
+        foreach (var operation in _running.Values.OrderByDescending(o => o.Id).ToArray())
+        {
+            Release(operation);
+            if (!operation.Cancelled)
+                Requeue(operation).EnqueueFirst(operation);
+        }
+    }
+
+    /// <summary>Returns the CID of a running operation.</summary>
+    public Cid? FindRunning(ulong id) => _running.TryGetValue(id, out var operation) ? operation.Cid : null;
+
+    /// <summary>A request succeeded. <paramref name="found"/> is the result of a <see cref="StartCheck"/> or of a refused unpin.</summary>
+    public void Completed(ulong id, DateTimeOffset now, IpfsPinStatus found = IpfsPinStatus.Unpinned)
+    {
+        if (!_running.TryGetValue(id, out var operation))
+            return;
+        Release(operation);
+        if (!operation.Cancelled && !TryRestart(operation))
+        {
+            Forget(operation);
+            results.Complete(operation, found, now);
+        }
+
+        StartNext(now);
+    }
+
+    /// <summary>A request failed.</summary>
+    public void Failed(ulong id, string error, RequestFailureKind kind, DateTimeOffset now)
+    {
+        if (!_running.TryGetValue(id, out var operation))
+            return;
+        Release(operation);
+        if (operation.IsBatchOnly)
+            _batchWindow.Close(_runningOf[(int)OperationType.Pin]);
+        if (kind == RequestFailureKind.DaemonAway && !IsDaemonAway)
+            _pausedUntil = now + settings.ProbeInterval;
+        if (operation.Cancelled)
+        {
+            // Its end was all that mattered.
+        }
+        else if (kind == RequestFailureKind.NotBatched && operation.IsBatchOnly)
+        {
+            Requeue(operation).EnqueueFirst(operation);
+        }
+        else if (kind == RequestFailureKind.Returned && ++operation.Returned <= MaxRequeues)
+        {
+            Requeue(operation).Enqueue(operation);
+        }
+        else if (kind == RequestFailureKind.DaemonAway && !operation.StartedWhileAway && ++operation.Returned <= MaxRequeues)
+        {
+            Requeue(operation).EnqueueFirst(operation);
+        }
+        else if (!TryRestart(operation))
+        {
+            Forget(operation);
+            results.Fail(operation, error, kind, IsDaemonAway, now);
+        }
+
+        StartNext(now);
+    }
+
+    internal Operation? Find(Cid cid) => _byCid.GetValueOrDefault(cid);
+
+    /// <summary>Returns whether a cancelled request for a CID is still running.</summary>
+    internal bool IsEnding(Cid cid) => _ending.ContainsKey(cid);
+
+    internal bool HasRoomForPin(bool priority) => (priority ? _priority : _normal).Count < settings.MaxPinQueueSize;
+
+    /// <summary>Stops waiting for overdue cancelled requests and stalled pins. Returns whether failed items may be retried now.</summary>
+    internal bool Tick(DateTimeOffset now)
+    {
+        while (_cancelled.TryPeek(out var oldest) && oldest.At + settings.CancelGrace <= now)
+        {
+            _cancelled.Dequeue();
+            if (_running.ContainsKey(oldest.Operation.Id))
+                Release(oldest.Operation);
+        }
+
+        CheckStalls(now);
+        return !IsDaemonAway && now >= _retriesFrom;
+    }
+
+    internal Operation Add(OperationType kind, Cid cid, DateTimeOffset since, int attempts = 0, bool priority = false, ulong source = 0)
+    {
+        var operation = new Operation(++_lastId, kind, cid, source) { Attempts = attempts, Priority = priority, Since = since };
+        _byCid[operation.Cid] = operation;
+        operation.Waiting = operation.WasBlocked = _ending.ContainsKey(operation.Cid);
+        if (!operation.Waiting)
+            QueueOf(operation).Enqueue(operation);
+        return operation;
+    }
+
+    /// <summary>
+    /// Cancels the operation of a CID; the next one waits for its end. A running unpin is not interrupted: the IPFS daemon might still
+    /// execute it, after the pin that replaces it.
+    /// </summary>
+    internal void Cancel(Operation? operation, DateTimeOffset now)
+    {
+        if (operation is null)
+            return;
+        _byCid.Remove(operation.Cid);
+        operation.Cancelled = true;
+        if (operation.Running)
+        {
+            _active.Remove(operation);
+            _ending[operation.Cid] = operation;
+            if (operation.Kind == OperationType.Pin)
+                Interrupt(operation, now);
+        }
+        else if (!operation.Waiting)
+        {
+            QueueOf(operation).OnCancelled();
+        }
+    }
+
+    internal void StartNext(DateTimeOffset now)
+    {
+        if (!_connected || _collectingGarbage || now < _pausedUntil)
+            return;
+        _pausedUntil = null;
+        if (IsDaemonAway)
+        {
+            StartProbes(now);
+            return;
+        }
+
+        foreach (var type in AllTypes)
+        {
+            var limit = type == OperationType.Pin && now >= _burstEnd
+                ? _batchWindow.GetLimit(settings.ConcurrentPins)
+                : settings.ConcurrentPins;
+            if (IsHeld(type) || _runningOf[(int)type] >= limit || !MayStart(type, now))
+                continue;
+            while (_runningOf[(int)type] < limit && TryNext(type, out var operation))
+                Start(operation, now);
+        }
+
+        ScheduleStallCheck(now);
+    }
+
+    private static DateTimeOffset? Earlier(DateTimeOffset? a, DateTimeOffset? b) => a is null || b < a ? b ?? a : a;
+
+    private void Interrupt(Operation operation, DateTimeOffset now)
+    {
+        _cancelled.Enqueue((now, operation));
+        _actions.Add(new CancelOperation(operation.Id));
+    }
+
+    private OperationQueue QueueOf(Operation operation) => operation.Kind switch
+    {
+        OperationType.Unpin => _unpins,
+        OperationType.Lookup => _lookups,
+        _ => operation.Priority ? _priority : _normal,
+    };
+
+    /// <summary>Queues a pin again if its depth has changed while its request ran.</summary>
+    private bool TryRestart(Operation operation)
+    {
+        if (!operation.RestartRequired)
+            return false;
+        operation.RestartRequired = operation.Running = false;
+        QueueOf(operation).Enqueue(operation);
+        return true;
+    }
+
+    private void Forget(Operation operation)
+    {
+        _byCid.Remove(operation.Cid);
+        // After a burst: the room for a million operations is not needed for none.
+        if (_byCid.Count == 0 && _byCid.Capacity > 8192)
+            _byCid.TrimExcess();
+    }
+
+    /// <summary>Makes a running operation one that waits; the try does not count.</summary>
+    private OperationQueue Requeue(Operation operation)
+    {
+        operation.Running = false;
+        operation.RestartRequired = false;
+        operation.Attempts--;
+        return QueueOf(operation);
+    }
+
+    /// <summary>A request has ended, one way or another: its place is free, and so is its CID.</summary>
+    private void Release(Operation operation)
+    {
+        _running.Remove(operation.Id);
+        _active.Remove(operation);
+        if (operation.Stalled)
+            _stalled.Remove(operation);
+        else
+            _runningOf[(int)operation.Kind]--;
+        operation.Stalled = false;
+        if (!operation.Cancelled)
+            return;
+        _ending.Remove(operation.Cid);
+        if (_byCid.TryGetValue(operation.Cid, out var next) && next.Waiting)
+        {
+            next.Waiting = false;
+            QueueOf(next).EnqueueFirst(next);
+        }
+    }
+
+    /// <summary>During a burst the free places are filled at intervals, so that their pins share messages and requests.</summary>
+    private bool MayStart(OperationType type, DateTimeOffset now)
+    {
+        if (type != OperationType.Pin || now >= _burstEnd || QueuedOf(type) == 0)
+            return true;
+        if (now < _nextBurstStart)
+            return false;
+        _nextBurstStart = now + settings.BurstStartInterval;
+        return true;
+    }
+
+    private bool TryNext(OperationType type, out Operation operation) => type switch
+    {
+        OperationType.Pin => TryNextPin(out operation),
+        OperationType.Unpin => _unpins.TryDequeue(out operation),
+        _ => _lookups.TryDequeue(out operation),
+    };
+
+    /// <summary>Priority pins first, but every so often the normal queue has its turn: v1.1.6 lets it starve.</summary>
+    private bool TryNextPin(out Operation operation)
+    {
+        if (_normal.Count > 0 && (_priority.Count == 0 || _priorityStartsSinceNormal >= settings.PriorityShare - 1))
+        {
+            _priorityStartsSinceNormal = 0;
+            return _normal.TryDequeue(out operation);
+        }
+
+        _priorityStartsSinceNormal++;
+        return _priority.TryDequeue(out operation);
+    }
+
+    private void Start(Operation operation, DateTimeOffset now)
+    {
+        if (!index.TryGet(operation.Cid, out var pin)
+            || (operation.Kind == OperationType.Unpin && !deletions.IsValid(operation.Permit, pin, now)))
+        {
+            _byCid.Remove(operation.Cid);
+            deletions.Enqueue(operation.Cid);
+            return;
+        }
+
+        operation.Running = true;
+        operation.Attempts++;
+        operation.Since = operation.ProgressAt = now;
+        operation.StartedWhileAway = IsDaemonAway;
+        operation.StartedDepth = pin.MaxDepth;
+        operation.IsBatchOnly = _runningOf[(int)operation.Kind] >= settings.ConcurrentPins;
+        _running.Add(operation.Id, operation);
+        _active.Add(operation);
+        _runningOf[(int)operation.Kind]++;
+        _actions.Add(operation.Kind switch
+        {
+            OperationType.Pin => new StartPin(operation.Id, pin, operation.IsBatchOnly),
+            OperationType.Unpin => new StartUnpin(operation.Id, pin.Cid, pin is { InPinset: true, MaxDepth: 0 }, operation.Permit!),
+            _ => new StartCheck(operation.Id, pin.Cid),
+        });
+    }
+}
