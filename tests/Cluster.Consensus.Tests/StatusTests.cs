@@ -155,7 +155,7 @@ public sealed class StatusTests : IAsyncLifetime
     public void A_damaged_page_is_a_format_error_and_nothing_else()
     {
         var page = FakePinTracker.Page([FakePinTracker.Report(TestPeer.Cid(1), V1.TrackerStatus.PinError, "text")]).Message.ToArray();
-        using var transcoder = new StatusTranscoder(new V1.PinInfo());
+        using var transcoder = new StatusTranscoder(new V1.PinInfo(), _peer.Consensus.State);
         using var batch = new RawMessage(16);
         transcoder.Transcode(page, batch);
         Assert.Equal("text", V1.GlobalPinInfoBatch.Parser.ParseFrom(batch.Span).Items.Single().Peers.Single().Error);
@@ -182,7 +182,7 @@ public sealed class StatusTests : IAsyncLifetime
     public async Task Sorted_streams_of_peers_merge_into_one()
     {
         var reports = new PinInfoBuilder(_peer.SelfPeer, _peer.Metrics, _peer.Clock);
-        await using var merge = new StatusMerger(reports);
+        await using var merge = new StatusMerger(reports, _peer.Consensus.State);
         merge.Add(TestPeer.Id(1), _ => Stream(1, 2, 3, 4), CancellationToken.None);
         merge.Add(TestPeer.Id(2), _ => Stream(2, 4, 5), CancellationToken.None);
         merge.Add(TestPeer.Id(3), _ => throw new ClusterException(ClusterErrorKind.Unavailable, "down"), CancellationToken.None);
@@ -197,7 +197,7 @@ public sealed class StatusTests : IAsyncLifetime
     [Fact]
     public async Task A_peer_that_lists_out_of_order_counts_as_failed_from_there()
     {
-        await using var merge = new StatusMerger(new PinInfoBuilder(_peer.SelfPeer, _peer.Metrics, _peer.Clock));
+        await using var merge = new StatusMerger(new PinInfoBuilder(_peer.SelfPeer, _peer.Metrics, _peer.Clock), _peer.Consensus.State);
         merge.Add(TestPeer.Id(1), _ => Stream(1, 2, 3, 4), CancellationToken.None);
         merge.Add(TestPeer.Id(2), _ => Stream(1, 3, 2), CancellationToken.None);
 
@@ -211,7 +211,7 @@ public sealed class StatusTests : IAsyncLifetime
     [Fact]
     public async Task Unsorted_items_within_a_page_fail_only_their_peer()
     {
-        await using var merge = new StatusMerger(new PinInfoBuilder(_peer.SelfPeer, _peer.Metrics, _peer.Clock));
+        await using var merge = new StatusMerger(new PinInfoBuilder(_peer.SelfPeer, _peer.Metrics, _peer.Clock), _peer.Consensus.State);
         merge.Add(TestPeer.Id(1), _ => Stream(1, 2, 3, 4), CancellationToken.None);
         merge.Add(TestPeer.Id(2), _ => Stream(2, 1), CancellationToken.None);
 
@@ -224,7 +224,7 @@ public sealed class StatusTests : IAsyncLifetime
     [Theory, InlineData(typeof(IOException)), InlineData(typeof(OperationCanceledException)), InlineData(typeof(InvalidOperationException))]
     public async Task However_a_peer_fails_the_others_are_listed(Type failure)
     {
-        await using var merge = new StatusMerger(new PinInfoBuilder(_peer.SelfPeer, _peer.Metrics, _peer.Clock));
+        await using var merge = new StatusMerger(new PinInfoBuilder(_peer.SelfPeer, _peer.Metrics, _peer.Clock), _peer.Consensus.State);
         merge.Add(TestPeer.Id(1), _ => Stream(1, 2), CancellationToken.None);
         merge.Add(TestPeer.Id(2), _ => throw (Exception)Activator.CreateInstance(failure, "no space left")!, CancellationToken.None);
 
@@ -236,7 +236,7 @@ public sealed class StatusTests : IAsyncLifetime
     [Fact]
     public async Task When_all_peers_fail_the_list_fails()
     {
-        await using var merge = new StatusMerger(new PinInfoBuilder(_peer.SelfPeer, _peer.Metrics, _peer.Clock));
+        await using var merge = new StatusMerger(new PinInfoBuilder(_peer.SelfPeer, _peer.Metrics, _peer.Clock), _peer.Consensus.State);
         merge.Add(TestPeer.Id(1), _ => throw new ClusterException(ClusterErrorKind.Unavailable, "first"), CancellationToken.None);
         merge.Add(TestPeer.Id(2), _ => throw new ClusterException(ClusterErrorKind.Unavailable, "second"), CancellationToken.None);
         var error = await Assert.ThrowsAsync<ClusterException>(() => AllAsync(merge));

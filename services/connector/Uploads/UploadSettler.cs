@@ -35,6 +35,10 @@ internal sealed class UploadSettler(UnsettledUploads unsettled, IPinsetReader pi
     {
         var cids = request.Cids.Select(static cid => cid.ToCid()).ToList();
         var unreported = await SettleAsync(cids.Count > 0 ? cids.SelectMany(unsettled.Get) : unsettled.GetAll(), cancellationToken);
+
+        // A request that was running already says nothing about the uploads that have arrived since it began.
+        if (cids.Count == 0 && unreported.Count == 0)
+            unreported = await SettleAsync(unsettled.GetAll(), cancellationToken);
         var left = cids.Count > 0
             ? cids.SelectMany(cid => unsettled.Get(cid).Take(1), static (cid, upload) => upload with { Root = cid })
             : unreported;
@@ -47,14 +51,14 @@ internal sealed class UploadSettler(UnsettledUploads unsettled, IPinsetReader pi
 
     /// <summary>Waits only briefly. The request to a slow sender goes on until its own deadline, and later callers share it.</summary>
     /// <returns>One upload of each sender that has not reported.</returns>
-    private async Task<IEnumerable<UnsettledUpload>> SettleAsync(IEnumerable<UnsettledUpload> uploads, CancellationToken cancellationToken)
+    private async Task<List<UnsettledUpload>> SettleAsync(IEnumerable<UnsettledUpload> uploads, CancellationToken cancellationToken)
     {
         var requests = uploads.DistinctBy(static upload => upload.Sender).ToDictionary(upload => upload, upload => Request(upload.Sender));
         Task all = Task.WhenAll(requests.Values);
         await all.WaitAsync(ReportTimeout, timeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (all.IsFaulted)
             await all;
-        return requests.Keys.Where(upload => !requests[upload].IsCompletedSuccessfully || !requests[upload].Result);
+        return [.. requests.Keys.Where(upload => !requests[upload].IsCompletedSuccessfully || !requests[upload].Result)];
 
         Task<bool> Request(ByteString sender)
         {

@@ -1,4 +1,5 @@
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Copies;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
@@ -53,6 +54,25 @@ public sealed class StopCheckTests : IAsyncLifetime
         Assert.True((await _peer.Get<MoveSurvey>().SurveyDrainAsync(Id(2), default)).Settled);
         _peer.Copies.UnreportedUploads = [new()];
         Assert.True(await _peer.Get<MoveSurvey>().SurveyDrainAsync(Id(2), default) is { Settled: false, Blocked: 1 });
+    }
+
+    [Fact]
+    public async Task A_peer_may_not_stop_while_the_record_of_an_upload_may_not_have_spread()
+    {
+        Assert.Equal(0, await CountAsync());
+        _peer.Copies.UnreportedUploads = [new() { Sender = Google.Protobuf.ByteString.CopyFrom(Id(1).Bytes) }];
+        await AssertRejectedAsync($"an upload that {Id(1)} has not reported");
+        _peer.Copies.UnreportedUploads = null;
+        await AssertRejectedAsync("has not listed its latest uploads");
+        _peer.Copies.UnreportedUploads = [];
+        _reports.Set(2)[0].Header.Presence = PeerPresence.Lagging;
+        await AssertRejectedAsync("pins that this peer has not heard of");
+
+        async Task<long> CountAsync() => (await _peer.Get<CopyQueries>()
+            .CountAsync(new() { Stopping = { Google.Protobuf.ByteString.CopyFrom(Id(2).Bytes) } }, default)).LastCopies;
+
+        async Task AssertRejectedAsync(string reason) =>
+            Assert.Contains(reason, (await Assert.ThrowsAsync<ClusterException>(CountAsync)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Search;
 using Cluster.Consensus.Sites;
+using Cluster.Consensus.Status;
 using Cluster.Consensus.Tests.Sites;
 using Cluster.Consensus.Tests.Users;
 using Cluster.Consensus.Users;
@@ -12,6 +13,7 @@ using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.SystemRecords;
 using Cluster.Pinset.Transfer;
+using Google.Protobuf;
 using Microsoft.Extensions.DependencyInjection;
 using static Cluster.Consensus.Tests.Users.UserActions;
 using V1 = Cluster.Contracts.V1;
@@ -142,6 +144,7 @@ public sealed class DeltaCommitTests : IAsyncLifetime
         await AddPieceAsync(Alice.GetScope(), 1, 10);
         await AddPieceAsync(PinScope.All, 2, 10);
         Assert.Equal(saved, CountSavedBytes());
+        Assert.True(IsStatusHidden(1));
 
         _peer.Clock.Advance(_peer.ClockLead = UploadPiece.Ttl + TimeSpan.FromMinutes(1));
         await _peer.Get<UploadExpirer>().StepAsync(default);
@@ -403,11 +406,21 @@ public sealed class DeltaCommitTests : IAsyncLifetime
         Assert.True(listed.MoveNext());
         Assert.Equal((TestPeer.Cid(number), isMarked), (listed.Current.Cid, UploadPiece.IsPiece(listed.Current.Options.Metadata)));
         Assert.Single((await SearchAsync()).Pins);
+        Assert.False(IsStatusHidden(number));
 
         var saved = BackupLines.Write(snapshot).SelectMany(BackupLines.Read).ToList();
         Assert.Contains(saved, line => line.Cid == TestPeer.Cid(number));
         var requests = saved.Select(line => PinningRequest.TryFromPin(line, out var request) ? request : null).OfType<PinningRequest>();
         Assert.Equal(RequestPurpose.Pin, Assert.Single(requests).GetPurpose());
+    }
+
+    private bool IsStatusHidden(int number)
+    {
+        var pin = _peer.State.Find(TestPeer.Cid(number))!;
+        var status = new V1.PinInfo { Cid = pin.Cid.ToByteString() };
+        foreach (var (key, value) in pin.Options.Metadata!)
+            status.Metadata[key] = value;
+        return _peer.State.IsOnlyPiece(status.ToByteArray());
     }
 
     private async Task CommitOnUnpinnedBaseAsync()

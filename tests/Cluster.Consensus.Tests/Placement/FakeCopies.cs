@@ -10,7 +10,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Tests.Placement;
 
 /// <summary>The copies on all peers of a pinset. They are good unless a test says otherwise.</summary>
-internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICopyConfirmer
+internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICopyConfirmer, IUnreportedUploads
 {
     public V1.BeginCheckResponse.Types.Upload[]? UnreportedUploads { get; set; } = [];
 
@@ -91,7 +91,7 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
     public Task<V1.RepoStatResponse?> GetRepoStatAsync(PeerId peer, CancellationToken cancellationToken) =>
         Task.FromResult<V1.RepoStatResponse?>(new() { StorageMax = Room * Size });
 
-    public Task<V1.BeginCheckResponse.Types.Upload[]?> FindUnreportedUploadsAsync(PeerId peer, CancellationToken cancellationToken) =>
+    public Task<V1.BeginCheckResponse.Types.Upload[]?> FindAsync(PeerId peer, CancellationToken cancellationToken) =>
         Task.FromResult(UnreportedUploads);
 
     public void Link(PeerId peer) => Linked.Add(peer);

@@ -85,6 +85,9 @@ internal static class CopiesRegistration
         services.AddSingleton<ConfirmationHandler>();
         services.AddPeerHandler(
             ConfirmationHandler.Method, static provider => provider.GetRequiredService<ConfirmationHandler>().HandleAsync);
+        services.AddSingleton<UnreportedUploads>();
+        services.AddSingleton<IUnreportedUploads>(static provider => provider.GetRequiredService<UnreportedUploads>());
+        services.AddPeerHandler(UnreportedUploads.Method, static provider => provider.GetRequiredService<UnreportedUploads>().HandleAsync);
         services.AddGrpcService<ReleaseApiService>();
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.SpareService.SpareServiceClient(channel));
         services.AddSingleton<SpareReporter>();

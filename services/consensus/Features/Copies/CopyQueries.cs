@@ -15,7 +15,7 @@ namespace Cluster.Consensus.Copies;
 /// <summary>Counts and lists the copies of pins for clients.</summary>
 public sealed class CopyQueries(
     ICopyCensus census, ICopyConfirmer confirmer, IConsensus consensus, KnownMembers knownMembers, LocalPeer local, MetricCache metrics,
-    IClusterDagReader dags, FollowerSampler sampler, PassedSamples samples, TimeProvider timeProvider)
+    IClusterDagReader dags, FollowerSampler sampler, PassedSamples samples, IUnreportedUploads uploads, TimeProvider timeProvider)
 {
     private const int MaxPageBytes = 64 << 10;
 
@@ -131,8 +131,29 @@ public sealed class CopyQueries(
             Silent = [.. request.Silent.Select(static peer => peer.ToPeerId())],
         };
         return request.Stopping.Count > 0
-            ? await CreateStopCheck().CountAsync(query, cancellationToken)
+            ? await CheckStopAsync(query, cancellationToken)
             : await census.TakeAsync(query, null, cancellationToken);
+    }
+
+    /// <exception cref="ClusterException">No known pin stands against the stop, but a peer may have one that is unknown here.</exception>
+    private async Task<CensusSummary> CheckStopAsync(CensusQuery query, CancellationToken cancellationToken)
+    {
+        // The peers are asked before the census, because that makes them merge the records of all senders that do respond.
+        var unreported = await Task.WhenAll(query.Leaving.Select(peer => uploads.FindAsync(peer, cancellationToken)));
+        var summary = await CreateStopCheck().CountAsync(query, cancellationToken);
+        var doubt = query.Leaving.Zip(unreported, FindDoubt).FirstOrDefault(static reason => reason is not null);
+        return summary.LastCopies > 0 || doubt is null ? summary : throw new ClusterException(ClusterErrorKind.FailedPrecondition, doubt);
+
+        string? FindDoubt(PeerId peer, V1.BeginCheckResponse.Types.Upload[]? awaited) =>
+            (awaited, summary.Peers.FirstOrDefault(each => each.Peer == peer)) switch
+            {
+                ([var upload, ..], _) => $"{peer} may have the only copy of an upload that {upload.Sender.ToOptionalPeerId()} has not "
+                    + "reported; repeat the command when that peer is running, or drain it if it is gone",
+                (null, { Presence: PeerPresence.Present }) => $"{peer} has not listed its latest uploads in time; repeat the command",
+                (_, { Presence: PeerPresence.Lagging } lagging) when !consensus.HasExplicitPeerset && consensus.IsTrusted(peer) =>
+                    $"{peer} may have pins that this peer has not heard of ({lagging.Error}); repeat the command when it has caught up",
+                _ => null,
+            };
     }
 
     private async Task<PeerId[]> GetPeersAsync(CancellationToken cancellationToken)

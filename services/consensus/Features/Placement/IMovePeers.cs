@@ -16,9 +16,6 @@ public interface IMovePeers
     /// <summary>Returns the sizes of the repository of a peer, which may be the local one; null if it does not respond.</summary>
     Task<V1.RepoStatResponse?> GetRepoStatAsync(PeerId peer, CancellationToken cancellationToken);
 
-    /// <inheritdoc cref="UnreportedUploads.FindAsync"/>
-    Task<V1.BeginCheckResponse.Types.Upload[]?> FindUnreportedUploadsAsync(PeerId peer, CancellationToken cancellationToken);
-
     /// <summary>Has the local IPFS daemon connect to that of another peer, in the background.</summary>
     void Link(PeerId peer);
 }

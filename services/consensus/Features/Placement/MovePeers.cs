@@ -14,7 +14,7 @@ namespace Cluster.Consensus.Placement;
 /// </summary>
 public sealed class MovePeers(
     IPeerCalls calls, IRemotePeers peers, IIpfsConnector ipfs, ConfirmationClient confirmations, IpfsLinkWorker links,
-    UnreportedUploads uploads, TimeProvider timeProvider, ILogger logger) : IMovePeers
+    TimeProvider timeProvider, ILogger logger) : IMovePeers
 {
     private static readonly TimeSpan RepoStatTimeout = TimeSpan.FromSeconds(20);
 
@@ -46,10 +46,6 @@ public sealed class MovePeers(
             return null;
         }
     }
-
-    /// <inheritdoc/>
-    public Task<V1.BeginCheckResponse.Types.Upload[]?> FindUnreportedUploadsAsync(PeerId peer, CancellationToken cancellationToken) =>
-        uploads.FindAsync(peer, cancellationToken);
 
     /// <inheritdoc/>
     public void Link(PeerId peer) => links.Enqueue(peer);

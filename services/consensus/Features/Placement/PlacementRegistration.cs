@@ -22,9 +22,6 @@ internal static class PlacementRegistration
         services.AddSingleton<MoveStarter>();
         services.AddSingleton<MoveFinisher>();
         services.AddSingleton<MoveSurvey>();
-        services.AddServiceClient(ServiceName.Connector, static channel => new Contracts.V1.Connector.ConnectorClient(channel));
-        services.AddSingleton<UnreportedUploads>();
-        services.AddPeerHandler(UnreportedUploads.Method, static provider => provider.GetRequiredService<UnreportedUploads>().HandleAsync);
         services.AddSingleton<DepartureGuard>();
         services.AddSingleton<PlacementCommands>();
         services.AddSingleton<IJobHandler, PeerRepinner>();

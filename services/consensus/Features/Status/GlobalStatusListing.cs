@@ -54,7 +54,7 @@ public sealed class GlobalStatusListing(
         {
             await foreach (var page in pages)
             {
-                transcoder ??= new StatusTranscoder(reports.IdentityOf(self.Id));
+                transcoder ??= new StatusTranscoder(reports.IdentityOf(self.Id), consensus.State);
                 message.Clear();
                 transcoder.Transcode(page.Message.Span, message);
                 if (message.Length > 0)
@@ -71,7 +71,7 @@ public sealed class GlobalStatusListing(
         IReadOnlyList<PeerId> members, PeerId[] departed, bool wantsErrors, StatusQuery ask, ulong sequence, RawMessage message,
         Func<RawMessage, Task> write, CancellationToken cancellationToken)
     {
-        await using var merge = new StatusMerger(reports) { ListRest = wantsErrors ? _absent.ListMember : null };
+        await using var merge = new StatusMerger(reports, consensus.State) { ListRest = wantsErrors ? _absent.ListMember : null };
         foreach (var peer in members)
         {
             // Other peers number their changes otherwise.

@@ -1,6 +1,6 @@
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.RawMessages;
-using Cluster.Contracts;
+using Cluster.Pinset;
 using Cluster.Pinset.SystemRecords;
 using Google.Protobuf;
 using Ipld;
@@ -13,7 +13,7 @@ namespace Cluster.Consensus.Status;
 /// Merges the sorted streams of several peers into global statuses without decoding them. A few pages of each peer are held at a time. A failed peer has an entry
 /// with its error for each CID, whatever the filter, as in v1.1.6; one that does not trust this peer is omitted.
 /// </summary>
-internal sealed class StatusMerger(PinInfoBuilder reports) : IAsyncDisposable
+internal sealed class StatusMerger(PinInfoBuilder reports, PinStore state) : IAsyncDisposable
 {
     private readonly List<PeerStatusReader> _sources = [];
     private readonly RawMessage _global = new(1024);
@@ -94,7 +94,7 @@ internal sealed class StatusMerger(PinInfoBuilder reports) : IAsyncDisposable
         }
 
         // System records are pins to peers that do not know them.
-        if (!SystemRecordKinds.IsRecord(cid) && !PieceStatus.IsPiece(first.Item))
+        if (!SystemRecordKinds.IsRecord(cid) && !state.IsOnlyPiece(first.Item))
             batch.Field(V1.GlobalPinInfoBatch.ItemsFieldNumber, _global.Span);
         foreach (var source in _sources)
         {

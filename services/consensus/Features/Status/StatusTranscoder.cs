@@ -1,20 +1,18 @@
 using Cluster.Consensus.RawMessages;
-using Cluster.Contracts;
 using Cluster.Model;
+using Cluster.Pinset;
 using Google.Protobuf;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Status;
 
 /// <summary>Converts the listing of a single peer to global statuses with one entry each, without deserializing it.</summary>
-internal sealed class StatusTranscoder : IDisposable
+/// <param name="identity">The peer's own fields, the same in all entries.</param>
+internal sealed class StatusTranscoder(V1.PinInfo identity, PinStore state) : IDisposable
 {
     private readonly RawMessage _entry = new(512);
     private readonly RawMessage _global = new(1024);
-    private readonly byte[] _identity;
-
-    /// <param name="identity">The peer's own fields, the same in all entries.</param>
-    internal StatusTranscoder(V1.PinInfo identity) => _identity = identity.ToByteArray();
+    private readonly byte[] _identity = identity.ToByteArray();
 
     /// <summary>Adds the items of a page (<c>repeated PinInfo items = 1</c>) to a batch (<c>repeated GlobalPinInfo items = 1</c>).</summary>
     /// <exception cref="FormatException">The page is no protobuf.</exception>
@@ -23,7 +21,7 @@ internal sealed class StatusTranscoder : IDisposable
         var fields = new ProtobufReader(page);
         while (fields.Next())
         {
-            if (fields.Field == V1.TrackerStatusAllResponse.ItemsFieldNumber && !PieceStatus.IsPiece(fields.Content))
+            if (fields.Field == V1.TrackerStatusAllResponse.ItemsFieldNumber && !state.IsOnlyPiece(fields.Content))
                 TranscodeItem(fields.Content, batch);
         }
     }

@@ -4,7 +4,6 @@ using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Hosting.Workers;
-using Cluster.Model.PinningService;
 using Cluster.Pinset.Journal;
 using Cluster.Storage;
 using Ipld;
@@ -78,11 +77,12 @@ internal sealed class HealingObserver(
     private IEnumerable<JournalEntry> Describe(PeerId peer, List<V1.Healing> healings)
     {
         var name = metrics.PingOf(peer).PeerName;
+        using var snapshot = consensus.State.CreateSnapshot();
         foreach (var healing in healings)
         {
             var message = new Event { Type = EventTypes.PinHealed, Peer = peer.ToString(), PeerName = name, Reason = healing.Damage };
-            if (Cid.TryFromBytes(healing.Cid.Span, out var cid, out _) && consensus.State.Find(cid) is { } pin
-                && !UploadPiece.IsPiece(pin.Options.Metadata))
+            if (Cid.TryFromBytes(healing.Cid.Span, out var cid, out _) && snapshot.Find(cid) is { } pin
+                && !snapshot.Uploads.IsOnlyPiece(pin))
             {
                 yield return message.WithPin(pin).ToEntry();
             }

@@ -1,3 +1,4 @@
+using Cluster.Consensus.Census;
 using Cluster.Model;
 using Cluster.Pinset.Claims;
 using V1 = Cluster.Contracts.V1;
@@ -17,16 +18,16 @@ internal static class ContentStatus
 
     /// <summary>
     /// Returns the state of a pin from the statuses of its holders. It is pinned with its minimum, or for factor -1 with the trusted peers, however slow
-    /// the others are. This only shows progress, so it takes each holder's word, and nothing may be given up because of it.
+    /// the others are.
     /// </summary>
-    internal static V1.PinningState Combine(Pin pin, IEnumerable<(TrackerStatus Status, bool IsTrusted)> holders)
+    internal static V1.PinningState GetProgress(Pin pin, IEnumerable<(TrackerStatus Status, bool IsTrusted)> holders)
     {
         var (all, trusted, pinned) = (TrackerStatus.Undefined, TrackerStatus.Undefined, 0);
         foreach (var (status, isTrusted) in holders)
         {
             all |= status;
             trusted |= isTrusted ? status : TrackerStatus.Undefined;
-            pinned += status == TrackerStatus.Pinned ? 1 : 0;
+            pinned += status.IsReportedPinned() ? 1 : 0;
         }
 
         var isEnough = pin.IsOnAllPeers ? Combine(trusted) == V1.PinningState.Pinned : pinned >= Math.Max(1, pin.Options.Replication.Minimum);

@@ -126,7 +126,7 @@ public sealed class PinningRequestList(IConsensus consensus, GlobalStatus status
         var status = await statuses.GetSharedAsync(entry.Cid, local: false, cancellationToken);
         var holders = status.Peers.Select(peer => ((TrackerStatus)(int)peer.Status, consensus.IsTrusted(peer.Peer.ToPeerId())));
         var pin = status.InPinset ? consensus.State.Find(entry.Cid) : null;
-        return new PinningItem(entry, status, pin is null ? V1.PinningState.Failed : ContentStatus.Combine(pin, holders));
+        return new PinningItem(entry, status, pin is null ? V1.PinningState.Failed : ContentStatus.GetProgress(pin, holders));
     }
 
     /// <summary>Asks for the statuses of candidates and takes over those that are as wanted.</summary>

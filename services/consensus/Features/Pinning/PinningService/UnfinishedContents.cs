@@ -91,6 +91,6 @@ internal sealed class ContentStates(IReadOnlyList<ContentReport> peers, bool isC
     {
         // A holder that answered and did not name the content has it pinned. A volunteer may have skipped it.
         var holders = peers.Where(peer => (pin.IsOnAllPeers && !peer.IsVolunteer) || pin.IsAllocatedTo(peer.Peer));
-        return ContentStatus.Combine(pin, holders.Select(peer => (peer.Contents.GetValueOrDefault(pin.Cid, TrackerStatus.Pinned), peer.IsTrusted)));
+        return ContentStatus.GetProgress(pin, holders.Select(peer => (peer.Contents.GetValueOrDefault(pin.Cid, TrackerStatus.Pinned), peer.IsTrusted)));
     }
 }

@@ -13,7 +13,7 @@ namespace Cluster.Consensus.Placement;
 /// <summary>Reports the work that is left of a drain, a repair, a rebalance or one move. It moves nothing. Thread-safe.</summary>
 public sealed class MoveSurvey(
     IConsensus consensus, MetricCache metrics, ICopyCensus census, StopCheckFactory stopChecks, PlacementReader placement,
-    IMovePeers movePeers, TimeProvider timeProvider)
+    IMovePeers movePeers, IUnreportedUploads uploads, TimeProvider timeProvider)
 {
     /// <summary>Time for the hashes of the newest pins, without which a drain would never be complete under steady ingest.</summary>
     private static readonly TimeSpan HashTimeout = TimeSpan.FromSeconds(1);
@@ -105,7 +105,7 @@ public sealed class MoveSurvey(
         var report = new MoveReportBuilder(census, isInForce: present.Draining.Contains(drain.Peer));
 
         // This comes first, because it brings the records of the other uploads into the pinset.
-        var unreported = isSilent ? [] : await movePeers.FindUnreportedUploadsAsync(drain.Peer, cancellationToken);
+        var unreported = isSilent ? [] : await uploads.FindAsync(drain.Peer, cancellationToken);
         Array.ForEach(unreported ?? [], report.AddBlocked);
         var summary = await stopChecks.Create(options).WalkAsync(query, Visit, cancellationToken);
 

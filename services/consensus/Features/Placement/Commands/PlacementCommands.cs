@@ -12,7 +12,7 @@ namespace Cluster.Consensus.Placement;
 /// <summary>Checks and stores the jobs of operators. They work whatever <c>disable_repinning</c> says. Thread-safe.</summary>
 public sealed class PlacementCommands(
     IConsensus consensus, KnownMembers knownMembers, StopCheckFactory stopChecks, Reallocator reallocator, PlacementReader placement,
-    ClusterJobWriter jobWriter, IMovePeers movePeers, ClusterOptions options, TimeProvider timeProvider)
+    ClusterJobWriter jobWriter, IUnreportedUploads unreported, ClusterOptions options, TimeProvider timeProvider)
 {
     private static readonly TimeSpan MaxMaintenance = TimeSpan.FromDays(365);
 
@@ -98,7 +98,7 @@ public sealed class PlacementCommands(
             return;
 
         // A silent peer is forgotten after a day, but only its drain ends the wait for its uploads.
-        var awaited = await Task.WhenAll(members.Select(member => movePeers.FindUnreportedUploadsAsync(member, cancellationToken)));
+        var awaited = await Task.WhenAll(members.Select(member => unreported.FindAsync(member, cancellationToken)));
         if (!awaited.SelectMany(static uploads => uploads ?? []).Any(upload => upload.Sender.Span.SequenceEqual(peer.Bytes)))
             throw Reject($"{peer} is neither a member nor allocated any pin; see \"peers ls\"");
     }

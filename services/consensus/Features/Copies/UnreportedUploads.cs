@@ -1,12 +1,13 @@
+using Cluster.Consensus.Census;
 using Cluster.Consensus.PeerCalls;
 using Grpc.Core;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
-namespace Cluster.Consensus.Placement;
+namespace Cluster.Consensus.Copies;
 
-/// <summary>Finds the uploads on a leaving peer whose records only a silent sender may have. No census shows them. Thread-safe.</summary>
-public sealed class UnreportedUploads(IPeerCalls calls, V1.Connector.ConnectorClient connector)
+/// <summary>Asks a peer for the uploads whose senders have not reported, and answers other peers in turn. Thread-safe.</summary>
+public sealed class UnreportedUploads(IPeerCalls calls, V1.Connector.ConnectorClient connector) : IUnreportedUploads
 {
     public static PeerMethod<V1.Empty, V1.BeginCheckResponse> Method { get; } = new()
     {
@@ -17,7 +18,7 @@ public sealed class UnreportedUploads(IPeerCalls calls, V1.Connector.ConnectorCl
         Timeout = TimeSpan.FromSeconds(5),
     };
 
-    /// <summary>Returns one upload of each sender that a peer waits for; null if it cannot tell now.</summary>
+    /// <inheritdoc/>
     public async Task<V1.BeginCheckResponse.Types.Upload[]?> FindAsync(PeerId peer, CancellationToken cancellationToken)
     {
         var result = await calls.CallAsync(peer, Method, new(), cancellationToken);
