@@ -173,7 +173,8 @@ public sealed partial class PinTracker : IDisposable
     {
         lock (_lock)
         {
-            _core.Scheduler.Progressed(id, _time.GetUtcNow(), (long)progress.Bytes, (long)progress.Nodes, progress.Batched, progress.TakenOver);
+            _core.Scheduler.Progressed(
+                id, _time.GetUtcNow(), (long)progress.Bytes, (long)progress.Nodes, progress.Batched, progress.TakenOver);
             _core.Scheduler.SetRoute(id, progress.Route);
         }
     }
