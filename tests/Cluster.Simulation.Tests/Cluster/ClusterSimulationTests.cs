@@ -57,8 +57,8 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.WritesSumAsClaim, "check")]
     [InlineData(BrokenFeature.RestoresPins, "check 7")]
     [InlineData(BrokenFeature.OmitsBasedOn, "check")]
-    [InlineData(BrokenFeature.GivesUpAlone, "check")]
-    [InlineData(BrokenFeature.ShardsIgnoreRoots, "check")]
+    [InlineData(BrokenFeature.GivesUpAlone, "check 15")]
+    [InlineData(BrokenFeature.ShardsIgnoreRoots, "check 10")]
     [InlineData(BrokenFeature.EndsGraceInVain, "check 13")]
     [InlineData(BrokenFeature.UploadsGetNoRoom, "check 14")]
     [InlineData(BrokenFeature.UploadsKeepOldHolders, "check 16")]
@@ -77,14 +77,19 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.SweepsUploadsByAge, "check")]
     [InlineData(BrokenFeature.SettlesWithoutSender, "check")]
     [InlineData(BrokenFeature.ReleasesUnconfirmed, "last")]
+    [InlineData(BrokenFeature.ConfirmsWithoutMerging, "check 29")]
     [InlineData(BrokenFeature.BelievesMarks, "assertion")]
     [InlineData(BrokenFeature.MakesNoRound, "check 22")]
     [InlineData(BrokenFeature.ChangesVoidNothing, "assertion")]
+    [InlineData(BrokenFeature.UploadsVoidNothing, "check")]
     [InlineData(BrokenFeature.MajorityNeverWaits, "check 22")]
     [InlineData(BrokenFeature.IgnoresGrace, "check 13")]
     [InlineData(BrokenFeature.IgnoresRetention, "check 13")]
-    public async Task A_broken_feature_fails_within_the_usual_seeds(BrokenFeature feature, string check) =>
-        Assert.Contains((await RunProgramAsync(1, UsualSeeds, feature)).Lines, line => line.StartsWith("seed ") && line.Contains(check));
+    public async Task A_broken_feature_fails_within_the_usual_seeds(BrokenFeature feature, string check)
+    {
+        var (_, lines) = await RunProgramAsync("1", $"{UsualSeeds}", $"{feature}", $"until={check}", "unshrunk");
+        Assert.Contains(lines, line => line.StartsWith("seed ") && line.Contains(check));
+    }
 
     // In parts, because the test runner ends a test that takes longer than 40 minutes.
     public static TheoryData<int> LongOffsets => [.. Enumerable.Range(0, 20).Select(part => part * 2 * SeedsPerProcess)];
@@ -100,17 +105,12 @@ public sealed class ClusterSimulationTests
 
     private static async Task<string[]> RunAsync(int first, int count)
     {
-        var (exitCode, lines) = await RunProgramAsync(first, count, BrokenFeature.None);
+        var (exitCode, lines) = await RunProgramAsync($"{first}", $"{count}");
         var ran = lines.Count(line => line.StartsWith("ran ", StringComparison.Ordinal));
         var failures = lines.Where(line => line.Split(' ')[0] is not ("ran" or "counted")).Take(MaxShownLines);
         Assert.True(exitCode == 0, $"exit code {exitCode} after {ran} seeds from {first}\n{string.Join('\n', failures)}");
         return lines;
     }
-
-    private static Task<(int ExitCode, string[] Lines)> RunProgramAsync(int first, int count, BrokenFeature broken) =>
-        broken == BrokenFeature.None
-            ? RunProgramAsync($"{first}", $"{count}")
-            : RunProgramAsync($"{first}", $"{count}", $"{broken}", "unshrunk");
 
     internal static async Task<(int ExitCode, string[] Lines)> RunProgramAsync(params string[] arguments)
     {

@@ -7,9 +7,12 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// <param name="Count">The number of seeds; null to run one and print its whole history.</param>
 internal sealed record SeedOptions(int First, int? Count)
 {
-    public const string Usage = "SEED [COUNT] [BROKEN-FEATURE] [with=FEATURE] [steps=1,2,...] [unshrunk]";
+    public const string Usage = "SEED [COUNT] [BROKEN-FEATURE [until=TEXT]] [with=FEATURE] [steps=1,2,...] [unshrunk] [+ SEED ...]";
 
     public BrokenFeature Broken { get; init; }
+
+    /// <summary>A run with a broken feature ends at the first violation that contains this text.</summary>
+    public string Until { get; init; } = string.Empty;
 
     /// <summary>Selects the seeds that have all these features.</summary>
     public RunFeature[] Required { get; init; } = [];
@@ -23,7 +26,14 @@ internal sealed record SeedOptions(int First, int? Count)
         Enumerable.Range(First, int.MaxValue - First).Where(seed => RunFeatures.Draw(seed).IsSupersetOf(Required)).Take(Count ?? 1);
 
     /// <summary>Returns null if the arguments do not fit the <see cref="Usage"/>.</summary>
-    public static SeedOptions? Parse(string[] arguments)
+    public static SeedOptions[]? ParseAll(string[] arguments)
+    {
+        string[] first = [.. arguments.TakeWhile(argument => argument != "+")];
+        var rest = first.Length == arguments.Length ? [] : ParseAll(arguments[(first.Length + 1)..]);
+        return Parse(first) is { } options && rest is not null ? [options, .. rest] : null;
+    }
+
+    private static SeedOptions? Parse(string[] arguments)
     {
         int[] numbers = [.. arguments.Select(ToNumber).TakeWhile(number => number > 0)];
         var options = numbers.Length is 1 or 2 ? new SeedOptions(numbers[0], numbers is [_, var count] ? count : null) : null;
@@ -34,6 +44,7 @@ internal sealed record SeedOptions(int First, int? Count)
 
     private SeedOptions? Add(string argument) => argument.Split(['=', ','], StringSplitOptions.RemoveEmptyEntries) switch
     {
+        ["until", var text] => this with { Until = text },
         ["unshrunk"] => this with { Shrinks = false },
         ["steps", .. var steps] when steps.All(step => ToNumber(step) > 0) => this with { Steps = [.. steps.Select(ToNumber)] },
         ["with", var name] when Enum.IsDefined(typeof(RunFeature), name) =>

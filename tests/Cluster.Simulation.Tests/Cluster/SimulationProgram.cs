@@ -29,7 +29,8 @@ internal static class SimulationProgram
             return 0;
         }
 
-        if (SeedOptions.Parse(args) is not { } options)
+        var runs = SeedOptions.ParseAll(args);
+        if (runs is null)
         {
             Console.Error.WriteLine(
                 $"usage: dotnet Cluster.Simulation.Tests.dll {SeedOptions.Usage} | traffic PEERS [mesh] | scripts [trace]");
@@ -37,7 +38,7 @@ internal static class SimulationProgram
         }
 
         Scheduler.UseOneThread();
-        return Task.Run(() => RunAsync(options)).GetAwaiter().GetResult();
+        return runs.Max(options => Task.Run(() => RunAsync(options)).GetAwaiter().GetResult());
     }
 
     private static async Task<int> RunAsync(SeedOptions options)
@@ -55,7 +56,7 @@ internal static class SimulationProgram
                 continue;
             failures++;
             await ReportAsync(cluster, options with { Shrinks = options.Shrinks && failures <= MaxShrunkSeeds });
-            if (options.Broken != BrokenFeature.None)
+            if (options.Broken != BrokenFeature.None && cluster.Failure.Split('\n')[0].Contains(options.Until))
                 break;
         }
 

@@ -110,6 +110,9 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         DeadlineClock = Clock,
     };
 
+    /// <summary>Returns whether the tracker means to hold a content. Only the tracker of a volunteer knows its share.</summary>
+    public bool HasTaken(Content content) => _tracker.Tracker.View(content.Root.Cid).Pin is { IsAllocated: true };
+
     public void MarkSpare(Content content) => _tracker.Tracker.MarkSpare(content.Root.Cid);
 
     public void Start()

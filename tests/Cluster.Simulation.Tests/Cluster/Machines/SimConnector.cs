@@ -84,6 +84,12 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
         await Task.Delay(_cluster.Random.Seconds(0.001, 0.02), process.Clock, cancellationToken);
         if (!_machine.IsIpfsUp)
             return CreateError(StatusCode.Unavailable, Away);
+        if (_cluster.BrokenFeature == BrokenFeature.UploadsVoidNothing && call.Unpin is { } unpin)
+        {
+            Records.Unsettled.Settle(Records.Unsettled.Get(unpin.Cid.ToCid()));
+            unpin.Ticket = Records.Unsettled.BeginCheck([unpin.Cid.ToCid()]);
+        }
+
         var result = await Handler.HandleAsync(call, sendInterim, cancellationToken);
         if (call.Unpin is not null && result.Status is not null)
             _cluster.Count("releases that waited for an upload");

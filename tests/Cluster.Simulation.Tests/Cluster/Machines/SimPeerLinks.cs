@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Cluster.Consensus;
 using Cluster.Consensus.Clients;
+using Cluster.Consensus.Copies;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
 using Grpc.Core;
@@ -43,8 +44,13 @@ internal sealed class SimPeerLinks(PeerProcess process) : IPeerTransport, IRemot
 
         async Task ServeAsync(PeerProcess server)
         {
-            await foreach (var frame in server.Get<PeerCallServer>().ServeAsync(LocalPeer, method, request, cancellationToken))
+            var (cluster, isConfirmation) = (process.Machine.Cluster, method.Protocol == ConfirmationHandler.Method.Protocol);
+            var isBroken = isConfirmation && cluster.BrokenFeature == BrokenFeature.ConfirmsWithoutMerging;
+            var received = isBroken ? BrokenDeletions.DropPosition(request) : request;
+            await foreach (var frame in server.Get<PeerCallServer>().ServeAsync(LocalPeer, method, received, cancellationToken))
                 frames.Add(frame);
+            if (isConfirmation && server.IsAlive && frames is [var response])
+                cluster.Deletions.CheckConfirmation(server.Machine, request, response);
         }
     }
 

@@ -10,7 +10,7 @@ namespace Cluster.Simulation.Tests.Clusters;
 internal sealed class ClaimOracle(SimCluster cluster)
 {
     /// <summary>A replica includes this position unless it is in the middle of a merge.</summary>
-    private static readonly byte[] Beginning = ReplicaPosition.FromHeads([]);
+    public static readonly byte[] Beginning = ReplicaPosition.FromHeads([]);
 
     /// <summary>Checks that no peer shows less than a wish that it knows, and that no expiry has overlooked a newer wish.</summary>
     public void CheckKept()

@@ -1,3 +1,5 @@
+using Cluster.Contracts.V1;
+
 namespace Cluster.Simulation.Tests.Clusters;
 
 /// <summary>
@@ -35,6 +37,20 @@ internal sealed class DeletionOracle(SimCluster cluster)
         {
             if (!IsSecured(content) && !cluster.Oracle.HasHadExcuse(content))
                 cluster.Fail($"check 21: no copy is left of {content}, although no unpin has seen the upload of {wish.Party}", content);
+        }
+    }
+
+    /// <summary>
+    /// Checks that a machine which confirms a copy for a release knows all that the asking one knew. A loss needs a concurrent unpin and a
+    /// round by a majority as well, which is too rare to wait for.
+    /// </summary>
+    public void CheckConfirmation(Machine machine, byte[] request, byte[] response)
+    {
+        if (ConfirmCopiesRequest.Parser.ParseFrom(request) is { Stop: null, Probe: false, Position: var position }
+            && ConfirmCopiesResponse.Parser.ParseFrom(response).Confirmations.Any(each => each.Confirmed)
+            && (position.IsEmpty || (!machine.Replica!.Includes(position.Span) && machine.Replica.Includes(ClaimOracle.Beginning))))
+        {
+            cluster.Fail($"check 29: {machine} has confirmed a copy without the changes of the peer that asked");
         }
     }
 

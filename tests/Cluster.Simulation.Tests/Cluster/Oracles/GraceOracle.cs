@@ -57,12 +57,18 @@ internal sealed class GraceOracle(SimCluster cluster)
         var facts = GetFacts(machine);
         foreach (var content in machine.Repo.Pins.Except(machine.Repo.Uploads))
         {
-            if (machine.Replica.State.Find(content.Root.Cid) is not { } pin)
+            var pin = machine.Replica.State.Find(content.Root.Cid);
+            var isHeld = pin?.IsRemoteFor(machine.Id) == false && (pin.MaxDepth != 0 || !content.HasMoreThanRoot)
+                && (!machine.IsVolunteer || machine.Process?.HasTaken(content) == true);
+
+            // A new pin cannot call back the unpin that a check has sent just before.
+            if (!isHeld)
+                facts.LastSpare[content] = cluster.Scheduler.RunningTime;
+            if (pin is null || (isHeld && IsRecent(facts.LastSpare, content, ReactionTime)))
                 continue;
 
             // A copy that has moved away or become direct is released without a grace, even if a removal overtakes the release.
-            var isMarked = facts.LastMarked.TryGetValue(content, out var marked) && cluster.Scheduler.RunningTime < marked + MarkTime;
-            if (!pin.IsRemoteFor(machine.Id) && (pin.MaxDepth != 0 || !content.HasMoreThanRoot) && !isMarked)
+            if (isHeld && !IsRecent(facts.LastMarked, content, MarkTime))
                 facts.LastHeld[content] = facts.LastWanted[content] = Now;
             else
                 facts.LastHeld.Remove(content);
@@ -117,6 +123,9 @@ internal sealed class GraceOracle(SimCluster cluster)
 
     private static string Describe(Machine machine) => $"it stores {ToBlocks(machine.Repo.Bytes)} of {ToBlocks(machine.Disk.StorageMax)}";
 
+    private bool IsRecent(Dictionary<Content, TimeSpan> times, Content content, TimeSpan period) =>
+        times.TryGetValue(content, out var time) && cluster.Scheduler.RunningTime < time + period;
+
     private bool WouldHelp(Machine machine, Facts facts)
     {
         var (repo, limit) = (machine.Repo, machine.Disk.StorageMax);
@@ -162,6 +171,8 @@ internal sealed class GraceOracle(SimCluster cluster)
         public Dictionary<Content, TimeSpan> LastWanted { get; } = [];
 
         public Dictionary<Content, TimeSpan> LastMarked { get; } = [];
+
+        public Dictionary<Content, TimeSpan> LastSpare { get; } = [];
 
         /// <summary>The pins that were rejected for lack of room, with the least that they have lacked.</summary>
         public Dictionary<Content, long> Rejected { get; } = [];

@@ -13,6 +13,7 @@ internal sealed class Oracle(SimCluster cluster)
         cluster.AllContents.ToDictionary(content => content, _ => new Facts(new(cluster)));
     private readonly HashSet<Machine> _disturbed = [];
     private readonly HashSet<Machine> _drained = [];
+    private readonly HashSet<Machine> _silentWhenDrained = [];
 
     public bool HasLostReplica { get; private set; }
 
@@ -44,11 +45,15 @@ internal sealed class Oracle(SimCluster cluster)
     public void ExcuseDrainedSenders(Machine machine, Content content)
     {
         var standing = GetLedger(content).Standing;
-        if (!standing.Any(wish => wish.Sender is { } sender && _drained.Contains(sender) && !wish.Acknowledgement.IsKnownTo(machine)))
+        NoteSilentSenders();
+        if (!standing.Any(wish => _silentWhenDrained.Contains(wish.Sender!) && !wish.Acknowledgement.IsKnownTo(machine)))
             return;
         Excuse(content);
         _facts[content].HasHadCopy &= CountCopies(content) > 0;
     }
+
+    public void NoteSilentSenders() => _silentWhenDrained.UnionWith(
+        _drained.Where(machine => machine.Process is null || machine.IsSlow || cluster.Network.Cut is not null));
 
     public bool IsDisturbed(Machine machine) => _disturbed.Contains(machine);
 
@@ -273,7 +278,8 @@ internal sealed class Oracle(SimCluster cluster)
         ExcuseDrainedSenders(machine, content);
         cluster.Fetches.CheckFailures();
         var facts = _facts[content];
-        if (facts.Ledger is { IsRootProtected: true, IsProtected: false } && CountRoots(content) == 0 && Now >= facts.ExcusedUntil)
+        var isExcused = machine.ReleasesAtOnce || Now < facts.ExcusedUntil;
+        if (facts.Ledger is { IsRootProtected: true, IsProtected: false } && CountRoots(content) == 0 && !isExcused)
             cluster.Fail($"check 1: {machine} has unpinned the last root block of {content}, which is still wanted", content);
     }
 

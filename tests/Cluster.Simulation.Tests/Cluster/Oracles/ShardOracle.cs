@@ -1,3 +1,5 @@
+using Cluster.Consensus.Copies;
+
 namespace Cluster.Simulation.Tests.Clusters;
 
 /// <summary>
@@ -23,15 +25,15 @@ internal sealed class ShardOracle(SimCluster cluster)
     }
 
     /// <summary>Begins a restore. Call the result if the peer has said that the content is back.</summary>
-    public Action BeginRestore(IEnumerable<Content> contents)
+    public Action BeginRestore(PeerProcess asked, IEnumerable<Content> contents)
     {
-        var gone = contents.Where(content => !IsStored(content)).Select(content => (content, Stamp: GetStamp(content))).ToList();
+        var gone = contents.Where(content => !IsStored(asked, content)).Select(content => (content, Stamp: GetStamp(content))).ToList();
         return () =>
         {
             cluster.Count("confirmed restores");
             foreach (var (content, stamp) in gone)
             {
-                if (GetStamp(content) == stamp && !IsStored(content))
+                if (GetStamp(content) == stamp && !IsStored(asked, content))
                     cluster.Fail($"check 11: a restore is confirmed, but no peer has the blocks of {content}", content);
             }
         };
@@ -88,6 +90,6 @@ internal sealed class ShardOracle(SimCluster cluster)
     private bool IsPinned(Content content) => cluster.Machines.Exists(machine => machine.Repo.Pins.Contains(content));
 
     /// <summary>The copy of a follower that lies counts until it fails a sample.</summary>
-    private bool IsStored(Content content) => cluster.Machines.Exists(
-        machine => content.Blocks.All(machine.Repo.Has) || (machine.IsLying && machine.Repo.Pins.Contains(content)));
+    private bool IsStored(PeerProcess asked, Content content) => cluster.Machines.Exists(machine => content.Blocks.All(machine.Repo.Has)
+        || (machine.IsLying && machine.Repo.Pins.Contains(content) && !asked.Get<SampleMisses>().IsFailing(machine.Id)));
 }

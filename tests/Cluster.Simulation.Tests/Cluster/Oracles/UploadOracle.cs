@@ -13,7 +13,11 @@ internal sealed class UploadOracle(SimCluster cluster)
     public bool HavePiecesExpired { get; set; }
 
     /// <summary>Notes the start of the request that commits a content. Damage from before it excuses nothing.</summary>
-    public void Begin(Content content) => _attempts[content] = new([], [], []);
+    public void Begin(Content content)
+    {
+        if (cluster.Oracle.GetLedger(content).Running.Count <= 1 || !_attempts.ContainsKey(content))
+            _attempts[content] = new([], [], []);
+    }
 
     public void OnReceived(Content content, string uploadId) => _attempts.GetValueOrDefault(content)?.UploadIds.Add(uploadId);
 
@@ -38,7 +42,7 @@ internal sealed class UploadOracle(SimCluster cluster)
     public void OnUnpinning(Machine machine, Content content)
     {
         var isCommitted = _attempts.GetValueOrDefault(content)?.Recorded.Count > 0;
-        if (isCommitted && !cluster.Oracle.GetLedger(content).IsWantedWhole && machine.Repo.Secures(content))
+        if (isCommitted && (machine.ReleasesAtOnce || !cluster.Oracle.GetLedger(content).IsWantedWhole) && machine.Repo.Secures(content))
             _attempts.GetValueOrDefault(content)?.Excused.Add(machine);
     }
 
@@ -60,6 +64,13 @@ internal sealed class UploadOracle(SimCluster cluster)
             $"check 16: {peer.Machine} has acknowledged {promised} copies of {content}, but it is whole on [{string.Join(' ', whole)}] "
             + $"and allocated to [{string.Join(' ', attempt.Recorded)}]",
             content);
+    }
+
+    /// <summary>Checks an acknowledgement beside other calls, which may have changed the holders and lowered the factor to one.</summary>
+    public void CheckOverlapped(PeerProcess peer, Content content)
+    {
+        if (_attempts[content].Excused.Count == 0 && !cluster.Machines.Exists(machine => machine.Repo.Secures(content) || machine.IsLying))
+            cluster.Fail($"check 16: {peer.Machine} has acknowledged {content}, but it is whole nowhere", content);
     }
 
     /// <summary>Checks that the connector does not take the last good copy of an acknowledged upload for an unfinished one.</summary>

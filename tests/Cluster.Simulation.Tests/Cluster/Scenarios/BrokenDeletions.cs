@@ -1,6 +1,7 @@
 using Cluster.Contracts.V1;
 using Cluster.Tracker;
 using Cluster.Tracker.Deletion;
+using Google.Protobuf;
 using Grpc.Core;
 
 namespace Cluster.Simulation.Tests.Clusters;
@@ -30,6 +31,10 @@ internal static class BrokenDeletions
         BrokenFeature.MakesNoRound => [new EmptyRound()],
         _ => [],
     };
+
+    /// <summary>Removes the position of the asking peer from a request for confirmations.</summary>
+    public static byte[] DropPosition(byte[] request) =>
+        new ConfirmCopiesRequest(ConfirmCopiesRequest.Parser.ParseFrom(request)) { Position = ByteString.Empty }.ToByteArray();
 
     private static TrackerOptions Distort(this TrackerOptions options, Func<DeletionFacts, DeletionFacts> change) =>
         options with { DeletionRule = facts => DeletionRule.FindObstacle(change(facts)) };

@@ -106,6 +106,9 @@ public enum BrokenFeature
     /// <summary>Clause 2: a moved copy goes although the allocated peers have not confirmed theirs.</summary>
     ReleasesUnconfirmed,
 
+    /// <summary>Clause 2: a peer confirms its copy without merging the changes of the peer that asks.</summary>
+    ConfirmsWithoutMerging,
+
     /// <summary>Clause 2: a mark is believed, even on a copy that the pinset allocates to the peer.</summary>
     BelievesMarks,
 
@@ -114,6 +117,9 @@ public enum BrokenFeature
 
     /// <summary>Clause 4: a change of the record does not void a running check.</summary>
     ChangesVoidNothing,
+
+    /// <summary>Clause 4: an upload does not void a running check.</summary>
+    UploadsVoidNothing,
 
     /// <summary>Clause 5: a majority is enough for every round.</summary>
     MajorityNeverWaits,

@@ -256,6 +256,7 @@ internal sealed class ClusterScenario
             await _scheduler.DelayAsync(Tick);
             records.TraceChanges();
             _cluster.Oracle.ExpireWishes();
+            _cluster.Oracle.NoteSilentSenders();
             _cluster.Machines.ForEach(_cluster.Graces.Observe);
             _cluster.Claims.CheckKept();
             _cluster.Deletions.CheckUploads();

@@ -70,7 +70,7 @@ internal sealed partial class Users
     public Task RestoreShardedAsync() => CallAsync("restores of sharded files", PickFile(isUnused: false, false), async (file, calls) =>
     {
         calls[0].Text = $"{Wish.Administrator} restores {file}";
-        var checkConfirmed = cluster.Shards.BeginRestore(file.Shards);
+        var checkConfirmed = cluster.Shards.BeginRestore(calls[0].Peer, file.Shards);
         using var restore = new UndoService.UndoServiceClient(calls[0].Peer.Channel).Restore(new RemovedSelection { Cid = file.Root.Cid });
         var root = (await restore.ResponseStream.ReadAllAsync().ToListAsync()).SelectMany(page => page.Items).Last();
         if (root.Pin.Type != PinType.Meta)

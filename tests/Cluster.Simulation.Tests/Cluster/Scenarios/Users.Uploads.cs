@@ -139,6 +139,8 @@ internal sealed partial class Users
             // An overlapping call may have removed the content or lowered its factor by now.
             if (!call.IsOverlapped)
                 cluster.Uploads.CheckAcknowledged(call.Peer, content, GetMinCopies(options));
+            else if (wish!.State == WishState.Standing)
+                cluster.Uploads.CheckOverlapped(call.Peer, content);
         }
         finally
         {

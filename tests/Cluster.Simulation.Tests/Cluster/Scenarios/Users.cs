@@ -74,7 +74,7 @@ internal sealed partial class Users(SimCluster cluster)
         call.Text = $"{Wish.Administrator} restores {call.Content}";
         if (call.Ledger.MayHaveBeenDirect)
             call.BeginDirect(isCertain: false);
-        var checkConfirmed = cluster.Shards.BeginRestore([call.Content]);
+        var checkConfirmed = cluster.Shards.BeginRestore(call.Peer, [call.Content]);
         using var restore = new UndoService.UndoServiceClient(call.Peer.Channel).Restore(new RemovedSelection { Cid = call.Content.Cid });
         var item = (await restore.ResponseStream.ReadAllAsync().ToListAsync()).SelectMany(page => page.Items).Single();
         if (item.Skipped.Length > 0)
