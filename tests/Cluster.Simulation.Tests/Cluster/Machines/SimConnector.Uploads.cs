@@ -80,6 +80,7 @@ internal sealed partial class SimConnector
                 repo.Uploads.Add(root);
             _cluster.Uploads.OnReceived(root, end.UploadId.ToBase64());
             _cluster.Oracle.OnBlocksChanged();
+            _cluster.Graces.OnReceived(_machine, root, _cluster.Machines.Find(machine => machine.Peer == end.Sender));
             _cluster.Note("uploads received", $"  {_machine} receives {blocks.Length} blocks of {root}", root);
         }
         catch (KuboException error)

@@ -39,6 +39,8 @@ internal sealed class GraceOracle(SimCluster cluster)
 
     public bool HasHadFullDisk(Machine machine) => _fullDisks.Contains(machine);
 
+    public void OnReceived(Machine machine, Content content, Machine? sender) => GetFacts(machine).Received.Add((content, sender));
+
     public void OnPinRejected(Machine machine, Content content, KuboErrorCause cause)
     {
         var (facts, missing) = (GetFacts(machine), machine.Repo.GetMissingBytes(content));
@@ -108,9 +110,10 @@ internal sealed class GraceOracle(SimCluster cluster)
         cluster.Note("uploads without room", $"  {machine} ends an upload; {Describe(machine)}");
         var facts = GetFacts(machine);
         var removed = machine.Repo.Pins.Where(content => IsInGrace(machine, content) && facts.LastHeld[content] + ReactionTime < Now)
-            .Where(content => !MayBeNeededByUpdate(machine, content));
+            .Where(content => !MayBeNeededByUpdate(machine, content) && !MayBeUnsettled(facts, content));
+        var hasMajority = 2 * cluster.Members.Count(member => !cluster.Oracle.IsDisturbed(member)) > cluster.Settings.Peers;
         var wouldFit = machine.Repo.Bytes - machine.Repo.GetBytesKeptOnlyBy([.. removed]) < machine.Disk.StorageMax;
-        if (wouldFit && Retention == TimeSpan.Zero && !cluster.Oracle.IsDisturbed(machine))
+        if (wouldFit && hasMajority && Retention == TimeSpan.Zero && !cluster.Oracle.IsDisturbed(machine))
             cluster.Fail($"check 14: {machine} has ended an upload that would have had room without its removed content");
     }
 
@@ -144,6 +147,10 @@ internal sealed class GraceOracle(SimCluster cluster)
         return needs.Exists(need => need.Most > room && need.Least <= reachable);
     }
 
+    /// <summary>A copy stays while an upload of it is running, or the sender of one does not answer.</summary>
+    private bool MayBeUnsettled(Facts facts, Content content) => cluster.Oracle.GetLedger(content).IsBusy
+        || facts.Received.Any(upload => upload.Content == content && (upload.Sender is null || cluster.Oracle.IsDisturbed(upload.Sender)));
+
     /// <summary>An old version stays until the versions that update it are whole.</summary>
     private bool MayBeNeededByUpdate(Machine machine, Content content)
     {
@@ -173,6 +180,8 @@ internal sealed class GraceOracle(SimCluster cluster)
         public Dictionary<Content, TimeSpan> LastMarked { get; } = [];
 
         public Dictionary<Content, TimeSpan> LastSpare { get; } = [];
+
+        public HashSet<(Content Content, Machine? Sender)> Received { get; } = [];
 
         /// <summary>The pins that were rejected for lack of room, with the least that they have lacked.</summary>
         public Dictionary<Content, long> Rejected { get; } = [];
