@@ -40,7 +40,6 @@ public sealed class TrackerComponents : IDisposable
         var state = new Contracts.V1.State.StateClient(consensus);
         _unpins = new UnpinReporter(Tracker, state, time, logger);
         var comparison = new PinReconciler(Tracker, _link, time);
-        KeptRoots = new KeptRootApiService(Tracker, comparison, state, time);
         _watcher = new StateWatcher(Tracker, state, peer, time, logger) { Observer = new LoadObserver(Tracker, comparison, time, logger) };
         _finder = new CopyFinder(Tracker, _link, state, peer, time, logger);
         _watcher.Handled += _finder.Signal;
@@ -60,6 +59,7 @@ public sealed class TrackerComponents : IDisposable
             _watcher.Handled += _share.Changed.Set;
         }
 
+        KeptRoots = new KeptRootApiService(Tracker, comparison, state, time) { Share = _share };
         var findings = new FindingsReader(Tracker, consensus, connector, peer) { Share = _share };
         _removals = new CheckScheduler(Tracker, Tracker.Read(static core => core.Deletions.Removals)!, findings, time, logger);
         _moves = new CheckScheduler(Tracker, Tracker.Read(static core => core.Deletions.Moves)!, findings, time, logger);

@@ -3,6 +3,7 @@ using Cluster.Contracts.V1;
 using Cluster.Hosting.Workers;
 using Cluster.Tracker.Operations;
 using Cluster.Tracker.Reconciliation;
+using Cluster.Tracker.Share;
 using Grpc.Core;
 using Ipld;
 
@@ -16,11 +17,19 @@ public sealed class KeptRootApiService(PinTracker tracker, PinReconciler reconci
 
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>The share of a volunteer; null on any other peer.</summary>
+    internal ShareScheduler? Share { get; init; }
+
     /// <inheritdoc/>
     public override async Task ListUnpinnedRoots(
         Empty request, IServerStreamWriter<UnpinnedRoots> responseStream, ServerCallContext context)
     {
         await CatchUpAsync(context.CancellationToken);
+
+        // These come first, so that a pin which the volunteer takes meanwhile is found among the rows.
+        var pending = Share?.ListPendingAsync(context.CancellationToken) ?? AsyncEnumerable.Empty<Cid>();
+        await foreach (var cids in pending.Chunk(CidsPerMessage))
+            await responseStream.WriteAsync(new() { Cids = { cids.Select(static cid => cid.ToByteString()) } });
         for (var pins = new PinHashSet(PinReconciler.PinsInMemory); tracker.Total > 0;)
         {
             await reconciler.ListAsync(pins, null, context.CancellationToken);

@@ -28,6 +28,9 @@ public sealed class ShareEntry(Cid cid, ulong rank)
     /// <summary>The <see cref="Size"/> of a pin that states none, or a false one.</summary>
     public const long NoSize = -1;
 
+    /// <summary>About ten minutes of attempts, which outlast a restart of the IPFS daemon.</summary>
+    private const int MaxPassingFailures = 7;
+
     private static readonly TimeSpan MinBackoff = TimeSpan.FromSeconds(5);
 
     public Cid Cid => cid;
@@ -44,6 +47,9 @@ public sealed class ShareEntry(Cid cid, ulong rank)
 
     /// <summary>The monotonic time of the next attempt.</summary>
     public TimeSpan RetryAt { get; private set; }
+
+    /// <summary>Whether the volunteer may still pin it, so that a garbage collection must spare the blocks that are stored.</summary>
+    public bool IsPending => Choice != ShareChoice.Skipped && Failures <= (Size == 0 ? MaxPassingFailures : 0);
 
     /// <summary>Puts the next attempt off, twice as long after each failure and for about a day at most.</summary>
     public void Postpone(TimeSpan now) => RetryAt = now + (MinBackoff * (1 << Math.Min(Failures++, 14)));

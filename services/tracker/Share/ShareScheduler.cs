@@ -1,7 +1,10 @@
+using System.Runtime.CompilerServices;
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Workers;
 using Cluster.Tracker.Deletion;
 using Cluster.Tracker.Operations;
+using Cluster.Tracker.Pinset;
 using Grpc.Core;
 using Ipld;
 
@@ -71,6 +74,23 @@ internal sealed class ShareScheduler(
             static cid => cid, cid => new Displacement(_catalog.Find(cid) is { Choice: ShareChoice.Skipped }, hasPublisher));
     }
 
+    /// <summary>
+    /// Lists the pins that the volunteer may still take. After the loss of its index and of the IPFS daemon's pins, its intact copies are
+    /// among them. It reads the pinset itself, because the catalog lags behind. Thread-safe.
+    /// </summary>
+    public async IAsyncEnumerable<Cid> ListPendingAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var call = _state.List(new() { HeldBy = options.Peer }, cancellationToken: cancellationToken);
+        await foreach (var page in call.ResponseStream.ReadAllAsync(cancellationToken))
+        {
+            foreach (var cid in page.Pins.Where(pin => pin.IsChoosable(peer.Id.Span)).Select(static pin => pin.Cid.ToCid()))
+            {
+                if (_catalog.Find(cid) is null or { IsPending: true } && tracker.View(cid).Pin is not { IsAllocated: true })
+                    yield return cid;
+            }
+        }
+    }
+
     private async Task<bool> HasPublisherAsync(bool connects, CancellationToken cancellationToken) =>
         (await _publishers.FindPublisherAsync(new() { Connect = connects }, cancellationToken: cancellationToken)).Alive;
 
@@ -94,8 +114,10 @@ internal sealed class ShareScheduler(
 
             if (!IsBusy)
                 return isDue ? IdleInterval : _nextReview - Now;
-            var room = await _fetches.StartAsync(await ReadRoomAsync(deadline.Token), deadline.Token);
-            _sizes.Start(room, cancellationToken);
+            var room = await ReadRoomAsync(deadline.Token);
+            if (room < 0 && _hasFitted)
+                PostponeVersions();
+            _sizes.Start(await _fetches.StartAsync(room, deadline.Token), cancellationToken);
             return TimeSpan.Zero;
         }
         catch (Exception error) when (error is RpcException or OperationCanceledException)
@@ -137,6 +159,16 @@ internal sealed class ShareScheduler(
             _catalog.Entries.Where(pin => pin.Choice != ShareChoice.Skipped && rows.GetValueOrDefault(pin.Cid).IsQueued));
 
         bool IsAllocated(ShareEntry pin) => rows.GetValueOrDefault(pin.Cid).IsAllocated;
+    }
+
+    /// <summary>Versions are charged as one, so the uploaded blocks of pending ones could keep the repository above its budget.</summary>
+    private void PostponeVersions()
+    {
+        foreach (var pin in _catalog.Ranked.Where(static versions => versions.Length > 1).SelectMany(static versions => versions))
+        {
+            if (pin is { Choice: ShareChoice.Taken, Failures: 0 } && tracker.View(pin.Cid).Pin is not { IsAllocated: true })
+                pin.Postpone(Now);
+        }
     }
 
     private Dictionary<Cid, Row> ReadRows()

@@ -70,9 +70,6 @@ internal sealed class DeletionOracle(SimCluster cluster)
     /// <summary>Notes the wanted copies whose pins a machine is about to lose. It can learn of each from any member.</summary>
     public void OnLosingPinList(Machine machine)
     {
-        // A volunteer chooses its share itself, and may give up any copy at once.
-        if (machine.IsVolunteer)
-            return;
         foreach (var content in machine.Repo.Pins)
         {
             if (cluster.Oracle.GetLedger(content) is { IsProtected: true } ledger && cluster.Members.All(ledger.IsKnownTo))
@@ -83,6 +80,7 @@ internal sealed class DeletionOracle(SimCluster cluster)
     /// <summary>Runs a collection of the product, and checks that it spares those of these copies that are still allocated.</summary>
     public void CheckCollection(Machine machine, Action collect)
     {
+        _unlisted.RemoveAll(copy => copy.Repo == machine.Repo && VolunteerOracle.MayHaveSkipped(machine, copy.Content));
         var kept = _unlisted.FindAll(copy => copy.Repo == machine.Repo && copy.Content.Blocks.All(copy.Repo.HasWhole)
             && cluster.Oracle.GetLedger(copy.Content) is { IsBusy: false } ledger && ledger.Version == copy.Version
             && cluster.Members.All(member => IsAllocated(copy.Content, member)));

@@ -42,6 +42,23 @@ internal sealed class VolunteerOracle(SimCluster cluster)
             cluster.Count("shares that have shrunk");
     }
 
+    /// <summary>Returns whether a volunteer has noted that it skips a content, or has measured it and may have found no room.</summary>
+    public static bool MayHaveSkipped(Machine machine, Content content)
+    {
+        var path = Path.Combine(machine.Folder, "share");
+        if (!File.Exists(path))
+            return false;
+        using var file = File.OpenRead(path);
+        var lacksRoom = ShareSummary.Parser.ParseDelimitedFrom(file).WithoutRoom > 0 || machine.Repo.Bytes >= machine.Budget;
+        while (file.Position < file.Length)
+        {
+            if (ShareRecord.Parser.ParseDelimitedFrom(file) is var record && record.Cid == content.Cid)
+                return record.Skipped || (record.Size != 0 && lacksRoom);
+        }
+
+        return false;
+    }
+
     private static List<Content> ListChosen(Machine volunteer) =>
         [.. volunteer.Repo.Pins.Where(each => volunteer.Replica!.State.Find(each.Root.Cid) is { IsOnAllPeers: true, MaxDepth: not 0 })];
 
