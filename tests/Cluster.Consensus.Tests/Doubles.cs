@@ -178,9 +178,12 @@ internal sealed class FakeIpfsConnector : IIpfsConnector, IClusterDagReader
 /// <summary>Remote peers without a network: every call fails.</summary>
 internal sealed class UnreachableRemotePeers : IRemotePeers
 {
+    /// <summary>If set, every peer does answer the request for its ID with this.</summary>
+    public V1.PeerInfo? Info { get; init; }
+
     public IReadOnlyList<Multiaddr> AddressesOf(PeerId peer) => [];
 
-    public ValueTask<V1.PeerInfo> IdAsync(PeerId peer, CancellationToken cancellationToken) => throw Unreachable(peer);
+    public ValueTask<V1.PeerInfo> IdAsync(PeerId peer, CancellationToken cancellationToken) => new(Info ?? throw Unreachable(peer));
 
     public ValueTask<V1.PeerInfo> CallBackAsync(PeerId joining, CancellationToken cancellationToken) => throw Unreachable(joining);
 

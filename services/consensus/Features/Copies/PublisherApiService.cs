@@ -1,25 +1,58 @@
+using Cluster.Consensus.Clients;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
+using Cluster.Hosting.Workers;
 using Grpc.Core;
+using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Copies;
 
 /// <summary>The contract <c>PublisherService</c>.</summary>
-public sealed class PublisherApiService(LocalPeer local, IConsensus consensus, MetricCache metrics, IpfsLinkWorker links)
+public sealed class PublisherApiService(
+    LocalPeer local, IConsensus consensus, MetricCache metrics, IRemotePeers peers, IpfsLinkWorker links, TimeProvider timeProvider)
     : V1.PublisherService.PublisherServiceBase
 {
     private const int MaxPublishers = 8;
 
-    public override Task<V1.FindPublisherResponse> FindPublisher(V1.FindPublisherRequest request, ServerCallContext context)
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
+
+    public override async Task<V1.FindPublisherResponse> FindPublisher(V1.FindPublisherRequest request, ServerCallContext context)
     {
-        // The ping of v1.1.6 does not say that its IPFS daemon has stopped, but its free space ends then.
-        var alive = metrics.Latest("ping").Select(static ping => ping.Peer).Where(peer => peer != local.Id && consensus.IsTrusted(peer)
-            && !metrics.IsVolunteer(peer) && metrics.IsServing(peer) && !metrics.IsDaemonSilent(peer)).Take(MaxPublishers).ToList();
+        var alive = await ListAliveAsync(context.CancellationToken);
 
         // A new Kubo knows no node that has the content, and the DHT may take long to name one.
         if (request.Connect)
             alive.ForEach(links.Enqueue);
-        return Task.FromResult(new V1.FindPublisherResponse { Alive = alive.Count > 0 });
+        return new() { Alive = alive.Count > 0 };
+    }
+
+    internal async Task<List<PeerId>> ListAliveAsync(CancellationToken cancellationToken)
+    {
+        var pinging = metrics.Latest("ping").Select(static ping => ping.Peer)
+            .Where(peer => peer != local.Id && consensus.IsTrusted(peer) && !metrics.IsVolunteer(peer) && metrics.IsServing(peer)).ToList();
+
+        // The ping of v1.1.6 does not say that its IPFS daemon has stopped, but its free space ends then. That also ends when the
+        // repository passes its StorageMax, which Kubo does not enforce, so only the peer itself can tell the difference.
+        var alive = pinging.Where(peer => !metrics.IsDaemonSilent(peer)).Take(MaxPublishers).ToList();
+        if (alive.Count > 0)
+            return alive;
+        var answers = await Task.WhenAll(pinging.Take(MaxPublishers).Select(peer => RunsIpfsAsync(peer, cancellationToken)));
+        return [.. pinging.Take(MaxPublishers).Where((_, index) => answers[index])];
+    }
+
+    private async Task<bool> RunsIpfsAsync(PeerId peer, CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(CallTimeout, timeProvider, cancellationToken);
+        try
+        {
+            return (await peers.IdAsync(peer, deadline.Token)).Ipfs is { Error.Length: 0, Id.Length: > 0 };
+        }
+        catch (Exception error) when (error is RpcException or ClusterException or OperationCanceledException)
+        {
+            // A peer that does not answer is not known to be alive.
+            cancellationToken.ThrowIfCancellationRequested();
+            return false;
+        }
     }
 }
