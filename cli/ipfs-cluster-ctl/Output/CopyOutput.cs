@@ -42,7 +42,9 @@ internal static class CopyOutput
 
     private static string FormatVolunteers(VolunteerCoverage? coverage) => coverage is null
         ? string.Empty
-        : $"\nVolunteers: {coverage.Peers}. Pins that are on no volunteer: {coverage.UncoveredPins} of {coverage.Pins}\n";
+        : $"\nVolunteers: {coverage.Peers}. Pins that are on no volunteer: {coverage.UncoveredPins} of {coverage.Pins}, "
+            + $"with {HumanReadable.Bytes((ulong)coverage.UncoveredBytes)} of {HumanReadable.Bytes((ulong)coverage.Bytes)}"
+            + (coverage.PinsWithoutSize > 0 ? $" (pins of unknown size: {coverage.PinsWithoutSize})\n" : "\n");
 
     private static string FormatCopy(CountedCopy copy)
     {

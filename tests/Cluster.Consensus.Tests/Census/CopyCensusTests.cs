@@ -51,6 +51,22 @@ public sealed class CopyCensusTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_coverage_by_volunteers_has_the_sizes_of_the_counting_peer()
+    {
+        await _peer.ForceAsync(CreatePin(1, -1), CreatePin(2, -1), CreatePin(3, -1), CreatePin(4, 1, 0));
+        _peer.Metrics.Update(
+            [new Metric { Name = "tag:volunteer", Peer = TestPeer.Id(2), Value = "20000000", Valid = true, Expire = long.MaxValue }], []);
+        var own = _reports.Set(0, (1, Good), (2, Good), (3, Good), (4, Good));
+        (own[1].Copies[0].Size, own[2].Copies[0].Size, own[4].Copies[0].Size) = (100, 20, 7);
+        _reports.Set(2, (1, Good), (3, Good))[2].Copies[0].Size = 5000;
+
+        var summary = await Census.TakeAsync(new() { SizesFrom = TestPeer.Self }, null, default);
+
+        Assert.Equal(new() { Pins = 3, UncoveredPins = 1, Bytes = 120, UncoveredBytes = 20, PinsWithoutSize = 1 }, summary.Coverage);
+        Assert.Single(_reports.Requests, request => request.ListGood);
+    }
+
+    [Fact]
     public async Task A_root_without_its_shard_is_counted_and_is_visited_only_on_request()
     {
         _peer.Daemon.Dags[TestPeer.Cid(2)] = [TestPeer.Cid(3)];

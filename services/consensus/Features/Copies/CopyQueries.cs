@@ -19,7 +19,7 @@ public sealed class CopyQueries(
 {
     private const int MaxPageBytes = 64 << 10;
 
-    private readonly SharedCount _refreshedCount = new(census, new CensusQuery { Refresh = true });
+    private readonly SharedCount _refreshedCount = new(census, new CensusQuery { Refresh = true, SizesFrom = local.Id });
 
     public async Task<V1.CountCopiesResponse> CountAsync(V1.CountCopiesRequest request, CancellationToken cancellationToken) =>
         ToMessage(await SummarizeAsync(request, cancellationToken));
@@ -31,7 +31,7 @@ public sealed class CopyQueries(
         var count = CopyMapper.ToMessage(ToMessage(summary));
         (count.Pins.BreakingRule, count.Pins.LimitedByRule) = (summary.BreakingRule, summary.LimitedByRule);
         if (summary.Peers.Count(peer => metrics.IsVolunteer(peer.Peer)) is > 0 and var volunteers)
-            count.Volunteers = new() { Peers = volunteers, Pins = summary.Choosable.All, UncoveredPins = summary.Choosable.Uncovered };
+            count.Volunteers = new(summary.Coverage) { Peers = volunteers };
         return count;
     }
 

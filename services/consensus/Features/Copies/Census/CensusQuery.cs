@@ -15,6 +15,9 @@ public sealed record CensusQuery
     /// </summary>
     public bool StartsWithHolders { get; init; }
 
+    /// <summary>The peer that also lists its good copies, with their sizes, if the cluster has volunteers.</summary>
+    public PeerId? SizesFrom { get; init; }
+
     /// <summary>Only pins after this CID.</summary>
     public Cid After { get; init; }
 

@@ -11,8 +11,8 @@ public sealed record CensusSummary(IReadOnlyDictionary<PinHealth, long> Pins, lo
     /// <summary>After a <see cref="StopCheck"/>, the number of last copies for which another copy is still being verified.</summary>
     public long Verifying { get; init; }
 
-    /// <summary>The number of pins on all peers, and of those that no volunteer has.</summary>
-    public (long All, long Uncovered) Choosable { get; init; }
+    /// <summary>The part of the pins on all peers that no volunteer has. Its bytes need <see cref="CensusQuery.SizesFrom"/>.</summary>
+    public Contracts.Api.V1.VolunteerCoverage Coverage { get; init; } = new();
 
     /// <summary>The number of pins with <see cref="CopyCount.BreaksRule"/>.</summary>
     public long BreakingRule { get; init; }

@@ -48,7 +48,10 @@ public sealed class CopyCensus(
             Measure = query.Measure,
             Position = cids is null ? ByteString.CopyFrom(consensus.GetPosition()) : ByteString.Empty,
         };
-        await using var streams = new ReportStreams(_source, request, SendsPings, cancellationToken);
+        await using var streams = new ReportStreams(_source, request, SendsPings, cancellationToken)
+        {
+            ListsGood = query.SizesFrom is not null && members.Any(metrics.IsVolunteer) ? query.SizesFrom : null,
+        };
         var reports = CreateReports(members, members, query);
         var rules = new RuleAudit(consensus, metrics, timeProvider);
         if (query.StartsWithHolders && cids is not null && await TryAskHoldersAsync(cids, reports, AskAsync) is { } pins)

@@ -19,13 +19,13 @@ public sealed class CopyCounter
     private readonly Holder[] _holders;
     private readonly long[] _pinsByHealth = new long[(int)PinHealth.Pending + 1];
     private readonly int _memberDaemons;
+    private readonly Contracts.Api.V1.VolunteerCoverage _coverage = new();
 
     /// <summary>The holders that are allocated the current pin or retain it.</summary>
     private readonly List<Holder> _involved = [];
 
     private long _lastCopies;
     private long _breakingRule;
-    private (long All, long Uncovered) _choosable;
     private long _limitedByRule;
 
     /// <param name="reports">One for each member, allocated peer and leaving peer, after its first page.</param>
@@ -88,7 +88,7 @@ public sealed class CopyCounter
         _pinsByHealth[(int)health]++;
         _lastCopies += losesLastCopy ? 1 : 0;
         if (pin.Replication.IsAllPeers)
-            _choosable = (_choosable.All + 1, _choosable.Uncovered + (IsOnVolunteer ? 0 : 1));
+            CountCoverage(isDirect: pin.MaxDepth == 0);
         _breakingRule += breaksRule ? 1 : 0;
         _limitedByRule += health != PinHealth.Healthy && rule?.Possible.Count < needed ? 1 : 0;
         return new CopyCount(health, good, needed, reliable, isOnLeaving, hasFault)
@@ -144,12 +144,27 @@ public sealed class CopyCounter
             holder.Report.Peer, holder.Report.Presence, holder.Report.Error,
             holder.Copies.ContainsAnyExcept(0) ? States.ToDictionary(state => state, state => holder.Copies[(int)state]) : NoCopies));
         var pins = Healths.ToDictionary(health => health, health => _pinsByHealth[(int)health]);
-        return new(pins, _lastCopies, [.. peers]) { BreakingRule = _breakingRule, LimitedByRule = _limitedByRule, Choosable = _choosable };
+        return new(pins, _lastCopies, [.. peers]) { BreakingRule = _breakingRule, LimitedByRule = _limitedByRule, Coverage = _coverage };
     }
 
     // Another peer may send any number.
     private static DateTimeOffset? ToTime(Contracts.V1.Time? time) =>
         time is { Seconds: > 0 and < 100_000_000_000 } ? time.ToDateTimeOffset() : null;
+
+    private void CountCoverage(bool isDirect)
+    {
+        // A volunteer could report any size.
+        var measured = _involved.Find(static holder =>
+            holder is { IsChosen: false, State: CopyState.Good, Report: { IsTrusted: true, Current.Size: > 0 } });
+        var bytes = long.CreateSaturating(measured?.Report.Current!.Size ?? 0);
+        _coverage.Pins++;
+        _coverage.Bytes += bytes;
+        _coverage.PinsWithoutSize += bytes == 0 && !isDirect ? 1 : 0;
+        if (IsOnVolunteer)
+            return;
+        _coverage.UncoveredPins++;
+        _coverage.UncoveredBytes += bytes;
+    }
 
     private void MarkAllocations(in PinRecordView pin)
     {

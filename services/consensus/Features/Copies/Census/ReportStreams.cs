@@ -12,6 +12,9 @@ internal sealed class ReportStreams(
     private readonly Lock _lock = new();
     private readonly Dictionary<PeerReport, IAsyncEnumerator<V1.ReportCopiesResponse>> _streams = [];
 
+    /// <summary>The peer whose report lists the good copies from the start.</summary>
+    public PeerId? ListsGood { get; init; }
+
     /// <summary>Gives a report its next page, or ends it with the error of its peer.</summary>
     /// <returns>The page; null after an error.</returns>
     public async Task<V1.ReportCopiesResponse?> ReadAsync(PeerReport report)
@@ -52,7 +55,7 @@ internal sealed class ReportStreams(
         lock (_lock)
         {
             if (!_streams.TryGetValue(report, out var stream))
-                _streams[report] = stream = Open(report, request);
+                _streams[report] = stream = Open(report, report.Peer == ListsGood ? new(request) { ListGood = true } : request);
             return stream;
         }
     }
