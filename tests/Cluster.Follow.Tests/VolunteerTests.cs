@@ -55,6 +55,18 @@ public sealed class VolunteerTests : IDisposable
         Assert.False(Directory.Exists(Followers));
     }
 
+    [Fact]
+    public async Task A_start_that_does_not_get_the_lock_leaves_the_budget_alone()
+    {
+        await InstallAsync("200GB");
+
+        // A record lock does not exclude its own process, so a directory stands for that of a running volunteer.
+        Directory.CreateDirectory(Path.Combine(Followers, "photos", "cluster.lock"));
+        var run = await FollowRun.RunAsync(Followers, ["photos", "run", "--max-size", "1GB"], new() { ["PATH"] = _home });
+        Assert.Contains("obtaining execution lock", run.Error);
+        Assert.Equal("200000000000\n", await File.ReadAllTextAsync(Path.Combine(Followers, "photos", "max-size")));
+    }
+
     private Task<FollowRun> InstallAsync(string budget) => FollowRun.RunAsync(
         Followers,
         ["photos", "run", "--init", "http://127.0.0.1/never-fetched", "--max-size", budget, "--install"],

@@ -28,7 +28,12 @@ internal static class RunCommand
         if (!follower.IsInitialized)
             return await InfoCommand.NotInitializedAsync(invocation, follower);
         if (invocation.IsGiven("max-size"))
+        {
+            // A volunteer that is running would not learn of the new budget, unless --install restarts it.
+            using var held = invocation.Boolean("install") ? null : ExecutionLock.Acquire(follower.Folder.Root);
             volunteer!.Save();
+        }
+
         follower = follower.WithDefaults(volunteer?.Variables ?? []);
         if (volunteer is not null)
             _ = KuboSetup.FindBinary(follower.LoadDefaults(), invocation.Channels.Environment);

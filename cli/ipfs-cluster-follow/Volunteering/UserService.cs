@@ -65,6 +65,7 @@ internal static class UserService
             {string.Join('\n', variables)}
             Restart=on-failure
             RestartSec=30
+            RestartPreventExitStatus=65
             KillMode=mixed
 
             [Install]

@@ -11,7 +11,7 @@ internal static class FetchedPathValidator
     /// <summary>Entries of the configuration directory that the peer itself writes, also with a suffix such as <c>.old.0</c>.</summary>
     private static readonly string[] ReservedNames =
     [
-        "service.json", "identity.json", "fetched-service.json", "cluster.lock",
+        "service.json", "identity.json", "fetched-service.json", "cluster.lock", "max-size", "share",
         "service-token", "service-key.pem", "service-certificate.pem",
         "consensus", "tracker", "uploads", "healing", "run", "ipfs", "kubo",
     ];
