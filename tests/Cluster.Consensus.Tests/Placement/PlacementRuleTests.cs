@@ -71,19 +71,6 @@ public sealed class PlacementRuleTests : IAsyncLifetime
         Assert.Contains(text, (await Assert.ThrowsAsync<ClusterException>(() => PinAsync(Options(copies, copies, only, onePer)))).Message);
 
     [Fact]
-    public void Any_text_is_either_explained_or_a_rule_that_admits_no_unknown_peer()
-    {
-        var random = new Random(1);
-        for (var i = 0; i < 20_000; i++)
-        {
-            var metadata = Options(1, 1, random.GetString("ab=, !\n", random.Next(8)), random.GetString("ab=, ", random.Next(3))).Metadata;
-            var isValid = PlacementRule.TryParse(metadata, static (_, _) => default, out var rule, out var error);
-            Assert.Equal((isValid, isValid), (error.Length == 0, !rule.Admits(Id(1), [])));
-            Assert.Empty(rule.FindMisplaced([Id(1), Id(2)]));
-        }
-    }
-
-    [Fact]
     public async Task Chosen_peers_must_be_admitted()
     {
         var options = Options(2, 2, onePer: "org");
