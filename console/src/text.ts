@@ -592,6 +592,7 @@ export const text = {
     ],
     tooFew: (needed: number, available: number) =>
       `This pin needs ${counted(needed, 'peer')}, but only ${available} can store it. Choose fewer copies, or free up space.`,
+    ruleNeedsCopies: 'A pin with a rule cannot be on all peers. Choose "Custom…" under Copies.',
     tooFewForRule: (needed: number, available: number) =>
       `This pin needs ${counted(needed, 'peer')}, but only ${available} can store it under this rule. Change the copies or the rule.`,
     tooMany: (max: number) => `The console can upload at most ${number(max)} files at a time. Use this command instead:`,

@@ -1,4 +1,4 @@
-import { peerName } from '../state/cluster';
+import { peerName, settings } from '../state/cluster';
 import { useCall } from '../state/useCall';
 import { text } from '../text';
 import { Status } from '../ui/Status';
@@ -8,7 +8,11 @@ import { type Draft, toPlacement } from './draft';
 /** Says where a pin with these options would go, or why it would be rejected. */
 export function Plan({ draft }: { draft: Draft }) {
   const placement = { ...toPlacement(draft), only: draft.only.trim(), onePer: draft.onePer.trim() };
-  const { data, error } = useCall('OverviewService/PlanPin', placement.minCopies <= placement.maxCopies && placement, 10_000);
+  const hasRule = [placement.only, placement.onePer].some((part) => part && part !== 'none');
+  const lacksCopies = hasRule && (placement.minCopies || settings.value?.minCopies) === -1;
+  const isComplete = placement.minCopies <= placement.maxCopies && !lacksCopies;
+  const { data, error } = useCall('OverviewService/PlanPin', isComplete && placement, 10_000);
+  if (lacksCopies) return <Status tone="bad">{text.add.ruleNeedsCopies}</Status>;
   if (error)
     return (
       <Status tone="bad">
@@ -16,7 +20,7 @@ export function Plan({ draft }: { draft: Draft }) {
       </Status>
     );
   if (!data) return null;
-  const tooFew = placement.only || placement.onePer ? text.add.tooFewForRule : text.add.tooFew;
+  const tooFew = hasRule ? text.add.tooFewForRule : text.add.tooFew;
   if (!data.possible) return <Status tone="bad">{tooFew(data.needed, data.available)}</Status>;
   return (
     <small>
