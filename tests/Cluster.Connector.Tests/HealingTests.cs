@@ -94,6 +94,42 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
         await _kubo.RepoGcAsync().ToListAsync();
     }
 
+    [KuboTheory]
+    [InlineData("deleted", Multicodec.DagPb)]
+    [InlineData("changed", Multicodec.DagCbor)]
+    public async Task A_deep_log_is_counted_once_and_damage_at_its_end_is_found(string how, ulong codec)
+    {
+        List<Cid> log = [await PutAsync(Multicodec.Raw)];
+        while (log.Count < 520)
+            log.Add(await PutAsync(codec, [.. log.TakeLast(2).Reverse()]));
+        var read = new List<Cid>();
+        var verifier = new ContentVerifier(_kubo, _repository, _pins, new ScrubThrottle(1, TimeProvider.System), Meter);
+
+        var whole = await verifier.VerifyAsync(log[^1], direct: false, throttled: false, read.Add, default);
+
+        Assert.Equal(("", log.Sum(cid => _blocks[cid].Length)), (whole.Damage, (int)whole.Bytes));
+        Assert.True(read.ToHashSet().SetEquals(log));
+
+        // The export has passed the root, and was ended before the oldest entry.
+        Assert.Equal((2, 1), (read.Count(cid => cid == log[^1]), read.Count(cid => cid == log[0])));
+        Damage(log[0], how);
+        Assert.StartsWith($"block {log[0]} ", await FindDamageAsync(log[^1]));
+        await _kubo.RepoGcAsync().ToListAsync();
+    }
+
+    [Theory]
+    [InlineData(Multicodec.DagPb, "", false)]
+    [InlineData(Multicodec.DagJson, """{"a":1}""", false)]
+    [InlineData(Multicodec.DagJson, """{"next":{"/":"bafkqaaa"}}""", true)]
+    public void Many_blocks_count_as_deep_only_if_they_may_link_to_each_other(ulong codec, string text, bool isDeep)
+    {
+        var (gauge, data) = (new DepthGauge(), System.Text.Encoding.ASCII.GetBytes(text));
+        for (var count = 0; count < 1000; count++)
+            gauge.Add(new(CidPrefix.V1.Sum(codec, data), data));
+
+        Assert.Equal(isDeep, gauge.IsDeep);
+    }
+
     [KuboFact]
     public async Task All_pins_of_a_shared_block_return_with_their_kinds_and_names()
     {

@@ -67,7 +67,7 @@ public sealed partial class KuboClient
     {
         using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
         using var response = await _transport.PostAsync($"dag/export?arg={root}&offline=true&progress=false", timeout);
-        await response.ReadCarAsync(onBlock);
+        await response.ReadCarAsync(hashes: true, onBlock);
     }
 
     /// <summary>Throws Kubo's refusal if a path is on its denylist. The blocks need not be stored.</summary>

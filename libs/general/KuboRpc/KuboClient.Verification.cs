@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Net;
 using System.Text.Json;
 using Ipld;
-using KuboRpc.Blocks;
 using KuboRpc.Json;
 
 namespace KuboRpc;
@@ -46,22 +45,16 @@ public sealed partial class KuboClient
 
     /// <summary>Reads a DAG without fetching any block. The IPFS daemon hashes every block except the root.</summary>
     /// <param name="cid">The root.</param>
-    /// <param name="onRead">Receives the length of each part, and may delay the next.</param>
+    /// <param name="onBlock">Receives each block, which is valid until its task completes.</param>
     /// <param name="cancellationToken">Stops the work of the IPFS daemon.</param>
     /// <returns>The size of the blocks, or null if the IPFS daemon reports an error, as for a missing or corrupt block.</returns>
-    public async Task<long?> TryExportAsync(Cid cid, Func<int, Task> onRead, CancellationToken cancellationToken = default)
+    public async Task<long?> TryExportAsync(Cid cid, Func<KuboBlock, Task> onBlock, CancellationToken cancellationToken = default)
     {
         using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
         try
         {
             using var response = await _transport.PostAsync($"dag/export?arg={cid}&offline=true&progress=false", timeout);
-            var blocks = new CarSizeCounter();
-            await response.ReadPartsAsync(part =>
-            {
-                blocks.Add(part.Span);
-                return onRead(part.Length);
-            });
-            return response.LateError is null ? blocks.Total : null;
+            return await response.TryMeasureCarAsync(onBlock);
         }
         catch (KuboResponseException error) when (IsContentError(error))
         {

@@ -17,10 +17,15 @@ public sealed class ContentVerifier(KuboClient client, IBlockRepository reposito
     /// <summary>Verifies a copy.</summary>
     /// <exception cref="KuboException">The IPFS daemon failed for another reason than damage.</exception>
     public Task<VerifyContentResponse> VerifyAsync(Cid cid, bool direct, bool throttled, CancellationToken cancellationToken) =>
-        VerifyAsync(cid, direct, throttled, mayFetch: true, cancellationToken);
+        VerifyAsync(cid, direct, throttled, onBlock: null, cancellationToken);
+
+    /// <summary>Verifies a copy, and names each block that it has read at least once, unless the root is on Kubo's denylist.</summary>
+    public Task<VerifyContentResponse> VerifyAsync(
+        Cid cid, bool direct, bool throttled, Action<Cid>? onBlock, CancellationToken cancellationToken) =>
+        VerifyAsync(cid, direct, throttled, onBlock, mayFetch: true, cancellationToken);
 
     private async Task<VerifyContentResponse> VerifyAsync(
-        Cid cid, bool direct, bool throttled, bool mayFetch, CancellationToken cancellationToken)
+        Cid cid, bool direct, bool throttled, Action<Cid>? onBlock, bool mayFetch, CancellationToken cancellationToken)
     {
         long total = 0;
         long? exportedSize = null;
@@ -29,15 +34,15 @@ public sealed class ContentVerifier(KuboClient client, IBlockRepository reposito
         if (root is null && await client.IsBlockedAsync(cid, cancellationToken))
         {
             // Kubo does not hand out a block that is on its denylist, which is no damage.
-            exportedSize = await client.TryVerifyBlockedAsync(cid, direct, CountAsync, cancellationToken);
+            exportedSize = await client.TryVerifyBlockedAsync(cid, direct, block => CountAsync(block.Data.Length), cancellationToken);
             damage = exportedSize is null ? damage : null;
         }
         else if (damage is not null || direct || cid.Codec == Multicodec.Raw)
         {
-            await CountAsync(root?.Length ?? 0);
+            await (damage is null ? PassAsync(new(cid, root)) : CountAsync(root?.Length ?? 0));
         }
-        else if (!await LargeBlockVerifier.TryVerifyAsync(client, new KuboBlock(cid, root), CountAsync, cancellationToken)
-            && (exportedSize = await TryExportAsync()) is null)
+        else if (!await LargeBlockVerifier.TryVerifyAsync(client, new KuboBlock(cid, root), PassAsync, cancellationToken)
+            && (exportedSize = await TryHashAsync()) is null)
         {
             // The text of the error varies, and need not name the block. An error without a damaged block is no result.
             damage = await new DamageWalker(repository, cid, direct).FindNextAsync(cancellationToken)
@@ -53,7 +58,7 @@ public sealed class ContentVerifier(KuboClient client, IBlockRepository reposito
                 throw new InvalidKuboResponseException($"the cluster behind the IPFS proxy has not delivered block {missing}");
             if (!direct)
                 await client.ReadCarAsync(cid, part => CountAsync(part.Length), cancellationToken);
-            return await VerifyAsync(cid, direct, throttled, mayFetch: false, cancellationToken);
+            return await VerifyAsync(cid, direct, throttled, onBlock, mayFetch: false, cancellationToken);
         }
 
         if (throttled && total < MinBytesPerCopy)
@@ -66,10 +71,16 @@ public sealed class ContentVerifier(KuboClient client, IBlockRepository reposito
                 && await client.FindPinAsync(cid, direct ? 0 : -1, cancellationToken) == KuboPinStatus.Unpinned,
         };
 
-        Task<long?> TryExportAsync()
+        Task<long?> TryHashAsync()
         {
             total = 0;
-            return client.TryExportAsync(cid, CountAsync, cancellationToken);
+            return DagHasher.TryHashAsync(client, cid, PassAsync, cancellationToken);
+        }
+
+        Task PassAsync(KuboBlock block)
+        {
+            onBlock?.Invoke(block.Cid);
+            return CountAsync(block.Data.Length);
         }
 
         Task CountAsync(int bytes)

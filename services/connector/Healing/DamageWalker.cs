@@ -24,6 +24,9 @@ public sealed class DamageWalker(IBlockRepository repository, Cid root, bool dir
     private readonly Stack<Cid> _queued = new([root]);
     private readonly HashSet<Cid> _seen = [];
 
+    // These are never forgotten, because the entries of a log link to several earlier ones, and each link would start the walk anew.
+    private readonly HashSet<Cid> _followed = [];
+
     /// <summary>Returns the next damaged block, without following its links; null at the end.</summary>
     public async Task<BlockDamage?> FindNextAsync(CancellationToken cancellationToken)
     {
@@ -45,7 +48,10 @@ public sealed class DamageWalker(IBlockRepository repository, Cid root, bool dir
             return damage;
         if (_seen.Count > MaxRemembered)
             _seen.Clear();
-        foreach (var link in (await repository.GetLinksAsync(new KuboBlock(cid, data), cancellationToken)).Reverse().Where(_seen.Add))
+        var links = await repository.GetLinksAsync(new KuboBlock(cid, data), cancellationToken);
+        if (links.Count == 0 || !_followed.Add(cid))
+            return null;
+        foreach (var link in links.Reverse().Where(_seen.Add))
             _queued.Push(link);
         return null;
     }

@@ -22,7 +22,7 @@ internal sealed class KuboBlockRepository(KuboClient client, UploadTracker uploa
         {
             return block.Cid.Codec == Multicodec.DagPb
                 ? [.. DagPbNode.Decode(block.Data.Span).Links.Select(link => link.Cid)]
-                : await client.GetLinksAsync(block.Cid, cancellationToken);
+                : BlockLinks.Read(block.Cid.Codec, block.Data.Span) ?? await client.GetLinksAsync(block.Cid, cancellationToken);
         }
         catch (IpldDecodeException error)
         {

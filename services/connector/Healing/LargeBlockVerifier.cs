@@ -15,7 +15,7 @@ internal static class LargeBlockVerifier
 
     /// <summary>Returns true if all blocks match their hashes; false if one does not, or if the DAG is better exported.</summary>
     public static async Task<bool> TryVerifyAsync(
-        KuboClient client, KuboBlock root, Func<int, Task> onRead, CancellationToken cancellationToken)
+        KuboClient client, KuboBlock root, Func<KuboBlock, Task> onBlock, CancellationToken cancellationToken)
     {
         if (GetLinks(root.Cid, root.Data.Span) is not { Count: > 0 } top
             || top.Average(static link => (double)link.Size) < MinMeanBlockBytes
@@ -24,7 +24,7 @@ internal static class LargeBlockVerifier
             return false;
         }
 
-        await onRead(root.Data.Length);
+        await onBlock(root);
         var seen = top.Select(static link => link.Cid).ToHashSet();
         var queued = new Stack<Cid>(seen);
         var buffer = new ArrayBufferWriter<byte>();
@@ -40,7 +40,7 @@ internal static class LargeBlockVerifier
             foreach (var link in links.Select(static link => link.Cid).Where(seen.Add))
                 queued.Push(link);
             credit += buffer.WrittenCount - MinMeanBlockBytes;
-            await onRead(buffer.WrittenCount);
+            await onBlock(new(cid, buffer.WrittenMemory));
         }
 
         return true;

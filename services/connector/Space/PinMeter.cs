@@ -1,3 +1,4 @@
+using Cluster.Connector.Healing;
 using Ipld;
 using KuboRpc;
 
@@ -19,6 +20,6 @@ internal static class PinMeter
             return (ulong)(root?.Length ?? 0);
         if (cid.Codec == Multicodec.DagPb)
             return await client.GetStatedSizeAsync(cid, missingOnly: false, cancellationToken);
-        return (ulong)(await client.TryExportAsync(cid, static _ => Task.CompletedTask, cancellationToken) ?? 0);
+        return (ulong)(await DagHasher.TryHashAsync(client, cid, static _ => Task.CompletedTask, cancellationToken) ?? 0);
     }
 }

@@ -87,6 +87,18 @@ public sealed class CarReader : IDisposable
     /// <exception cref="CidFormatException">The section's CID cannot be read or its hash not computed.</exception>
     public async ValueTask<(Cid Cid, ReadOnlyMemory<byte> Data)?> ReadBlockAsync(CancellationToken cancellationToken)
     {
+        if (await ReadUnverifiedBlockAsync(cancellationToken).ConfigureAwait(false) is not var (cid, data))
+        {
+            return null;
+        }
+
+        var hashed = CidPrefix.Of(cid).Sum(cid.Codec, data.Span);
+        return hashed == cid ? (cid, data) : throw new CarException($"mismatch in content integrity, name: {cid}, data: {hashed}");
+    }
+
+    /// <summary>Does what <see cref="ReadBlockAsync"/> does without hashing the block, for a source that has just hashed it.</summary>
+    public async ValueTask<(Cid Cid, ReadOnlyMemory<byte> Data)?> ReadUnverifiedBlockAsync(CancellationToken cancellationToken)
+    {
         if (_ended)
         {
             return null;
@@ -100,9 +112,7 @@ public sealed class CarReader : IDisposable
         }
 
         var length = CarCid.Read(section.Span, out var cid);
-        var data = section[length..];
-        var hashed = CidPrefix.Of(cid).Sum(cid.Codec, data.Span);
-        return hashed == cid ? (cid, data) : throw new CarException($"mismatch in content integrity, name: {cid}, data: {hashed}");
+        return (cid, section[length..]);
     }
 
     /// <inheritdoc/>

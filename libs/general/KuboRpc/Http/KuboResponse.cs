@@ -71,14 +71,15 @@ internal sealed class KuboResponse(
         }
     }
 
-    /// <summary>Passes on the hashed blocks of a CAR, up to its end or to the first damaged one. The timeout applies to each.</summary>
-    public async Task ReadCarAsync(Func<KuboBlock, Task> onBlock)
+    /// <summary>Passes on the blocks of a CAR, and if it hashes them, stops at a damaged one. The timeout applies to each.</summary>
+    public async Task ReadCarAsync(bool hashes, Func<KuboBlock, Task> onBlock)
     {
         await using var stream = await GuardAsync(response.Content.ReadAsStreamAsync(limit.Token));
         try
         {
             using var car = await GuardAsync(CarReader.OpenAsync(stream, acceptVersion2: false, limit.Token).AsTask());
-            while (await GuardAsync(car.ReadBlockAsync(limit.Token).AsTask()) is var (cid, data))
+            while (await GuardAsync((hashes ? car.ReadBlockAsync(limit.Token) : car.ReadUnverifiedBlockAsync(limit.Token)).AsTask())
+                is var (cid, data))
             {
                 exchange.Received += data.Length;
                 limit.Pause();
@@ -91,6 +92,25 @@ internal sealed class KuboResponse(
             throw new InvalidKuboResponseException($"the response to {target} is no whole CAR: {failure.Message}");
         }
         ThrowOnLateError();
+    }
+
+    /// <summary>Passes on the blocks of a CAR without hashing them. Returns their size, or null if the CAR ends with an error.</summary>
+    public async Task<long?> TryMeasureCarAsync(Func<KuboBlock, Task> onBlock)
+    {
+        long size = 0;
+        try
+        {
+            await ReadCarAsync(hashes: false, block =>
+            {
+                size += block.Data.Length;
+                return onBlock(block);
+            });
+            return size;
+        }
+        catch (KuboException) when (LateError is not null)
+        {
+            return null;
+        }
     }
 
     /// <summary>Reads the body as one JSON document.</summary>
