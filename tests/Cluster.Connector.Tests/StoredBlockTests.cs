@@ -36,6 +36,32 @@ public sealed class StoredBlockTests
     }
 
     [KuboFact]
+    public async Task A_large_directory_takes_few_requests_and_a_corrupt_entry_fails_it()
+    {
+        await using var daemon = await IpfsDaemon.StartAsync();
+        var requests = new CountingObserver();
+        await using var kubo = new KuboClient(new KuboOptions { Address = KuboEndpoint.Parse(daemon.ApiMultiaddress) }, requests);
+        var shard = new UnixFsNode { Type = UnixFsType.HamtShard };
+        int[] sizes = [.. Enumerable.Range(1, 100).Select(number => number == 50 ? 100_000 : number)];
+        var files = Array.ConvertAll(sizes, size => CreateNode(new() { Type = UnixFsType.File, Data = new byte[size] }));
+        var tables = files.Zip(sizes, (file, size) => CreateNode(shard, new DagPbLink(file.Cid, $"00{size}", 0))).ToList();
+        await kubo.PutBlocksAsync(files.Concat(tables).ToAsyncEnumerable()).CountAsync();
+        var root = new FileNode(shard, [.. tables.Select((table, slot) => new DagPbLink(table.Cid, $"{slot:X2}", 0))]);
+        using var unused = PortReservation.Take();
+        using var consensus = Grpc.Net.Client.GrpcChannel.ForAddress($"http://127.0.0.1:{unused.First}");
+        var lister = new DirectoryLister(new(kubo, new(consensus.CreateCallInvoker()), NullLogger.Instance), tables[0].Cid);
+        var listed = new Dictionary<string, ulong>();
+
+        await lister.ListAsync(root, entry => Task.FromResult(listed[entry.Name] = entry.Size), default);
+
+        Assert.Equal(sizes.ToDictionary(size => $"{size}", size => (ulong)size), listed);
+        Assert.InRange(requests.BlockReads, 1, 5);
+        var name = $"{Base32.EncodeUpper(files[7].Cid.Multihash.Bytes)}.data";
+        await File.WriteAllBytesAsync(Directory.GetFiles(daemon.Repository, name, SearchOption.AllDirectories)[0], files[8].Data);
+        await Assert.ThrowsAsync<IOException>(() => lister.ListAsync(root, _ => Task.CompletedTask, default));
+    }
+
+    [KuboFact]
     public async Task A_path_ends_before_a_block_that_is_absent_or_on_the_denylist()
     {
         await using var daemon = await IpfsDaemon.StartAsync();
@@ -88,6 +114,12 @@ public sealed class StoredBlockTests
         {
             folder.Delete(recursive: true);
         }
+    }
+
+    private static KuboBlock CreateNode(UnixFsNode fields, params DagPbLink[] links)
+    {
+        var data = DagPbNode.Encode(links, fields.Encode());
+        return new(CidPrefix.V1.Sum(Multicodec.DagPb, data), data);
     }
 
     private static string Format(KuboBlock block) => Convert.ToHexString(block.Data.Span);

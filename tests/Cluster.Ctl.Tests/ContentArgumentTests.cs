@@ -68,7 +68,9 @@ public sealed class ContentArgumentTests
     [Theory]
     [InlineData(null, "^y 0 a\nx 0 b\n$", "a is a symbolic link")]
     [InlineData(120, "\ny +- +a@\nx .* b\n$", "^$")]
-    public async Task Ls_sorts_by_name_and_shows_links_without_changing_piped_names(int? width, string output, string error)
+    [InlineData(null, "^x 0 b\ny 0 a\n$", "a is a symbolic link", "ls --unsorted")]
+    public async Task Ls_sorts_by_name_and_shows_links_without_changing_piped_names(
+        int? width, string output, string error, string command = "ls")
     {
         await using var peer = new StubPeer(Json("""{"type":"ENTRY_TYPE_DIRECTORY"}"""), Stream(
         [
@@ -76,7 +78,7 @@ public sealed class ContentArgumentTests
             """{"result":{"name":"a","cid":"y","type":"ENTRY_TYPE_SYMLINK"}}""",
         ]));
 
-        var run = await TerminalRun.InProcessAsync(peer, $"ls {Cid}", width);
+        var run = await TerminalRun.InProcessAsync(peer, $"{command} {Cid}", width);
 
         Assert.Matches(output, run.Output);
         Assert.Matches(error, run.Error);

@@ -42,7 +42,8 @@ internal static class SavedContentCommands
             : AsyncEnumerable.Repeat(new DagPbLink(cid, GetName(root, path), 0), 1);
         long lost = 0;
         session.Write(string.Empty);
-        await Commands.ListCommand.PrintAsync(session.Invocation, session.Ctl, links.Select(DescribeAsync), cancellationToken);
+        var entries = Commands.ListCommand.Sort(links.Select(DescribeAsync));
+        await Commands.ListCommand.PrintAsync(session.Invocation, session.Ctl, entries, cancellationToken);
         ThrowIfLost(lost);
 
         async ValueTask<ContentEntry> DescribeAsync(DagPbLink link, CancellationToken token)

@@ -25,6 +25,7 @@ internal static class ListCommand
             """,
         Arguments = "<CID>[/path]",
         MaxArguments = 1,
+        Options = [Option.Boolean("Print entries as they arrive, so that a huge directory begins at once", "unsorted", "U")],
         Action = CtlContext.Command(RunAsync),
     };
 
@@ -43,15 +44,16 @@ internal static class ListCommand
             _ => AsyncEnumerable.Repeat(
                 new ContentEntry { Name = info.Name, Cid = info.Cid, Type = info.Type, SizeBytes = info.SizeBytes }, 1),
         };
-        await PrintAsync(invocation, context, entries, cancellationToken);
+        await PrintAsync(invocation, context, invocation.Boolean("unsorted") ? entries : Sort(entries), cancellationToken);
     }
 
-    /// <summary>Prints entries in the order of their names.</summary>
+    /// <summary>Sorts entries by name. A large directory is stored in the order of the hashes of its names.</summary>
+    public static IAsyncEnumerable<ContentEntry> Sort(IAsyncEnumerable<ContentEntry> entries) =>
+        entries.OrderBy(static entry => entry.Name, Comparer<string>.Create(FolderWalk.CompareBytes));
+
     public static async Task PrintAsync(
         Invocation invocation, CtlContext context, IAsyncEnumerable<ContentEntry> entries, CancellationToken cancellationToken)
     {
-        // A large directory is stored in the order of the hashes of its names.
-        entries = entries.OrderBy(static entry => entry.Name, Comparer<string>.Create(FolderWalk.CompareBytes));
         if (context.GetTableWidth(invocation) is { } width)
         {
             await WriteTableAsync(invocation.Output, width, entries, cancellationToken);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Cluster.Contracts;
 using Cluster.Hosting.Clients;
 using Grpc.Core;
@@ -13,6 +14,8 @@ namespace Cluster.Connector.Reading;
 public sealed class HashedBlockSource(KuboClient kubo, ClusterBlockClient cluster, ILogger logger)
 {
     private const int MaxConcurrentReads = 4;
+    private const int BlocksPerRead = 32;
+    private const int MaxSmallBytes = 32 << 10;
 
     public Task WalkAsync(Cid pin, Func<DagReader, Task> walkAsync) =>
         cluster.WalkAsync((cids, token) => Read(pin, cids, token), walkAsync);
@@ -22,6 +25,32 @@ public sealed class HashedBlockSource(KuboClient kubo, ClusterBlockClient cluste
     {
         var reads = StartAsync(pin, cids, cancellationToken);
         return [.. cids.Select(async (_, index) => await (await reads)[index])];
+    }
+
+    /// <summary>Reads a few hundred blocks in their order. Small ones are exported, which ignores Kubo's denylist.</summary>
+    public async IAsyncEnumerable<(Cid Cid, byte[] Data)> ReadManyAsync(
+        Cid pin, IReadOnlyList<Cid> cids, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var exported = new Dictionary<Cid, byte[]>();
+        if (cids.Count >= BlockExport.MinBlocks && await IsSmallAndHereAsync(cids[0]) && await IsSmallAndHereAsync(cids[^1]))
+            await BlockExport.RunAsync(kubo, cids, KeepAsync, logger, cancellationToken);
+        foreach (var chunk in cids.Chunk(BlocksPerRead))
+        {
+            var rest = chunk.Where(cid => !exported.ContainsKey(BlockExport.ToRaw(cid))).Distinct().ToList();
+            var read = rest.Zip(await Task.WhenAll(Read(pin, rest, cancellationToken))).ToDictionary();
+            foreach (var cid in chunk)
+                yield return (cid, read.GetValueOrDefault(cid) ?? exported[BlockExport.ToRaw(cid)]);
+        }
+
+        async Task<bool> IsSmallAndHereAsync(Cid cid) =>
+            await kubo.ReadLocalBlockAsync(cid, cancellationToken) is { Length: <= MaxSmallBytes };
+
+        Task KeepAsync(KuboBlock block)
+        {
+            if (block.Data.Length <= MaxSmallBytes)
+                exported[block.Cid] = block.Data.ToArray();
+            return Task.CompletedTask;
+        }
     }
 
     private async Task<Task<byte[]>[]> StartAsync(Cid pin, IReadOnlyList<Cid> cids, CancellationToken cancellationToken)

@@ -15,7 +15,6 @@ public sealed class HashedFileReader(KuboClient kubo, HashedBlockSource blocks)
 {
     // A larger part would be a large object in each process that it passes.
     private const int PartBytes = 64 << 10;
-    private const int EntriesPerBatch = 32;
 
     /// <summary>Passes on the parts of an entry in the form and range of a request, each valid until its task completes.</summary>
     public async Task ReadAsync(ReadFileRequest request, Func<ReadOnlyMemory<byte>, Task> onRead, CancellationToken cancellationToken)
@@ -56,25 +55,11 @@ public sealed class HashedFileReader(KuboClient kubo, HashedBlockSource blocks)
     }
 
     /// <summary>Passes on the entries of a directory. A file has none.</summary>
-    public Task ListAsync(Cid root, string path, Func<ListFilesResponse, Task> onEntry, CancellationToken cancellationToken) =>
-        blocks.WalkAsync(root, async reader =>
-        {
-            if ((await ResolveAsync(root, path, cancellationToken)).Node is not { IsDirectory: true } directory)
-                return;
-            await foreach (var links in reader.ListAsync(directory, cancellationToken).Chunk(EntriesPerBatch))
-            {
-                // The link to a raw block states its size, and other codecs have neither a size nor a type.
-                var cids = links.Select(static link => link.Cid).Where(static cid => cid.Codec == Multicodec.DagPb).Distinct().ToList();
-                var read = cids.Zip(await Task.WhenAll(blocks.Read(root, cids, cancellationToken))).ToDictionary();
-                foreach (var link in links)
-                {
-                    var node = read.TryGetValue(link.Cid, out var block) ? FileNode.Parse(link.Cid, block) : null;
-                    var size = node is not null ? GetSize(node) : link.Cid.Codec == Multicodec.Raw ? link.Size : 0;
-                    var type = node?.Fields.Type ?? UnixFsType.File;
-                    await onEntry(new() { Name = link.Name, Cid = link.Cid.ToByteString(), Type = (uint)type, Size = size });
-                }
-            }
-        });
+    public async Task ListAsync(Cid root, string path, Func<ListFilesResponse, Task> onEntry, CancellationToken cancellationToken)
+    {
+        if ((await ResolveAsync(root, path, cancellationToken)).Node is { IsDirectory: true } directory)
+            await new DirectoryLister(blocks, root).ListAsync(directory, onEntry, cancellationToken);
+    }
 
     private static ulong GetSize(FileNode node) => node.IsDirectory ? 0 : (ulong)node.Size;
 

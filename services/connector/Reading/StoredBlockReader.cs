@@ -1,6 +1,5 @@
 using System.Buffers;
 using Cluster.Connector.Healing;
-using Cluster.Connector.Space;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Google.Protobuf;
@@ -18,9 +17,6 @@ public sealed class StoredBlockReader(KuboClient kubo, IBlockRepository reposito
     /// <summary>A fetch mostly waits for the network.</summary>
     private const int MaxConcurrentFetches = 16;
 
-    /// <summary>An export needs a write first, which fewer blocks do not repay.</summary>
-    private const int MinExportedBlocks = 64;
-
     /// <summary>Sends one result for each CID. A message is valid only until its task has completed.</summary>
     public async Task ReadAsync(StoredBlocksRequest request, Func<StoredBlocks, Task> sendAsync, CancellationToken cancellationToken)
     {
@@ -28,9 +24,9 @@ public sealed class StoredBlockReader(KuboClient kubo, IBlockRepository reposito
         var hasForeignHash = cids.DistinctBy(static cid => cid.Multihash.Code).Any(static cid => BlockHash.Matches(cid, []) is null);
         var isHashed = hasForeignHash && (await store.DescribeAsync(cancellationToken)).HashesReads;
         var writer = new StoredBlockWriter(cids.Length, isHashed, sendAsync);
-        if (request.Bulk && cids.Length >= MinExportedBlocks)
+        if (request.Bulk && cids.Length >= BlockExport.MinBlocks)
         {
-            // For a small block the request costs Kubo more than the bytes do. A sample shows whether the blocks are small, and are here.
+            // A sample shows whether the blocks are small, and are here.
             var sample = Enumerable.Range(0, MaxConcurrentReads).Select(index => index * cids.Length / MaxConcurrentReads);
             await ReadEachAsync(request, cids, [.. sample], writer, cancellationToken);
             await writer.FlushAsync();
@@ -42,24 +38,11 @@ public sealed class StoredBlockReader(KuboClient kubo, IBlockRepository reposito
         await writer.FlushAsync();
     }
 
-    /// <summary>
-    /// Stores a node that links the blocks, and exports it. The links are raw, so that Kubo follows none of the blocks' own. The node goes
-    /// with the next garbage collection. The export ends at the first block that is missing or corrupt.
-    /// </summary>
     private async Task ExportAsync(Cid[] cids, StoredBlockWriter writer, CancellationToken cancellationToken)
     {
         var wanted = writer.Remaining.Where(index => !BackupLimits.NeedsLinks(cids[index]))
-            .GroupBy(index => Cid.CreateV1(Multicodec.Raw, cids[index].Multihash)).ToDictionary(static group => group.Key);
-        var parent = LinkDirectory.Create(wanted.Keys);
-        try
-        {
-            await kubo.PutBlockAsync(parent, cancellationToken);
-            await kubo.ExportBlocksAsync(parent.Cid, WriteAsync, cancellationToken);
-        }
-        catch (KuboException error)
-        {
-            ReadingLog.NotExported(logger, error.Message);
-        }
+            .GroupBy(index => BlockExport.ToRaw(cids[index])).ToDictionary(static group => group.Key);
+        await BlockExport.RunAsync(kubo, wanted.Keys, WriteAsync, logger, cancellationToken);
 
         async Task WriteAsync(KuboBlock block)
         {

@@ -12,6 +12,11 @@ namespace Cluster.Connector.Services;
 public sealed class FileApiService(KuboClient kubo, HashedFileReader hashed, StoreInspector store, IHostApplicationLifetime application)
     : FileService.FileServiceBase
 {
+    // Each flush wakes every process on the way to the client.
+    private const int EntriesPerFlush = 64;
+
+    private static readonly WriteOptions Buffered = new(WriteFlags.BufferHint);
+
     /// <inheritdoc/>
     public override Task ReadFile(
         ReadFileRequest request, IServerStreamWriter<ReadFileResponse> responseStream, ServerCallContext context) =>
@@ -31,14 +36,21 @@ public sealed class FileApiService(KuboClient kubo, HashedFileReader hashed, Sto
         ListFilesRequest request, IServerStreamWriter<ListFilesResponse> responseStream, ServerCallContext context) =>
         RunAsync(context, request.Path, async ended =>
         {
+            long sent = 0;
             if (await MustHashAsync(request.Sharded, ended))
             {
-                await hashed.ListAsync(request.Cid.ToCid(), request.Path, entry => responseStream.WriteAsync(entry, ended), ended);
+                await hashed.ListAsync(request.Cid.ToCid(), request.Path, SendAsync, ended);
                 return;
             }
 
             await foreach (var (name, cid, type, size) in kubo.ListFilesAsync(request.Cid.ToCid(), request.Path, ended))
-                await responseStream.WriteAsync(new() { Name = name, Cid = cid.ToByteString(), Type = type, Size = size }, ended);
+                await SendAsync(new() { Name = name, Cid = cid.ToByteString(), Type = type, Size = size });
+
+            Task SendAsync(ListFilesResponse entry)
+            {
+                responseStream.WriteOptions = sent++ % EntriesPerFlush == 0 ? null : Buffered;
+                return responseStream.WriteAsync(entry, ended);
+            }
         });
 
     /// <inheritdoc/>
