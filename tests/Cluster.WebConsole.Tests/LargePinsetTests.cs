@@ -27,7 +27,7 @@ public sealed class LargePinsetTests(BrowserFixture browser, ITestOutputHelper o
                     .observe(document, { childList: true, subtree: true });
                 """);
 
-            await LoadAsync(tab, "first rows, nothing cached (budget: 1000)", "", _count - 1);
+            await LoadAsync(tab, "first rows, while Chromium is still starting", "", _count - 1);
             await LoadAsync(tab, "first rows of the oldest", "?order=oldest", 0);
             await ScrollAsync(tab, 4000, 1);
             await CheckBudgetsAsync(tab);

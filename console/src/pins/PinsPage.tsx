@@ -1,5 +1,5 @@
 import { ArchiveRestore, RefreshCw, SearchX } from 'lucide';
-import { useEffect, useMemo, useState } from 'preact/hooks';
+import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { useLocation } from 'preact-iso';
 import { links } from '../links';
 import { changes } from '../state/changes';
@@ -36,7 +36,8 @@ export function PinsPage() {
   const reload = () => setGeneration((last) => last + 1);
   const list = useMemo(() => new PinWindow(toFilter(query), getRank(getOrder(query))), [url, generation]);
   const selection = useMemo(() => new Selection(list.filter), [list]);
-  useEffect(() => {
+  // A plain effect would send the request only after the empty page has been painted.
+  useLayoutEffect(() => {
     void list.extend('next');
     return () => {
       list.stop();
