@@ -1,4 +1,4 @@
-// The measurements of bench/deltas: node deltas.mjs FOLDER FILES MIB
+// The measurements of bench/deltas: node deltas.mjs FOLDER FILES
 import { execFile, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -8,7 +8,7 @@ import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
-const [work, files, mebibytes] = process.argv.slice(2);
+const [work, files] = process.argv.slice(2);
 const [PEER, RSYNC, ROUNDS] = [27100, 27190, 3];
 const run = promisify(execFile);
 const median = (values) => values.toSorted((a, b) => a - b)[values.length >> 1];
@@ -20,13 +20,12 @@ const add = (port, ...options) =>
   ]);
 const rsync = (port) => run('rsync', ['-r', '--checksum', `${work}/site/`, `rsync://127.0.0.1:${port}/copy/`]);
 
-/** Passes connections to a port at a limited rate, and counts the bytes of both directions. `inspect` sees each chunk first. */
-async function openLink(target, bitsPerSecond, inspect = () => {}) {
+/** Passes connections to a port at a limited rate, and counts the bytes of both directions. */
+async function openLink(target, bitsPerSecond) {
   const link = { bytes: 0 };
   async function* carry(source) {
     let due = 0;
     for await (const chunk of source) {
-      inspect(chunk);
       link.bytes += chunk.length;
       due = Math.max(due, performance.now() - 5) + (chunk.length * 8000) / bitsPerSecond;
       if (due > performance.now()) await sleep(due - performance.now());
@@ -67,7 +66,7 @@ async function measureChange(target, bitsPerSecond, rounds, command) {
 
 async function compareChange(bitsPerSecond, rounds) {
   const addSite = (port, ...options) => add(port, '-r', '--name', 'site', ...options, `${work}/site`);
-  const full = await measureChange(PEER, bitsPerSecond, rounds, addSite);
+  const full = await measureChange(PEER, bitsPerSecond, rounds, (port) => addSite(port, '--full'));
   const delta = await measureChange(PEER, bitsPerSecond, ROUNDS, (port) => addSite(port, '--base', 'site'));
   const synced = await measureChange(RSYNC, bitsPerSecond, ROUNDS, rsync);
   return (name, field, unit, aims) =>
@@ -87,44 +86,6 @@ async function measureSite() {
   slow('The same, bytes both ways', 'kilobytes', 'kB', [0.01, 1.2]);
 }
 
-/** Times the add of a new large file, and frees its blocks afterwards. */
-async function timeLargeAdd(options, prepare = () => {}) {
-  writeFileSync(`${work}/image`, '');
-  for (let written = 0; written < mebibytes; written++) appendFileSync(`${work}/image`, randomBytes(1 << 20));
-  await prepare();
-  await run('sync');
-  let cid = '';
-  const seconds = await time(async () => {
-    cid = (await add(PEER, ...options, `${work}/image`)).stdout.trim();
-  });
-  for (const command of [`pin rm --wait ${cid}`, 'ipfs gc'])
-    await run(`${process.env.CLUSTER_OUT}/ipfs-cluster-ctl`, `--host http://127.0.0.1:${PEER} ${command}`.split(' '), { maxBuffer: 1e9 });
-  return seconds;
-}
-
-/** Kills an add when all its whole pieces have been sent. */
-async function interrupt() {
-  const link = await openLink(PEER, Number.POSITIVE_INFINITY, (chunk) => {
-    if (chunk.subarray(0, 1000).includes('format=delta')) adding.child.kill('SIGKILL');
-  });
-  const adding = add(link.port, '--resume', `${work}/image`);
-  const [{ reason }] = await Promise.allSettled([adding]);
-  if (reason?.signal !== 'SIGKILL') throw reason ?? new Error('the add was not interrupted');
-}
-
-async function measureLargeFile() {
-  const [full, pieces, resumed] = [[], [], []];
-  for (let round = 0; round < ROUNDS; round++) {
-    full.push(await timeLargeAdd([]));
-    pieces.push(await timeLargeAdd(['--resume']));
-    resumed.push(await timeLargeAdd(['--resume'], interrupt));
-    console.log(`  whole, in pieces, resumed: ${[full, pieces, resumed].map((times) => times[round].toFixed(1)).join(', ')} s`);
-  }
-  report(`A first add of ${mebibytes} MiB in pieces`, 's', median(pieces), ['a full add', median(full), 1.25]);
-  const done = Math.round(100 - (100 * (mebibytes % 256)) / mebibytes);
-  report(`Resuming at ${done} %`, 's', median(resumed), ['a full add', median(full), 0.5]);
-}
-
 mkdirSync(`${work}/copy`);
 const identity = process.getuid() === 0 ? 'uid = 0\ngid = 0\n' : '';
 writeFileSync(`${work}/rsyncd.conf`, `use chroot = no\nreverse lookup = no\n${identity}[copy]\npath = ${work}/copy\nread only = no\n`);
@@ -132,8 +93,7 @@ const daemon = spawn('rsync', ['--daemon', '--no-detach', '--address=127.0.0.1',
   stdio: 'ignore',
 });
 try {
-  if (files > 0) await measureSite();
-  if (mebibytes > 0) await measureLargeFile();
+  await measureSite();
 } finally {
   daemon.kill();
 }

@@ -1,10 +1,10 @@
 # Sourced: the load that v1.1.6 was measured with, wrk with one thread, and the yardstick of the machine.
 command -v wrk >/dev/null || { echo "wrk is needed: apt-get install wrk" >&2; exit 1; }
 
-# requests URL CONNECTIONS METHOD SEED [COUNT]: five seconds of requests for pins or their statuses
+# requests URL CONNECTIONS METHOD SEED [COUNT]: DURATION (5) seconds of requests for pins or their statuses
 requests() {
   printf '%-5s%3d connections' "$3" "$2"
-  wrk -t1 -c"$2" -d5 -s bench/support/requests.lua "$1" -- "${@:3}" | grep 'failed$'
+  wrk -t1 -c"$2" -d"${DURATION:-5}" -s bench/support/requests.lua "$1" -- "${@:3}" | grep 'failed$'
 }
 
 # Machines of one kind differ by more than two times in what a system call costs, so rates are compared with that of a server that does nothing else.

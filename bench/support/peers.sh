@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Sourced: new peers beside IPFS daemons, on ports from 27100 and 27000 on, and the load program for the first of them.
-[ -n "${without_load-}" ] || dotnet build bench/Cluster.LoadTest -c Release -v quiet -nologo >/dev/null
+[ -n "${without_load-}${NO_BUILD-}" ] || dotnet build bench/Cluster.LoadTest -c Release -v quiet -nologo >/dev/null
 folder='' cluster=''
 
 # start_peers COUNT: in a new folder, unless the caller has prepared one

@@ -1,4 +1,4 @@
-// The load of bench/uploads: posts new files of 4 KiB to the add of a peer or of Kubo, and prints how many it has added in a second.
+// Posts new files of 4 KiB to the add of a peer or of Kubo, and prints how many it has added in a second.
 //   node uploads.mjs URL CONNECTIONS SECONDS
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
