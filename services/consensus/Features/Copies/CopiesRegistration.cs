@@ -91,6 +91,7 @@ internal static class CopiesRegistration
         services.AddGrpcService<ReleaseApiService>();
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.SpareService.SpareServiceClient(channel));
         services.AddSingleton<SpareReporter>();
+        services.AddSingleton<CoverageSizer>();
         services.AddPeerHandler(SpareReporter.Method, static provider => provider.GetRequiredService<SpareReporter>().HandleAsync);
         services.AddSingleton<IpfsLinkWorker>();
         if (options.ConnectsIpfsDaemons)

@@ -10,11 +10,18 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Copies;
 
 /// <summary>The handlers of <see cref="CopyService"/>.</summary>
-internal sealed class CopyApiService(CopyQueries copies, ClusterScrubApiService scrubs, SpareReporter spare, IConsensus consensus)
+internal sealed class CopyApiService(
+    CopyQueries copies, ClusterScrubApiService scrubs, SpareReporter spare, CoverageSizer sizer, IConsensus consensus)
     : CopyService.CopyServiceBase
 {
-    public override Task<CountCopiesResponse> CountCopies(CountCopiesRequest request, ServerCallContext context) =>
-        copies.CountForApiAsync(new V1.CountCopiesRequest(), context.CancellationToken);
+    public override async Task<CountCopiesResponse> CountCopies(CountCopiesRequest request, ServerCallContext context)
+    {
+        var summary = await copies.SummarizeAsync(new V1.CountCopiesRequest(), context.CancellationToken);
+        var count = copies.ToApi(summary);
+        if (count.Volunteers is { } coverage)
+            await sizer.AddStatedSizesAsync(coverage, summary.Unsized, context.CancellationToken);
+        return count;
+    }
 
     public override async Task<CheckStopResponse> CheckStop(CheckStopRequest request, ServerCallContext context)
     {

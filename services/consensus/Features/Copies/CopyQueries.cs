@@ -25,9 +25,12 @@ public sealed class CopyQueries(
         ToMessage(await SummarizeAsync(request, cancellationToken));
 
     /// <summary>Counts for the public API, which has figures that the released internal contract lacks.</summary>
-    public async Task<Api.CountCopiesResponse> CountForApiAsync(V1.CountCopiesRequest request, CancellationToken cancellationToken)
+    public async Task<Api.CountCopiesResponse> CountForApiAsync(V1.CountCopiesRequest request, CancellationToken cancellationToken) =>
+        ToApi(await SummarizeAsync(request, cancellationToken));
+
+    /// <summary>Converts the result of <see cref="SummarizeAsync"/> for the public API.</summary>
+    public Api.CountCopiesResponse ToApi(CensusSummary summary)
     {
-        var summary = await SummarizeAsync(request, cancellationToken);
         var count = CopyMapper.ToMessage(ToMessage(summary));
         (count.Pins.BreakingRule, count.Pins.LimitedByRule) = (summary.BreakingRule, summary.LimitedByRule);
         if (summary.Peers.Count(peer => metrics.IsVolunteer(peer.Peer)) is > 0 and var volunteers)
@@ -121,7 +124,7 @@ public sealed class CopyQueries(
 
     private StopCheck CreateStopCheck() => new(census, confirmer, new StopCheckOptions(), timeProvider);
 
-    private async Task<CensusSummary> SummarizeAsync(V1.CountCopiesRequest request, CancellationToken cancellationToken)
+    internal async Task<CensusSummary> SummarizeAsync(V1.CountCopiesRequest request, CancellationToken cancellationToken)
     {
         if (request is { Stopping.Count: 0, Silent.Count: 0, WithoutRefresh: false })
             return await _refreshedCount.TakeAsync(cancellationToken);

@@ -1,3 +1,4 @@
+using Ipld;
 using Libp2p;
 
 namespace Cluster.Consensus.Census;
@@ -13,6 +14,9 @@ public sealed record CensusSummary(IReadOnlyDictionary<PinHealth, long> Pins, lo
 
     /// <summary>The part of the pins on all peers that no volunteer has. Its bytes need <see cref="CensusQuery.SizesFrom"/>.</summary>
     public Contracts.Api.V1.VolunteerCoverage Coverage { get; init; } = new();
+
+    /// <summary>The first of the pins that the bytes of <see cref="Coverage"/> lack, although a trusted peer lists a good copy.</summary>
+    public IReadOnlyList<(Cid Cid, bool IsOnVolunteer)> Unsized { get; init; } = [];
 
     /// <summary>The number of pins with <see cref="CopyCount.BreaksRule"/>.</summary>
     public long BreakingRule { get; init; }

@@ -8,6 +8,7 @@ namespace Cluster.Consensus.Census;
 /// <summary>Counts the copies of one pin after the other, without I/O and without allocating. Not thread-safe.</summary>
 public sealed class CopyCounter
 {
+    private const int MaxUnsized = 10_000;
     private const string NotSampled = "it has missed a block, and this copy has not passed a sample since";
 
     private static readonly CopyState[] States = Enum.GetValues<CopyState>()[1..];
@@ -20,6 +21,7 @@ public sealed class CopyCounter
     private readonly long[] _pinsByHealth = new long[(int)PinHealth.Pending + 1];
     private readonly int _memberDaemons;
     private readonly Contracts.Api.V1.VolunteerCoverage _coverage = new();
+    private readonly List<(Cid, bool)> _unsized = [];
 
     /// <summary>The holders that are allocated the current pin or retain it.</summary>
     private readonly List<Holder> _involved = [];
@@ -88,7 +90,7 @@ public sealed class CopyCounter
         _pinsByHealth[(int)health]++;
         _lastCopies += losesLastCopy ? 1 : 0;
         if (pin.Replication.IsAllPeers)
-            CountCoverage(isDirect: pin.MaxDepth == 0);
+            CountCoverage(pin);
         _breakingRule += breaksRule ? 1 : 0;
         _limitedByRule += health != PinHealth.Healthy && rule?.Possible.Count < needed ? 1 : 0;
         return new CopyCount(health, good, needed, reliable, isOnLeaving, hasFault)
@@ -144,22 +146,34 @@ public sealed class CopyCounter
             holder.Report.Peer, holder.Report.Presence, holder.Report.Error,
             holder.Copies.ContainsAnyExcept(0) ? States.ToDictionary(state => state, state => holder.Copies[(int)state]) : NoCopies));
         var pins = Healths.ToDictionary(health => health, health => _pinsByHealth[(int)health]);
-        return new(pins, _lastCopies, [.. peers]) { BreakingRule = _breakingRule, LimitedByRule = _limitedByRule, Coverage = _coverage };
+        return new(pins, _lastCopies, [.. peers])
+        {
+            BreakingRule = _breakingRule,
+            LimitedByRule = _limitedByRule,
+            Coverage = _coverage,
+            Unsized = _unsized,
+        };
     }
 
     // Another peer may send any number.
     private static DateTimeOffset? ToTime(Contracts.V1.Time? time) =>
         time is { Seconds: > 0 and < 100_000_000_000 } ? time.ToDateTimeOffset() : null;
 
-    private void CountCoverage(bool isDirect)
+    private void CountCoverage(in PinRecordView pin)
     {
         // A volunteer could report any size.
         var measured = _involved.Find(static holder =>
-            holder is { IsChosen: false, State: CopyState.Good, Report: { IsTrusted: true, Current.Size: > 0 } });
+            holder is { IsChosen: false, State: CopyState.Good, Report: { IsTrusted: true, Current: not null } });
         var bytes = long.CreateSaturating(measured?.Report.Current!.Size ?? 0);
         _coverage.Pins++;
         _coverage.Bytes += bytes;
-        _coverage.PinsWithoutSize += bytes == 0 && !isDirect ? 1 : 0;
+        if (bytes == 0 && pin.MaxDepth != 0)
+        {
+            _coverage.PinsWithoutSize++;
+            if (measured is not null && _unsized.Count < MaxUnsized)
+                _unsized.Add((Cid.FromBytes(pin.Cid), IsOnVolunteer));
+        }
+
         if (IsOnVolunteer)
             return;
         _coverage.UncoveredPins++;
