@@ -612,7 +612,7 @@ export const text = {
     copies: { all: 'On all peers', range: 'Custom…' },
     min: 'At least',
     max: 'At most',
-    only: 'Only on peers with the tag',
+    only: 'Only on peers tagged',
     onlyHint: 'For example region=eu. Repairs and moves obey this too.',
     onePer: 'One copy per tag',
     onePerHint: 'For example org, so that no organization holds two copies.',

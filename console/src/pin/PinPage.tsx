@@ -11,6 +11,7 @@ import { NotPinned } from './NotPinned';
 import { PinActions } from './PinActions';
 import { PinFacts } from './PinFacts';
 import { PublicAccessCard } from './PublicAccessCard';
+import { RuleNotice } from './RuleNotice';
 
 export function PinPage() {
   const { cid = '' } = useRoute().params;
@@ -26,6 +27,7 @@ export function PinPage() {
           {(found) => (
             <>
               {found.status && <CopySummary status={found.status} />}
+              <RuleNotice pin={found} />
               {hasContent(found) && Number(found.status?.goodCopies) > 0 && <ContentCard pin={found} />}
               {found.status && <Copies status={found.status} />}
               {found.status && <PublicAccessCard status={found.status} />}
