@@ -91,6 +91,20 @@ public sealed class ServiceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Only_the_pin_of_an_upload_is_answered_with_its_record()
+    {
+        using var call = _served.Cluster.Calls(cancellationToken: Limit);
+        var preset = new V1.Pin { Cid = Bytes(1), Type = V1.PinType.Data, MaxDepth = -1, Options = new() { Name = "private" } };
+        var upload = new V1.Call { Id = 1, Pin = new() { Cid = preset.Cid, Options = preset.Options, Preset = preset } };
+        await call.RequestStream.WriteAsync(new() { Calls = { upload, new V1.Call { Id = 2, Pin = new() { Cid = Bytes(2) } } } }, Limit);
+
+        var results = await ReadAsync(call, 2);
+        var recorded = results[1].Recorded;
+        Assert.Equal((preset.Cid, -1, ""), (recorded.Cid, recorded.Options.ReplicationFactorMin, recorded.Options.Name));
+        Assert.Null(results[2].Recorded);
+    }
+
+    [Fact]
     public async Task Batched_calls_are_answered_each_by_its_id()
     {
         _served.Peer.Tracker.Known[TestPeer.Cid(1)] = FakePinTracker.Report(TestPeer.Cid(1), V1.TrackerStatus.Pinned);

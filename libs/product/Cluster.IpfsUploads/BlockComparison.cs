@@ -29,6 +29,9 @@ public sealed class BlockComparison(KuboClient client, TimeProvider timeProvider
     private bool _readsSingly;
     private bool _isUnsupported;
 
+    /// <summary>The look-ups that this upload shares with others; null if it makes its own.</summary>
+    public SharedBlockLookups? Lookups { get; init; }
+
     /// <summary>Whether the upload needs a second import after its healing.</summary>
     public bool HasSpares => _spares.Count > 0;
 
@@ -113,11 +116,12 @@ public sealed class BlockComparison(KuboClient client, TimeProvider timeProvider
 
     private async Task<HashSet<Cid>> FindMissingAsync(IReadOnlyList<KuboBlock> batch, CancellationToken cancellationToken)
     {
-        if (_isUnsupported || _readsSingly || batch.Count == 1)
+        if (_isUnsupported || _readsSingly || (batch.Count == 1 && Lookups is null))
             return [];
         try
         {
-            return await client.FindMissingBlocksAsync(batch.Select(static block => block.Cid), cancellationToken);
+            Cid[] cids = [.. batch.Select(static block => block.Cid)];
+            return await (Lookups?.FindMissingAsync(cids, cancellationToken) ?? client.FindMissingBlocksAsync(cids, cancellationToken));
         }
         catch (KuboException error) when (IsRefusal(error))
         {

@@ -29,6 +29,7 @@ public sealed class ConnectorService(
     private static readonly Cid AnyContent = Cid.CreateV1(Multicodec.Raw, Multihash.Create(MultihashCode.Identity, []));
 
     private readonly SharedImports _imports = new(client.ImportAtOnceAsync, stopping);
+    private readonly SharedBlockLookups _lookups = new(blocks => client.FindMissingBlocksAsync(blocks, stopping));
 
     /// <summary>Timeout for resolving a path. Callers wait a minute, and would not know the reason.</summary>
     public TimeSpan ResolveTimeout { get; init; } = TimeSpan.FromSeconds(50);
@@ -416,7 +417,7 @@ public sealed class ConnectorService(
         try
         {
             // Even content without a pin may be stored, because the blocks of a removed pin stay until a garbage collection.
-            var comparison = new BlockComparison(client, TimeProvider.System);
+            var comparison = new BlockComparison(client, TimeProvider.System) { Lookups = _lookups };
             var claiming = ClaimAsync(session, small.Claim, isPaced: false, cancellationToken);
             await Task.WhenAll(claiming, comparison.AddAsync(small.Blocks, cancellationToken));
             var import = small.CreateImport(await claiming);

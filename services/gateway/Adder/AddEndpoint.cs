@@ -128,6 +128,7 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
         Car = parameters.Car,
         Shape = parameters.Shape,
         FollowsKubo = parameters.FollowsKubo,
+        OmitsUnlinkedDirectory = !parameters.Shard && !parameters.NoPin,
     };
 
     private static async IAsyncEnumerable<ImportPart> PartsAsync(MultipartReader reader, [EnumeratorCancellation] CancellationToken cancellationToken)

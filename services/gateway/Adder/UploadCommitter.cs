@@ -40,8 +40,15 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
                 await SubstituteAsync(pin, cancellationToken);
         }
 
+        if (pins is [var only])
+        {
+            Pin? record = await PinAsync(only, cancellationToken) ?? (await ReadRecordsAsync([only], cancellationToken)).SingleOrDefault();
+            await WaitForCopiesAsync(only, record, cancellationToken);
+            return;
+        }
+
         // Only the uploads of the role pin have sizes, and only they have a quota.
-        if (pins.Count > 1 && sizes.Count > 0)
+        if (sizes.Count > 0)
         {
             await PinAllOrNoneAsync(pins, cancellationToken);
         }
@@ -119,15 +126,21 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
         }
     }
 
-    private async Task PinAsync(Pin pin, CancellationToken cancellationToken)
+    /// <returns>The record after the commit, if the response includes it.</returns>
+    private async Task<Pin?> PinAsync(Pin pin, CancellationToken cancellationToken)
     {
         // Consensus applies the default replication factors, and ignores the allocations if the pin is on all peers.
         long size = sizes.GetValueOrDefault(pin.Cid.ToCid());
         var request = new PinRequest { Cid = pin.Cid, Options = pin.Options, Preset = pin, Size = size };
-        await (Write?.Invoke(pin, cancellationToken) ?? peer.CallAsync(new Call { Pin = request }, cancellationToken).AsTask());
+        Pin? recorded = null;
+        if (Write is null)
+            recorded = (await peer.CallAsync(new Call { Pin = request }, cancellationToken)).Recorded;
+        else
+            await Write(pin, cancellationToken);
 
         // Even if other roots fail: a peer that lacks this record yet would unpin all.
         upload.MarkCommitted();
+        return recorded;
     }
 
     private async Task PinAllOrNoneAsync(IReadOnlyList<Pin> pins, CancellationToken cancellationToken)

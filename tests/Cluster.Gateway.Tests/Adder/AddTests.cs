@@ -25,7 +25,7 @@ public sealed class AddTests
         Assert.Equal("1", answer["X-Chunked-Output"]);
         Assert.Equal("no-cache", answer["Cache-Control"]);
         Assert.Empty(answer.Trailers);
-        Assert.NotEmpty(peer.Connector.Blocks);
+        Assert.Single(peer.Connector.Blocks);
         Assert.Equal("n", Assert.Single(peer.Cluster.Pins.Values).Options.Name);
     }
 
@@ -227,6 +227,18 @@ public sealed class AddTests
         peer.Cluster.AllocatesInBatches = allocatesInBatches;
         Assert.Empty(peer.Request("POST", "/add", File, Multipart).Trailers);
         Assert.Equal(File.Length, peer.Cluster.AllocatedBytes);
+    }
+
+    [Fact]
+    public async Task An_add_waits_for_the_holder_that_the_result_of_its_commit_names()
+    {
+        await using FakePeer peer = await FakePeer.StartAsync();
+        peer.Cluster.MinCopies = 1;
+        peer.Cluster.Recorded = new Pin { Allocations = { Others[0] }, Options = new() { ReplicationFactorMin = 1 } };
+        var statuses = new Queue<TrackerStatus>([TrackerStatus.Pinning, TrackerStatus.Pinned]);
+        peer.Cluster.OtherStatuses = () => [new PinInfo { Peer = Others[0], Status = statuses.Dequeue() }];
+        Assert.Empty(peer.Request("POST", "/add", File, Multipart).Trailers);
+        Assert.Empty(statuses);
     }
 
     [Fact]

@@ -236,6 +236,9 @@ internal sealed class FakeCluster : Cluster.Contracts.V1.Cluster.ClusterBase
     /// <summary>Destinations for the blocks of an add.</summary>
     public IReadOnlyList<ByteString> BlockPeers { get; set; } = [FakePeer.PeerBytes];
 
+    /// <summary>The record that the result of a pin includes.</summary>
+    public Pin? Recorded { get; set; }
+
     private BlockAllocateResponse Allocate(BlockAllocateRequest request)
     {
         AllocatedBytes += request.Size;
@@ -253,7 +256,7 @@ internal sealed class FakeCluster : Cluster.Contracts.V1.Cluster.ClusterBase
                 Pin pin = call.Pin.Preset ?? new Pin { Cid = call.Pin.Cid, Options = call.Pin.Options, Type = PinType.Data, MaxDepth = -1 };
                 pin.Timestamp = new Time { Seconds = 1_700_000_000, Nanos = 5 };
                 Pins[call.Pin.Cid] = pin;
-                return new CallResult { Pin = pin };
+                return new CallResult { Pin = pin, Recorded = Recorded };
             case Call.CallOneofCase.Unpin:
                 return Pins.TryRemove(call.Unpin.Cid, out Pin? removed) ? new CallResult { Pin = removed } : notPinned;
             case Call.CallOneofCase.Allocation:

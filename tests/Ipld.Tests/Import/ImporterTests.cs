@@ -44,6 +44,24 @@ public sealed class ImporterTests
         Assert.Equal("QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn", root.ToString());
     }
 
+    [Theory]
+    [InlineData("/a", 1)]
+    [InlineData("/a /b", 2)]
+    [InlineData("/a /d/b /c", 4)]
+    public async Task Leaving_out_the_unlinked_directory_changes_no_root_and_loses_no_block(string paths, int blocks)
+    {
+        var (all, fewer) = (new Collector(), new Collector());
+        foreach (var sink in new[] { all, fewer })
+        {
+            var parts = Parts([.. paths.Split(' ').Select(path => (path, (Stream)Text(path)))]);
+            await new Importer(new ImportOptions { OmitsUnlinkedDirectory = sink == fewer }, sink, sink).RunAsync(parts, default);
+        }
+
+        Assert.Equal(all.Outputs, fewer.Outputs);
+        Assert.Equal(blocks, fewer.Blocks.Count);
+        Assert.All(fewer.Outputs, output => Assert.Contains(output.Cid, fewer.Blocks));
+    }
+
     [Fact]
     public async Task A_later_directory_takes_the_place_of_a_file_of_its_name()
     {

@@ -90,6 +90,9 @@ public sealed record ImportOptions
     /// <summary>Follows Kubo where v1.1.6 differs: top-level directories do not share entries, and progress objects have the whole path.</summary>
     public bool FollowsKubo { get; init; }
 
+    /// <summary>Leaves out the directory blocks that v1.1.6 writes around a top-level file. Only its shards link them.</summary>
+    public bool OmitsUnlinkedDirectory { get; init; }
+
     /// <summary>Called with the bytes of a CAR section so far, before they take memory. An exception ends the import.</summary>
     public Action<long>? OnSectionBytes { get; init; }
 

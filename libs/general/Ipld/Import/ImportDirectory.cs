@@ -17,7 +17,8 @@ internal sealed class ImportDirectory
     private readonly List<string> _openOrder = [];
     private IpldBlock? _root;
 
-    private ImportDirectory(CidPrefix prefix, DagShape shape, IBlockSink blocks)
+    /// <summary>Creates an empty directory without writing its block.</summary>
+    public ImportDirectory(CidPrefix prefix, DagShape shape, IBlockSink blocks)
     {
         _prefix = prefix;
         _shape = shape;

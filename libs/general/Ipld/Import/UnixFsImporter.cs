@@ -55,13 +55,18 @@ internal sealed class UnixFsImporter
         }
         else
         {
+            if (_options.OmitsUnlinkedDirectory)
+            {
+                _root ??= new ImportDirectory(_prefix, _options.Shape, _blocks);
+            }
+
             await AddFileOrLinkAsync("", node.Part!, cancellationToken).ConfigureAwait(false);
         }
 
         var root = await RootAsync(cancellationToken).ConfigureAwait(false);
         if (node.Directory is null)
         {
-            if (++_topLevelFiles <= MaxRootWrites)
+            if (!_options.OmitsUnlinkedDirectory && ++_topLevelFiles <= MaxRootWrites)
             {
                 await root.FlushIfValidAsync(cancellationToken).ConfigureAwait(false);
             }

@@ -8,7 +8,7 @@ namespace KuboRpc;
 public static class BlockBatches
 {
     // The CIDs of a batch must fit into a URL that common proxies accept.
-    private const int MaxBlocks = 64;
+    internal const int MaxBlocks = 64;
     private const int BufferBytes = 2 << 20;
 
     /// <summary>Time without a further block after which a batch ends, so that the blocks of a stalled sender are passed on.</summary>

@@ -1,4 +1,5 @@
 using Cluster.Consensus.PeerCalls;
+using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Serving;
 using Cluster.Contracts;
 using Cluster.Model;
@@ -11,6 +12,7 @@ namespace Cluster.Consensus.Deltas;
 /// <summary>The contract <c>DeltaService</c>.</summary>
 internal sealed class DeltaApiService(
     PinStore state,
+    PinOperations operations,
     DeltaPlanner planner,
     DeltaCommitter committer,
     UploadConfirmer confirmer,
@@ -50,8 +52,7 @@ internal sealed class DeltaApiService(
     public override Task<V1.RecordedPins> GetRecordedPins(V1.RecordedPinsRequest request, ServerCallContext context)
     {
         CopyLimits.ThrowIfTooMany(request.Roots.Count);
-        var pins = request.Roots.Select(root => state.Find(root.ToCid())).OfType<Pin>().Select(static pin =>
-            new Pin { Cid = pin.Cid, Allocations = pin.Allocations, Options = new() { Replication = pin.Options.Replication } });
+        var pins = request.Roots.Select(root => operations.FindPlacement(root.ToCid())).OfType<Pin>();
         return Task.FromResult(new V1.RecordedPins { Pins = { pins.Select(static pin => pin.ToMessage()) } });
     }
 

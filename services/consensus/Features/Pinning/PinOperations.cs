@@ -81,6 +81,11 @@ public sealed class PinOperations
         return plan.Lowered is null ? new(CreatePut(plan, receivers)) : PlanLoweringAsync(plan, receivers, cancellationToken);
     }
 
+    /// <summary>Returns the holders and factors of a record, which decide whether its upload is acknowledged; null without one.</summary>
+    public Pin? FindPlacement(Cid cid) => _consensus.State.Find(cid) is { } pin
+        ? new Pin { Cid = pin.Cid, Allocations = pin.Allocations, Options = new() { Replication = pin.Options.Replication } }
+        : null;
+
     /// <summary>Returns a write whose holds also make the receivers of an upload holders of its content.</summary>
     public PlannedWrite KeepReceivers(PlannedWrite write, IReadOnlyList<PeerId>? receivers)
     {

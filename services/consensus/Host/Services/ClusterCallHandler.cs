@@ -33,6 +33,7 @@ internal sealed class ClusterCallHandler(
     {
         var writes = operations.BeginBatch();
         var written = new List<V1.CallResult>();
+        List<V1.CallResult>? uploads = null;
         List<Activity>? spans = null;
         List<Task>? others = null;
         var (caller, scope) = (streamCaller, PinScope.FromCaller(streamCaller));
@@ -50,10 +51,15 @@ internal sealed class ClusterCallHandler(
                         var planning = call.CallCase == V1.Call.CallOneofCase.Pin
                             ? PlanPinAsync(operations, scope, call.Pin, cancellationToken)
                             : operations.PlanUnpinAsync(scope, call.Unpin.Cid.ToCid(), cancellationToken);
-                        if (planning.IsCompletedSuccessfully)
-                            written.Add(AddWrite(writes, writer, call.Id, planning.Result, span));
-                        else
+                        if (!planning.IsCompletedSuccessfully)
+                        {
                             (others ??= []).Add(SendResultAsync(results, call.Id, WriteAsync(writer, planning, span, cancellationToken)));
+                            break;
+                        }
+
+                        written.Add(AddWrite(writes, writer, call.Id, planning.Result, span));
+                        if (call.Pin is { Preset: not null })
+                            (uploads ??= []).Add(written[^1]);
                         break;
                     case V1.Call.CallOneofCase.Allocation:
                         var finding = call.Allocation.OwnClaim
@@ -85,18 +91,20 @@ internal sealed class ClusterCallHandler(
         }
 
         if (written.Count > 0)
-            await CommitAsync(results, writes, written, cancellationToken);
+            await CommitAsync(results, writes, written, uploads, cancellationToken);
         spans?.ForEach(static span => span.Dispose());
         if (others is not null)
             await Task.WhenAll(others);
     }
 
     private async Task CommitAsync(
-        BatchResultQueue<V1.CallResult> results, UserWriteBatch writes, List<V1.CallResult> written, CancellationToken cancellationToken)
+        BatchResultQueue<V1.CallResult> results, UserWriteBatch writes, List<V1.CallResult> written, List<V1.CallResult>? uploads,
+        CancellationToken cancellationToken)
     {
         try
         {
             await writes.CommitAsync(cancellationToken);
+            uploads?.ForEach(result => result.Recorded = operations.FindPlacement(result.Pin.Cid.ToCid())?.ToMessage());
             results.Add(written);
         }
         catch (Exception e)

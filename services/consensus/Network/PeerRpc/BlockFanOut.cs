@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Cluster.Consensus.Clients;
 using Cluster.Contracts;
+using Cluster.Hosting.Workers;
 using Grpc.Core;
 using KuboRpc;
 using Libp2p;
@@ -27,7 +28,7 @@ internal sealed class BlockFanOut : IAsyncDisposable
 
     private readonly CancellationTokenSource _stopping;
     private readonly List<Destination> _destinations;
-    private readonly SemaphoreSlim _news = new(0);
+    private readonly Signal _news = new();
     private readonly TimeProvider _time;
     private long _bytes;
     private V1.UploadEnd? _end;
@@ -43,7 +44,7 @@ internal sealed class BlockFanOut : IAsyncDisposable
         _stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         _destinations = [.. peers.Select(peer => new Destination(peer.Peer))];
         foreach (var (destination, (_, daemon)) in _destinations.Zip(peers))
-            destination.Sending = destination.RunAsync(daemon, () => _end, logger, () => _news.Release(), _stopping.Token);
+            destination.Sending = destination.RunAsync(daemon, () => _end, logger, _news.Set, _stopping.Token);
     }
 
     /// <summary>Gives blocks to all destinations that have not failed, and releases them; waits while one of them is busy.</summary>
@@ -152,14 +153,9 @@ internal sealed class BlockFanOut : IAsyncDisposable
     /// <summary>Reports stored blocks and errors as they occur, until all destinations have ended.</summary>
     internal async Task ReportAsync(Func<V1.NetworkPutBlocksResponse, Task> report, CancellationToken cancellationToken)
     {
-        var news = _news.WaitAsync(cancellationToken);
         while (true)
         {
-            if (news.IsCompleted)
-            {
-                await news;
-                news = _news.WaitAsync(cancellationToken);
-            }
+            _news.Reset();
 
             // Read before the news, so that a destination that ends after this line causes another iteration.
             var running = _destinations.Where(d => !d.Sending.IsCompleted).Select(d => d.Sending).ToList();
@@ -174,8 +170,7 @@ internal sealed class BlockFanOut : IAsyncDisposable
                 await report(response);
             if (running.Count == 0)
                 return;
-            await Task.WhenAny([news, .. running]);
-            cancellationToken.ThrowIfCancellationRequested();
+            await Task.WhenAny([_news.WhenSet, .. running]).WaitAsync(cancellationToken);
         }
     }
 
@@ -188,7 +183,6 @@ internal sealed class BlockFanOut : IAsyncDisposable
         foreach (var destination in _destinations)
             destination.Dispose();
         _stopping.Dispose();
-        _news.Dispose();
     }
 
     private sealed class Destination(PeerId peer) : IDisposable
