@@ -22,6 +22,7 @@ internal static class HealingRegistration
         service.Services.AddSingleton<IHealingJournal>(_ => new HealingJournal(Path.Combine(service.Context.Folder, "healing"), logger));
         service.Services.AddSingleton<PinSuspender>();
         service.Services.AddSingleton<ContentVerifier>();
+        service.Services.AddSingleton<Reading.SharedWalks>();
         service.Services.AddSingleton(parts => new ScrubThrottle(rate, parts.GetRequiredService<TimeProvider>()));
         service.Services.AddSingleton(parts =>
         {

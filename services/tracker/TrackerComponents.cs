@@ -49,7 +49,7 @@ public sealed class TrackerComponents : IDisposable
         var statuses = new PinInfoFactory(Tracker, _link, peer, time);
         _verifier = new CopyVerifier(Tracker, connector, time, logger);
         _scrubs = new ScrubScheduler(Tracker, _link, _verifier, time);
-        Scrubs = new ScrubApiService(Tracker, _link, _verifier, time);
+        Scrubs = new ScrubApiService(Tracker, _link, _verifier, new UploadRuns(Tracker, _verifier, time, _stopping.Token), time);
         var pinset = new PinsetStatuses(Tracker, state, peer);
         Service = new TrackerService(
             Tracker, statuses, pinset, new LocalStatusListing(Tracker, statuses, pinset, daemon), daemon, _verifier, time, logger, _stopping.Token);

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using Cluster.Connector.Healing;
 using Cluster.Connector.HostedServices;
+using Cluster.Connector.Reading;
 using Cluster.Connector.Space;
 using Cluster.Connector.Uploads;
 using Cluster.Contracts;
@@ -326,6 +327,54 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
         using (await _fetches.PauseAsync(default))
             await _kubo.PutBlockAsync(late);
         await fetching.WaitAsync(TimeSpan.FromMinutes(1));
+    }
+
+    [KuboTheory]
+    [InlineData("deleted")]
+    [InlineData("changed")]
+    public async Task The_check_of_a_delta_reads_its_new_blocks_and_none_that_it_shares(string how)
+    {
+        var (kept, sent, added) = (await PutAsync(Multicodec.Raw), await PutAsync(Multicodec.Raw), await PutAsync(Multicodec.Raw));
+        var folder = await PutAsync(Multicodec.DagPb, kept, sent, added);
+        var root = await PinAsync(Multicodec.DagPb, folder);
+        var request = new Contracts.V1.VerifyContentRequest
+        {
+            Cid = root.ToByteString(),
+            SoundBase = (await PutAsync(Multicodec.DagPb, await PutAsync(Multicodec.DagPb, kept))).ToByteString(),
+            SoundPieces = { (await PutAsync(Multicodec.DagPb, sent)).ToByteString() },
+        };
+        foreach (var (block, isRead) in new[] { (kept, false), (sent, false), (added, true), (folder, true), (root, true) })
+        {
+            var file = GetFile(block);
+            Damage(block, how);
+            var response = await new DeltaVerifier(_kubo).VerifyAsync(request, default);
+            await File.WriteAllBytesAsync(file, _blocks[block]);
+            Assert.Equal(isRead, response.Damage.Length > 0);
+        }
+    }
+
+    [KuboTheory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_list_of_a_base_comes_from_its_hashing_unless_that_has_failed(bool isWhole)
+    {
+        var leaf = await PutAsync(Multicodec.Raw);
+        var inner = await PutAsync(Multicodec.DagPb, leaf);
+        var outer = await PutAsync(Multicodec.DagPb, inner);
+        Cid[] blocks = [await PutAsync(Multicodec.DagPb, outer), outer, inner, leaf];
+        var walks = new SharedWalks(TimeProvider.System);
+        await walks.ShareAsync(blocks[0], onBlock =>
+        {
+            Array.ForEach(isWhole ? blocks : blocks[..^1], onBlock);
+            return Task.FromResult(new Contracts.V1.VerifyContentResponse { Damage = isWhole ? "" : "a block is corrupt" });
+        });
+
+        // A second walk would fail at this block.
+        if (isWhole)
+            Damage(outer, "deleted");
+        var pages = await new BlockLister(_kubo, walks).ListAsync(blocks[0], linksOnlyLeaves: false, default).ToListAsync();
+
+        Assert.True(pages.SelectMany(page => page).ToHashSet().SetEquals(blocks));
     }
 
     private async Task<Cid> PutAsync(ulong codec, params Cid[] links)

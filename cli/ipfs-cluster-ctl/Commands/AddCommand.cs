@@ -27,6 +27,10 @@ internal static class AddCommand
             Option.Boolean("Print just the CID of the root", "quieter", "Q"),
             Option.Boolean("Print at the end; with --enc json, as one array", "no-stream"),
             Option.Text("CID or name of your earlier pin; only what it lacks is sent", "base"),
+            Option.Boolean(
+                "Accept the holders' last hash of the base and of earlier pieces. Damage since then goes unnoticed, "
+                + "and the new content inherits it",
+                "trust-base"),
             Option.Boolean("Send in pieces, so that running the command again continues it", "resume"),
             Uploader.Full,
             Option.Boolean("Upload nothing, and remove the pieces of your interrupted uploads", "discard"),
@@ -99,6 +103,7 @@ internal static class AddCommand
         {
             Base = CidArgument.IsContent(earlier) ? CidArgument.Parse(earlier) : default,
             BaseName = CidArgument.IsContent(earlier) ? string.Empty : earlier,
+            TrustsBase = invocation.Boolean("trust-base"),
             Resumes = invocation.Boolean("resume"),
             ListsEntries = !quieter,
         };

@@ -12,6 +12,7 @@ namespace Cluster.Ctl.Commands;
 internal sealed class Uploader(Invocation invocation, CtlContext context, UploadSources sources, GoQuery parameters, AddProgress? progress)
 {
     private const int UsualChunkBytes = 256 << 10;
+    private const int MinBytesForPieces = 256 << 20;
 
     private long _sentBytes;
     private DeltaResult? _delta;
@@ -23,6 +24,9 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
 
     /// <inheritdoc cref="DeltaOptions.BaseName"/>
     public string BaseName { get; init; } = string.Empty;
+
+    /// <inheritdoc cref="DeltaOptions.TrustsBase"/>
+    public bool TrustsBase { get; init; }
 
     /// <summary>Whether the user has asked for pieces.</summary>
     public bool Resumes { get; init; }
@@ -70,7 +74,7 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
             return null;
         }
 
-        var isLarge = mayNeedPieces && sources.TotalBytes() >= DeltaOptions.PieceBytes;
+        var isLarge = mayNeedPieces && sources.TotalBytes() >= MinBytesForPieces;
         return IsDeltaWanted || isLarge ? await SendDeltaAsync(wantsPieces: Resumes || isLarge, cancellationToken) : null;
     }
 
@@ -99,6 +103,8 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
             Source = string.Join('\0', sources.LocalPaths!.Prepend(Environment.MachineName)),
             Base = Base,
             BaseName = BaseName,
+            ContentBytes = sources.TotalBytes(),
+            TrustsBase = TrustsBase,
             WantsPieces = wantsPieces,
             KeepsPiecesAtQuota = Resumes,
             ListsEntries = ListsEntries,

@@ -26,6 +26,6 @@ public static class BlockLinks
     }
 
     // Decoding a leaf would copy it.
-    private static bool HasOnlyData(ReadOnlySpan<byte> node) =>
+    internal static bool HasOnlyData(ReadOnlySpan<byte> node) =>
         node is [DataTag, .. var rest] && Varint.TryRead(rest, out var size, out var read, out _) && size == (ulong)(rest.Length - read);
 }

@@ -9,10 +9,16 @@ namespace Cluster.Connector.Reading;
 /// Lists the blocks of one stored DAG while reading as few as possible. The upper levels come first, because a changed version mostly
 /// links those. Sizes in links decide only what is read, so a false one can shorten the list but add nothing to it. For one use.
 /// </summary>
-internal sealed class BlockLister(KuboClient kubo)
+internal sealed class BlockLister(KuboClient kubo, SharedWalks walks)
 {
     /// <summary>A request for each block would cost nine times as much as leaving subtrees up to this size to the IPFS daemon.</summary>
     private const ulong MaxSmallBytes = 300 << 10;
+
+    /// <summary>The IPFS daemon sends each line of its list by itself, so a request for a node with this many links is cheaper.</summary>
+    private const int MinLinksPerRead = 3;
+
+    /// <summary>If the leaves outweigh the small subtrees by more than this, waiting for their hashes would delay the list.</summary>
+    private const int MaxLeafRatio = 8;
 
     private const int SubtreesPerRequest = 256;
     private const int MaxConcurrentReads = 4;
@@ -25,6 +31,12 @@ internal sealed class BlockLister(KuboClient kubo)
     private readonly Queue<Cid> _large = new();
     private readonly Queue<Cid> _small = new();
     private readonly List<Cid> _found = [];
+    private bool _readsSmallNodes = true;
+    private double _leafBytes;
+    private double _smallBytes;
+    private SharedWalks.Walk? _walk;
+    private int _walkedBlocks;
+    private bool _hasWalkEnded;
 
     private bool IsFull => _seen.Count >= DeltaFormat.MaxBlocks;
 
@@ -37,7 +49,12 @@ internal sealed class BlockLister(KuboClient kubo)
         _large.Enqueue(root);
         do
         {
-            await (_large.Count > 0 ? ReadNodesAsync(cancellationToken) : ReadSubtreesAsync(cancellationToken));
+            if (_large.Count > 0)
+                await ReadNodesAsync(_large, cancellationToken);
+            else if (!_hasWalkEnded && _leafBytes <= MaxLeafRatio * _smallBytes && (_walk ??= walks.Find(root)) is { } walk)
+                await FollowAsync(walk, cancellationToken);
+            else
+                await ReadSmallAsync(cancellationToken);
             foreach (var page in _found.Chunk(PageSize).DefaultIfEmpty([]))
                 yield return page;
             _found.Clear();
@@ -62,9 +79,31 @@ internal sealed class BlockLister(KuboClient kubo)
         }
     }
 
-    private async Task ReadNodesAsync(CancellationToken cancellationToken)
+    /// <summary>Lists the next blocks that the hashing of the root has passed. If that fails, the small subtrees are still read.</summary>
+    private async Task FollowAsync(SharedWalks.Walk walk, CancellationToken cancellationToken)
     {
-        var cids = Take(_large, MaxConcurrentReads);
+        await walks.WaitAsync(walk, cancellationToken);
+        _hasWalkEnded = walk.Ended.IsCompleted;
+        var blocks = walk.ListFrom(_walkedBlocks);
+        _walkedBlocks += blocks.Count;
+
+        // They are not marked as seen, because their links would then be left out after a failure.
+        _found.AddRange(blocks.Where(cid => !_seen.Contains(cid)));
+        if (_hasWalkEnded && await walk.Ended)
+            _small.Clear();
+    }
+
+    /// <summary>Reads the next small subtrees in the way that would have been cheaper for the last ones.</summary>
+    private async Task ReadSmallAsync(CancellationToken cancellationToken)
+    {
+        var count = _readsSmallNodes ? MaxConcurrentReads : SubtreesPerRequest;
+        await (_readsSmallNodes ? ReadNodesAsync(_small, cancellationToken) : ReadSubtreesAsync(cancellationToken));
+        _readsSmallNodes = _found.Count >= count * MinLinksPerRead;
+    }
+
+    private async Task ReadNodesAsync(Queue<Cid> queue, CancellationToken cancellationToken)
+    {
+        var cids = Take(queue, MaxConcurrentReads);
         var blocks = await Task.WhenAll(cids.Select(cid => kubo.ReadLocalBlockAsync(cid, cancellationToken)));
         foreach (var (cid, block) in cids.Zip(blocks))
         {
@@ -94,7 +133,9 @@ internal sealed class BlockLister(KuboClient kubo)
         var sizes = ReadContentSizes(node);
         foreach (var (index, link) in node.Links.Index())
         {
-            var isLeaf = index < sizes.Count && link.Size <= sizes[index] + MaxLeafFraming;
+            var isLeaf = link.Cid.Codec == Multicodec.Raw || (index < sizes.Count && link.Size <= sizes[index] + MaxLeafFraming);
+            _leafBytes += isLeaf ? link.Size : 0;
+            _smallBytes += !isLeaf && link.Size <= MaxSmallBytes ? link.Size : 0;
             Add(link.Cid, isLeaf ? null : link.Size <= MaxSmallBytes ? _small : _large);
         }
     }

@@ -7,13 +7,14 @@ using KuboRpc;
 namespace Cluster.Connector.Services;
 
 /// <summary>The contract <c>BlockListService</c>.</summary>
-public sealed class BlockListApiService(KuboClient kubo, IHostApplicationLifetime application) : BlockListService.BlockListServiceBase
+public sealed class BlockListApiService(KuboClient kubo, SharedWalks walks, IHostApplicationLifetime application)
+    : BlockListService.BlockListServiceBase
 {
     /// <inheritdoc/>
     public override Task ListBlocks(BlockListRequest request, IServerStreamWriter<BlockList> responseStream, ServerCallContext context) =>
         GrpcErrors.MapAsync(context, application, async ended =>
         {
-            await foreach (var page in new BlockLister(kubo).ListAsync(request.Root.ToCid(), request.LinksOnlyLeaves, ended))
+            await foreach (var page in new BlockLister(kubo, walks).ListAsync(request.Root.ToCid(), request.LinksOnlyLeaves, ended))
                 await responseStream.WriteAsync(new() { Cids = { page.Select(static cid => cid.ToByteString()) } }, ended);
             return true;
         });

@@ -1,15 +1,27 @@
 using Cluster.Connector.Healing;
+using Cluster.Connector.Reading;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Grpc.Core;
+using KuboRpc;
 
 namespace Cluster.Connector.Services;
 
 /// <summary>The contract <c>ContentService</c>.</summary>
-public sealed class ContentApiService(ContentVerifier verifier, IHostApplicationLifetime application) : ContentService.ContentServiceBase
+public sealed class ContentApiService(ContentVerifier verifier, KuboClient kubo, SharedWalks walks, IHostApplicationLifetime application)
+    : ContentService.ContentServiceBase
 {
     /// <inheritdoc/>
     public override Task<VerifyContentResponse> VerifyContent(VerifyContentRequest request, ServerCallContext context) =>
-        GrpcErrors.MapAsync(
-            context, application, ended => verifier.VerifyAsync(request.Cid.ToCid(), request.Direct, request.Throttled, ended));
+        GrpcErrors.MapAsync(context, application, ended => VerifyAsync(request, ended));
+
+    private Task<VerifyContentResponse> VerifyAsync(VerifyContentRequest request, CancellationToken cancellationToken)
+    {
+        if (!request.SoundBase.IsEmpty || request.SoundPieces.Count > 0)
+            return new DeltaVerifier(kubo).VerifyAsync(request, cancellationToken);
+        var cid = request.Cid.ToCid();
+        return request is { SharesList: true, Direct: false }
+            ? walks.ShareAsync(cid, onBlock => verifier.VerifyAsync(cid, direct: false, request.Throttled, onBlock, cancellationToken))
+            : verifier.VerifyAsync(cid, request.Direct, request.Throttled, cancellationToken);
+    }
 }

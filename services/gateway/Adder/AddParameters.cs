@@ -21,6 +21,9 @@ public sealed record AddParameters
     /// <summary>The key under which the caller sends pieces; empty if there is none.</summary>
     public string UploadKey { get; init; } = "";
 
+    /// <summary>The client's attempt to which a piece or a delta belongs; null if it names none.</summary>
+    public Contracts.V1.UploadRun? Run { get; init; }
+
     /// <summary>Whether files become trickle DAGs.</summary>
     public bool Trickle { get; init; }
 
@@ -130,6 +133,9 @@ public sealed record AddParameters
         DeltaPart part = query.Get("format") == "delta" ? DeltaPart.Root : DeltaPart.Piece;
         if (part == DeltaPart.Piece && query.Get("upload").Length == 0)
             return Fail("a piece needs the parameter upload, with a key that the client chooses", out error);
+        if (ParseFlag(query.Get("trust-base"), absent: false) is not { } trustsBase)
+            return Fail("parameter trust-base invalid", out error);
+        parameters = parameters with { Run = DeltaSources.CreateRun(query.Get("run"), trustsBase) };
 
         // The client has wrapped the files already. It decides by the status what to send next, so the response waits for the result.
         parameters = parameters with { Delta = part, UploadKey = query.Get("upload"), Car = true, Wrap = false, Stream = false };

@@ -91,8 +91,12 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
     }
 
     /// <summary>Sends a copy of a block, because the importer reuses the memory.</summary>
-    protected static ValueTask PutAsync(BlockStreamer destinations, IpldBlock block, CancellationToken cancellationToken) =>
-        destinations.PutAsync(new SharedBlock(block.Cid, block.Data.ToArray(), null), cancellationToken);
+    protected static ValueTask PutAsync(BlockStreamer destinations, IpldBlock block, CancellationToken cancellationToken)
+    {
+        IMemoryOwner<byte> copy = MemoryPool<byte>.Shared.Rent(block.Data.Length);
+        block.Data.CopyTo(copy.Memory);
+        return destinations.PutAsync(new SharedBlock(block.Cid, copy.Memory[..block.Data.Length], copy), cancellationToken);
+    }
 
     /// <summary>Creates the pin of a part of this add.</summary>
     protected static Pin CreatePin(Cid cid, PinOptions options, PinType type, int depth, Cid reference, IReadOnlyList<ByteString> allocations) =>
@@ -114,7 +118,7 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
         var committer = new UploadCommitter(peer, upload, goal with { CanWait = goal.CanWait || isAnchored }, [])
         {
             IsAnchored = isAnchored,
-            Sources = new() { Upload = request.Upload, Base = request.Base },
+            Sources = new() { Upload = request.Upload, Base = request.Base, Run = request.Run },
             Write = (_, token) => Sources.CommitAsync(request, token),
         };
         return committer.CommitAsync([request.Pin], cancellationToken);

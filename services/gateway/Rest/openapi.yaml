@@ -283,6 +283,8 @@ paths:
         - {name: format, in: query, schema: {type: string, enum: [unixfs, car, delta, piece]}, description: 'The format of the upload.'}
         - {name: base, in: query, schema: {type: string}, description: 'The CID of an earlier version, whose blocks a delta leaves out.'}
         - {name: upload, in: query, schema: {type: string}, description: 'The key that joins pieces and their delta.'}
+        - {name: run, in: query, schema: {type: string}, description: 'The same text as in the call of ListKnownBlocks.'}
+        - {name: trust-base, in: query, schema: {type: boolean}, description: 'Accept the last hashes of the base and the pieces.'}
         - {name: layout, in: query, schema: {type: string, enum: [balanced, trickle, unixfs-v0-2015, unixfs-v1-2025]}, description: 'The shape of the DAG, or an import profile.'}
         - {name: chunker, in: query, schema: {type: string}, description: 'Such as size-262144.'}
         - {name: hash, in: query, schema: {type: string}, description: 'By default sha2-256.'}

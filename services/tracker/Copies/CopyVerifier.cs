@@ -23,7 +23,7 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
     private static readonly TimeSpan CallTimeout = TimeSpan.FromDays(20);
 
     private readonly Channel<Cid> _queue = Channel.CreateBounded<Cid>(MaxQueued);
-    private readonly ConcurrentDictionary<Cid, bool> _queued = new();
+    private readonly ConcurrentDictionary<Cid, QueuedCheck> _queued = new();
     private readonly ContentService.ContentServiceClient _content = new(connector);
     private readonly HealingService.HealingServiceClient _healing = new(connector);
     private volatile Tuple<Cid, string>? _lastError;
@@ -49,17 +49,39 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
     public void ClearError() => _lastError = null;
 
     /// <summary>Queues a copy. If the queue is full, the next request for its confirmation does so.</summary>
-    public void Enqueue(Cid cid)
-    {
-        if (_queued.TryAdd(cid, true) && !_queue.Writer.TryWrite(cid))
-            _queued.TryRemove(cid, out _);
-    }
+    public void Enqueue(Cid cid) => _ = HashAsync(cid, sharesList: false);
 
     /// <summary>Runs until it is cancelled.</summary>
     public Task RunAsync(CancellationToken cancellationToken) => Parallel.ForEachAsync(
         _queue.Reader.ReadAllAsync(CancellationToken.None),
         new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrent, CancellationToken = cancellationToken },
         VerifyQueuedAsync);
+
+    /// <summary>Queues a copy unless it is queued already, and waits until that check has ended, with or without a result.</summary>
+    internal Task HashAsync(Cid cid, bool sharesList)
+    {
+        var created = new QueuedCheck(sharesList, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        var check = _queued.GetOrAdd(cid, created);
+        if (check == created && !_queue.Writer.TryWrite(cid))
+            EndQueued(cid);
+        return check.Ended.Task;
+    }
+
+    /// <summary>Returns whether the connector finds a copy pinned and whole. Nothing is recorded.</summary>
+    internal async Task<bool> IsWholeAsync(VerifyContentRequest request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var options = new CallOptions(null, DateTime.UtcNow + CallTimeout, cancellationToken);
+            return await _content.VerifyContentAsync(request, options) is { Damage.Length: 0, Unpinned: false };
+        }
+        catch (RpcException error)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            CopyLog.NotVerified(logger, request.Cid.ToCid(), error.Status.Detail);
+            return false;
+        }
+    }
 
     /// <summary>Checks a copy of a scrub queue, and heals it first if it is damaged. After an error it stays in its queue.</summary>
     internal async Task ScrubAsync(Cid cid, CancellationToken cancellationToken)
@@ -72,7 +94,13 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
     {
         if (tracker.View(cid).Pin is { HasCopy: true, IsDamaged: false } pin)
             await CheckAsync(pin, throttled: false, cancellationToken);
-        _queued.TryRemove(cid, out _);
+        EndQueued(cid);
+    }
+
+    private void EndQueued(Cid cid)
+    {
+        if (_queued.TryRemove(cid, out var check))
+            check.Ended.SetResult();
     }
 
     private async Task CheckAsync(TrackedPin pin, bool throttled, CancellationToken cancellationToken)
@@ -86,7 +114,8 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
                 : string.Empty;
             var hash = tracker.BeginHash(pin);
             var startedAt = timeProvider.GetUtcNow();
-            var request = new VerifyContentRequest { Cid = cid, Direct = direct, Throttled = throttled };
+            var sharesList = _queued.TryGetValue(pin.Cid, out var check) && check.SharesList;
+            var request = new VerifyContentRequest { Cid = cid, Direct = direct, Throttled = throttled, SharesList = sharesList };
             Report(pin, hash, startedAt, await _content.VerifyContentAsync(request, options), obstacle);
         }
         catch (RpcException error)
@@ -120,4 +149,6 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
 
         bool Store() => tracker.ReportVerified(hash, new Verification(startedAt, damage), (long)response.Bytes);
     }
+
+    private sealed record QueuedCheck(bool SharesList, TaskCompletionSource Ended);
 }

@@ -99,6 +99,38 @@ public sealed class CopyChecks(IPinIndex index, TrackerOptions settings)
         return true;
     }
 
+    /// <summary>Returns the date of the hash by which an upload may rely on a base or a piece; null if it must be hashed first.</summary>
+    /// <param name="source">The base or the piece.</param>
+    /// <param name="runStart">The reading of the monotonic clock when this peer first heard of the client's run.</param>
+    /// <param name="acceptsEarlier">Whether a hash from before the run counts, unless the copy is due for a check.</param>
+    /// <param name="now">The time of day.</param>
+    public DateTimeOffset? FindSourceHash(Cid source, TimeSpan runStart, bool acceptsEarlier, DateTimeOffset now)
+    {
+        if (!index.TryGet(source, out var pin)
+            || pin is not { HasCopy: true, IsDamaged: false, MaxDepth: not 0, Verification.StartedAt: var date })
+        {
+            return null;
+        }
+
+        var isDue = pin.IsCheckUrgent || IsSelecting || settings.IsInFuture(date, now)
+            || (settings.ScrubInterval > TimeSpan.Zero && now - date >= settings.ScrubInterval);
+        return Life.WasHashedSince(pin, runStart) || (acceptsEarlier && !isDue) ? date : null;
+    }
+
+    /// <summary>
+    /// Notes that the new blocks of an upload are whole. The copy gets the date of the oldest hash that it relies on, so that a series of
+    /// uploads cannot keep an old hash valid forever. It gets no evidence, so a release or a drain still hashes it.
+    /// </summary>
+    /// <returns>False if the copy has changed since the start of the hash, or the life has ended.</returns>
+    public bool VerifiedBeyondSources(HashEvidence hash, DateTimeOffset oldest)
+    {
+        if (!index.TryGet(hash.Cid, out var pin) || !Life.Covers(hash, pin) || pin.IsDamaged)
+            return false;
+        if (pin.Verification is null)
+            index.Replace(pin, pin with { Verification = new(oldest, string.Empty) });
+        return true;
+    }
+
     /// <summary>Whether a pin may have reused blocks from before a restart: it was interrupted, or the index lost its completion.</summary>
     public bool SpansRestart(TrackedPin pin, DateTimeOffset startedAt) =>
         IsBeforeRestart(pin.Created) && startedAt - _restartedAt < settings.RecentPinAge;

@@ -13,6 +13,9 @@ public sealed class StoreLife(IPinIndex index, TrackerOptions options)
     private TimeSpan _monotonic;
     private TimeSpan _lastClockStep;
 
+    /// <summary>The last reading of the monotonic clock.</summary>
+    public TimeSpan Monotonic => _monotonic;
+
     /// <summary>Takes the readings of both clocks. Returns whether the time of day was set back since the last call.</summary>
     public bool SetTime(DateTimeOffset now, TimeSpan monotonic)
     {
@@ -52,6 +55,9 @@ public sealed class StoreLife(IPinIndex index, TrackerOptions options)
     /// <summary>Returns the age of the last hash of a copy; null if this life has none.</summary>
     public TimeSpan? GetHashAge(TrackedPin pin) =>
         index.FindHash(pin.Cid) is { } hash && Covers(hash, pin) ? _monotonic - hash.StartedAt : null;
+
+    /// <summary>Returns whether a hash of a copy was begun in this life, at or after a reading of <see cref="Monotonic"/>.</summary>
+    public bool WasHashedSince(TrackedPin pin, TimeSpan start) => GetHashAge(pin) <= _monotonic - start;
 
     /// <summary>Returns whether an item was hashed in the present store, in any life.</summary>
     public bool WasHashedInStore(TrackedPin pin) => index.FindHash(pin.Cid)?.Life >= index.Store.FirstLife;

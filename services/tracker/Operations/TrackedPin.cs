@@ -81,6 +81,9 @@ public sealed record TrackedPin
     /// <summary>Whether the copy is known to be damaged. The item is then never <see cref="TrackedPinState.Pinned"/>.</summary>
     public bool IsDamaged => Verification is { Damage.Length: > 0 };
 
+    /// <summary>Whether the copy itself has been read, and does not only carry the date of the hash of an upload's base.</summary>
+    public bool WasRead => Verification is { } verification && verification.StartedAt == CheckedAt;
+
     /// <summary>Further encoded fields for statuses and pin requests; opaque here.</summary>
     public ReadOnlyMemory<byte> Details { get; init; }
 

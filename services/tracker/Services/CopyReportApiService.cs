@@ -71,7 +71,7 @@ public sealed class CopyReportApiService(
     /// <summary>A pin of blocks that were already there, as after an upload, reports no bytes. A check of the copy counts them.</summary>
     private void Measure(Cid[] cids)
     {
-        foreach (var row in Find(cids).Where(row => row is { HasCopy: true, Size: 0, Verification: null, IsCheckUrgent: false }))
+        foreach (var row in Find(cids).Where(row => row is { HasCopy: true, Size: 0, WasRead: false, IsCheckUrgent: false }))
             tracker.RequestCheck(row.Cid);
     }
 

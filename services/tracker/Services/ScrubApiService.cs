@@ -8,22 +8,26 @@ using Ipld;
 namespace Cluster.Tracker.Services;
 
 /// <summary>The contract <c>ScrubService</c>.</summary>
-public sealed class ScrubApiService(PinTracker tracker, ConnectorConnection connector, CopyVerifier verifier, TimeProvider timeProvider)
+public sealed class ScrubApiService(
+    PinTracker tracker, ConnectorConnection connector, CopyVerifier verifier, UploadRuns runs, TimeProvider timeProvider)
     : ScrubService.ScrubServiceBase
 {
     /// <inheritdoc/>
-    public override Task<ScrubResponse> Scrub(ScrubRequest request, ServerCallContext context)
+    public override async Task<ScrubResponse> Scrub(ScrubRequest request, ServerCallContext context)
     {
         Cid? cid = request.Cid.IsEmpty ? null : request.Cid.ToCid();
+        var sources = request.Sources?.Run is null ? null : request.Sources;
+        if (cid is null && sources is not null)
+            return runs.HashSources(sources);
         if (request.Start)
             verifier.Healings.OnScrubStarted(cid);
-        var response = cid is null ? ScrubAll(request.Start) : ScrubOne(cid.Value, request.Start);
+        var response = cid is null ? ScrubAll(request.Start) : await ScrubOneAsync(cid.Value, request.Start, sources);
         response.Healed = verifier.Healings.Count(cid);
         if (request.HasHealingsAfter)
             response.Healings.Add(verifier.Healings.ListAfter(request.HealingsAfter));
         if (response.Remaining > 0)
             response.Error = connector.Health is { Up: false } ? "its IPFS daemon is unavailable" : verifier.GetError(cid) ?? string.Empty;
-        return Task.FromResult(response);
+        return response;
     }
 
     private ScrubResponse ScrubAll(bool start)
@@ -37,11 +41,13 @@ public sealed class ScrubApiService(PinTracker tracker, ConnectorConnection conn
         return tracker.GetScrubProgress();
     }
 
-    private ScrubResponse ScrubOne(Cid cid, bool start)
+    private async Task<ScrubResponse> ScrubOneAsync(Cid cid, bool start, RunSources? sources)
     {
         var queuedAt = start ? timeProvider.GetUtcNow().ToUnixTimeMilliseconds() : 0;
-        if (start)
+        if (start && sources is null)
             verifier.CheckNow(cid);
+        var proof = sources is null ? null : runs.GetProof(cid, sources, start);
+        var isProving = proof is { IsCompleted: false };
         if (tracker.View(cid).Pin is not { HasCopy: true } pin)
             return new ScrubResponse { Error = "it has not pinned the CID" };
         return new ScrubResponse
@@ -49,7 +55,8 @@ public sealed class ScrubApiService(PinTracker tracker, ConnectorConnection conn
             QueuedUnixMillis = queuedAt,
             Copies = 1,
             Bytes = (ulong)pin.Size,
-            Remaining = pin.IsCheckUrgent ? 1UL : 0,
+            Proven = proof is not null && !isProving && await proof,
+            Remaining = pin.IsCheckUrgent || isProving ? 1UL : 0,
             RemainingBytes = pin.IsCheckUrgent ? (ulong)pin.Size : 0,
             Damaged = pin.IsDamaged ? 1UL : 0,
             Damage = pin.Verification?.Damage ?? string.Empty,

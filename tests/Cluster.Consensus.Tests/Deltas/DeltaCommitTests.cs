@@ -464,7 +464,8 @@ public sealed class DeltaCommitTests : IAsyncLifetime
 
     private sealed class FakeProver : ICopyProver
     {
-        public Task<CopyProof> CheckAsync(PeerCopy copy, Ipld.Cid root, CopyProof? earlier, CancellationToken cancellationToken) =>
+        public Task<CopyProof> CheckAsync(
+            PeerCopy copy, Ipld.Cid root, Contracts.V1.RunSources? sources, CopyProof? earlier, CancellationToken cancellationToken) =>
             Task.FromResult(new CopyProof(copy.State == CopyState.Good ? ProofStage.Proven : ProofStage.Damaged));
     }
 }

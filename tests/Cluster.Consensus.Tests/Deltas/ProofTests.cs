@@ -89,7 +89,7 @@ public sealed class ProofTests
     private async Task<ProofStage> CheckAsync(CopyState state, int hashedAfterSeconds)
     {
         var copy = new PeerCopy(TestPeer.Self, state) { CheckedAt = Now.AddSeconds(hashedAfterSeconds) };
-        _proof = await new CopyProver(_holder).CheckAsync(copy, TestPeer.Cid(1), _proof, default);
+        _proof = await new CopyProver(_holder).CheckAsync(copy, TestPeer.Cid(1), sources: null, _proof, default);
         return _proof.Stage;
     }
 

@@ -49,9 +49,43 @@ public sealed class DeltaFaultTests(BalancedCluster peers, ReleasedProgramsFixtu
 
         var second = peers.Write("lost", [.. first, 1]);
         var output = await peers.RunAsync(peers.AdminKey, $"{Add} --base {earlier} lost");
-        Assert.Contains("could not complete the content from its base", output);
+        Assert.Matches("is damaged|could not complete the content from its base", output);
 
         Assert.InRange(await peers.CountCopiesAsync(ReadCid(output), second), 2, 3);
+    }
+
+    [NginxFact]
+    public async Task A_piece_that_rots_between_two_runs_is_sent_again()
+    {
+        const string Resume = $"{Add} --resume rotting";
+        var file = peers.Write("rotting", CreateFile(260 * ChunkBytes));
+        await peers.RunWithFaultAsync(peers.AdminKey, Resume, UploadStep.BeforeRoot, KillAsync);
+        await CorruptFirstLeafAsync(file);
+
+        var output = await peers.RunAsync(peers.AdminKey, Resume);
+
+        Assert.InRange(await peers.CountCopiesAsync(ReadCid(output), file), 2, 3);
+    }
+
+    [NginxFact]
+    public async Task Only_a_trusted_base_is_not_hashed_again()
+    {
+        var file = peers.Write("mirror", CreateFile(4 * ChunkBytes));
+        var root = await peers.RunAsync(peers.AdminKey, $"{Add} mirror");
+        await AppendAsync("--trust-base");
+        await CorruptFirstLeafAsync(file);
+
+        Assert.InRange(ReadSent(await AppendAsync("--trust-base")), 1, 1000);
+        Assert.Contains("is damaged", await AppendAsync(""));
+        Assert.InRange(await peers.CountCopiesAsync(root, file), 2, 3);
+
+        async Task<string> AppendAsync(string option)
+        {
+            file = peers.Write("mirror", [.. file, 1]);
+            var output = await peers.RunAsync(peers.AdminKey, $"{Add} --base {root} {option} mirror");
+            root = ReadCid(output);
+            return output;
+        }
     }
 
     [NginxFact]
@@ -174,6 +208,14 @@ public sealed class DeltaFaultTests(BalancedCluster peers, ReleasedProgramsFixtu
             await peers.RunAsync(key, $"pin rm --no-status {ReadCid(output)}");
             await peers.ExpectUsageAsync(name, 0, 0);
         }
+    }
+
+    private async Task CorruptFirstLeafAsync(byte[] file)
+    {
+        var leaf = await Members[0].Ipfs.AddFileAsync(file[..ChunkBytes], "only-hash=true&cid-version=1");
+        var paths = Members.Select(member => member.Ipfs.GetBlockFile(leaf)).Where(File.Exists).ToList();
+        Assert.Equal(2, paths.Count);
+        paths.ForEach(path => File.WriteAllBytes(path, CreateFile(ChunkBytes)));
     }
 
     private async Task<bool> IsCommittedAsync(string name) =>

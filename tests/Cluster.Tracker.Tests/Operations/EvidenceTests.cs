@@ -107,6 +107,40 @@ public sealed class EvidenceTests
         Assert.True(Confirm().Release);
     }
 
+    [Fact]
+    public void An_upload_relies_only_on_a_hash_of_its_own_run_and_life_unless_it_trusts_its_base()
+    {
+        PinAndHash();
+        _peer.Pass(Hour);
+        var runStart = Checks.Life.Monotonic;
+        Assert.Equal((false, true), CountsAsSource(runStart));
+        Hash();
+        Assert.Equal((true, true), CountsAsSource(runStart));
+        Checks.BeginLife("disk");
+        Assert.Equal((false, true), CountsAsSource(runStart));
+        _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, "a block is corrupt"), _peer.Now);
+        Assert.Equal((false, false), CountsAsSource(runStart));
+    }
+
+    [Fact]
+    public void A_delta_inherits_the_age_of_its_base_and_confirms_nothing()
+    {
+        Pin();
+        var runStart = Checks.Life.Monotonic;
+        Assert.Equal((false, false), CountsAsSource(runStart));
+
+        Assert.True(Checks.VerifiedBeyondSources(Checks.Life.BeginHash(Row), _peer.Now - Month + (2 * Hour)));
+        _peer.Pass(Hour);
+        Assert.Equal((false, true), CountsAsSource(runStart));
+        Assert.Equal((false, false, false), Confirm());
+        _peer.Pass(Hour);
+        Assert.Equal((false, false), CountsAsSource(runStart));
+    }
+
+    private (bool ByDefault, bool IfTrusted) CountsAsSource(TimeSpan runStart) => (
+        Checks.FindSourceHash(CidOf(1), runStart, acceptsEarlier: false, _peer.Now) is not null,
+        Checks.FindSourceHash(CidOf(1), runStart, acceptsEarlier: true, _peer.Now) is not null);
+
     private void Pin()
     {
         _peer.Track(1);

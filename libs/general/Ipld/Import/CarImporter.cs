@@ -44,6 +44,8 @@ internal sealed class CarImporter(IBlockSink blocks, IImportOutput output, List<
     {
         switch (cid.Codec)
         {
+            case Multicodec.DagPb when !isRoot && BlockLinks.HasOnlyData(data):
+                return (ulong)data.Length;
             case Multicodec.DagPb:
                 var node = DagPbNode.Decode(data);
                 if (isRoot)

@@ -2,12 +2,15 @@ using Ipld;
 
 namespace Cluster.RestClient;
 
-/// <summary>Collects blocks in a temporary file, from which a request can be sent several times. Not thread-safe.</summary>
+/// <summary>Collects blocks, so that a request can be sent several times. Only many need a temporary file. Not thread-safe.</summary>
 internal sealed class CarSpool : IDisposable
 {
-    private const int BufferBytes = 64 << 10;
+    private const int BufferBytes = 64 << 20;
+    private const int MaxLengthBytes = 10;
 
-    private readonly MemoryStream _buffer = new();
+    // The system provides only those pages of the array that are written.
+    private readonly byte[] _buffer = GC.AllocateUninitializedArray<byte>(BufferBytes);
+    private int _buffered;
     private FileStream? _file;
     private long _length;
 
@@ -21,10 +24,12 @@ internal sealed class CarSpool : IDisposable
     /// <exception cref="FullUploadException">The temporary file cannot be written.</exception>
     public async ValueTask AddAsync(IpldBlock block, CancellationToken cancellationToken)
     {
-        await CarWriter.WriteBlockAsync(_buffer, block.Cid, block.Data, cancellationToken);
-        (Count, Bytes, LastCid) = (Count + 1, Bytes + block.Data.Length, block.Cid);
-        if (_buffer.Length >= BufferBytes)
+        if (_buffered + MaxLengthBytes + block.Cid.Bytes.Length + block.Data.Length > BufferBytes)
             WriteBuffer();
+        using var free = new MemoryStream(_buffer, _buffered, BufferBytes - _buffered);
+        await CarWriter.WriteBlockAsync(free, block.Cid, block.Data, cancellationToken);
+        _buffered += (int)free.Position;
+        (Count, Bytes, LastCid) = (Count + 1, Bytes + block.Data.Length, block.Cid);
     }
 
     /// <summary>Reads the sections of the blocks from an offset, and returns 0 at their end.</summary>
@@ -32,24 +37,16 @@ internal sealed class CarSpool : IDisposable
     {
         if (offset < _length)
             return RandomAccess.Read(_file!.SafeFileHandle, target[..(int)Math.Min(target.Length, _length - offset)], offset);
-        var rest = _buffer.GetBuffer().AsSpan((int)(offset - _length)..(int)_buffer.Length);
+        var rest = _buffer.AsSpan((int)(offset - _length).._buffered);
         var count = Math.Min(rest.Length, target.Length);
         rest[..count].CopyTo(target);
         return count;
     }
 
     /// <summary>Forgets the blocks. The file is used again.</summary>
-    public void Clear()
-    {
-        _buffer.SetLength(0);
-        (_length, Count, Bytes) = (0, 0, 0);
-    }
+    public void Clear() => (_buffered, _length, Count, Bytes) = (0, 0, 0, 0);
 
-    public void Dispose()
-    {
-        _file?.Dispose();
-        _buffer.Dispose();
-    }
+    public void Dispose() => _file?.Dispose();
 
     /// <summary>Creates a private file that disappears even if the process is killed.</summary>
     private static FileStream CreateFile()
@@ -66,7 +63,7 @@ internal sealed class CarSpool : IDisposable
     {
         try
         {
-            RandomAccess.Write((_file ??= CreateFile()).SafeFileHandle, _buffer.GetBuffer().AsSpan(0, (int)_buffer.Length), _length);
+            RandomAccess.Write((_file ??= CreateFile()).SafeFileHandle, _buffer.AsSpan(0, _buffered), _length);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
@@ -74,7 +71,7 @@ internal sealed class CarSpool : IDisposable
             throw new FullUploadException($"{Path.GetTempPath()} is missing, full or read-only. Set {variable} to another place.", error);
         }
 
-        _length += _buffer.Length;
-        _buffer.SetLength(0);
+        _length += _buffered;
+        _buffered = 0;
     }
 }

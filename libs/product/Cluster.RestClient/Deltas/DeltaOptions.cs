@@ -6,8 +6,14 @@ namespace Cluster.RestClient;
 /// <summary>The settings of a <see cref="DeltaUploader"/>.</summary>
 public sealed record DeltaOptions
 {
-    /// <summary>The bytes of new leaves that are sent as one piece.</summary>
-    public const long PieceBytes = 256 << 20;
+    /// <summary>The size of the files.</summary>
+    public long ContentBytes { get; init; }
+
+    /// <summary>
+    /// The bytes of new leaves that are sent as one piece. Small pieces fit into memory and keep the client and the holders busy at the
+    /// same time, but a sender may have only 1,000.
+    /// </summary>
+    public long PieceBytes => Math.Clamp(ContentBytes / 256, 32 << 20, 256 << 20);
 
     /// <summary>The query that an ordinary add of the same content would have.</summary>
     public required GoQuery Parameters { get; init; }
@@ -23,6 +29,9 @@ public sealed record DeltaOptions
 
     /// <summary>The name of the earlier version's pin; empty if there is none.</summary>
     public string BaseName { get; init; } = string.Empty;
+
+    /// <summary>Whether the holders' last hashes of the base and the pieces are accepted, although they precede this run.</summary>
+    public bool TrustsBase { get; init; }
 
     /// <summary>Whether the content goes in pieces even without a base. Otherwise an ordinary add is cheaper.</summary>
     public bool WantsPieces { get; init; }

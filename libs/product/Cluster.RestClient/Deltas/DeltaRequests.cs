@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 using Cluster.Contracts;
@@ -11,9 +10,7 @@ namespace Cluster.RestClient;
 /// <summary>Sends the requests of one delta, and repeats those that break off. It sends one request at a time.</summary>
 internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, TimeProvider timeProvider)
 {
-    /// <summary>Enough for a base and for the pieces of the largest upload.</summary>
-    private const int MaxKnownBlocks = 2 * DeltaFormat.MaxBlocks;
-
+    private readonly string _run = RandomNumberGenerator.GetHexString(32);
     private readonly string _key = CreateKey(options);
 
     /// <summary>The CID of the base that the last list has named; empty if there is none. A damaged base is named without blocks.</summary>
@@ -33,18 +30,28 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
     /// <summary>The bytes of the blocks in the requests that have succeeded.</summary>
     public long SentBytes { get; private set; }
 
-    /// <summary>Returns the fingerprints of the blocks that need not be sent.</summary>
-    public async Task<HashSet<ulong>> ListAsync(CancellationToken cancellationToken)
+    /// <summary>Collects the blocks that need not be sent. This also has their holders begin to hash them.</summary>
+    public async Task ListAsync(KnownBlockSet known, CancellationToken cancellationToken)
     {
         var named = options.Base.IsDefined ? options.Base.ToString() : string.Empty;
         var request = new ListKnownBlocksRequest { Base = named, BaseName = options.BaseName, Upload = _key };
-        try
+        (request.Run, request.TrustBase) = (_run, options.TrustsBase);
+        while (true)
         {
-            return await RepeatAsync(() => ReadListAsync(request, cancellationToken), cancellationToken);
-        }
-        catch (ClusterApiException error) when (error.Cause == ErrorCause.NotPinned)
-        {
-            return await RepeatAsync(() => ReadListAsync(new() { Upload = _key }, cancellationToken), cancellationToken);
+            try
+            {
+                HasListed = await RepeatAsync(() => ReadListAsync(request, known, cancellationToken), cancellationToken);
+                return;
+            }
+            catch (ClusterApiException error) when (error.Cause == ErrorCause.NotPinned && request is not { Base: "", BaseName: "" })
+            {
+                (request.Base, request.BaseName) = (string.Empty, string.Empty);
+            }
+            catch (ClusterApiException error) when (error.Error.Code == 400 && request.Run.Length > 0)
+            {
+                // A peer before 2.3 rejects these fields. It has the whole root hashed at the end.
+                (request.Run, request.TrustBase) = (string.Empty, false);
+            }
         }
     }
 
@@ -72,15 +79,8 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
     }
 
-    private static void AddFingerprints(HashSet<ulong> known, ReadOnlySpan<byte> list)
+    private async Task<bool> ReadListAsync(ListKnownBlocksRequest request, KnownBlockSet known, CancellationToken cancellationToken)
     {
-        for (; list.Length >= DeltaFormat.FingerprintBytes && known.Count < MaxKnownBlocks; list = list[DeltaFormat.FingerprintBytes..])
-            known.Add(BinaryPrimitives.ReadUInt64BigEndian(list));
-    }
-
-    private async Task<HashSet<ulong>> ReadListAsync(ListKnownBlocksRequest request, CancellationToken cancellationToken)
-    {
-        var known = new HashSet<ulong>();
         Base = string.Empty;
         await foreach (var page in client.CallStreamAsync<KnownBlocks>(request, cancellationToken))
         {
@@ -88,17 +88,17 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
                 Base = page.Base;
             else
                 HasPieces = true;
-            AddFingerprints(known, page.Fingerprints.Span);
+            known.Add(page.Fingerprints.Span);
         }
 
-        HasListed = true;
-        return known;
+        return true;
     }
 
     private async Task<IReadOnlyList<PeerId>?> SendAsync(
         string format, MultipartUpload upload, long bytes, CancellationToken cancellationToken)
     {
-        var query = GoQuery.Parse(options.Parameters.ToString()).Set("format", format).Set("base", Base).Set("upload", _key);
+        var query = GoQuery.Parse(options.Parameters.ToString()).Set("format", format).Set("base", Base).Set("upload", _key)
+            .Set("run", _run).Set("trust-base", options.TrustsBase ? "true" : "false");
         var peers = await RepeatAsync(() => client.AddPartAsync(query, upload, cancellationToken), cancellationToken);
         SentBytes += bytes;
         return peers;

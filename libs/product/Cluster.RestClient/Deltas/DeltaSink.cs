@@ -8,8 +8,13 @@ namespace Cluster.RestClient;
 /// Drops the blocks that the cluster has, and sends the new leaves in pieces. One piece is filled while the one before it is sent. The
 /// blocks with links wait for the last request, because they would make a piece incomplete. Not thread-safe.
 /// </summary>
-internal sealed class DeltaSink(HashSet<ulong> known, DeltaRequests requests, Action<long>? progress) : IBlockSink, IAsyncDisposable
+internal sealed class DeltaSink(KnownBlockSet known, Task listing, DeltaRequests requests, DeltaOptions options)
+    : IBlockSink, IAsyncDisposable
 {
+    /// <summary>The bytes of the blocks that are kept because the rest of the list may name them. Beyond that, the import waits.</summary>
+    private const int MaxUndecidedBytes = 64 << 20;
+
+    private readonly Queue<IpldBlock> _undecided = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly HashSet<Cid> _seen = [];
     private readonly CarSpool _nodes = new();
@@ -17,6 +22,7 @@ internal sealed class DeltaSink(HashSet<ulong> known, DeltaRequests requests, Ac
     private CarSpool _piece = new();
     private Task _sending = Task.CompletedTask;
     private long _doneBytes;
+    private long _undecidedBytes;
 
     /// <summary>The bytes of the distinct blocks.</summary>
     public long TotalBytes { get; private set; }
@@ -29,25 +35,25 @@ internal sealed class DeltaSink(HashSet<ulong> known, DeltaRequests requests, Ac
             throw new FullUploadException($"the content has more than {DeltaFormat.MaxBlocks} blocks");
         var isFirst = _seen.Add(block.Cid);
         TotalBytes += isFirst ? block.Data.Length : 0;
-        if (!isFirst || known.Contains(DeltaFormat.GetFingerprint(block.Cid)))
+        if (!isFirst || known.Contains(block.Cid))
         {
             Advance(block.Data.Length);
-            return;
         }
-
-        await (DeltaFormat.FitsInPiece(block) ? _leaves : _nodes).AddAsync(block, cancellationToken);
-        if (_leaves.Bytes < DeltaOptions.PieceBytes && _leaves.Count < DeltaFormat.MaxPieceLeaves)
-            return;
-        await _sending.WaitAsync(cancellationToken);
-        (_piece, _leaves) = (_leaves, _piece);
-        _leaves.Clear();
-        _sending = Task.Run(
-            () => requests.SendPieceAsync(CreateUpload(_piece.LastCid, _piece), _piece.Bytes, _stopping.Token), cancellationToken);
+        else if (!listing.IsCompleted && (_undecidedBytes += block.Data.Length) <= MaxUndecidedBytes)
+        {
+            _undecided.Enqueue(new(block.Cid, block.Data.ToArray(), 0));
+        }
+        else
+        {
+            _undecided.Enqueue(block);
+            await DecideAsync(cancellationToken);
+        }
     }
 
     /// <summary>Sends the remaining blocks with the root, and returns the peers that have received them.</summary>
     public async Task<IReadOnlyList<PeerId>?> FinishAsync(Cid root, CancellationToken cancellationToken)
     {
+        await DecideAsync(cancellationToken);
         await _sending.WaitAsync(cancellationToken);
 
         // A CAR file needs a block, even if the cluster has all of the content.
@@ -67,7 +73,34 @@ internal sealed class DeltaSink(HashSet<ulong> known, DeltaRequests requests, Ac
         _piece.Dispose();
     }
 
-    private void Advance(long bytes) => progress?.Invoke(Interlocked.Add(ref _doneBytes, bytes));
+    /// <summary>Waits for the end of the list, and then drops or sends each kept block.</summary>
+    private async ValueTask DecideAsync(CancellationToken cancellationToken)
+    {
+        await listing;
+        while (_undecided.TryDequeue(out var block))
+        {
+            if (known.Contains(block.Cid))
+                Advance(block.Data.Length);
+            else
+                await SendAsync(block, cancellationToken);
+        }
+    }
+
+    private async ValueTask SendAsync(IpldBlock block, CancellationToken cancellationToken)
+    {
+        if (block.Data.Length > CarReader.MaxSectionSize)
+            throw new FullUploadException("a block is too large for a CAR file");
+        await (DeltaFormat.FitsInPiece(block) ? _leaves : _nodes).AddAsync(block, cancellationToken);
+        if (_leaves.Bytes < options.PieceBytes && _leaves.Count < DeltaFormat.MaxPieceLeaves)
+            return;
+        await _sending.WaitAsync(cancellationToken);
+        (_piece, _leaves) = (_leaves, _piece);
+        _leaves.Clear();
+        _sending = Task.Run(
+            () => requests.SendPieceAsync(CreateUpload(_piece.LastCid, _piece), _piece.Bytes, _stopping.Token), cancellationToken);
+    }
+
+    private void Advance(long bytes) => options.Progress?.Invoke(Interlocked.Add(ref _doneBytes, bytes));
 
     private MultipartUpload CreateUpload(Cid root, params CarSpool[] spools)
     {

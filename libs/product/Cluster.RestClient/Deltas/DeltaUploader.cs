@@ -67,21 +67,43 @@ public sealed class DeltaUploader(ClusterClient client, DeltaOptions options, Ti
         }
     }
 
+    /// <summary>Hashes the files while the list of the known blocks arrives.</summary>
     private async Task<DeltaResult?> SendAsync(CancellationToken cancellationToken)
     {
-        var known = await _requests.ListAsync(cancellationToken);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var known = new KnownBlockSet();
+        var listing = ListAsync(known, ended.Token);
+        try
+        {
+            await await Task.WhenAny(listing, known.FirstAdded);
+            var isUseful = !known.IsEmpty || _requests.HasBase || options.WantsPieces || HasPieces;
+            return isUseful ? await ImportAsync(known, listing, cancellationToken) : null;
+        }
+        finally
+        {
+            // The list is still being read only if the upload has failed already, and the first error counts.
+            await ended.CancelAsync();
+            await listing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task ListAsync(KnownBlockSet known, CancellationToken cancellationToken)
+    {
+        await _requests.ListAsync(known, cancellationToken);
         if (!_requests.HasBase && (options.Base.IsDefined || options.BaseName.Length > 0))
         {
             var named = options.Base.IsDefined ? $"{options.Base}" : $"named \"{options.BaseName}\"";
             await options.NoteAsync($"you have no pin {named} that can be a base, so all of the content counts as new");
         }
 
-        if (known.Count == 0 && _requests.HasBase)
+        if (known.IsEmpty && _requests.HasBase)
             await options.NoteAsync("a copy of the base is damaged, so all of the content counts as new");
-        else if (known.Count == 0 && !options.WantsPieces && !HasPieces)
-            return null;
+    }
+
+    private async Task<DeltaResult> ImportAsync(KnownBlockSet known, Task listing, CancellationToken cancellationToken)
+    {
         var import = new LocalImport(options);
-        await using var sink = new DeltaSink(known, _requests, options.Progress);
+        await using var sink = new DeltaSink(known, listing, _requests, options);
         var root = await import.RunAsync(sink, cancellationToken);
         _totalBytes = sink.TotalBytes;
         var peers = await sink.FinishAsync(root, cancellationToken);

@@ -14,7 +14,7 @@ internal enum ProofStage
     /// <summary>It has found damage, and is asking other peers for the blocks.</summary>
     Healing,
 
-    /// <summary>It has pinned the root recursively, and has hashed every block since the upload was committed.</summary>
+    /// <summary>It has pinned the root recursively, and has hashed every block during the upload.</summary>
     Proven,
 
     /// <summary>It has found damage that it could not heal.</summary>

@@ -15,7 +15,8 @@ internal sealed class CopyProver(IPeerCalls calls) : ICopyProver
     private static readonly long MaxUnixMillis = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
     /// <inheritdoc/>
-    public async Task<CopyProof> CheckAsync(PeerCopy copy, Cid root, CopyProof? earlier, CancellationToken cancellationToken)
+    public async Task<CopyProof> CheckAsync(
+        PeerCopy copy, Cid root, V1.RunSources? sources, CopyProof? earlier, CancellationToken cancellationToken)
     {
         var proof = earlier ?? new(ProofStage.Waiting);
         var isAnswered = proof.IsAnsweredBy(copy);
@@ -24,7 +25,7 @@ internal sealed class CopyProver(IPeerCalls calls) : ICopyProver
 
         // A check ends without a result if the tracker has restarted, or has pinned the root again meanwhile.
         var starts = !isAnswered && (proof.Requested is null || proof.HasEnded || proof.Requested.Since != copy.Since);
-        var request = new V1.ScrubRequest { Cid = root.ToByteString(), Start = starts };
+        var request = new V1.ScrubRequest { Cid = root.ToByteString(), Start = starts, Sources = sources };
         var result = await calls.CallAsync(copy.Peer, ScrubHandler.Method, request, cancellationToken);
         if (result.Value is not { Error.Length: 0 } scrub)
             return proof with { Stage = ProofStage.Failed, Reason = result.Error?.Message ?? result.Value!.Error };
@@ -34,6 +35,8 @@ internal sealed class CopyProver(IPeerCalls calls) : ICopyProver
             return new(ProofStage.Working, Hashing) { Requested = copy, RequestedAt = queuedAt };
         }
 
+        if (scrub.Proven && copy.State == CopyState.Good)
+            return proof with { Stage = ProofStage.Proven };
         return isAnswered && scrub.Damaged > 0
             ? proof with { Stage = scrub.Remaining > 0 ? ProofStage.Healing : ProofStage.Damaged, Reason = scrub.Damage }
             : proof with { Stage = ProofStage.Working, Reason = Hashing, HasEnded = scrub.Remaining == 0 };

@@ -14,6 +14,7 @@ internal sealed class DeltaApiService(
     PinStore state,
     PinOperations operations,
     DeltaPlanner planner,
+    SourceHasher hasher,
     DeltaCommitter committer,
     UploadConfirmer confirmer,
     UploadStore uploads,
@@ -21,8 +22,13 @@ internal sealed class DeltaApiService(
     IPeerCalls calls)
     : V1.DeltaService.DeltaServiceBase
 {
-    public override Task<V1.DeltaPlan> PlanDelta(V1.PlanDeltaRequest request, ServerCallContext context) =>
-        planner.PlanAsync(context.GetScope(), request, context.CancellationToken);
+    public override async Task<V1.DeltaPlan> PlanDelta(V1.PlanDeltaRequest request, ServerCallContext context)
+    {
+        var plan = await planner.PlanAsync(context.GetScope(), request, context.CancellationToken);
+        if (request.Run is { } run)
+            await hasher.StartAsync(run, plan, context.CancellationToken);
+        return plan;
+    }
 
     public override async Task ListHeldBlocks(
         V1.BlockListRequest request, IServerStreamWriter<V1.BlockList> responseStream, ServerCallContext context)

@@ -12,7 +12,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Deltas;
 
 /// <summary>Pins the root of an upload, in one write that also keeps its base until the root has its copies. Thread-safe.</summary>
-internal sealed class DeltaCommitter(PinStore state, PinOperations pins, UploadStore uploads)
+internal sealed class DeltaCommitter(PinStore state, PinOperations pins, UploadStore uploads, SourceHasher hasher)
 {
     /// <summary>Returns the pin of an upload, with the peers that the gateway has chosen.</summary>
     public static Pin ReadPin(V1.Pin pin) => new V1.PinRequest { Cid = pin.Cid, Options = pin.Options, Preset = pin }.ToModel();
@@ -20,11 +20,25 @@ internal sealed class DeltaCommitter(PinStore state, PinOperations pins, UploadS
     /// <exception cref="ClusterException">The base or a piece has gone, or the pin is rejected.</exception>
     public async Task<Pin> CommitAsync(PinScope scope, V1.CommitDeltaRequest request, CancellationToken cancellationToken)
     {
+        var isUpdate = await CanUpdateAsync(scope, request, cancellationToken);
         var upload = ReadUpload(scope, request);
         var write = scope.Owner is { } owner
             ? PlanRequest(owner, upload, UploadStore.GetKey(scope, request.Upload))
-            : await PlanClaimAsync(scope, upload, cancellationToken);
+            : await PlanClaimAsync(scope, upload, isUpdate, cancellationToken);
         return await pins.WriteAsync(scope, write, cancellationToken);
+    }
+
+    /// <summary>
+    /// Returns whether the holders may pin the root with Kubo's <c>pin/update</c>, which does not read the blocks of the base. That is not
+    /// possible for content that counts against a quota, because reading the blocks is what measures it.
+    /// </summary>
+    private async Task<bool> CanUpdateAsync(PinScope scope, V1.CommitDeltaRequest request, CancellationToken cancellationToken)
+    {
+        if (scope.Owner is not null || request.Run is null || request.Base.IsEmpty || request.Base == request.Pin.Cid)
+            return false;
+        var root = ReadPin(request.Pin);
+        return !state.Sites.Current.Sites.Any(site => SitePublisher.IsUpload(site, root.Options))
+            && await hasher.IsBaseSoundAsync(request.Run, request.Base.ToCid(), root.Allocations ?? [], cancellationToken);
     }
 
     private DeltaUpload ReadUpload(PinScope scope, V1.CommitDeltaRequest request)
@@ -76,7 +90,7 @@ internal sealed class DeltaCommitter(PinStore state, PinOperations pins, UploadS
     }
 
     /// <summary>An administrator's unpin overrides all requests, so the pin names its base as an update does. Trackers keep that.</summary>
-    private async Task<PlannedWrite> PlanClaimAsync(PinScope scope, DeltaUpload upload, CancellationToken cancellationToken)
+    private async Task<PlannedWrite> PlanClaimAsync(PinScope scope, DeltaUpload upload, bool isUpdate, CancellationToken cancellationToken)
     {
         // A repeated request must not erase the base that the first one has recorded.
         var earlier = state.Find(upload.Root.Cid) is { } shown ? ClaimRule.GetOwn(shown) : null;
@@ -89,7 +103,7 @@ internal sealed class DeltaCommitter(PinStore state, PinOperations pins, UploadS
         var options = claim.Options with
         {
             PinUpdate = upload.NeedsBase ? upload.Base : claim.Options.PinUpdate,
-            Metadata = RequestedContent.RecordBase(claim.Options.Metadata, parent.Value),
+            Metadata = isUpdate ? claim.Options.Metadata : RequestedContent.RecordBase(claim.Options.Metadata, parent.Value),
         };
         return write with { Operations = [StateOperation.Put(claim with { Options = options })] };
     }

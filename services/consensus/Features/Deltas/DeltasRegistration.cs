@@ -18,6 +18,7 @@ internal static class DeltasRegistration
         services.AddSingleton<PieceClock>();
         services.AddSingleton<UploadStore>();
         services.AddSingleton<ICopyProver, CopyProver>();
+        services.AddSingleton<SourceHasher>();
         services.AddSingleton<UploadConfirmer>();
         services.AddSingleton<IVersionProver, VersionProver>();
         services.AddSingleton<DeltaPlanner>();

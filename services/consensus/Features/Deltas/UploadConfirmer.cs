@@ -16,7 +16,9 @@ internal sealed class UploadConfirmer(
         await consensus.SynchronizeAsync(cancellationToken);
         var root = request.Root.ToCid();
         var rule = new ProofRule(Math.Max(1, request.MinCopies), request.HasAllBlocks, new TrustPolicy(consensus, options).CountsCopiesOf);
-        var error = await new UploadProof(root, rule, census, prover, timeProvider)
+        var pieces = uploads.Find(scope, request.Upload, root).Pieces.Select(static piece => piece.Cid.ToByteString());
+        var hashed = request.Run is null ? null : new V1.RunSources { Run = request.Run, Base = request.Base, Pieces = { pieces } };
+        var error = await new UploadProof(root, rule, census, prover, timeProvider) { Sources = hashed }
             .WaitAsync([.. request.Receivers.Select(IdentifierMapper.ToPeerId)], cancellationToken);
 
         var upload = uploads.Find(scope, request.Upload, root);
@@ -34,6 +36,6 @@ internal sealed class UploadConfirmer(
         var counted = await census.CountAsync(sources, cancellationToken);
         await Task.WhenAll(counted.Values.SelectMany(
             static source => source.Copies.Where(static copy => copy.State == CopyState.Good),
-            (source, copy) => prover.CheckAsync(copy, source.Pin.Cid, earlier: null, cancellationToken)));
+            (source, copy) => prover.CheckAsync(copy, source.Pin.Cid, sources: null, earlier: null, cancellationToken)));
     }
 }

@@ -2,6 +2,7 @@ using Cluster.Consensus.Census;
 using Cluster.Contracts;
 using Ipld;
 using Libp2p;
+using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Deltas;
 
@@ -17,6 +18,9 @@ internal sealed class UploadProof(Cid root, ProofRule rule, ICopyCensus census, 
     private readonly Dictionary<PeerId, int> _firstAttempts = [];
     private Dictionary<PeerId, CopyProof> _proofs = [];
     private PeerId[] _silent = [];
+
+    /// <summary>The base and the pieces that the holders have been hashing during the upload; null if they have not.</summary>
+    public V1.RunSources? Sources { get; init; }
 
     /// <summary>Waits for the required copies, and a little longer for the other receivers.</summary>
     /// <returns>The error for the sender; null if the upload is acknowledged.</returns>
@@ -54,7 +58,7 @@ internal sealed class UploadProof(Cid root, ProofRule rule, ICopyCensus census, 
         List<PeerCopy> copies = [];
         var summary = await census.TakeAsync(new() { Cids = [root], StartsWithHolders = true, Silent = _silent }, Visit, cancellationToken);
         var proofs = await Task.WhenAll(copies.Select(copy => copy.State is CopyState.Good or CopyState.Damaged
-            ? prover.CheckAsync(copy, root, _proofs.GetValueOrDefault(copy.Peer), cancellationToken)
+            ? prover.CheckAsync(copy, root, Sources, _proofs.GetValueOrDefault(copy.Peer), cancellationToken)
             : Task.FromResult(JudgeUnpinned(copy))));
         _proofs = copies.Select(static copy => copy.Peer).Zip(proofs).ToDictionary();
 

@@ -30,7 +30,7 @@ internal sealed class DeltaDagService(ServiceClients peer, AddParameters paramet
     public override async ValueTask FinishAsync(CancellationToken cancellationToken)
     {
         var pin = CreatePin(Roots[0], Parameters.Options, PinType.Data, Model.PinDepth.Recursive, default, Allocations);
-        var request = new CommitDeltaRequest { Upload = Parameters.UploadKey, Pin = pin, Size = ReceivedBytes };
+        var request = new CommitDeltaRequest { Upload = Parameters.UploadKey, Pin = pin, Size = ReceivedBytes, Run = Parameters.Run };
         _completeness.Require(Roots[0]);
         var hasAllBlocks = _completeness.IsWhole(Roots);
         if (Plan.Base == pin.Cid)

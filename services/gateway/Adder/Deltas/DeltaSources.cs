@@ -14,6 +14,8 @@ internal sealed class DeltaSources(ServiceClients peer, ILogger logger)
 {
     private readonly DeltaService.DeltaServiceClient _deltas = new(peer.Consensus);
 
+    public static UploadRun? CreateRun(string id, bool trustsBase) => id.Length > 0 ? new() { Id = id, TrustsBase = trustsBase } : null;
+
     public static RpcException CreateOlderServiceError() =>
         new Status(StatusCode.FailedPrecondition, "a service of this peer runs an older release: only a whole upload is possible")
             .ToException(ErrorCause.FullUploadNeeded);

@@ -32,6 +32,7 @@ internal abstract class PartialDagService(ServiceClients peer, AddParameters par
         if (_destinations is null)
         {
             var request = new PlanDeltaRequest { Base = Parameters.Base.ToByteString(), Upload = Parameters.UploadKey };
+            request.Run = Parameters.Run;
             if (Parameters.Delta == DeltaPart.Root)
                 request.Root = Roots[0].ToByteString();
             Plan = await Sources.PlanAsync(request, cancellationToken);

@@ -16,7 +16,9 @@ internal sealed class KnownBlockWriter(DeltaSources sources)
         ListKnownBlocksRequest request, IServerStreamWriter<KnownBlocks> output, CancellationToken cancellationToken)
     {
         var named = request.Base.Length > 0 ? ApiFields.ParseCid(request.Base, "base") : ByteString.Empty;
-        var plan = await sources.PlanAsync(new() { Base = named, BaseName = request.BaseName, Upload = request.Upload }, cancellationToken);
+        var run = DeltaSources.CreateRun(request.Run, request.TrustBase);
+        var plan = await sources.PlanAsync(
+            new() { Base = named, BaseName = request.BaseName, Upload = request.Upload, Run = run }, cancellationToken);
 
         // A client that names this base has its upload hashed, which matters because the new content may share the damaged block.
         if (!plan.DamagedBase.IsEmpty)

@@ -138,6 +138,22 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
         };
     }
 
+    /// <summary>Like the real connector, it does not see damage in the blocks that the tracker calls sound.</summary>
+    private async Task<VerifyContentResponse> VerifyDeltaAsync(VerifyContentRequest request, CancellationToken cancellationToken)
+    {
+        await Task.Delay(_cluster.Random.Seconds(0.01, 0.1), process.Clock, cancellationToken);
+        var (repo, content) = (OpenRepo(), _cluster.FindContent(request.Cid));
+        var sources = request.SoundPieces.Append(request.SoundBase).Where(cid => !cid.IsEmpty);
+        var bad = content.Blocks.Where(block => !repo.HasWhole(block) && !_machine.IsLying).ToList();
+        if (bad.Except(sources.SelectMany(cid => _cluster.FindContent(cid).Blocks)).Any())
+            return new() { Damage = "a block could not be verified" };
+        _cluster.Count("deltas proven by their sources");
+        repo.LastChecks[content] = true;
+        if (bad.Count > 0)
+            _cluster.Uploads.OnDamageSkipped(_machine, content, bad);
+        return new() { Unpinned = !repo.Pins.Contains(content) };
+    }
+
     private async Task<HealContentResponse> HealAsync(Content content, bool isDirect, CancellationToken cancellationToken)
     {
         var peers = new ClusterScrubService.ClusterScrubServiceClient(process.Channel);
@@ -160,7 +176,9 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
     private sealed class Verifier(SimConnector connector) : ContentService.ContentServiceBase
     {
         public override Task<VerifyContentResponse> VerifyContent(VerifyContentRequest request, ServerCallContext context) =>
-            connector.VerifyAsync(connector._cluster.FindContent(request.Cid), request.Direct, context.CancellationToken);
+            request.SoundBase.IsEmpty && request.SoundPieces.Count == 0
+                ? connector.VerifyAsync(connector._cluster.FindContent(request.Cid), request.Direct, context.CancellationToken)
+                : connector.VerifyDeltaAsync(request, context.CancellationToken);
     }
 
     private sealed class Lister(SimConnector connector) : BlockListService.BlockListServiceBase

@@ -65,7 +65,7 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
     public Task<ILookup<Cid, ByteString>> ListKnownBlocksAsync(AddParameters parameters) => RunAsync(async cancellationToken =>
     {
         var sources = new DeltaSources(_clients, _logger);
-        var request = new PlanDeltaRequest { Base = parameters.Base.ToByteString(), Upload = parameters.UploadKey };
+        var request = new PlanDeltaRequest { Base = parameters.Base.ToByteString(), Upload = parameters.UploadKey, Run = parameters.Run };
         var plan = await sources.PlanAsync(request, cancellationToken);
         var pages = await sources.ListAsync(plan, cancellationToken).ToListAsync(cancellationToken);
         return pages.SelectMany(page => page.Blocks, (page, cid) => (page.Source, cid)).ToLookup(each => each.cid, each => each.Source);

@@ -8,6 +8,7 @@ internal sealed class UploadOracle(SimCluster cluster)
 {
     private readonly Dictionary<Content, Attempt> _attempts = [];
     private readonly HashSet<string?> _acknowledged = [];
+    private readonly List<ClientRun> _runs = [];
 
     /// <summary>Whether all pieces have had the time to expire.</summary>
     public bool HavePiecesExpired { get; set; }
@@ -17,6 +18,22 @@ internal sealed class UploadOracle(SimCluster cluster)
     {
         if (cluster.Oracle.GetLedger(content).Running.Count <= 1 || !_attempts.ContainsKey(content))
             _attempts[content] = new([], [], []);
+    }
+
+    /// <summary>Notes the start of a command that sends a delta. Any hash from now on is proof enough for it.</summary>
+    public ClientRun BeginRun(Content content)
+    {
+        _runs.Add(new(content, []));
+        return _runs[^1];
+    }
+
+    public void EndRun(ClientRun run) => _runs.Remove(run);
+
+    /// <summary>Called when a holder relies on earlier hashes for blocks that are bad by now. Only faults of the run excuse that.</summary>
+    public void OnDamageSkipped(Machine machine, Content content, List<SimBlock> blocks)
+    {
+        if (_runs.Exists(run => run.Content == content && blocks.TrueForAll(block => run.Faults.Contains((machine, block)))))
+            _attempts.GetValueOrDefault(content)?.Excused.Add(machine);
     }
 
     public void OnReceived(Content content, string uploadId) => _attempts.GetValueOrDefault(content)?.UploadIds.Add(uploadId);
@@ -31,6 +48,8 @@ internal sealed class UploadOracle(SimCluster cluster)
     /// <summary>Called before a fault takes one block or all blocks of a machine, which may have just vouched for its copy.</summary>
     public void OnFailing(Machine machine, SimBlock? block = null)
     {
+        foreach (var run in _runs)
+            run.Faults.UnionWith(run.Content.Blocks.Where(each => block is null || each == block).Select(each => (machine, each)));
         foreach (var (content, attempt) in _attempts)
         {
             if ((block is null || content.Blocks.Contains(block)) && machine.Repo.Secures(content))
@@ -111,6 +130,8 @@ internal sealed class UploadOracle(SimCluster cluster)
         .Where(content => cluster.Oracle.GetLedger(content) is { IsUncertain: false } ledger
             && ledger.Standing.Any(wish => wish.Payer == owner) && cluster.Oracle.CountCopies(content) > 0)
         .SelectMany(content => content.Blocks).Distinct().Sum(block => block.Size);
+
+    internal sealed record ClientRun(Content Content, HashSet<(Machine, SimBlock)> Faults);
 
     private sealed record Attempt(HashSet<Machine> Recorded, HashSet<Machine> Excused, List<string> UploadIds);
 }

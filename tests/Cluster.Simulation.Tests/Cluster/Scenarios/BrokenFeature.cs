@@ -251,7 +251,8 @@ internal static class BrokenFeatureRegistration
 
     private sealed class CredulousProver : ICopyProver
     {
-        public Task<CopyProof> CheckAsync(PeerCopy copy, Ipld.Cid root, CopyProof? earlier, CancellationToken cancellationToken) =>
+        public Task<CopyProof> CheckAsync(
+            PeerCopy copy, Ipld.Cid root, Contracts.V1.RunSources? sources, CopyProof? earlier, CancellationToken cancellationToken) =>
             Task.FromResult(new CopyProof(ProofStage.Proven));
     }
 

@@ -87,7 +87,11 @@ internal sealed partial class Users
             Delta = DeltaPart.Root,
             Base = upload.Base?.Root.Cid ?? default,
             UploadKey = $"{content}",
+
+            // An older client names no run.
+            Run = _random.OneIn(4) ? null : new() { Id = $"{_random.NextGuid()}" },
         };
+        var run = cluster.Uploads.BeginRun(content);
         var error = await TryAsync($"{upload.Party} begins a delta", content, () => SendPiecesAsync(upload, parameters, rest));
         error ??= await TryCallAsync("deltas", content, call =>
         {
@@ -96,6 +100,7 @@ internal sealed partial class Users
                 _oracle.GetLedger(earlier).Successors.Add(content);
             return SendRootAsync(call, upload, parameters, rest);
         });
+        cluster.Uploads.EndRun(run);
         return error?.GetCause();
     }
 
