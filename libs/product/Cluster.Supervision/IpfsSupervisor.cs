@@ -92,7 +92,7 @@ internal sealed class IpfsSupervisor(IpfsStartInfo start, TimeProvider timeProvi
             }
             catch (IOException)
             {
-                // The disk of the log is full. Kubo would block if nobody read its further lines.
+                // The disk of the log is full. Kubo would block if its further lines were not read.
             }
         }
 

@@ -24,7 +24,7 @@ public sealed class DamageWalker(IBlockRepository repository, Cid root, bool dir
     private readonly Stack<Cid> _queued = new([root]);
     private readonly HashSet<Cid> _seen = [];
 
-    // These are never forgotten, because the entries of a log link to several earlier ones, and each link would start the walk anew.
+    // These are never forgotten, because the entries of a log link to several earlier ones, and each link would start the walk again.
     private readonly HashSet<Cid> _followed = [];
 
     /// <summary>Returns the next damaged block, without following its links; null at the end.</summary>

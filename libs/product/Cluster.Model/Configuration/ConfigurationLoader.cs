@@ -190,7 +190,7 @@ public static class ConfigurationLoader
             Present = components.Keys.Select(key => $"{key.Item1}.{key.Item2}").Where(known.Contains).ToHashSet(StringComparer.Ordinal),
         };
 
-        // Whoever publishes the source could turn the retention off again, so it would protect nothing.
+        // The publisher of the source could turn the retention off again, so it would protect nothing.
         if (source is not null && configuration.Replicas.MinRetention != GoDuration.Zero)
         {
             const string Warning = "replicas.min_retention is ignored in a downloaded configuration; set CLUSTER_REPLICAS_MINRETENTION";
