@@ -78,7 +78,7 @@ internal sealed class KuboResponse(
         try
         {
             using var car = await GuardAsync(CarReader.OpenAsync(stream, acceptVersion2: false, limit.Token).AsTask());
-            while (await GuardAsync((hashes ? car.ReadBlockAsync(limit.Token) : car.ReadUnverifiedBlockAsync(limit.Token)).AsTask())
+            while (await GuardAsync(hashes ? car.ReadBlockAsync(limit.Token).AsTask() : car.ReadUnverifiedBlockAsync(limit.Token).AsTask())
                 is var (cid, data))
             {
                 exchange.Received += data.Length;
