@@ -18,6 +18,7 @@ const add = (port, ...options) =>
     ...`--host http://127.0.0.1:${port} add -Q --cid-version 1 --rmin 2 --rmax 2`.split(' '),
     ...options,
   ]);
+const addSite = (port, ...options) => add(port, '-r', '--name', 'site', ...options, `${work}/site`);
 const rsync = (port) => run('rsync', ['-r', '--checksum', `${work}/site/`, `rsync://127.0.0.1:${port}/copy/`]);
 
 /** Passes connections to a port at a limited rate, and counts the bytes of both directions. */
@@ -65,7 +66,6 @@ async function measureChange(target, bitsPerSecond, rounds, command) {
 }
 
 async function compareChange(bitsPerSecond, rounds) {
-  const addSite = (port, ...options) => add(port, '-r', '--name', 'site', ...options, `${work}/site`);
   const full = await measureChange(PEER, bitsPerSecond, rounds, (port) => addSite(port, '--full'));
   const delta = await measureChange(PEER, bitsPerSecond, ROUNDS, (port) => addSite(port, '--base', 'site'));
   const synced = await measureChange(RSYNC, bitsPerSecond, ROUNDS, rsync);
@@ -81,6 +81,8 @@ async function measureSite() {
   await add(PEER, '-r', `${work}/site`);
   await rsync(RSYNC);
   (await compareChange(0, ROUNDS))(`One line in ${files} files`, 'seconds', 's', [0.6, 20]);
+  const trusted = await measureChange(PEER, 0, ROUNDS, (port) => addSite(port, '--base', 'site', '--trust-base'));
+  report('The same with --trust-base', 's', trusted.seconds);
   const slow = await compareChange(20e6, 1);
   slow('The same at 20 Mbit/s', 'seconds', 's', [0.1, 10]);
   slow('The same, bytes both ways', 'kilobytes', 'kB', [0.01, 1.2]);

@@ -14,6 +14,10 @@ const options = ['--no-sandbox', '--disable-gpu', '--no-proxy-server', '--host-r
 const browser = spawn('chromium-headless-shell', [...options, '--remote-debugging-pipe', `--user-data-dir=${profile}`], {
   stdio: ['ignore', 'ignore', 'ignore', 'pipe', 'pipe'],
 });
+function fail(code, signal) {
+  throw new Error(`Chromium ended early, with ${signal ?? code}`);
+}
+browser.on('exit', fail);
 
 // On these pipes, each message of the DevTools protocol ends with a null byte.
 const messages = new EventEmitter();
@@ -47,4 +51,4 @@ async function measure() {
 // The first page also pays for the start of the browser.
 await measure();
 console.log(await measure());
-await call('Browser.close');
+browser.off('exit', fail).stdio[3].end();
