@@ -15,8 +15,9 @@ internal static class HandshakeBenchmark
         HostOptions Make() => new() { Key = PrivateKey.GenerateEd25519(), Secret = network, Security = SecurityProtocols.Noise };
         HostOptions here = Make(), there = Make();
         ConnectionUpgrader dialler = new(here), answerer = new(there);
+        // A transport dials from the port on which it listens, so a single one would connect a socket to itself.
         var transport = new TcpTransport();
-        await using var listener = await transport.ListenAsync(Multiaddr.Parse("/ip4/127.0.0.1/tcp/0"), default);
+        await using var listener = await new TcpTransport().ListenAsync(Multiaddr.Parse("/ip4/127.0.0.1/tcp/0"), default);
         using var stop = new CancellationTokenSource();
         var accepting = Task.Run(async () =>
         {
