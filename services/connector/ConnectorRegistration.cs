@@ -80,6 +80,7 @@ internal static class ConnectorRegistration
                     && service.Context.Options.Variable(ServiceOptions.RepoGcClosedVariable) != "1",
             },
             Healer = parts.GetRequiredService<UploadHealer>(),
+            Damage = parts.GetRequiredService<KnownDamage>(),
         });
     }
 

@@ -22,7 +22,12 @@ internal static class HealingRegistration
         service.Services.AddSingleton<IHealingJournal>(_ => new HealingJournal(Path.Combine(service.Context.Folder, "healing"), logger));
         service.Services.AddSingleton<PinSuspender>();
         service.Services.AddSingleton<ContentVerifier>();
-        service.Services.AddSingleton<Reading.SharedWalks>();
+        service.Services.AddSingleton<SharedWalks>();
+        service.Services.AddSingleton(parts => new KnownDamage(
+            new(service.Context.Channels.For(ServiceName.Tracker)),
+            parts.GetRequiredService<TimeProvider>(),
+            logger,
+            parts.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping));
         service.Services.AddSingleton(parts => new ScrubThrottle(rate, parts.GetRequiredService<TimeProvider>()));
         service.Services.AddSingleton(parts =>
         {

@@ -47,7 +47,7 @@ internal sealed class ConnectorFixture : IAsyncDisposable
 
     public static async Task<ConnectorFixture> StartAsync(
         KuboEndpoint address, int triggerInterval = 0, TimeSpan? resolveTimeout = null, PinKeeper? pins = null, KuboClient? kubo = null,
-        bool heals = false)
+        bool heals = false, KnownDamage? damage = null)
     {
         var stopping = new CancellationTokenSource();
         var meter = new Meter("connector tests");
@@ -62,6 +62,7 @@ internal sealed class ConnectorFixture : IAsyncDisposable
         {
             ResolveTimeout = resolveTimeout ?? TimeSpan.FromSeconds(50),
             Healer = heals ? CreateHealer(kubo, new(kubo, uploads, parts.Deleter, TimeProvider.System), journal, meter) : null,
+            Damage = damage,
         };
         var server = await GrpcTestServer.StartAsync(service);
         return new ConnectorFixture(kubo, observer, health, server, stopping, meter) { JournalFolder = journal, Pins = pins };

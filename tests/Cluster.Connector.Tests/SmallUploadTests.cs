@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
+using Cluster.Connector.Healing;
 using Cluster.Connector.Uploads;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
@@ -21,6 +22,8 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
 {
     private readonly FakeTimeProvider _timeProvider = new();
     private readonly RecordingObserver _requests = new();
+    private readonly DamageCounter _tracker = new();
+    private KnownDamage _damage = null!;
     private KuboClient _kubo = null!;
     private ConnectorFixture _connector = null!;
 
@@ -28,23 +31,53 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
     {
         var address = KuboEndpoint.Parse(ipfs.Daemon.ApiMultiaddress);
         _kubo = new KuboClient(new KuboOptions { Address = address }, _requests, _timeProvider);
-        _connector = await ConnectorFixture.StartAsync(address, kubo: _kubo);
+        _damage = new(_tracker, _timeProvider, NullLogger.Instance, CancellationToken.None);
+        _connector = await ConnectorFixture.StartAsync(address, kubo: _kubo, damage: _damage);
     }
 
     public async Task DisposeAsync() => await _connector.DisposeAsync();
 
     [KuboFact]
-    public async Task An_upload_costs_three_lookups_and_one_import_until_the_tracker_has_its_pin()
+    public async Task New_content_costs_one_lookup_and_one_import_until_the_tracker_has_its_pin()
     {
         var blocks = await CreateFileAsync();
         await _connector.Client.StoreUploadAsync(CreateUpload(blocks));
         Assert.Single(UploadJournalTests.ReadStored(_connector.JournalFolder));
         var size = await TrackAsync(blocks[^1].Cid);
 
-        Assert.Equal(["dag/import", "pin/ls", "pin/ls", "refs"], _requests.Commands.Order(StringComparer.Ordinal));
+        Assert.Equal(["dag/import", "refs"], _requests.Commands.Order(StringComparer.Ordinal));
         Assert.Empty(UploadJournalTests.ReadStored(_connector.JournalFolder));
         Assert.True(await _kubo.IsPinnedAsync(blocks[^1].Cid));
         Assert.Equal(await _kubo.GetStatedSizeAsync(blocks[^1].Cid, missingOnly: false), size);
+    }
+
+    [KuboTheory]
+    [InlineData("a block is stored")]
+    [InlineData("the tracker lists damage")]
+    [InlineData("the tracker is down")]
+    [InlineData("the tracker is slow")]
+    [InlineData("damage has just been found")]
+    public async Task An_upload_looks_for_a_pin_of_its_root_if(string situation)
+    {
+        var blocks = await CreateFileAsync();
+        _tracker.Response = situation switch
+        {
+            "the tracker lists damage" => Task.FromResult(new ScrubResponse { Damaged = 1 }),
+            "the tracker is down" => Task.FromException<ScrubResponse>(new RpcException(new Status(StatusCode.Unavailable, "down"))),
+            "the tracker is slow" => new TaskCompletionSource<ScrubResponse>().Task,
+            _ => _tracker.Response,
+        };
+        if (situation == "a block is stored")
+            await _kubo.PutBlockAsync(blocks[0], default);
+        if (situation == "damage has just been found")
+            _damage.OnFound();
+
+        await _connector.Client.StoreUploadAsync(CreateUpload(blocks));
+        Assert.Contains("pin/ls", _requests.Commands);
+
+        _tracker.Response = Task.FromResult(new ScrubResponse());
+        _timeProvider.Advance(KnownDamage.AnswerTtl);
+        Assert.True(_damage.IsAbsent());
     }
 
     [KuboTheory]
@@ -283,6 +316,14 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
             Methods.Add("KeepUpload");
             return next.KeepUpload(options);
         }
+    }
+
+    private sealed class DamageCounter : ScrubService.ScrubServiceClient
+    {
+        public Task<ScrubResponse> Response { get; set; } = Task.FromResult(new ScrubResponse());
+
+        public override AsyncUnaryCall<ScrubResponse> ScrubAsync(ScrubRequest request, CallOptions options) =>
+            new(Response, Task.FromResult(Metadata.Empty), static () => Status.DefaultSuccess, static () => [], static () => { });
     }
 
     private sealed class RejectingConnector(StatusCode code) : Contracts.V1.Connector.ConnectorBase

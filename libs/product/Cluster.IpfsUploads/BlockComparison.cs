@@ -35,6 +35,9 @@ public sealed class BlockComparison(KuboClient client, TimeProvider timeProvider
     /// <summary>Whether the upload needs a second import after its healing.</summary>
     public bool HasSpares => _spares.Count > 0;
 
+    /// <summary>Whether the IPFS daemon has reported every block so far as missing.</summary>
+    public bool AreAllMissing { get; private set; } = true;
+
     /// <summary>Returns a CID of the same bytes under another hash function.</summary>
     public static Cid GetAlias(KuboBlock block, ulong codec)
     {
@@ -83,6 +86,7 @@ public sealed class BlockComparison(KuboClient client, TimeProvider timeProvider
         _isUnsupported |= client.LacksImport;
         var missing = await FindMissingAsync(batch, cancellationToken);
         _hasMissingBlocks |= missing.Count > 0;
+        AreAllMissing &= batch.All(block => missing.Contains(block.Cid));
         foreach (var block in batch.DistinctBy(static block => block.Cid))
         {
             if (!_isUnsupported && !missing.Contains(block.Cid))

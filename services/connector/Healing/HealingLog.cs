@@ -19,4 +19,7 @@ internal static partial class HealingLog
 
     [LoggerMessage(2614, LogLevel.Information, "an upload has made the copy of {Cid} whole, but its check was not started: {Reason}")]
     public static partial void CheckNotStarted(ILogger logger, Cid cid, string reason);
+
+    [LoggerMessage(3114, LogLevel.Debug, "could not ask the tracker for damaged copies: {Reason}")]
+    public static partial void DamageUnknown(ILogger logger, string reason);
 }

@@ -40,6 +40,9 @@ public sealed class ConnectorService(
     /// <summary>Heals the damaged copies that uploads meet; null without healing.</summary>
     public UploadHealer? Healer { get; init; }
 
+    /// <summary>Without it, every upload looks for existing pins of its roots.</summary>
+    public KnownDamage? Damage { get; init; }
+
     /// <inheritdoc/>
     public override Task<IpfsId> Id(ConnectorIdRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
         ConnectorMapper.Id(await health.IdAsync(TimeSpan.FromMilliseconds(request.MaxAgeMs), cancelled)));
@@ -418,9 +421,11 @@ public sealed class ConnectorService(
         {
             // Even content without a pin may be stored, because the blocks of a removed pin stay until a garbage collection.
             var comparison = new BlockComparison(client, TimeProvider.System) { Lookups = _lookups };
-            var claiming = ClaimAsync(session, small.Claim, isPaced: false, cancellationToken);
-            await Task.WhenAll(claiming, comparison.AddAsync(small.Blocks, cancellationToken));
-            var import = small.CreateImport(await claiming);
+            await comparison.AddAsync(small.Blocks, cancellationToken);
+
+            // A pin of content that has no stored block keeps nothing. It matters only if the tracker has to hear of its healing.
+            session.SkipsPinLookups = small.IsWhole && comparison.AreAllMissing && Damage?.IsAbsent() == true;
+            var import = small.CreateImport(await ClaimAsync(session, small.Claim, isPaced: false, cancellationToken));
             if (comparison.HasSpares)
                 throw new RpcException(new Status(StatusCode.Aborted, "a stored block of this upload is corrupt: stream it"));
             if (small.CanShareImport)

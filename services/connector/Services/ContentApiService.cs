@@ -8,12 +8,19 @@ using KuboRpc;
 namespace Cluster.Connector.Services;
 
 /// <summary>The contract <c>ContentService</c>.</summary>
-public sealed class ContentApiService(ContentVerifier verifier, KuboClient kubo, SharedWalks walks, IHostApplicationLifetime application)
+public sealed class ContentApiService(
+    ContentVerifier verifier, KuboClient kubo, SharedWalks walks, KnownDamage damage, IHostApplicationLifetime application)
     : ContentService.ContentServiceBase
 {
     /// <inheritdoc/>
     public override Task<VerifyContentResponse> VerifyContent(VerifyContentRequest request, ServerCallContext context) =>
-        GrpcErrors.MapAsync(context, application, ended => VerifyAsync(request, ended));
+        GrpcErrors.MapAsync(context, application, async ended =>
+        {
+            var response = await VerifyAsync(request, ended);
+            if (response.Damage.Length > 0)
+                damage.OnFound();
+            return response;
+        });
 
     private Task<VerifyContentResponse> VerifyAsync(VerifyContentRequest request, CancellationToken cancellationToken)
     {

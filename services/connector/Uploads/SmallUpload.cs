@@ -34,6 +34,9 @@ internal sealed class SmallUpload
     /// </summary>
     public bool CanShareImport { get; }
 
+    /// <summary>Whether the upload is known to have every block of its roots.</summary>
+    public bool IsWhole => CanShareImport && Claim.End.Pinning == UploadPinning.Roots;
+
     /// <summary>The blocks.</summary>
     public IReadOnlyList<KuboBlock> Blocks => _blocks;
 

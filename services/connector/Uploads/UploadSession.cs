@@ -37,6 +37,9 @@ internal sealed class UploadSession(
     /// <summary>Returns whether healing has removed the pin of a CID for a while.</summary>
     public Func<Cid, bool> IsSuspended { get; init; } = static _ => false;
 
+    /// <summary>Whether the roots count as unpinned without asking the IPFS daemon.</summary>
+    public bool SkipsPinLookups { get; set; }
+
     /// <summary>The sender's name of the upload; empty before its last claim.</summary>
     public ByteString UploadId { get; private set; } = ByteString.Empty;
 
@@ -130,7 +133,7 @@ internal sealed class UploadSession(
             TryRecord(entry with { Pin = earlierAnchor });
 
         // Candidates are only guesses at the root, and there may be thousands, so their pins are not looked up.
-        var existing = end.Pinning == UploadPinning.Candidates ? default : await FindPinsAsync(root, cancellationToken);
+        var existing = end.Pinning == UploadPinning.Candidates || SkipsPinLookups ? default : await FindPinsAsync(root, cancellationToken);
         if (existing.RecursiveName is not null || IsSuspended(root))
             _knownRoots.Enqueue(root);
 
