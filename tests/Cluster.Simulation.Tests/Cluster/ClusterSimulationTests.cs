@@ -58,7 +58,7 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.RestoresPins, "check 7")]
     [InlineData(BrokenFeature.OmitsBasedOn, "check")]
     [InlineData(BrokenFeature.GivesUpAlone, "check 15")]
-    [InlineData(BrokenFeature.ShardsIgnoreRoots, "check 10")]
+    [InlineData(BrokenFeature.ShardsIgnoreRoots, "check 22")]
     [InlineData(BrokenFeature.EndsGraceInVain, "check 13")]
     [InlineData(BrokenFeature.UploadsGetNoRoom, "check 14")]
     [InlineData(BrokenFeature.UploadsKeepOldHolders, "check 16")]
