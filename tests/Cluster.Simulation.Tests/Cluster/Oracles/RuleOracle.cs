@@ -32,6 +32,13 @@ internal sealed class RuleOracle(SimCluster cluster)
             ? Wish.ToCopies(pin.Options.Replication.Minimum)
             : wanted;
 
+    /// <summary>A new request has the factors of the one that it replaces, which a rule may have given to that.</summary>
+    public void OnReplacing(Content old, Content successor)
+    {
+        if (HasHadRule(old))
+            _ruled.Add(successor);
+    }
+
     public Task ChangeTagsAsync()
     {
         var machine = cluster.Choices.Pick([.. _tags.Keys]);

@@ -125,6 +125,7 @@ internal sealed partial class Users(SimCluster cluster)
         cluster.Note("replacements begun", call.Text, old.Content);
         PublishIfUnused(call.Content);
         removal.Ledger.Successors.Add(call.Content);
+        cluster.Rules.OnReplacing(old.Content, call.Content);
         var replacement = new ReplacePinningRequest { RequestId = old.Id, NewRequestId = request.Id };
         replacement.Pin = new() { Cid = call.Content.Cid };
         var client = new PinningService.PinningServiceClient(call.Peer.Channel);
