@@ -27,6 +27,9 @@ public sealed partial class PinTracker : IDisposable
 {
     private const int RowsPerInput = 256;
 
+    /// <summary>Retries and graces are due at a time of day, and a timer that is running does not notice when the clock is set.</summary>
+    private const int MaxTimerMilliseconds = 10_000;
+
     /// <summary>Interval of attempts to write to a full disk.</summary>
     private static readonly TimeSpan DiskFullRetryDelay = TimeSpan.FromSeconds(1);
 
@@ -380,7 +383,7 @@ public sealed partial class PinTracker : IDisposable
         }
 
         var wait = at - _time.GetUtcNow();
-        // A millisecond at least, for a clock that is read in coarser steps than the timer runs; a day at most, for timers have a limit.
-        _timer.Change(TimeSpan.FromMilliseconds(Math.Clamp(wait.TotalMilliseconds + 1, 1, 86_400_000)), Timeout.InfiniteTimeSpan);
+        // A millisecond at least, for a clock that is read in coarser steps than the timer runs.
+        _timer.Change(TimeSpan.FromMilliseconds(Math.Clamp(wait.TotalMilliseconds + 1, 1, MaxTimerMilliseconds)), Timeout.InfiniteTimeSpan);
     }
 }

@@ -28,6 +28,7 @@ public sealed class RecoveryScheduler
     private readonly PinReconciler _comparison;
     private readonly StateWatcher _watcher;
     private readonly TimeProvider _time;
+    private readonly long _started;
     private readonly ILogger _logger;
     private readonly Signal _signal = new();
     private readonly Lock _lock = new();
@@ -49,14 +50,18 @@ public sealed class RecoveryScheduler
         _comparison = comparison;
         _watcher = watcher;
         _time = time;
+        _started = time.GetTimestamp();
         _logger = logger;
-        _recoverAt = time.GetUtcNow();
+        _recoverAt = Now;
         _isNewPeer = tracker.Total == 0;
         link.IpfsAvailable += OnDaemonUp;
-        watcher.ReconciliationRequested += () => Wake(() => _recoverAt = _time.GetUtcNow());
+        watcher.ReconciliationRequested += () => Wake(() => _recoverAt = Now);
         watcher.Handled += CheckBacklog;
         word.ReconciliationRequested += () => Wake(() => _listingWants = true);
     }
+
+    /// <summary>A monotonic time, so that setting the clock back delays no comparison.</summary>
+    private DateTimeOffset Now => DateTimeOffset.UnixEpoch + _time.GetElapsedTime(_started);
 
     public async Task RunAsync(CancellationToken cancellation)
     {
@@ -80,7 +85,7 @@ public sealed class RecoveryScheduler
                     if (recover)
                         ScheduleRecovery(retry);
                     if (backlog)
-                        Change(() => (_burstSince, _backlogAt) = (_time.GetUtcNow(), _time.GetUtcNow() + retry));
+                        Change(() => (_burstSince, _backlogAt) = (Now, Now + retry));
                     retry = retry * 2 < MaxRetryDelay ? retry * 2 : MaxRetryDelay;
                 }
             }
@@ -93,7 +98,7 @@ public sealed class RecoveryScheduler
     private void OnDaemonUp() => Wake(() =>
     {
         // At the start everything is compared anyway.
-        var at = _time.GetUtcNow() + _tracker.Settings.UnavailableRetryDelay;
+        var at = Now + _tracker.Settings.UnavailableRetryDelay;
         if (_everUp && at < _recoverAt)
             _recoverAt = at;
         _everUp = true;
@@ -104,7 +109,7 @@ public sealed class RecoveryScheduler
     {
         lock (_lock)
         {
-            var now = _time.GetUtcNow();
+            var now = Now;
             if (_isNewPeer && _recoverAt <= now)
                 _recoverAt = now + NewPeerDelay;
             _isNewPeer = false;
@@ -127,7 +132,7 @@ public sealed class RecoveryScheduler
         var waiting = PinsWaiting;
         lock (_lock)
         {
-            var now = _time.GetUtcNow();
+            var now = Now;
             if (_burstSince is { } since)
             {
                 // Later than planned: the waiting task checks again then.
@@ -157,7 +162,7 @@ public sealed class RecoveryScheduler
     /// <summary>Schedules the next recovery, or keeps an earlier one that was requested meanwhile.</summary>
     private void ScheduleRecovery(TimeSpan wait) => Change(() =>
     {
-        var at = _time.GetUtcNow() + wait;
+        var at = Now + wait;
         _recoverAt = at < _recoverAt ? at : _recoverAt;
     });
 
@@ -165,7 +170,7 @@ public sealed class RecoveryScheduler
     {
         var waiting = PinsWaiting;
         var result = await _comparison.RunAsync(recover, waiting: recover || backlog, null, cancellation);
-        Change(() => _comparedAt = _time.GetUtcNow());
+        Change(() => _comparedAt = Now);
         if (result is not { } found)
             return;
         TrackerLog.Compared(_logger, found.Compared, found.DaemonPins, found.Lost, found.Found);
@@ -184,7 +189,7 @@ public sealed class RecoveryScheduler
             var next = _recoverAt;
             if (_burstSince is not null && _backlogAt < next)
                 next = _backlogAt;
-            wait = next - _time.GetUtcNow();
+            wait = next - Now;
         }
 
         if (wait <= TimeSpan.Zero)

@@ -9,4 +9,5 @@ public enum Script
     BackupHasBaseOfUpload,
     LoweringDropsLyingFollower,
     FollowerLosesAllBlocks,
+    ClockIsBrieflyBehind,
 }

@@ -68,6 +68,7 @@ internal sealed class ScriptedScenario(SimCluster cluster)
             Script.BackupHasBaseOfUpload => RestoreBaseAsync(),
             Script.LoweringDropsLyingFollower => LowerBesideLiarAsync(),
             Script.FollowerLosesAllBlocks => LoseAllBlocksAsync(),
+            Script.ClockIsBrieflyBehind => RetryAfterWrongClockAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         });
     }
@@ -159,6 +160,23 @@ internal sealed class ScriptedScenario(SimCluster cluster)
 
         var counted = await Peer.Get<ICopyCensus>().CountAsync(cluster.Contents.Select(content => content.Root.Cid), default);
         Assert.All(counted.Values, pin => Assert.Equal(V1.CopyState.Damaged, pin.Copies.Single().State));
+    }
+
+    /// <summary>The retry of a pin falls due while the clock is behind. It must not go on waiting when the clock is right again.</summary>
+    private async Task RetryAfterWrongClockAsync()
+    {
+        var holder = cluster.Machines[1];
+        Subject.IsPublished = true;
+        holder.SetIpfs(false);
+        await PutAsync(CreatePin(Subject, holder));
+        await PassAsync(70);
+        holder.SetIpfs(true);
+        await PassAsync(1);
+        holder.ClockError = TimeSpan.FromHours(-3);
+        await PassAsync(20);
+        holder.ClockError = TimeSpan.Zero;
+
+        await UntilAsync(() => holder.Repo.Keeps(Subject));
     }
 
     private async Task StoreOnFollowerAsync(IReadOnlyList<Content> contents)
