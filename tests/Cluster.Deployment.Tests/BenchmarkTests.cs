@@ -1,4 +1,3 @@
-using Cluster.Testing.LocalIpfs;
 using Xunit.Abstractions;
 
 namespace Cluster.Deployment.Tests;

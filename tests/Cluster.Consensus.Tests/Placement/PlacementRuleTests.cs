@@ -1,4 +1,3 @@
-using Cluster.Consensus.Allocation;
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Placement;
