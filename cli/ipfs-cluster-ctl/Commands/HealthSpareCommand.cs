@@ -45,7 +45,7 @@ internal static class HealthSpareCommand
         else
             text.Append(listsCids ? FormatCids(groups) : FormatCounts(groups, now));
         foreach (var peer in unknown)
-            text.Append(GetName(peer)).Append(" is not counted: ").Append(TerminalText.Escape(peer.Error)).Append('\n');
+            text.Append(GetName(peer)).Append(TerminalText.Escape($" is not counted: {PeerErrors.Describe(peer.Error)}")).Append('\n');
         return text.ToString();
     }
 

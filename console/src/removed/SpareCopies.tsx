@@ -35,7 +35,7 @@ export function SpareCopies() {
       </Loaded>
       {unknown.map(({ id, name, error }) => (
         <p key={id} class="toolbar muted">
-          <UserText>{text.restore.spareUnknown(name, error)}</UserText>
+          <UserText>{text.restore.spareUnknown(name, error.replaceAll('\n', ' '))}</UserText>
         </p>
       ))}
     </Card>
