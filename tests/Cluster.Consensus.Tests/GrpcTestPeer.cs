@@ -62,6 +62,7 @@ internal sealed class GrpcTestPeer : IAsyncDisposable
             // A later registration replaces an earlier one.
             parts.AddSingleton(peer.Settings).AddSingleton(peer.Consensus).AddSingleton(peer.SelfPeer).AddSingleton(peer.Metrics);
             parts.AddSingleton<IPinTracker>(peer.Tracker).AddSingleton<IIpfsConnector>(peer.Daemon).AddSingleton(peer.Remote);
+            parts.AddSingleton(peer.Create<Consensus.Replication.PinsetCatchUp>());
             parts.AddSingleton<IErrorTranslator>(peer.Create<ErrorTranslator>());
             parts.AddSingleton(p =>
                 peer.Create<ClusterService>(p.GetRequiredService<PeeringManager>(), p.GetRequiredService<IHostApplicationLifetime>()));

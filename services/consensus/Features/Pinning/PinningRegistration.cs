@@ -95,6 +95,7 @@ internal static class PinningRegistration
         services.AddGrpcService<RoundApiService>();
         services.AddSingleton<ExpiryDiagnosis>();
         services.AddSingleton<Metrics.PeerMemory>();
+        services.AddSingleton<PinsetCatchUp>();
         services.AddWorker<KnownMembersWorker>();
         services.AddWorker<ClockJumpWorker>();
         services.AddWorker<RequestExpirer>();

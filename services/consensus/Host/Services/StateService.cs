@@ -18,34 +18,18 @@ namespace Cluster.Consensus.Services;
 [BindServiceMethod(typeof(StateBinding), nameof(StateBinding.BindService))]
 public class StateService(
     IConsensus consensus, ClusterOptions settings, LocalPeer localPeer, IHostApplicationLifetime lifetime, TimeProvider timeProvider,
-    ILoggerFactory loggers)
+    PinsetCatchUp catchUp, ILoggerFactory loggers)
     : V1.State.StateBase
 {
     private const int MaxLookups = 10_000;
 
-    private static readonly TimeSpan FetchPollInterval = TimeSpan.FromMilliseconds(50);
-
     private readonly ILogger _logger = loggers.CreateLogger("dsstate");
     private readonly PinStore _state = consensus.State;
-    private volatile bool _hasCaughtUp;
 
     /// <summary>See the contract.</summary>
     public override async Task<V1.StateInfoResponse> CatchUp(V1.Empty request, ServerCallContext context)
     {
-        if (!_hasCaughtUp)
-        {
-            await consensus.CaughtUpAsync(context.CancellationToken);
-            var contact = await consensus.CatchUpWithPeersAsync(context.CancellationToken);
-
-            // Peers of v1.1.6 cannot be asked. They send their changes by themselves.
-            while (consensus.IsFetching)
-                await Task.Delay(FetchPollInterval, timeProvider, context.CancellationToken);
-            var isNew = _state.Totals.Sequence == 0;
-            if (isNew && contact == PeerContact.None)
-                throw new ClusterException(ClusterErrorKind.Unavailable, "this peer has no pinset yet, and no other peer responds");
-            _hasCaughtUp = !isNew && contact == PeerContact.Current;
-        }
-
+        await catchUp.WaitAsync(context.CancellationToken);
         return await Info(request, context);
     }
 

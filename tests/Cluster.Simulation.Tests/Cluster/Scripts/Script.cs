@@ -10,4 +10,5 @@ public enum Script
     LoweringDropsLyingFollower,
     FollowerLosesAllBlocks,
     ClockIsBrieflyBehind,
+    BlankPeerAcceptsPin,
 }

@@ -69,6 +69,7 @@ internal sealed class ScriptedScenario(SimCluster cluster)
             Script.LoweringDropsLyingFollower => LowerBesideLiarAsync(),
             Script.FollowerLosesAllBlocks => LoseAllBlocksAsync(),
             Script.ClockIsBrieflyBehind => RetryAfterWrongClockAsync(),
+            Script.BlankPeerAcceptsPin => CollectOnBlankPeerAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         });
     }
@@ -177,6 +178,34 @@ internal sealed class ScriptedScenario(SimCluster cluster)
         holder.ClockError = TimeSpan.Zero;
 
         await UntilAsync(() => holder.Repo.Keeps(Subject));
+    }
+
+    /// <summary>A peer that has kept only its blocks starts while it is cut off, accepts a pin, and is told to collect.</summary>
+    private async Task CollectOnBlankPeerAsync()
+    {
+        var holder = Peer.Machine;
+        Array.ForEach(Subject.Blocks, holder.Repo.Put);
+        await PutAsync(CreatePin(Subject, holder));
+        await PassAsync(5);
+        holder.KillPeer();
+        holder.ErasePeerDisk();
+        holder.Repo.LosePinList();
+        holder.Side = 1;
+        await PassAsync(1);
+        holder.StartPeer();
+        await PutAsync(CreatePin(cluster.Contents[1], holder));
+
+        var error = await Assert.ThrowsAsync<RpcException>(CollectAsync);
+        Assert.Contains("may lack the pins of its cluster", error.Status.Detail);
+        holder.Side = 0;
+        await CollectAsync();
+        await UntilAsync(() => holder.Repo.Keeps(Subject));
+
+        async Task CollectAsync()
+        {
+            using var collection = new V1.Connector.ConnectorClient(Peer.Channel).RepoGc(new());
+            await collection.ResponseStream.ReadAllAsync().CountAsync();
+        }
     }
 
     private async Task StoreOnFollowerAsync(IReadOnlyList<Content> contents)
