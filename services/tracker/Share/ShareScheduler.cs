@@ -26,6 +26,9 @@ internal sealed class ShareScheduler(
     private static readonly TimeSpan MaxRest = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(5);
 
+    /// <summary>The time that a garbage collection gets to bring the repository back within the budget.</summary>
+    private static readonly TimeSpan MaxExcess = TimeSpan.FromMinutes(2);
+
     private static readonly TrackedPinState[] HeldStates =
     [
         TrackedPinState.Pinned, TrackedPinState.PinQueued, TrackedPinState.PinError, TrackedPinState.UnexpectedlyUnpinned,
@@ -41,8 +44,8 @@ internal sealed class ShareScheduler(
     private (ulong Sequence, uint Generation)? _listed;
     private TimeSpan _nextReview;
 
-    /// <summary>Whether the repository has been within the budget since the start, which it is not after the budget was lowered.</summary>
-    private bool _hasFitted;
+    /// <summary>The last time at which the repository was seen within the budget.</summary>
+    private TimeSpan? _fittedAt;
 
     /// <summary>Is set when the tracker has handled changes of the pinset.</summary>
     public Signal Changed { get; } = new();
@@ -50,6 +53,9 @@ internal sealed class ShareScheduler(
     private TimeSpan Now => timeProvider.GetElapsedTime(0);
 
     private bool IsBusy => _sizes.IsBusy || _fetches.IsBusy;
+
+    /// <summary>False after the budget was lowered, or after lost pins have been fetched again beside new ones.</summary>
+    private bool HasFitted => Now - _fittedAt < MaxExcess;
 
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -115,7 +121,7 @@ internal sealed class ShareScheduler(
             if (!IsBusy)
                 return isDue ? IdleInterval : _nextReview - Now;
             var room = await ReadRoomAsync(deadline.Token);
-            if (room < 0 && _hasFitted)
+            if (room < 0 && HasFitted)
                 PostponeVersions();
             _sizes.Start(await _fetches.StartAsync(room, deadline.Token), cancellationToken);
             return TimeSpan.Zero;
@@ -134,7 +140,8 @@ internal sealed class ShareScheduler(
         if (position != _listed)
             await _catalog.RefreshAsync(_state, cancellationToken);
         _listed = position;
-        _hasFitted = _hasFitted || await ReadRoomAsync(cancellationToken) >= 0;
+        if (await ReadRoomAsync(cancellationToken) >= 0)
+            _fittedAt = Now;
 
         // Without a publisher, the copies here may be the last ones.
         var hasPublisher = await HasPublisherAsync(connects: IsBusy, cancellationToken);
@@ -149,8 +156,8 @@ internal sealed class ShareScheduler(
         var held = _catalog.Entries.Where(pin => pin.Choice != ShareChoice.Required && IsAllocated(pin)).ToList();
         held.ForEach(static pin => pin.Choice = ShareChoice.Taken);
 
-        // Versions that share few blocks could keep the repository above a lowered budget, so until it fits each is charged in full.
-        var ranked = _hasFitted ? _catalog.Ranked : [.. _catalog.Entries.Chunk(1)];
+        // Versions that share few blocks could keep the repository above its budget, so until it fits each is charged in full.
+        var ranked = HasFitted ? _catalog.Ranked : [.. _catalog.Entries.Chunk(1)];
         _sizes.Plan(ShareRule.Choose(ranked, options.Budget, Now));
         foreach (var pin in held.Where(static pin => pin.Choice == ShareChoice.Skipped))
             tracker.DisplaceChosen(pin.Cid);
