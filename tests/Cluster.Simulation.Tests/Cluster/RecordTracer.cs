@@ -6,7 +6,7 @@ using Crdt;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
-/// <summary>Adds the records behind each pin to the trace of a replay, whenever they have changed. No check relies on them.</summary>
+/// <summary>Adds the tracker's state and the records of each pin to a trace, whenever they have changed. No check relies on them.</summary>
 internal sealed class RecordTracer(SimCluster cluster)
 {
     private readonly Dictionary<(Machine, Content), string> _traced = [];
@@ -20,6 +20,8 @@ internal sealed class RecordTracer(SimCluster cluster)
             foreach (var content in cluster.AllContents)
             {
                 var text = Describe(machine.Replica!.State, content);
+                if (machine.Process?.FindRow(content) is { } row)
+                    text = $"({row.State}{(row.MayBeLost ? ", may be lost" : string.Empty)}) {text}";
                 if (text != _traced.GetValueOrDefault((machine, content), string.Empty))
                     cluster.Trace($"    {machine} has for {content}: {(text.Length > 0 ? text : "nothing")}");
                 _traced[(machine, content)] = text;

@@ -67,6 +67,9 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         Array.ForEach(BrokenDeletions.CreateServices(_cluster.BrokenFeature), Server.Add);
     }
 
+    /// <summary>Raised after each write to the pinset.</summary>
+    public event Action? Written;
+
     public Machine Machine { get; }
 
     public TimeProvider Clock { get; }
@@ -111,7 +114,9 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
     };
 
     /// <summary>Returns whether the tracker means to hold a content. Only the tracker of a volunteer knows its share.</summary>
-    public bool HasTaken(Content content) => _tracker.Tracker.View(content.Root.Cid).Pin is { IsAllocated: true };
+    public bool HasTaken(Content content) => FindRow(content) is { IsAllocated: true };
+
+    public Tracker.Operations.TrackedPin? FindRow(Content content) => _tracker.Tracker.View(content.Root.Cid).Pin;
 
     public void MarkSpare(Content content) => _tracker.Tracker.MarkSpare(content.Root.Cid);
 
@@ -162,6 +167,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
     private void Write(Action write)
     {
         write();
+        Written?.Invoke();
         _cluster.Graces.Observe(Machine);
     }
 

@@ -42,15 +42,20 @@ internal sealed class SimPeerLinks(PeerProcess process) : IPeerTransport, IRemot
         foreach (var frame in frames)
             yield return frame;
 
-        async Task ServeAsync(PeerProcess server)
+        Task ServeAsync(PeerProcess server)
         {
-            var (cluster, isConfirmation) = (process.Machine.Cluster, method.Protocol == ConfirmationHandler.Method.Protocol);
-            var isBroken = isConfirmation && cluster.BrokenFeature == BrokenFeature.ConfirmsWithoutMerging;
-            var received = isBroken ? BrokenDeletions.DropPosition(request) : request;
+            if (method.Protocol != ConfirmationHandler.Method.Protocol)
+                return CollectAsync(server, request);
+            var cluster = process.Machine.Cluster;
+            var received = cluster.BrokenFeature == BrokenFeature.ConfirmsWithoutMerging ? BrokenDeletions.DropPosition(request) : request;
+            return cluster.Deletions.CheckConfirmationAsync(server, request, () => CollectAsync(server, received));
+        }
+
+        async Task<List<byte[]>> CollectAsync(PeerProcess server, byte[] received)
+        {
             await foreach (var frame in server.Get<PeerCallServer>().ServeAsync(LocalPeer, method, received, cancellationToken))
                 frames.Add(frame);
-            if (isConfirmation && server.IsAlive && frames is [var response])
-                cluster.Deletions.CheckConfirmation(server.Machine, request, response);
+            return frames;
         }
     }
 

@@ -44,14 +44,26 @@ internal sealed class DeletionOracle(SimCluster cluster)
     /// Checks that a machine which confirms a copy for a release knows all that the asking one knew. A loss needs a concurrent unpin and a
     /// round by a majority as well, which is too rare to wait for.
     /// </summary>
-    public void CheckConfirmation(Machine machine, byte[] request, byte[] response)
+    /// <remarks>A replica that has trimmed its history no longer recognizes an old position, so each of its writes is watched.</remarks>
+    public async Task CheckConfirmationAsync(PeerProcess server, byte[] request, Func<Task<List<byte[]>>> serve)
     {
-        if (ConfirmCopiesRequest.Parser.ParseFrom(request) is { Stop: null, Probe: false, Position: var position }
-            && ConfirmCopiesResponse.Parser.ParseFrom(response).Confirmations.Any(each => each.Confirmed)
-            && (position.IsEmpty || (!machine.Replica!.Includes(position.Span) && machine.Replica.Includes(ClaimOracle.Beginning))))
+        var (asked, hasMerged) = (ConfirmCopiesRequest.Parser.ParseFrom(request), false);
+        Observe();
+        server.Written += Observe;
+        try
         {
-            cluster.Fail($"check 29: {machine} has confirmed a copy without the changes of the peer that asked");
+            if (await serve() is [var response] && server.IsAlive && !hasMerged && asked is { Stop: null, Probe: false }
+                && ConfirmCopiesResponse.Parser.ParseFrom(response).Confirmations.Any(each => each.Confirmed))
+            {
+                cluster.Fail($"check 29: {server.Machine} has confirmed a copy without the changes of the peer that asked");
+            }
         }
+        finally
+        {
+            server.Written -= Observe;
+        }
+
+        void Observe() => hasMerged = hasMerged || (server.IsAlive && server.Consensus.Includes(asked.Position.Span));
     }
 
     /// <summary>Called when a machine has deleted the last good copy of a content.</summary>

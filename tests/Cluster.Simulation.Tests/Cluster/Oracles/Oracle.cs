@@ -179,6 +179,7 @@ internal sealed class Oracle(SimCluster cluster)
     {
         // A fetch can complete the very first copy between the check and its answer, which no check can prevent.
         var held = GetCovered(question).Except(question.WithoutCopy).Where(machine.Repo.Keeps).ToList();
+        held.RemoveAll(content => IsUnreportedSpare(machine, content));
         foreach (var content in machine.Repo.Pins.Concat(machine.Repo.DirectPins).Except(held))
             Excuse(content);
         OnBlocksChanged();
@@ -199,8 +200,7 @@ internal sealed class Oracle(SimCluster cluster)
             var facts = _facts[content];
             if (!facts.HasHadCopy || facts.Changes != question.Contents[content].Changes)
                 continue;
-            var copies = cluster.Machines.Count(machine => machine.Repo.Keeps(content)
-                || (machine.Repo.Pins.Contains(content) && machine.Repo.LastChecks.GetValueOrDefault(content, true)));
+            var copies = cluster.Machines.Count(machine => SeemsToKeep(machine, content));
 
             // A pin on all peers needs no copy on a peer that is down.
             var needed = facts.Ledger.MinCopies == Wish.AllPeers ? 1 : facts.Ledger.MinCopies;
@@ -233,6 +233,15 @@ internal sealed class Oracle(SimCluster cluster)
 
         return null;
     }
+
+    private static bool SeemsToKeep(Machine machine, Content content) =>
+        machine.Repo.Keeps(content) || (machine.Repo.Pins.Contains(content) && machine.Repo.LastChecks.GetValueOrDefault(content, true));
+
+    /// <summary>A pin that has moved off a silent peer is not hashed for its sake while it seems to have its copies.</summary>
+    private bool IsUnreportedSpare(Machine machine, Content content) =>
+        (machine.Process is null || !machine.IsIpfsUp || cluster.Network.Cut is not null)
+        && cluster.Members.Any(member => member.Replica?.State.Find(content.Root.Cid) is { } pin && pin.IsRemoteFor(machine.Id)
+            && cluster.Machines.Count(other => other != machine && SeemsToKeep(other, content)) >= pin.Options.Replication.Minimum);
 
     /// <summary>An old version stays on a peer that lacks its update, if too few holders of the update can confirm it.</summary>
     private bool WaitsForFollower(Machine machine, Content old) => !machine.IsFollower && GetLedger(old).Successors.Exists(version =>
