@@ -342,7 +342,7 @@ public sealed partial class PinTracker : IDisposable
         try
         {
             var now = _time.GetUtcNow();
-            _core.Checks.Advance(now, _time.GetElapsedTime(0));
+            _core.Advance(now, _time.GetElapsedTime(0));
             if (Settings.MinRetention > TimeSpan.Zero)
                 _index.RunningTime = _runningTimeOffset + _time.GetElapsedTime(0);
             input(now);

@@ -18,13 +18,15 @@ public sealed class CopyChecks(IPinIndex index, TrackerOptions settings)
     /// <summary>Whether <see cref="QueueSelected"/> has work.</summary>
     public bool IsSelecting => _selection is not null || _isWalkingStore;
 
-    /// <summary>Takes the readings of both clocks. Call it before every other input of the tracker.</summary>
-    public void Advance(DateTimeOffset now, TimeSpan monotonic)
+    /// <summary>Takes the readings of both clocks. Returns whether the time of day was set back.</summary>
+    public bool Advance(DateTimeOffset now, TimeSpan monotonic)
     {
-        if (Life.SetTime(now, monotonic))
+        var isSetBack = Life.SetTime(now, monotonic);
+        if (isSetBack)
             Select(writtenSince: now, now);
         if (index.Store.IsUnchecked && !_isWalkingStore && index.Copies.GetCount(ScrubQueue.Urgent) == 0)
             index.Store = index.Store with { IsUnchecked = false };
+        return isSetBack;
     }
 
     /// <summary>Handles an IPFS daemon that has started, or that this process sees for the first time.</summary>
@@ -46,6 +48,13 @@ public sealed class CopyChecks(IPinIndex index, TrackerOptions settings)
     /// <summary>Returns whether a copy is known only from another store. Its pin may be listed although its blocks are elsewhere.</summary>
     public bool IsInherited(TrackedPin pin) =>
         index.Store.IsUnchecked && (_isWalkingStore || pin.IsCheckUrgent) && !Life.WasHashedInStore(pin);
+
+    /// <summary>Handles a completed pin. A row from the store before may get its copy long after the walk.</summary>
+    public void OnPinned(TrackedPin before)
+    {
+        if (before.IsCheckUrgent && index.Store is { FirstLife: > 1, IsUnchecked: false } && !Life.WasHashedInStore(before))
+            index.Store = index.Store with { IsUnchecked = true };
+    }
 
     /// <summary>Makes the check of a copy urgent, or its healing if it is damaged. Returns false if there is no copy.</summary>
     public bool RequestCheck(Cid cid)

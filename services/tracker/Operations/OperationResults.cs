@@ -70,6 +70,7 @@ public sealed class OperationResults(
             marks.MarkNarrowed(pin, row, now);
         else
             index.Replace(pin, row);
+        checks.OnPinned(pin);
         deletions.EnqueueEarlierVersions(pin);
     }
 

@@ -193,6 +193,19 @@ public sealed partial class OperationScheduler(
         return !IsDaemonAway && now >= _retriesFrom;
     }
 
+    /// <summary>Handles a clock that was set back, after which each pause would last longer by that step.</summary>
+    internal void EndPauses(DateTimeOffset now)
+    {
+        _burstEnd = _nextBurstStart = _retriesFrom = now;
+        _pausedUntil = _pausedUntil is null ? null : now;
+        _nextStallCheck = _nextStallCheck is null ? null : now;
+        Array.Fill(_nextProbe, now);
+        for (var count = _cancelled.Count; count > 0; count--)
+            _cancelled.Enqueue((now, _cancelled.Dequeue().Operation));
+        foreach (var operation in _running.Values)
+            operation.ProgressAt = now;
+    }
+
     internal Operation Add(OperationType kind, Cid cid, DateTimeOffset since, int attempts = 0, bool priority = false, ulong source = 0)
     {
         var operation = new Operation(++_lastId, kind, cid, source) { Attempts = attempts, Priority = priority, Since = since };

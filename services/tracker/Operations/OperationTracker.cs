@@ -16,6 +16,7 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
     public const string QueueFullError = "pin/unpin operation queue is full. Try increasing max_pin_queue_size";
 
     private readonly ILogger _logger = logger ?? NullLogger.Instance;
+    private readonly RetryLimiter _retries = new(index, settings);
 
     /// <summary>The checks of the local copies.</summary>
     public CopyChecks Checks { get; } = new(index, settings);
@@ -46,6 +47,15 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
         foreach (var (cid, since, attempts, priority) in found)
             Scheduler.Add(OperationType.Pin, cid, since, attempts, priority);
         Scheduler.StartNext(now);
+    }
+
+    /// <summary>Takes the readings of both clocks. Call it before every other input.</summary>
+    public void Advance(DateTimeOffset now, TimeSpan monotonic)
+    {
+        if (!Checks.Advance(now, monotonic))
+            return;
+        Scheduler.EndPauses(now);
+        _retries.Restart();
     }
 
     /// <summary>Returns the status of one CID according to the index.</summary>
@@ -166,6 +176,7 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
     /// <summary>Time has passed: retries become due, cancelled requests are no longer waited for.</summary>
     public void Tick(DateTimeOffset now)
     {
+        _retries.Step(now);
         foreach (var pin in Scheduler.Tick(now) ? index.DueForRetry(now, 500) : [])
         {
             if (pin.Spare is SpareKind.Removed or SpareKind.Narrowed)

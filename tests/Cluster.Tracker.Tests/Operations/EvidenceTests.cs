@@ -36,6 +36,23 @@ public sealed class EvidenceTests
     }
 
     [Fact]
+    public void A_pin_that_was_queued_when_a_disk_returned_counts_only_after_a_hash()
+    {
+        Checks.BeginLife("stand-in");
+        _peer.Track(1);
+        Checks.BeginLife("disk");
+        _peer.QueueAllSelected();
+        _peer.Pass(Hour);
+        _peer.Complete(1);
+        _peer.Pass(Hour);
+        Assert.True(Checks.IsInherited(Row));
+
+        Hash();
+        _peer.Pass(Hour);
+        Assert.Equal((false, false), (Checks.IsInherited(Row), _peer.Index.Store.IsUnchecked));
+    }
+
+    [Fact]
     public void A_returning_disk_inherits_nothing_even_if_the_tracker_restarts_at_once()
     {
         Checks.BeginLife("stand-in");

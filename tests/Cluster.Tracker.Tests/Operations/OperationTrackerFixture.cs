@@ -58,7 +58,7 @@ internal sealed class OperationTrackerFixture
     public void StepClock(TimeSpan step)
     {
         Now += step;
-        Tracker.Checks.Advance(Now, Uptime);
+        Tracker.Advance(Now, Uptime);
     }
 
     public void Tick(TimeSpan time)

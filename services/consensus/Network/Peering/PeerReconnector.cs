@@ -101,7 +101,7 @@ public sealed class PeerReconnector : IHostObserver, IAsyncDisposable
             // Both peers notice the loss at the same time: a random delay avoids simultaneous dials.
             var attempt = AttemptOf(connection.RemotePeer);
             attempt.WasConnected = true;
-            attempt.Next = _time.GetUtcNow() + (InitialBackoff * _network.Host.Options.Random.NextDouble());
+            attempt.Next = _time.GetElapsedTime(0) + (InitialBackoff * _network.Host.Options.Random.NextDouble());
             _changed.Set();
         }
     }
@@ -162,7 +162,7 @@ public sealed class PeerReconnector : IHostObserver, IAsyncDisposable
         lock (_lock)
         {
             Forget(candidates);
-            var now = _time.GetUtcNow();
+            var now = _time.GetElapsedTime(0);
             var wait = _settings.Cluster.PeerWatchInterval.ToTimeSpan();
             foreach (var peer in candidates)
             {
@@ -243,7 +243,7 @@ public sealed class PeerReconnector : IHostObserver, IAsyncDisposable
             news = attempt.LastFailure != failure;
             attempt.LastFailure = failure;
             var pause = InitialBackoff * Math.Pow(2, Math.Min(attempt.Failures++, 10));
-            attempt.Next = _time.GetUtcNow() + ((pause < MaxBackoff ? pause : MaxBackoff) * (0.75 + (_network.Host.Options.Random.NextDouble() / 2)));
+            attempt.Next = _time.GetElapsedTime(0) + ((pause < MaxBackoff ? pause : MaxBackoff) * (0.75 + (_network.Host.Options.Random.NextDouble() / 2)));
         }
 
         if (failure == DialFailure.OtherNetwork)
@@ -267,7 +267,7 @@ public sealed class PeerReconnector : IHostObserver, IAsyncDisposable
 
     private sealed class DialState
     {
-        public DateTimeOffset Next { get; set; } = DateTimeOffset.MinValue;
+        public TimeSpan Next { get; set; }
 
         public int Failures { get; set; }
 

@@ -36,7 +36,7 @@ internal sealed class CopyObserver(
     private static readonly TimeSpan ProgressTtl = TimeSpan.FromDays(1);
 
     private readonly PinStore _state = consensus.State;
-    private DateTimeOffset _scanAt = timeProvider.GetUtcNow() + MoveStarter.StartDelay;
+    private TimeSpan _scanAt = timeProvider.GetElapsedTime(0) + MoveStarter.StartDelay;
     private JournalPosition? _position;
     private ulong _countedSequence;
     private Cid _recountAfter;
@@ -56,7 +56,7 @@ internal sealed class CopyObserver(
         await CountNewAsync(position, deadline.Token);
         await RecountAsync(deadline.Token);
         var pause = Min(timeProvider.GetElapsedTime(began) * DelayFactor, MaxDelay / 2) + TimeSpan.FromMilliseconds(1);
-        if (timeProvider.GetUtcNow() >= _scanAt)
+        if (timeProvider.GetElapsedTime(0) >= _scanAt)
             await ScanAsync(deadline.Token);
         return _recountAfter.IsDefined ? Pace.After(pause) : Pace.IdleFor(pause + _backoff).NotBefore(pause);
     }
@@ -131,7 +131,7 @@ internal sealed class CopyObserver(
         var events = new List<JournalEntry>();
         await census.TakeAsync(new CensusQuery { Filter = count => count.Good < count.Needed }, VisitAsync, cancellationToken);
         Commit(batch, events);
-        _scanAt = timeProvider.GetUtcNow() + ScanInterval + (timeProvider.GetElapsedTime(began) * DelayFactor);
+        _scanAt = timeProvider.GetElapsedTime(0) + ScanInterval + (timeProvider.GetElapsedTime(began) * DelayFactor);
 
         ValueTask<bool> VisitAsync(PinCensus pin)
         {

@@ -36,7 +36,7 @@ public sealed class MoveStarter(
     private Situation? _scanned;
     private long _scannedAt;
     private long _unrepairable;
-    private DateTimeOffset? _startedAt;
+    private (DateTimeOffset Date, TimeSpan Monotonic)? _startedAt;
 
     /// <summary>Whether transfers are in progress, whose end should be noticed soon.</summary>
     public bool IsTransferring => _scan is not null && _window.Moves.Any();
@@ -44,7 +44,7 @@ public sealed class MoveStarter(
     /// <summary>Whether so many moves have started that receivers have more than they fetch at a time.</summary>
     public bool HasReserve => _window.Moves.Count() >= MinMovesForReserve;
 
-    private bool IsStarting => timeProvider.GetUtcNow() - _startedAt < StartDelay;
+    private bool IsStarting => timeProvider.GetElapsedTime(0) - _startedAt?.Monotonic < StartDelay;
 
     /// <summary>Returns the number of moves that are queued or being fetched.</summary>
     public int GetPending(MoveReason reason) => _pending.GetValueOrDefault(reason);
@@ -52,7 +52,7 @@ public sealed class MoveStarter(
     /// <summary>Does the work that is possible now, up to one commit; returns whether it got further.</summary>
     public async Task<bool> StepAsync(CancellationToken cancellationToken)
     {
-        _startedAt ??= timeProvider.GetUtcNow();
+        _startedAt ??= (timeProvider.GetUtcNow(), timeProvider.GetElapsedTime(0));
         var keepsPlans = false;
         try
         {
@@ -188,7 +188,7 @@ public sealed class MoveStarter(
     }
 
     /// <summary>Keeps a job from before the start until the peers that could take its moves are known.</summary>
-    private bool MayEnd(ClusterJob job) => !IsStarting || job.Since >= _startedAt;
+    private bool MayEnd(ClusterJob job) => !IsStarting || job.Since >= _startedAt?.Date;
 
     /// <summary>Keeps a repair job while a peer lags, but only for a time: it replaces faulty holders without delay.</summary>
     private bool NeedsRescan(ClusterJob job) => job.Type == ClusterJobType.Repair

@@ -46,7 +46,7 @@ internal sealed class AncestorProtocol : IDisposable
     private readonly ICrdtReplica _replica;
     private readonly ILogger _logger;
     private readonly Lock _lock = new();
-    private readonly Dictionary<PeerId, DateTimeOffset> _avoided = [];
+    private readonly Dictionary<PeerId, TimeSpan> _avoided = [];
     private int _trustedStreams;
     private int _untrustedStreams;
 
@@ -92,7 +92,7 @@ internal sealed class AncestorProtocol : IDisposable
         {
             if (!_avoided.TryGetValue(peer, out var until))
                 return false;
-            if (_host.Options.Time.GetUtcNow() < until)
+            if (_host.Options.Time.GetElapsedTime(0) < until)
                 return true;
             _avoided.Remove(peer);
             return false;
@@ -102,7 +102,7 @@ internal sealed class AncestorProtocol : IDisposable
     private void MarkFailed(PeerId peer)
     {
         lock (_lock)
-            _avoided[peer] = _host.Options.Time.GetUtcNow() + FailedPeerBackoff;
+            _avoided[peer] = _host.Options.Time.GetElapsedTime(0) + FailedPeerBackoff;
     }
 
     private async Task HandleStreamAsync(PeerStream stream, CancellationToken cancellationToken)
