@@ -22,7 +22,9 @@ internal sealed class SizeReader(Connector.ConnectorClient connector, TimeProvid
 
     public bool IsBusy => _queued.Count + _running.Count > 0;
 
-    public void Plan(IEnumerable<ShareEntry> pins) => _queued = new(pins.Where(pin => !_running.ContainsKey(pin)));
+    /// <summary>Queues the reads. The choice of a share waits for first attempts, so repeated ones come last.</summary>
+    public void Plan(IEnumerable<ShareEntry> pins) =>
+        _queued = new(pins.Where(pin => !_running.ContainsKey(pin)).OrderBy(static pin => pin.Failures));
 
     /// <summary>Stores the results that have arrived.</summary>
     public async Task CollectAsync()
