@@ -48,6 +48,15 @@ public sealed class StopCheckTests : IAsyncLifetime
         Assert.NotEqual(Id(2), Assert.Single(_peer.Copies.Requested.Distinct()));
     }
 
+    [Theory]
+    [InlineData(Contracts.V1.PeerPresence.Unreachable)]
+    [InlineData(Contracts.V1.PeerPresence.IpfsDown)]
+    public async Task A_drain_does_not_end_between_the_failure_of_its_peer_and_the_end_of_its_pings(Contracts.V1.PeerPresence presence)
+    {
+        _reports.Set(2)[0].Header.Presence = presence;
+        Assert.False((await _peer.Get<MoveSurvey>().SurveyDrainAsync(Id(2), default)).Settled);
+    }
+
     [Fact]
     public async Task A_drain_waits_for_an_upload_that_the_pinset_does_not_list()
     {

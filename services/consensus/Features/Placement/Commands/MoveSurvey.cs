@@ -109,8 +109,9 @@ public sealed class MoveSurvey(
         Array.ForEach(unreported ?? [], report.AddBlocked);
         var summary = await stopChecks.Create(options).WalkAsync(query, Visit, cancellationToken);
 
-        // A peer that lags may retain copies that it has not reported.
-        var isLagging = summary.Peers.Any(each => each.Peer == drain.Peer && each.Presence == PeerPresence.Lagging);
+        // A peer that lags may retain copies that it has not reported. So may one that has failed while its last ping is still valid.
+        var presence = summary.Peers.FirstOrDefault(each => each.Peer == drain.Peer)?.Presence;
+        var isLagging = presence == PeerPresence.Lagging || (!isSilent && presence is PeerPresence.Unreachable or PeerPresence.IpfsDown);
         return await report.BuildAsync(isOpen: isLagging || unreported is not [], cancellationToken);
 
         ValueTask<bool> Visit(PinCensus pin, StopRisk risk)
