@@ -45,7 +45,7 @@ public sealed class OwnedPinPlanner
             pin = pin with { Options = UploadRule.Merge(pin.Options, old.ToOwnedPin(null).Options) };
 
         // A fetch that begins again gets a new ID, and is measured again.
-        var continues = old is { Failure.Length: 0 } && (existing is not null || pending is not null);
+        var continues = old is { Failure.Length: 0 } && (existing is not null || pending is not null) && !MayBeExpiring(old);
         var request = CreateRequest(owner, continues ? old!.Id : _requests.CreateId(), pin, uploadedBytes ?? 0);
 
         // The user may unpin the source of an update at once. Its blocks are needed until the new version is whole, and count as long.
@@ -102,6 +102,10 @@ public sealed class OwnedPinPlanner
         var mayBeRepeated = usage.Bytes > 0 && (!requested.Cid.IsDefined || _state.Owners.GetCharge(owner, requested.Cid).Requests > 0);
         return mayBeRepeated ? (Confine(user, requested), usage.Bytes) : throw error;
     }
+
+    /// <summary>The removal of an expired request may be on its way, and it would also remove a renewal that has the same ID.</summary>
+    private bool MayBeExpiring(PinningRequest request) => request.ToOwnedPin(null)
+        .IsExpired(GoTime.FromDateTimeOffset(_planner.TimeProvider.GetUtcNow() + RemovalGate.PermitTtl));
 
     private ClusterException? FindFull(User user, OwnerUsage usage) =>
         _quotas.FindError(user, usage, new OwnerUsage(1, 0), isNewContent: true);

@@ -11,4 +11,5 @@ public enum Script
     FollowerLosesAllBlocks,
     ClockIsBrieflyBehind,
     BlankPeerAcceptsPin,
+    RenewalMeetsExpiry,
 }

@@ -70,6 +70,7 @@ internal sealed class ScriptedScenario(SimCluster cluster)
             Script.FollowerLosesAllBlocks => LoseAllBlocksAsync(),
             Script.ClockIsBrieflyBehind => RetryAfterWrongClockAsync(),
             Script.BlankPeerAcceptsPin => CollectOnBlankPeerAsync(),
+            Script.RenewalMeetsExpiry => RenewAtExpiryAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         });
     }
@@ -206,6 +207,21 @@ internal sealed class ScriptedScenario(SimCluster cluster)
             using var collection = new V1.Connector.ConnectorClient(Peer.Channel).RepoGc(new());
             await collection.ResponseStream.ReadAllAsync().CountAsync();
         }
+    }
+
+    /// <summary>The expirer reads a request just before its user uploads the content again, and commits the removal just after.</summary>
+    private async Task RenewAtExpiryAsync()
+    {
+        var expiring = Copies(1) with { ExpireAt = GoTime.FromDateTimeOffset(Peer.Clock.GetUtcNow().AddSeconds(60)) };
+        await new SimGateway(Peer, Bob).AddAsync(new() { Options = expiring }, Subject, Subject.Blocks);
+        await PassAsync(58);
+        using var before = Peer.Consensus.State.CreateSnapshot();
+        await new SimGateway(Peer, Bob).AddAsync(new() { Options = Copies(1) }, Subject, Subject.Blocks);
+        await Peer.Consensus.CommitAsync(RequestPlanner.PlanRemoval([before.Owned.ListExpiring().Single()]), default);
+        await PassAsync(30);
+
+        Assert.Equal(1, Peer.Consensus.State.Requests.GetTally(Subject.Root.Cid).Count);
+        Assert.Contains(cluster.Machines, machine => machine.Repo.Keeps(Subject));
     }
 
     private async Task StoreOnFollowerAsync(IReadOnlyList<Content> contents)
