@@ -76,7 +76,7 @@ internal sealed class ClaimOracle(SimCluster cluster)
     {
         if (Find(machine, content) is not { } pin)
             return ledger.IsWanted ? $"check 5: {machine} does not list {content}, which is still wanted" : null;
-        if (ledger.IsUncertain)
+        if (ledger.IsUncertain || CannotExpire(pin, content))
             return null;
         if (!ledger.MayBePinned)
             return $"check 7: {machine} still lists {content}, which no party wants";
@@ -92,6 +92,10 @@ internal sealed class ClaimOracle(SimCluster cluster)
             ? $"check 8: {machine} does not charge {free.Payer} for {content}"
             : null;
     }
+
+    /// <summary>A sharded file whose list has rotted on every peer stays until an operator removes it.</summary>
+    private bool CannotExpire(Pin pin, Content content) =>
+        pin.Options.HasExpiry && cluster.Files.Any(file => file.Root == content && cluster.Oracle.CountCopies(file.List) == 0);
 
     /// <summary>A pin cannot leave all peers while too few followers are left to be its holders.</summary>
     private bool MustStayOnAllPeers(Pin pin, Ledger ledger) => cluster.Settings.Cluster.PinOnlyOnUntrustedPeers

@@ -33,10 +33,9 @@ internal sealed class FollowerOracle(SimCluster cluster)
             return follower.HasLostBlocks ? null : $"does not count {follower}, which has never lost a block";
         }
 
-
-        // A liar does have the copies that need no leaf: lists of shards and direct pins.
+        // A liar does have the copies that need no leaf, which are lists of shards and direct pins, and the shards that it was sent since.
         var real = cluster.AllContents.Count(content => follower.Repo.KeepsRoot(content)
-            && (!content.HasMoreThanRoot || cluster.Oracle.GetLedger(content).MayHaveBeenDirect));
+            && (follower.Repo.Keeps(content) || cluster.Oracle.GetLedger(content).MayHaveBeenDirect));
         if (follower.IsLying && (long)good > real)
             return $"counts {good} copies on {follower}, which has {real}";
         if (counted.Sampled > 0)

@@ -71,6 +71,10 @@ internal sealed record UserCall(PeerProcess Peer, Content Content, Ledger Ledger
         };
         Ledger.Add(wish, Known);
 
+        // A wish for all peers takes the factors of a pin with a rule, which can be lower than those of the wishes that it races with.
+        if (minCopies == Wish.AllPeers && wish.MinCopies != minCopies && Peer.Machine.Cluster.Rules.HasHadRule(Content))
+            wish.MinCopies = 1;
+
         // A removal that overlaps the call may have seen the wish.
         foreach (var removed in _overlapping.Select(other => other._removedParty).OfType<string>())
             Ledger.BeginRemoval(removed, known: []);
