@@ -99,7 +99,11 @@ internal sealed class Operators(SimCluster cluster, Faults faults)
     public Task DrainDestroyedAsync() => CallAsync("peers drain", async peer =>
     {
         foreach (var gone in cluster.TrustedPeers.Except(cluster.Machines.Select(machine => machine.Id)))
-            await Connect(peer).StartOrderAsync(new() { Order = new() { Type = OrderType.Drain, Peer = ByteString.CopyFrom(gone.Bytes) } });
+        {
+            // The drain of a forgotten peer is rejected if nothing waits for it, which must not keep the next one from being drained.
+            var order = new PlacementOrder { Type = OrderType.Drain, Peer = ByteString.CopyFrom(gone.Bytes) };
+            await CallAsync("peers drain", _ => Connect(peer).StartOrderAsync(new() { Order = order }).ResponseAsync, through: peer);
+        }
     });
 
     /// <summary>Cancels the drains and maintenances of the machines that still exist.</summary>
@@ -131,9 +135,9 @@ internal sealed class Operators(SimCluster cluster, Faults faults)
         _isRetiring = false;
     }
 
-    private async Task CallAsync(string command, Func<PeerProcess, Task> run)
+    private async Task CallAsync(string command, Func<PeerProcess, Task> run, PeerProcess? through = null)
     {
-        if (cluster.PickPeer() is not { } peer)
+        if ((through ?? cluster.PickPeer()) is not { } peer)
             return;
         try
         {
