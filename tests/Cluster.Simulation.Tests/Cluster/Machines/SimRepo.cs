@@ -59,7 +59,13 @@ internal sealed class SimRepo
 
     public void Replace(SimBlock block) => _isWhole[block] = true;
 
-    public void Rot(SimBlock block) => _isWhole[block] = false;
+    public void Rot(SimBlock block)
+    {
+        // A hash that found damage says nothing about a copy that has become whole since.
+        foreach (var (content, _) in LastChecks.Where(check => !check.Value && check.Key.Blocks.All(HasWhole)).ToList())
+            LastChecks.Remove(content);
+        _isWhole[block] = false;
+    }
 
     /// <summary>Loses the datastore, and keeps the blocks.</summary>
     public void LosePinList()
