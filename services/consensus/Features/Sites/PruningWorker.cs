@@ -45,13 +45,20 @@ internal sealed class PruningWorker(SiteStore sites, RemovalGate gate, MoveCoord
         }
 
         var grace = await coordinator.IsLocalAsync(cancellationToken) ? Grace : BystanderGrace;
+        var timedOut = FindTimedOut(catalog, surplus.Select(static each => each.Version));
         var due = surplus.Where(each => each.Index >= MaxInGrace || timeProvider.GetElapsedTime(_surplusSince[each.Version.Id]) >= grace)
-            .Take(PageSize).Select(static each => each.Version.Id).ToHashSet();
+            .Select(static each => each.Version.Id).OrderBy(timedOut.ContainsKey).Take(PageSize).ToHashSet();
         if (due.Count == 0)
             return Pace.IdleFor(RetryDelay).NotBefore(MinDelay);
 
         if (await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
             return Pace.After(RetryDelay);
+
+        // A silent peer may be the only one to know that such a version became live. One count shows whether all peers have reported.
+        if (due.Any(timedOut.ContainsKey) && await permit.CountEverywhereAsync([timedOut.First().Value.Cid], cancellationToken) is null)
+            due.ExceptWith(timedOut.Keys);
+        if (due.Count == 0)
+            return Pace.IdleFor(Grace).NotBefore(RetryDelay);
         var now = DateTimeOffset.FromUnixTimeSeconds(permit.Time.UnixSeconds);
         await sites.MaintainAsync(permit, merged => SiteStore.PlanRemoval([.. ListStillDue(merged)]), cancellationToken);
         return Pace.IdleFor(RetryDelay).NotBefore(MinDelay);
@@ -61,6 +68,14 @@ internal sealed class PruningWorker(SiteStore sites, RemovalGate gate, MoveCoord
     }
 
     public Task WaitAsync(CancellationToken cancellationToken) => _changed.WaitAsync(cancellationToken);
+
+    /// <summary>Returns the versions that are surplus only because they have waited too long for their copies.</summary>
+    private static Dictionary<PinningRequestId, SiteVersion> FindTimedOut(SiteCatalog catalog, IEnumerable<SiteVersion> surplus)
+    {
+        var atAnyTime = ListSurplus(catalog, DateTimeOffset.UnixEpoch).Select(static each => each.Version.Id);
+        return surplus.Where(static version => version is { IsWaiting: true, IsPreview: false })
+            .ExceptBy(atAnyTime, static version => version.Id).ToDictionary(static version => version.Id);
+    }
 
     /// <summary>Returns the surplus versions of all sites, each with its place among those of its site.</summary>
     private static IEnumerable<(int Index, SiteVersion Version)> ListSurplus(SiteCatalog catalog, DateTimeOffset now)

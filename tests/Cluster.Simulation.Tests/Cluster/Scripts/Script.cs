@@ -12,4 +12,5 @@ public enum Script
     ClockIsBrieflyBehind,
     BlankPeerAcceptsPin,
     RenewalMeetsExpiry,
+    VersionWaitsForSilentPeer,
 }

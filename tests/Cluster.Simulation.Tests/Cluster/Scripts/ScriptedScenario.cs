@@ -71,6 +71,7 @@ internal sealed class ScriptedScenario(SimCluster cluster)
             Script.ClockIsBrieflyBehind => RetryAfterWrongClockAsync(),
             Script.BlankPeerAcceptsPin => CollectOnBlankPeerAsync(),
             Script.RenewalMeetsExpiry => RenewAtExpiryAsync(),
+            Script.VersionWaitsForSilentPeer => KeepWaitingVersionAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         });
     }
@@ -222,6 +223,23 @@ internal sealed class ScriptedScenario(SimCluster cluster)
 
         Assert.Equal(1, Peer.Consensus.State.Requests.GetTally(Subject.Root.Cid).Count);
         Assert.Contains(cluster.Machines, machine => machine.Repo.Keeps(Subject));
+    }
+
+    /// <summary>A version has waited for days, but a peer that could have made it live is down.</summary>
+    private async Task KeepWaitingVersionAsync()
+    {
+        var (sites, silent) = (new Api.SiteService.SiteServiceClient(Peer.Channel), cluster.Machines[2]);
+        await PutAsync(CreatePin(cluster.Contents[1], silent));
+        await sites.CreateSiteAsync(new() { Name = "docs" });
+        await sites.PublishSiteAsync(new() { Name = "docs", Cid = $"{Subject.Root.Cid}" });
+        silent.KillPeer();
+        await PassAsync(20);
+        cluster.Leap(TimeSpan.FromDays(2));
+        await PassAsync(100);
+        Assert.NotNull(Recorded);
+
+        silent.StartPeer();
+        await UntilAsync(() => Recorded is null);
     }
 
     private async Task StoreOnFollowerAsync(IReadOnlyList<Content> contents)
