@@ -42,7 +42,7 @@ public sealed class IpfsProxyTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public Task Uploads_and_downloads_take_no_memory_of_their_size() => TransferAsync(96);
+    public Task Uploads_and_downloads_take_no_memory_of_their_size() => TransferAsync(200);
 
     [Fact]
     [Trait("Category", "Long")]
@@ -50,7 +50,8 @@ public sealed class IpfsProxyTests(ITestOutputHelper output)
 
     private async Task TransferAsync(int megabytes)
     {
-        const long allowed = 60 * Megabyte;
+        // Depending on when the garbage collector runs, a transfer of any size takes 35 to 70 MiB.
+        const long allowed = 100 * Megabyte;
         await using var ipfs = await IpfsDaemon.StartAsync(new IpfsDaemonOptions { StorageMax = 10L * 1024 * Megabyte });
         await using var peer = await ClusterBuilder.DefaultPeers().StartPeerAsync(ipfs.ApiMultiaddress);
         // The first requests load code; that is not memory of a transfer.
