@@ -120,14 +120,32 @@ public sealed class StopCheckTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_drain_of_a_dead_peer_ignores_pins_from_after_its_death(bool isOnAllPeers)
+    public async Task The_drain_of_a_dead_peer_ignores_pins_from_after_its_start(bool isOnAllPeers)
     {
         Silence(2, PeerPresence.Unreachable);
         Assert.Equal("done", await DrainAsync());
         _peer.Clock.Advance(TimeSpan.FromMinutes(1));
         await PinAsync(isOnAllPeers ? [] : [1]);
         Array.ForEach([0, 1], peer => _reports.Set(peer, (1, Failed)));
-        Assert.Equal("done", await DrainAsync());
+        Assert.Equal("done", await SurveyDrainAsync());
+    }
+
+    [Theory]
+    [InlineData(false, Waiting, "fetching")]
+    [InlineData(true, Waiting, "fetching")]
+    [InlineData(false, Failed, "blocked")]
+    [InlineData(true, Failed, "blocked")]
+    [InlineData(false, Good, "done")]
+    [InlineData(true, Good, "done")]
+    public async Task A_pin_that_was_repeated_after_the_death_of_its_holder_needs_another_copy_before_the_drain_ends(
+        bool isOnAllPeers, CopyState state, string expected)
+    {
+        await PinAsync(isOnAllPeers ? [] : [2]);
+        Silence(2, PeerPresence.Unreachable);
+        await PinAsync(isOnAllPeers ? [] : [1]);
+        int[] holders = isOnAllPeers ? [0, 1] : [1];
+        Array.ForEach(holders, peer => _reports.Set(peer, (1, state)));
+        Assert.Equal(expected, await DrainAsync());
     }
 
     [Theory]
@@ -319,7 +337,11 @@ public sealed class StopCheckTests : IAsyncLifetime
     private async Task<string> DrainAsync()
     {
         await _peer.Get<ClusterJobWriter>().SetAsync(ClusterJobType.Drain, Id(2), null, default);
+        return await SurveyDrainAsync();
+    }
 
+    private async Task<string> SurveyDrainAsync()
+    {
         // The check counts the pins that are being verified again, and such a report lists good copies too.
         if (!_peer.Copies.Confirms)
             Array.ForEach([0, 1, 2], peer => _reports.Set(peer, (1, Good)));

@@ -42,8 +42,15 @@ internal sealed record DrainRule(PeerId Peer, DateTimeOffset Since)
     {
         // A clock that jumps ahead makes the pings of a running peer look old, so its report counts for more than their time.
         var isUnreported = pin.Count.MayBeRetained || pin.GetCopy(Peer).State == CopyState.Absent;
-        if (isUnreported && WasNeverOnPeer(pin.Pin))
+        var isAfterDeath = isUnreported && IsDatedAfterDeath(pin.Pin);
+
+        // A drain stays in force long after its peer has died.
+        if (isAfterDeath && IsLater(pin.Pin))
             return MoveStatus.Completed;
+
+        // An earlier pin may only look new: users pin content again when they cannot read it, and that renews the date.
+        if (isAfterDeath && risk == StopRisk.LastCopy && pin.Copies.Any(CopyFacts.IsPending))
+            return new(MoveStage.Fetching);
 
         var mayHaveLastCopy = risk == StopRisk.LastCopy;
         var hasLostAllCopies = pin.Count is { Good: 0, Health: not PinHealth.Pending };
@@ -76,8 +83,8 @@ internal sealed record DrainRule(PeerId Peer, DateTimeOffset Since)
             : status;
     }
 
-    /// <summary>Returns whether a pin was made after the drained peer had died. Its drain stays in force long after that.</summary>
-    private bool WasNeverOnPeer(Pin pin) => SilentSince is { } since
+    /// <summary>Returns whether a pin was written after the drained peer had died, and does not name that peer.</summary>
+    private bool IsDatedAfterDeath(Pin pin) => SilentSince is { } since
         && pin.Timestamp.UnixSeconds > (since + CopyCensus.SilenceMargin).ToUnixTimeSeconds()
         && (pin.IsOnAllPeers || !pin.IsAllocatedTo(Peer));
 }
