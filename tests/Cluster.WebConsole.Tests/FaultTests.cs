@@ -98,6 +98,25 @@ public sealed class FaultTests(ClusterFixture fixture, BrowserFixture browser) :
     }
 
     [BrowserFact]
+    public async Task Removed_content_that_waits_for_a_missing_member_is_listed_with_that_reason()
+    {
+        await using var cluster = await ClusterBuilder.Peers(2).WithCopies(1, 1).StartAsync();
+        var first = cluster.Members[0];
+        var cid = await cluster.StoreAsync("report", "web", first);
+        await cluster.Members[1].Peer.StopDaemonAsync();
+        await first.Peer.UnpinAsync(cid);
+        await first.Peer.WaitAsync("CopyService/CountSpareCopies", new { }, report => report.ToJsonString().Contains("member peer2"));
+        await using var tab = await browser.OpenAsync(first.Peer);
+
+        await tab.LoadAsync("/pins");
+        await tab.PressAsync("Removed pins");
+
+        await tab.SeeAsync("Copies that wait for deletion");
+        await Expect(tab.Row("member peer2 has not")).ToContainTextAsync("peer1");
+        await tab.SeeAsync("peer2 is not counted");
+    }
+
+    [BrowserFact]
     public async Task A_follower_says_why_it_offers_no_change()
     {
         await using var cluster = await ClusterBuilder.Peers(1).With(json => json["cluster"]!["follower_mode"] = true).StartAsync();
