@@ -77,7 +77,7 @@ internal sealed class SiteOracle(SimCluster cluster)
             return $"check 9: {cluster.Machines[0]} and {other} list different versions of the site";
         if (versions.Count(version => version.IsLive) > site?.Keep)
             return $"check 9: the site has more than {site!.Keep} live versions";
-        var late = versions.FirstOrDefault(version => version.IsWaiting
+        var late = versions.FirstOrDefault(version => version.IsWaiting && !WaitsForDeadPeer(version)
             && cluster.Contents.First(content => content.Root.Cid == version.Cid) is var content
             && cluster.Machines.TrueForAll(machine => machine.Repo.Keeps(content)));
         return late is null ? null : $"check 9: the version {late.Number} is waiting, although every machine has its content";
@@ -85,6 +85,10 @@ internal sealed class SiteOracle(SimCluster cluster)
 
     private static bool HasBadRules(Content content) =>
         DagPbNode.Decode(content.Root.Bytes.Span).Links.Any(link => link.Name == "_redirects");
+
+    /// <summary>After a day a version can no longer become live, and it is not dropped while a peer is down.</summary>
+    private bool WaitsForDeadPeer(SiteVersion version) => cluster.Members.Count() < cluster.Settings.Peers
+        && SimClock.Start + cluster.Scheduler.Now - version.Created >= TimeSpan.FromDays(1);
 
     private void CheckVerdicts(Machine machine, SiteVersion[] versions, SiteVersion? served)
     {
