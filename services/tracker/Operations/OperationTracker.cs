@@ -259,8 +259,18 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
             QueueLookup(before, row, now);
     }
 
-    private static bool HasLostPin(TrackedPin? pin) => pin is { State: TrackedPinState.UnexpectedlyUnpinned }
-        or { State: TrackedPinState.Remote or TrackedPinState.Retained, MayBeLost: true };
+    private static bool HasLostPin(TrackedPin? pin) => pin switch
+    {
+        { State: TrackedPinState.UnexpectedlyUnpinned } => true,
+        { State: TrackedPinState.Remote or TrackedPinState.Retained } => pin.MayBeLost,
+
+        // The blocks of a fetch that does not fit must not keep the disk full.
+        { HasCopy: true } or { LacksSpace: true } => false,
+
+        // A lost pin is soon queued again. If it was queued already when it was lost, only the date of its last check is left.
+        { State: TrackedPinState.PinQueued or TrackedPinState.PinError } => pin.MayBeLost || pin.CheckedAt is not null,
+        _ => false,
+    };
 
     private static bool MayHaveRecursivePin(TrackedPin? pin) => pin switch
     {

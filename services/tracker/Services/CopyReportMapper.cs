@@ -17,7 +17,7 @@ public static class CopyReportMapper
     public static IReadOnlyList<TrackedPinState> Exceptions { get; } =
         [TrackedPinState.PinQueued, TrackedPinState.PinError, TrackedPinState.UnexpectedlyUnpinned, TrackedPinState.Retained];
 
-    /// <summary>Returns the copy of a row; null if the peer neither has nor fetches one.</summary>
+    /// <summary>Returns the copy of a row; null if the peer neither has, fetches nor misses one.</summary>
     public static ReportedCopy? ToMessage(
         TrackedPin pin, TimeSpan scrubInterval, DateTimeOffset now, RunningPin? running = null, DateTimeOffset? ipfsUpSince = null)
     {
@@ -27,7 +27,7 @@ public static class CopyReportMapper
             TrackedPinState.Retained when pin.HasCopy => (CopyState.Retained, string.Empty),
             TrackedPinState.PinQueued => (CopyState.Waiting, pin.Error),
             TrackedPinState.PinError => (CopyState.Failed, pin.Error),
-            TrackedPinState.UnexpectedlyUnpinned => (CopyState.Failed, "its IPFS daemon has lost the pin"),
+            TrackedPinState.UnexpectedlyUnpinned or TrackedPinState.Retained => (CopyState.Failed, "its IPFS daemon has lost the pin"),
             _ => (CopyState.Unspecified, string.Empty),
         };
         if (state == CopyState.Unspecified)

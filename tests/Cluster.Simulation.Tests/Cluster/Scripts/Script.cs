@@ -13,4 +13,5 @@ public enum Script
     BlankPeerAcceptsPin,
     RenewalMeetsExpiry,
     VersionWaitsForSilentPeer,
+    NewWriteReplacesEmptyHolder,
 }

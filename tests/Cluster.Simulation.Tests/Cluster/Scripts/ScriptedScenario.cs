@@ -72,6 +72,7 @@ internal sealed class ScriptedScenario(SimCluster cluster)
             Script.BlankPeerAcceptsPin => CollectOnBlankPeerAsync(),
             Script.RenewalMeetsExpiry => RenewAtExpiryAsync(),
             Script.VersionWaitsForSilentPeer => KeepWaitingVersionAsync(),
+            Script.NewWriteReplacesEmptyHolder => ReplaceEmptyHolderAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         });
     }
@@ -240,6 +241,32 @@ internal sealed class ScriptedScenario(SimCluster cluster)
 
         silent.StartPeer();
         await UntilAsync(() => Recorded is null);
+    }
+
+    /// <summary>The only holder has lost its disk, and a new write names another peer. That must not make the pin look new.</summary>
+    private async Task ReplaceEmptyHolderAsync()
+    {
+        var holder = cluster.Machines[1];
+        Array.ForEach(Subject.Blocks, holder.Repo.Put);
+        await PutAsync(CreatePin(Subject, holder));
+        await UntilAsync(() => holder.Repo.Keeps(Subject));
+        holder.SetIpfs(false);
+        holder.EraseIpfsDisk();
+        await PassAsync(5);
+        holder.SetIpfs(true);
+        await UntilAsync(() => holder.Process!.FindRow(Subject) is { State: Tracker.Operations.TrackedPinState.PinQueued });
+        await PutAsync(CreatePin(Subject, Peer.Machine));
+
+        for (var halves = 0; halves < 20; halves++)
+        {
+            await PassAsync(0.5);
+            var summary = await Peer.Get<ICopyCensus>().TakeAsync(new(), null, default);
+            Assert.Equal(1, summary.Pins[V1.PinHealth.Unavailable]);
+        }
+
+        Subject.IsPublished = true;
+        await UntilAsync(() => Peer.Machine.Repo.Keeps(Subject));
+        await UntilAsync(() => holder.Process!.FindRow(Subject) is null);
     }
 
     private async Task StoreOnFollowerAsync(IReadOnlyList<Content> contents)

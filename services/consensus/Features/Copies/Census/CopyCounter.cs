@@ -268,8 +268,10 @@ public sealed class CopyCounter
     private bool IsFirstFetch(in PinRecordView pin) =>
         ShowsNoEarlierCopy(pin) && _involved.Exists(static holder => holder.State == CopyState.Waiting && !holder.IsRetryingInVain);
 
+    /// <remarks>A new write may have replaced the holder that lost the content, so all trusted peers are believed about a loss.</remarks>
     private bool ShowsNoEarlierCopy(in PinRecordView pin) => pin.Created > UnknownUntil
-        && _involved.TrueForAll(static holder => holder.State is CopyState.Waiting or CopyState.Failed && !holder.MayBeLost);
+        && _involved.TrueForAll(static holder => holder.State is CopyState.Waiting or CopyState.Failed && !holder.MayBeLost)
+        && !Array.Exists(_holders, static holder => holder is { MayBeLost: true, Report.IsTrusted: true });
 
     /// <summary>Returns whether several copies are in one region although another one has room, and no user chose so.</summary>
     private bool IsNeedlesslyInOneRegion(in PinRecordView pin)
