@@ -63,6 +63,10 @@ internal sealed class GraceOracle(SimCluster cluster)
             var isHeld = pin?.IsRemoteFor(machine.Id) == false && (pin.MaxDepth != 0 || !content.HasMoreThanRoot)
                 && (!machine.IsVolunteer || machine.Process?.HasTaken(content) == true);
 
+            // A peer that is down cannot take back a wrong mark.
+            if (machine.Process is null && IsRecent(facts.LastMarked, content, MarkTime))
+                facts.LastMarked[content] = cluster.Scheduler.RunningTime;
+
             // A new pin cannot call back the unpin that a check has sent just before.
             if (!isHeld)
                 facts.LastSpare[content] = cluster.Scheduler.RunningTime;
