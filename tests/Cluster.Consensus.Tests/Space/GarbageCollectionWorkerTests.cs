@@ -97,6 +97,19 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_waiting_upload_does_not_fail_while_purged_content_is_being_checked()
+    {
+        (_services.Stat.RepoSize, _services.Stat.WaitingUploads, _services.Removed.Bytes) = (1000, 1, 0);
+        _services.Queue.UnpinQueued = 1;
+        await _worker.StepAsync(default);
+        Assert.Equal(["RepoGc"], _services.Changes);
+
+        _services.Queue.UnpinQueued = 0;
+        await _worker.StepAsync(default);
+        Assert.Equal(["RepoGc", "RejectWaitingUploads"], _services.Changes);
+    }
+
+    [Fact]
     public async Task After_graces_have_ended_the_next_collection_waits_for_their_unpins()
     {
         _services.Stat.RepoSize = 1000;

@@ -44,7 +44,9 @@ public sealed class GarbageCollectionWorker(
         var isMeasuringDue = isDue || space.HasWaitingUploads || Now >= _nextMeasuring;
         if (!_planner.AwaitsCompaction(space, Now) && isMeasuringDue && _planner.MayEndGrace(space, hasJustCollected: isDue))
             await EndGraceAsync(space, cancellationToken);
-        if (_planner.AreUploadsStuck(space))
+
+        // Purged content is neither garbage nor in its grace while its check runs, which takes seconds if a member is down.
+        if (_planner.AreUploadsStuck(space) && !await room.HasQueuedUnpinsAsync(cancellationToken))
             await room.RejectWaitingUploadsAsync(cancellationToken);
         await room.RetryPinsThatFitAsync(space, cancellationToken);
         return Pace.After(GetInterval(space));
