@@ -79,7 +79,7 @@ internal sealed class ClaimOracle(SimCluster cluster)
         if (ledger.IsUncertain || CannotExpire(pin, content))
             return null;
         if (!ledger.MayBePinned)
-            return $"check 7: {machine} still lists {content}, which no party wants";
+            return IsNeededBase(machine, content) ? null : $"check 7: {machine} still lists {content}, which no party wants";
         if (Wish.ToCopies(pin.Options.Replication.Minimum) > ledger.MaxCopies && !MustStayOnAllPeers(pin, ledger))
             return $"check 7: {machine} shows {content} with the factor {pin.Options.Replication.Minimum}, which no party wants";
         if (machine.Replica!.State.Requests.GetTally(content.Root.Cid).Count is var requests && requests > ledger.MaxRequests)
@@ -92,6 +92,11 @@ internal sealed class ClaimOracle(SimCluster cluster)
             ? $"check 8: {machine} does not charge {free.Payer} for {content}"
             : null;
     }
+
+    /// <summary>A hidden request keeps the base of a user's delta for as long as the new root is listed and has no copy.</summary>
+    private bool IsNeededBase(Machine machine, Content content) => machine.Replica!.State.Requests.GetTally(content.Root.Cid).Count > 0
+        && cluster.Oracle.GetLedger(content).Successors.Exists(
+            root => Find(machine, root) is not null && cluster.Oracle.CountCopies(root) == 0);
 
     /// <summary>A sharded file whose list has rotted on every peer stays until an operator removes it.</summary>
     private bool CannotExpire(Pin pin, Content content) =>
