@@ -283,6 +283,22 @@ public sealed class SavedPinTests : IAsyncLifetime
         Assert.Equal(Outcome.Failed, plan.Result.Outcome);
     }
 
+    [Fact]
+    public async Task A_plan_names_the_placement_rule_that_a_substitute_for_a_failed_peer_must_meet()
+    {
+        var metadata = Metadata.From([new(PlacementKeys.Only, "zone=eu"), new("year", "2026")]);
+        await _old.ForceAsync(TestPeer.Request(1, TestPeer.Factors(1, 1) with { Metadata = metadata }));
+        var zone = new Model.Metric { Name = "tag:zone", Peer = TestPeer.Self, Value = "eu", Valid = true };
+        _new.HaveFreeSpace(0);
+        _new.Metrics.Update([zone with { Expire = In(Hour).UnixNanoseconds }], []);
+        var item = new PlanRestoreRequest.Types.Item { Lines = ByteString.CopyFromUtf8(new SavedCluster(_old).Pins.Single()) };
+
+        var plan = Assert.Single((await _new.Get<ContentRestorer>().PlanAsync(new() { Items = { item } }, default)).Items);
+
+        Assert.Equal((Outcome.Restored, ""), (plan.Result.Outcome, plan.Result.Reason));
+        Assert.Equal([new(PlacementKeys.Only, "zone=eu")], plan.Pin.Options.Metadata.ToList());
+    }
+
     [Theory]
     [InlineData(2, 3, 1, 0, 1, 3)]
     [InlineData(2, 3, 4, 0, 4, 4)]
