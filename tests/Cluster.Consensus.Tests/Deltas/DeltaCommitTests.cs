@@ -353,7 +353,7 @@ public sealed class DeltaCommitTests : IAsyncLifetime
 
         await AssertListedAndSavedAsync(1, isMarked: true);
 
-        await (endsUpload ? Pieces.DiscardAsync(Alice.GetScope(), Key, default) : (Task)_peer.Get<UploadExpirer>().StepAsync(default));
+        await (endsUpload ? Pieces.DiscardAsync(Alice.GetScope(), Key, default) : (Task)_peer.Get<PieceAdopter>().StepAsync(default));
         await AssertListedAndSavedAsync(1, isMarked: false);
     }
 

@@ -25,7 +25,9 @@ internal static class DeltasRegistration
         services.AddSingleton<DeltaCommitter>();
         services.AddGrpcService<DeltaApiService>();
         services.AddGrpcService<UploadApiService>();
-        if (!options.FollowerMode)
-            services.AddWorker<UploadExpirer>();
+        if (options.FollowerMode)
+            return;
+        services.AddWorker<UploadExpirer>();
+        services.AddWorker<PieceAdopter>();
     }
 }

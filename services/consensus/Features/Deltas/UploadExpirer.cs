@@ -20,9 +20,7 @@ internal sealed class UploadExpirer(PinStore state, UploadStore uploads, PieceCl
 
     public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
-        var pieces = uploads.ListReachable(PinScope.Background).SelectMany(static upload => upload.Pieces).ToList();
-        clock.Observe(pieces);
-        await uploads.UnmarkAdoptedAsync(pieces, cancellationToken);
+        clock.Observe(uploads.ListReachable(PinScope.Background).SelectMany(static upload => upload.Pieces));
         if (ListExpired(timeProvider.GetUtcNow()).Length == 0 || await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
             return Pace.After(Interval);
         var expired = ListExpired(permit.Time.ToDateTimeOffset());
