@@ -29,7 +29,7 @@ public sealed class ClusterSimulationTests
         "lying followers", "followers that failed a sample", "followers that passed their samples",
         "unpins of needed bases", "versions that share their charge", "restores of sharded backups",
         "marks of the saboteur", "faults of hours", "faults of days", "lost pin lists", "collections beside a lost pin",
-        "overlapping calls", "wishes after an uncertain call", "uploads swept",
+        "overlapping calls", "wishes after an uncertain call", "uploads swept", "unpins of old versions",
     ];
 
     [Fact]
@@ -85,6 +85,7 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.MajorityNeverWaits, "check 22")]
     [InlineData(BrokenFeature.IgnoresGrace, "check 13")]
     [InlineData(BrokenFeature.IgnoresRetention, "check 13")]
+    [InlineData(BrokenFeature.IgnoresUpdates, "check 30")]
     public async Task A_broken_feature_fails_within_the_usual_seeds(BrokenFeature feature, string check)
     {
         var (_, lines) = await RunProgramAsync("1", $"{UsualSeeds}", $"{feature}", $"until={check}", "unshrunk");

@@ -59,6 +59,7 @@ internal sealed class SimCluster : IDisposable
         Shards = new ShardOracle(this);
         Oracle = new Oracle(this);
         Deletions = new DeletionOracle(this);
+        Updates = new UpdateOracle(this);
         Scrubs = new ScrubOracle(this);
         Graces = new GraceOracle(this);
         Claims = new ClaimOracle(this);
@@ -131,6 +132,8 @@ internal sealed class SimCluster : IDisposable
     public Oracle Oracle { get; }
 
     public DeletionOracle Deletions { get; }
+
+    public UpdateOracle Updates { get; }
 
     public ScrubOracle Scrubs { get; }
 

@@ -31,6 +31,9 @@ internal sealed class Oracle(SimCluster cluster)
 
     public bool HasHadCopy(Content content) => _facts[content].HasHadCopy;
 
+    /// <summary>Returns whether any machine has ever pinned a content, even with damaged blocks.</summary>
+    public bool WasPinned(Content content) => _facts[content].WasPinned;
+
     /// <summary>Returns whether the loss of a content may be no fault of the product, such as after rot in a hashed copy.</summary>
     public bool HasHadExcuse(Content content) => _facts[content].ExcusedUntil > TimeSpan.Zero || HasHashedCopy(content);
 
@@ -89,6 +92,7 @@ internal sealed class Oracle(SimCluster cluster)
     public void OnPinned(Machine machine, Content content)
     {
         _facts[content].Changes++;
+        _facts[content].WasPinned = true;
         _facts[content].HasHadCopy |= machine.Repo.Keeps(content);
         cluster.Fetches.OnPinned(machine, content);
         cluster.Note("pins", $"  {machine} pins {content}", content);
@@ -105,7 +109,10 @@ internal sealed class Oracle(SimCluster cluster)
         if (!facts.Ledger.IsProtected)
         {
             if (wasKept && !machine.ReleasesAtOnce && IsLost(content))
+            {
                 cluster.Deletions.CheckLastCopy(machine, content);
+                cluster.Updates.CheckLastCopy(machine, content);
+            }
 
             // A direct pin has won against the recursive one. A later recursive pin is a first fetch again, as after an unpin.
             facts.HasHadCopy &= !machine.Repo.DirectPins.Contains(content) || CountCopies(content) > 0;
@@ -313,6 +320,8 @@ internal sealed class Oracle(SimCluster cluster)
         public int Changes { get; set; }
 
         public bool HasHadCopy { get; set; }
+
+        public bool WasPinned { get; set; }
 
         public TimeSpan ExcusedUntil { get; set; }
 

@@ -19,6 +19,7 @@ internal static class BrokenDeletions
         BrokenFeature.MajorityNeverWaits => options.Distort(facts => facts with { IsUrgent = true }),
         BrokenFeature.IgnoresGrace => options.Distort(facts => facts with { IsInGrace = false }),
         BrokenFeature.IgnoresRetention => options.Distort(facts => facts with { IsInRetention = false }),
+        BrokenFeature.IgnoresUpdates => options.Distort(facts => facts with { IsNeededByUpdate = false }),
         _ => options,
     };
 

@@ -129,6 +129,9 @@ public enum BrokenFeature
 
     /// <summary>Clause 6: a check ignores the minimum retention.</summary>
     IgnoresRetention,
+
+    /// <summary>Clause 6: a check ignores an unfinished update.</summary>
+    IgnoresUpdates,
 }
 
 /// <summary>Breaks a feature by replacing one of its dependencies in the container, so that the product needs no switch for it.</summary>

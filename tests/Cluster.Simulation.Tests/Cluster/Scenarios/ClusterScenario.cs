@@ -144,6 +144,7 @@ internal sealed class ClusterScenario
         {
             Plan([_coincidences.PartitionAndDisagreeAsync], 80, CallsBegin + _random.Seconds(0, 15), FaultsEnd);
             Plan([_users.OverlapAsync, _users.UnpinAndAddAgainAsync], 12, CallsBegin, FaultsEnd);
+            Plan([_users.UpdateAndUnpinAsync], 200, CallsBegin + _random.Seconds(0, 30), FaultsEnd);
         }
 
         if (_cluster.HasOnlyPartitions)

@@ -46,29 +46,6 @@ internal sealed partial class Users(SimCluster cluster)
         return UnpinAsync(content, PickKeeper(content));
     }
 
-    /// <summary>Pins a content as the new version of another, which may also be a rollback to an earlier one.</summary>
-    public Task UpdateAsync() => CallAsync("updates", PickContent(isUnused: _random.OneIn(2)), async call =>
-    {
-        var old = _random.Pick([.. cluster.Contents.Except([call.Content]).OrderBy(each => !_oracle.GetLedger(each).IsWanted).Take(3)]);
-        call.Text = $"{Wish.Administrator} updates {old} to {call.Content}";
-        PublishIfUnused(call.Content);
-
-        // An update that is repeated after its source has left the pinset keeps the options of its target.
-        var isRepeated = _oracle.GetLedger(old).Successors.Contains(call.Content) && !call.Peer.Consensus.State.Contains(old.Root.Cid);
-        var source = isRepeated ? call.Ledger : _oracle.GetLedger(old);
-        _oracle.GetLedger(old).Successors.Add(call.Content);
-        if (_oracle.GetLedger(old).MayHaveBeenDirect)
-            call.BeginDirect(isCertain: false);
-        var pin = await new ClusterClient(call.Peer.Channel)
-            .PinAsync(new PinRequest { Cid = call.Content.Cid, Options = new() { PinUpdate = old.Cid } });
-
-        // The answer is the pin that all parties share. Beside other wishes it does not show the options of this one.
-        if (call.Ledger.IsAdministratorsAlone)
-            call.AddCopiedWish(pin);
-        else
-            call.AddWish(Wish.Administrator, 1, source.EarliestExpiry, TimeSpan.MaxValue).MaxCopies = Wish.AllPeers;
-    });
-
     public Task RestoreAsync() => CallAsync("restores", PickContent(isUnused: false, isWanted: false), async call =>
     {
         call.Text = $"{Wish.Administrator} restores {call.Content}";
@@ -179,6 +156,7 @@ internal sealed partial class Users(SimCluster cluster)
         call.Text = $"{party} unpins {content}";
         if (party == Wish.Administrator)
             cluster.Sites.OnUnpinning(content);
+        cluster.Updates.OnUnpinning(call.Peer.Machine, content);
         var request = new UnpinRequest { Cid = content.Cid, Force = cluster.HasSite && _random.OneIn(2) };
         return call.RemoveAsync(party, () => new ClusterClient(call.Peer.Channel).UnpinAsync(request, CreateHeaders(party)).ResponseAsync);
     }
