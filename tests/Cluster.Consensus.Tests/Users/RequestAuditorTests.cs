@@ -1,5 +1,6 @@
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Tests.Sites;
 using Cluster.Consensus.Users;
 using Cluster.Model;
 using Cluster.Model.PinningService;
@@ -17,10 +18,10 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
     private readonly TestPeer _peer = new();
     private readonly Dictionary<Cid, PeerCopy> _copies = [];
     private bool _isHolderTrusted = true;
+    private bool _mayBeLost;
+    private RequestAuditor _auditor = null!;
 
     private RemovalGate Gate => new(_peer.Consensus, _peer.ExpiryClock, this, _peer.Clock);
-
-    private RequestAuditor Auditor => new(_peer.Consensus, Gate, this, NullLogger.Instance);
 
     private RequestExpirer Expirer => new(_peer.Consensus, Gate, this, _peer.Settings, _peer.Clock);
 
@@ -28,6 +29,7 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
 
     public async Task InitializeAsync()
     {
+        StartAuditor();
         await _peer.ForceAsync((Alice with { MaxBytes = 1000, FetchTimeout = TimeSpan.FromHours(1) }).ToPin(), Bob.ToPin());
         await Alice.PinAsync(_peer, 1);
     }
@@ -72,6 +74,38 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
         Assert.Empty(await ReportAsync(Waiting with { State = CopyState.Absent }, hours: 2));
         Assert.Equal("no part of the content was found within 1h0m0s", await ReportAsync(Waiting));
         Assert.False(_peer.State.Contains(TestPeer.Cid(1)));
+    }
+
+    [Theory]
+    [InlineData(false, false, true)]
+    [InlineData(false, true, true)]
+    [InlineData(true, false, true)]
+    [InlineData(true, true, false)]
+    public async Task Content_that_may_be_lost_times_out_only_on_a_peer_that_has_watched_it(bool startsLater, bool mayBeLost, bool fails)
+    {
+        _mayBeLost = mayBeLost;
+        _peer.Clock.Advance(TimeSpan.FromMinutes(1));
+        if (startsLater)
+            StartAuditor();
+
+        Assert.Equal(fails, (await ReportAsync(Waiting, hours: 2)).Length > 0);
+        Assert.Equal(!fails, _peer.State.Contains(TestPeer.Cid(1)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_version_without_a_copy_times_out_only_if_it_was_never_live(bool wasLive)
+    {
+        await _peer.AddSiteAsync("alice");
+        await _peer.PublishAsync(2, Alice.GetScope());
+        if (wasLive)
+            await _peer.PromoteAsync();
+
+        await ReportAsync(Waiting, hours: 2);
+
+        Assert.Equal(wasLive, _peer.GetVersions().Single().Failure is null);
+        Assert.Equal(wasLive, _peer.State.Contains(TestPeer.Cid(2)));
     }
 
     [Fact]
@@ -163,8 +197,11 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
     {
         var copy = _copies.GetValueOrDefault(counted.Pin.Cid, Waiting);
         copy = copy with { IsReliable = copy.State == CopyState.Good && _isHolderTrusted };
-        return counted with { Copies = [copy], Count = counted.Count with { Good = copy.State == CopyState.Good ? 1 : 0, Needed = 1 } };
+        var count = counted.Count with { Good = copy.State == CopyState.Good ? 1 : 0, Needed = 1 };
+        return counted with { Copies = [copy], Count = count, NeverHadCopy = !_mayBeLost };
     }
+
+    private void StartAuditor() => _auditor = new(_peer.Consensus, Gate, this, _peer.Clock, NullLogger.Instance);
 
     private Task<Pin> ReplaceAsync(int old, int next) => _peer.GetRequests().ReplaceAsync(
         Alice.GetScope(),
@@ -175,8 +212,8 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
     {
         _copies[TestPeer.Cid(1)] = copy;
         _peer.Clock.Advance(TimeSpan.FromHours(hours));
-        await Auditor.MeasureAsync(SizeQueue.Fetching, _peer.Clock.GetUtcNow(), default);
-        await Auditor.MeasureAsync(SizeQueue.Unmeasured, _peer.Clock.GetUtcNow(), default);
+        await _auditor.MeasureAsync(SizeQueue.Fetching, _peer.Clock.GetUtcNow(), default);
+        await _auditor.MeasureAsync(SizeQueue.Unmeasured, _peer.Clock.GetUtcNow(), default);
         return Alice.FindRequest(_peer, 1)!.Failure;
     }
 }

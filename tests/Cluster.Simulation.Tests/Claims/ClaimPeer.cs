@@ -57,7 +57,7 @@ internal sealed class ClaimPeer : TimeProvider, IPeerCalls, ICopyCensus, IPinTra
         Settler = new PinSettlingWorker(Replica, settling, gate, Settings, new Random(number));
         RequestExpirer = new RequestExpirer(Replica, gate, this, Settings, this);
         PinExpirer = new PinExpirer(Replica, unpins, new ClosestPeerSelector(Replica.Id, Replica), Settings, this, gate, logger);
-        Auditor = new RequestAuditor(Replica, gate, this, logger);
+        Auditor = new RequestAuditor(Replica, gate, this, this, logger);
     }
 
     /// <summary>How far its clock is ahead.</summary>
@@ -114,7 +114,8 @@ internal sealed class ClaimPeer : TimeProvider, IPeerCalls, ICopyCensus, IPinTra
             var (needed, hasCopies) = (pin.Options.Replication.Minimum, pin.Cid != _world.Unavailable);
             var copy = new PeerCopy(LocalPeer, hasCopies ? V1.CopyState.Good : V1.CopyState.Waiting) { IsReliable = hasCopies };
             var count = default(CopyCount) with { Good = hasCopies ? needed : 0, Needed = needed };
-            await visit!(new PinCensus(pin, count, [hasCopies && query.Measure ? copy with { Size = ContentBytes } : copy]));
+            var measured = hasCopies && query.Measure ? copy with { Size = ContentBytes } : copy;
+            await visit!(new PinCensus(pin, count, [measured]) { NeverHadCopy = !hasCopies });
         }
 
         return new CensusSummary(new Dictionary<V1.PinHealth, long>(), 0, []);

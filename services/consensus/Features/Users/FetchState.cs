@@ -16,12 +16,18 @@ public readonly record struct FetchState(bool HasCopy, bool IsCertain, long Byte
     // Sums of sizes must not overflow.
     private const ulong MaxBytes = 1UL << 44;
 
+    /// <summary>Whether the content may have had a copy, and lost it, before this peer began to watch. It is then no first fetch.</summary>
+    public bool MayHaveHadCopy { get; init; }
+
     /// <summary>Combines the reports. The numbers of untrusted peers count only without a trusted holder, and then the lowest.</summary>
-    public static FetchState FromCopies(IReadOnlyList<PeerCopy> copies, Func<PeerId, bool> isTrusted)
+    /// <param name="copies">The reports.</param>
+    /// <param name="isTrusted">Whether a peer is trusted.</param>
+    /// <param name="hadCopy">Whether the pinset itself records an earlier copy.</param>
+    public static FetchState FromCopies(IReadOnlyList<PeerCopy> copies, Func<PeerId, bool> isTrusted, bool hadCopy = false)
     {
         var trusted = copies.Where(copy => isTrusted(copy.Peer)).ToArray();
         var counted = trusted.Length > 0 ? trusted : copies;
-        var hasCopy = copies.Any(CopyQuestions.WasEverWhole);
+        var hasCopy = hadCopy || copies.Any(CopyQuestions.WasEverWhole);
 
         // A follower that is gone or has failed a sample has no size, and would keep the lowest at 0 for as long as it is allocated.
         var sizes = counted.Where(copy => !(hasCopy && copy.State == CopyState.Absent))
@@ -49,7 +55,7 @@ public readonly record struct FetchState(bool HasCopy, bool IsCertain, long Byte
             return null;
         if (IsOverQuota(user, usedBytes) && (IsCertain || Bytes > 0))
             return $"{Denials.QuotaExceeded}the content does not fit into the {SizeText.Format(user.MaxBytes)} of {user.Name}";
-        return IsLate(request, user, now) && IsCertain && size == 0
+        return IsLate(request, user, now) && IsCertain && !MayHaveHadCopy && size == 0
             ? $"no part of the content was found within {GoDuration.FromTimeSpan(user.FetchTimeout)}"
             : null;
     }

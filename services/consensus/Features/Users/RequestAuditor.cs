@@ -11,9 +11,11 @@ namespace Cluster.Consensus.Users;
 /// Measures the content that users have requested, and gives up the fetches that pass a quota or find nothing. Sizes are not replicated,
 /// so every peer that accepts writes measures for itself. Thread-safe.
 /// </summary>
-public sealed class RequestAuditor(IConsensus consensus, RemovalGate gate, ICopyCensus census, ILogger logger)
+public sealed class RequestAuditor(IConsensus consensus, RemovalGate gate, ICopyCensus census, TimeProvider timeProvider, ILogger logger)
 {
     private const int PageSize = 256;
+
+    private readonly long _startedAt = timeProvider.GetTimestamp();
 
     /// <summary>Whether the last attempt to give up fetches had to wait for other peers. That is logged once.</summary>
     private volatile bool _isWaiting;
@@ -57,16 +59,43 @@ public sealed class RequestAuditor(IConsensus consensus, RemovalGate gate, ICopy
     private async Task<Dictionary<Cid, FetchState>> AskHoldersAsync(
         PinningRequest[] requests, bool measure, CancellationToken cancellationToken)
     {
-        var fetches = new Dictionary<Cid, FetchState>();
+        var pins = new List<PinCensus>();
         var query = new CensusQuery { Cids = [.. requests.Select(request => request.Cid)], Measure = measure };
         await census.TakeAsync(query, VisitAsync, cancellationToken);
-        return fetches;
+        return GetFetches(requests, pins);
 
         ValueTask<bool> VisitAsync(PinCensus counted)
         {
-            fetches[counted.Pin.Cid] = FetchState.FromCopies(counted.Copies, consensus.IsTrusted);
+            pins.Add(counted);
             return new(true);
         }
+    }
+
+    /// <remarks>
+    /// A holder that has lost a copy says only that it may have had one, and so does the receiver of any move. A peer that has run since
+    /// the request was made has seen for itself that there was none.
+    /// </remarks>
+    private Dictionary<Cid, FetchState> GetFetches(PinningRequest[] requests, IEnumerable<PinCensus> pins)
+    {
+        var start = timeProvider.GetUtcNow() - timeProvider.GetElapsedTime(_startedAt);
+        var unwatched = requests.Where(request => request.Id.Created.ToDateTimeOffset() < start).Select(request => request.Cid).ToHashSet();
+        var published = ListPublished(requests);
+        var fetches = new Dictionary<Cid, FetchState>();
+        foreach (var counted in pins)
+        {
+            var fetch = FetchState.FromCopies(counted.Copies, consensus.IsTrusted, hadCopy: published.Contains(counted.Pin.Cid));
+            fetches[counted.Pin.Cid] = fetch with { MayHaveHadCopy = !counted.NeverHadCopy && unwatched.Contains(counted.Pin.Cid) };
+        }
+
+        return fetches;
+    }
+
+    /// <summary>Returns the contents of those requests that keep a version of a site which has had its copies.</summary>
+    private HashSet<Cid> ListPublished(PinningRequest[] requests)
+    {
+        var ids = requests.Where(request => request.GetPurpose() == RequestPurpose.SiteVersion).Select(request => request.Id).ToHashSet();
+        var versions = ids.Count > 0 ? consensus.State.Sites.Current.Versions.Values.SelectMany(ofSite => ofSite) : [];
+        return [.. versions.Where(version => version.HadCopies && ids.Contains(version.Id)).Select(version => version.Cid)];
     }
 
     private void StoreSizes(SizeQueue queue, PinningRequest[] requests, Dictionary<Cid, FetchState> fetches)
@@ -94,7 +123,7 @@ public sealed class RequestAuditor(IConsensus consensus, RemovalGate gate, ICopy
         }
 
         _isWaiting = false;
-        fetches = counted.ToDictionary(pin => pin.Key, pin => FetchState.FromCopies(pin.Value.Copies, consensus.IsTrusted));
+        fetches = GetFetches(requests, counted.Values);
         var failed = FindFailures(requests, fetches, permit.Time.ToDateTimeOffset());
         if (failed.Count == 0)
             return;
