@@ -99,6 +99,26 @@ public sealed class PeerClockTests
         Assert.Equal(TimeSpan.Zero, clocks.Lead());
     }
 
+    [Theory]
+    [InlineData(0, 0, 3)]
+    [InlineData(5, 0, 3)]
+    [InlineData(5, -3, 0)]
+    public void The_first_ping_after_a_jump_ahead_lasts_a_quarter_of_an_hour(int earlierPings, int hoursBefore, int hoursAfter)
+    {
+        var clocks = new PeerClocks(PingLife, _time, _log.CreateLogger("monitor"));
+        for (var i = 0; i < earlierPings; i++)
+            Receive(hoursBefore);
+
+        Assert.Equal(PingLife + TimeSpan.FromMinutes(15), Receive(hoursAfter));
+
+        TimeSpan Receive(int hours)
+        {
+            _time.Advance(PingLife / 2);
+            var ping = Ping(TestPeer.Id(1), GoTime.Now(_time).Add(GoDuration.FromTimeSpan(TimeSpan.FromHours(hours))), PingLife);
+            return TimeSpan.FromTicks((clocks.Correct(ping).Expire - GoTime.Now(_time).UnixNanoseconds) / TimeSpan.NanosecondsPerTick);
+        }
+    }
+
     [Fact]
     public void Peers_with_other_intervals_restarts_and_lost_pings_have_right_clocks()
     {

@@ -19,6 +19,9 @@ internal sealed class PeerClocks(TimeSpan pingLife, TimeProvider time, ILogger l
     /// <summary>Smaller differences are usual and harmless.</summary>
     private static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(1);
 
+    /// <summary>A peer may use a longer interval than this one, so a ping is believed for this much longer than its usual life.</summary>
+    private static readonly TimeSpan MaxExtraLife = TimeSpan.FromMinutes(15);
+
     private readonly Lock _lock = new();
     private readonly Dictionary<PeerId, PeerClock> _peers = [];
 
@@ -65,13 +68,18 @@ internal sealed class PeerClocks(TimeSpan pingLife, TimeProvider time, ILogger l
             _peers.Add(metric.Peer, clock = new PeerClock());
         }
 
+        var latestExpiry = long.MaxValue;
         if (metric.Name == "ping" && metric.Valid)
         {
             Compare(clock, metric.Expire);
             Report(metric.Peer, clock);
+
+            // It takes three pings to see that a clock has jumped ahead. A peer that dies before then must not seem alive for that long.
+            latestExpiry = clock.Arrived + Math.Max(Nanoseconds(pingLife), 2 * clock.Interval) + Nanoseconds(MaxExtraLife);
         }
 
-        return clock.Behind == TimeSpan.Zero ? metric : metric with { Expire = metric.Expire + Nanoseconds(clock.Behind) };
+        var expire = Math.Min(metric.Expire + Nanoseconds(clock.Behind), latestExpiry);
+        return expire == metric.Expire ? metric : metric with { Expire = expire };
     }
 
     private static long Nanoseconds(TimeSpan span) => span.Ticks * 100;
@@ -91,6 +99,7 @@ internal sealed class PeerClocks(TimeSpan pingLife, TimeProvider time, ILogger l
             (clock.Expire, clock.Step, clock.Arrived) = (expire, step, now);
             if (isSteady)
             {
+                clock.Interval = step;
                 var behind = TimeSpan.FromTicks((now + (2 * step) - expire) / 100);
                 clock.Behind = behind.Duration() < Tolerance && expire > now ? TimeSpan.Zero : behind;
             }
@@ -128,6 +137,9 @@ internal sealed class PeerClocks(TimeSpan pingLife, TimeProvider time, ILogger l
 
         /// <summary>Between the last two pings, in nanoseconds.</summary>
         public long Step { get; set; }
+
+        /// <summary>The last step that was steady, in nanoseconds; 0 if there was none.</summary>
+        public long Interval { get; set; }
 
         /// <summary>Delay of the clock relative to this machine's; zero within the tolerance.</summary>
         public TimeSpan Behind { get; set; }
