@@ -80,7 +80,8 @@ internal sealed class ClaimOracle(SimCluster cluster)
             return null;
         if (!ledger.MayBePinned)
             return IsNeededBase(machine, content) ? null : $"check 7: {machine} still lists {content}, which no party wants";
-        if (Wish.ToCopies(pin.Options.Replication.Minimum) > ledger.MaxCopies && !MustStayOnAllPeers(pin, ledger))
+        var maxCopies = Math.Max(ledger.MaxCopies, ledger.InheritedCopies);
+        if (Wish.ToCopies(pin.Options.Replication.Minimum) > maxCopies && !MustStayOnAllPeers(pin, ledger))
             return $"check 7: {machine} shows {content} with the factor {pin.Options.Replication.Minimum}, which no party wants";
         if (machine.Replica!.State.Requests.GetTally(content.Root.Cid).Count is var requests && requests > ledger.MaxRequests)
             return $"check 7: {machine} has {requests} requests for {content}, which is more than were ever made";

@@ -95,6 +95,9 @@ internal sealed class Ledger(SimCluster cluster)
         .Where(wish => MayLast(wish) || wish is { Party: Wish.Administrator, HasBegunToExpire: true })
         .Select(wish => wish.MaxCopies).DefaultIfEmpty().Max();
 
+    /// <summary>The highest factor that an upload of the administrator may have taken over from the wishes of other parties.</summary>
+    public int InheritedCopies { get; private set; }
+
     /// <summary>Whether some wish has an expiry that is still to come.</summary>
     public bool WillExpire => _wishes.Exists(wish => wish.State != WishState.Ended && wish.Expiry != TimeSpan.MaxValue);
 
@@ -161,6 +164,9 @@ internal sealed class Ledger(SimCluster cluster)
         _renewal = renewal.Earlier.Length > 0 ? renewal : null;
         Expire();
     }
+
+    /// <summary>An upload never lowers the factors of a pin, and a peer in the middle of a merge may not know whose they are.</summary>
+    public void OnUploadedWhileMerging() => InheritedCopies = _wishes.Max(wish => wish.MaxCopies);
 
     /// <summary>Gives up the promises that a removal may end. Call it before the removal, which acts before it is acknowledged.</summary>
     /// <returns>An action that restores them, for a removal that was rejected.</returns>
