@@ -41,8 +41,12 @@ public sealed class SpareMarker(IPinIndex index, TrackerOptions settings, Deleti
     /// <summary>Marks a copy that is allocated to other peers.</summary>
     public void MarkMoved(TrackedPin before, TrackedPin row)
     {
-        index.Replace(before, row with { State = TrackedPinState.Retained });
+        // A complete copy of an update needs no earlier version, whether or not it is allocated here.
+        var isComplete = row is { MayBeLost: false, IsDamaged: false, MaxDepth: not 0 };
+        index.Replace(before, row with { State = TrackedPinState.Retained, NeededVersions = isComplete ? [] : row.NeededVersions });
         checks.Enqueue(row.Cid);
+        if (isComplete)
+            checks.EnqueueEarlierVersions(before);
     }
 
     /// <summary>Marks the blocks below the root of a pinned item that is now wanted as a direct pin.</summary>

@@ -69,6 +69,19 @@ public sealed class VersionTests
     }
 
     [Fact]
+    public void A_complete_update_that_has_moved_away_needs_no_old_version()
+    {
+        _peer.Track(3);
+        _peer.Complete(3);
+        _peer.Update(3, 4);
+        _peer.Complete(4);
+        _peer.Update(3, 4, here: false);
+        _peer.Untrack(3);
+        Assert.Equal([CidOf(4)], _peer.RequestConfirmations().Select(check => check.Cid));
+        Assert.Equal((TrackedPinState.Unpinning, TrackedPinState.Retained), (_peer.State(3), _peer.State(4)));
+    }
+
+    [Fact]
     public void The_old_version_is_unpinned_with_the_new_one()
     {
         _peer.Untrack(2);
