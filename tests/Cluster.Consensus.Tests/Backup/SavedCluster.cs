@@ -48,9 +48,9 @@ internal sealed class SavedCluster
         return results;
     }
 
-    public async Task<List<Api.RestoreResult>> RestorePinsAsync(TestPeer target, Api.RestoreOptions options)
+    public async Task<List<Api.RestoreResult>> RestorePinsAsync(TestPeer target, Api.RestoreOptions options, params object[] services)
     {
-        var (restorer, results) = (target.Get<ContentRestorer>(), new List<Api.RestoreResult>());
+        var (restorer, results) = (target.Create<ContentRestorer>(services), new List<Api.RestoreResult>());
         foreach (var lines in Pins.Select(ByteString.CopyFromUtf8))
         {
             var request = new V1.PlanRestoreRequest { Options = options };

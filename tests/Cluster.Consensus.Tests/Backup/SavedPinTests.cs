@@ -1,5 +1,6 @@
 using Cluster.Consensus.Backup;
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Clocks;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Claims;
@@ -148,6 +149,20 @@ public sealed class SavedPinTests : IAsyncLifetime
 
         Assert.Equal([(Outcome.Restored, ""), (Outcome.Skipped, "CID_DENIED")], named.Select(static each => (each.Outcome, each.Cause)));
         Assert.False(Find(1).Options.HasExpiry);
+    }
+
+    [Fact]
+    public async Task A_clock_that_has_jumped_ahead_does_not_make_a_saved_pin_look_expired()
+    {
+        await _old.PinAsync(TestPeer.Request(1, TestPeer.Factors(1, 1) with { ExpireAt = In(Hour) }));
+        var wall = new ShiftedTimeProvider(_new.Clock);
+        var guard = new ClockGuard(wall);
+        wall.Shift = 3 * Hour;
+
+        var results = await new SavedCluster(_old).RestorePinsAsync(_new, new(), guard, wall);
+
+        Assert.Equal(Outcome.Restored, Assert.Single(results).Outcome);
+        Assert.Equal(In(Hour), Find(1).Options.ExpireAt);
     }
 
     [Fact]

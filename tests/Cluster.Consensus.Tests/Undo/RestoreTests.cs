@@ -144,7 +144,7 @@ public sealed class RestoreTests
         [.. state.History.List(TimeSpan.MaxValue).SelectMany(page => page).Select(removed => removed.Pin.Options.Name)];
 
     private static PinRestorer CreateRestorer(TestPeer peer) =>
-        new(peer.State, new RemovedPinReader(peer.State, new FakeDagReader()), peer.Operations, peer.Planner, peer.Clock);
+        new(peer.State, new RemovedPinReader(peer.State, new FakeDagReader()), peer.Operations, peer.Planner, new(peer.Clock));
 
     private static async Task PinAndUnpinAsync(TestPeer peer, params Pin[] pins)
     {

@@ -131,7 +131,7 @@ public sealed class ClaimTests : IAsyncLifetime
         _peer.Clock.Advance(TimeSpan.FromMinutes(2));
 
         var reader = new RemovedPinReader(_peer.State, (IClusterDagReader)_peer.Daemon);
-        var restorer = new PinRestorer(_peer.State, reader, _peer.Operations, _peer.Planner, _peer.Clock);
+        var restorer = new PinRestorer(_peer.State, reader, _peer.Operations, _peer.Planner, new(_peer.Clock));
         await restorer.RestoreAsync(PinScope.All, TimeSpan.FromHours(1), default).ToListAsync();
 
         Assert.Equal(later.UnixSeconds, Alice.FindRequest(_peer, 1)!.ExpireAt.UnixSeconds);

@@ -48,7 +48,7 @@ internal sealed class ClaimPeer : TimeProvider, IPeerCalls, ICopyCensus, IPinTra
         var shards = new ShardPlanner(Replica.State, dags: null!, settling, this, logger);
         var unpins = new UnpinPlanner(Replica.State, shards, planner, logger);
         Pins = new PinOperations(Replica, planner, unpins, shards, daemon: null!, lowering, new UploadPlacement(allocator));
-        Restorer = new PinRestorer(Replica.State, new RemovedPinReader(Replica.State, dags: null!), Pins, planner, this);
+        Restorer = new PinRestorer(Replica.State, new RemovedPinReader(Replica.State, dags: null!), Pins, planner, new(this));
         Members = new KnownMembers(Replica, this);
         Majority = new MajorityClock(Replica, this, Members, metrics, network: null!, this);
         Requests = new PinningRequestOperations(Replica, Pins, planner);

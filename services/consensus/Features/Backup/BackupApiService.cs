@@ -2,6 +2,7 @@ using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Sites;
 using Cluster.Contracts;
+using Cluster.Hosting.Clocks;
 using Cluster.Hosting.Workers;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
@@ -21,6 +22,7 @@ internal sealed class BackupApiService(
     SiteStore sites,
     BackupBlocks blocks,
     IHostApplicationLifetime lifetime,
+    ClockGuard clock,
     TimeProvider timeProvider,
     ILogger logger) : Api.BackupService.BackupServiceBase
 {
@@ -151,7 +153,7 @@ internal sealed class BackupApiService(
     private async Task<Api.RestoreRecordsResponse> RestoreAsync(PinScope scope, List<Pin> records, Api.RestoreOptions options)
     {
         using var snapshot = consensus.State.CreateSnapshot();
-        var rule = new SavedRecordRule(consensus.State, snapshot, options, GoTime.Now(timeProvider));
+        var rule = new SavedRecordRule(consensus.State, snapshot, options, GoTime.FromDateTimeOffset(clock.GetSafeTime()));
         var response = new Api.RestoreRecordsResponse { Results = { records.ConvertAll(rule.Decide) } };
         if (options.ValidateOnly || rule.Writes.Count == 0)
             return response;

@@ -5,6 +5,7 @@ using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
+using Cluster.Hosting.Clocks;
 using Cluster.Model;
 using Cluster.Pinset.Claims;
 using Google.Protobuf;
@@ -27,6 +28,7 @@ internal sealed class ContentRestorer(
     PeersetService peerset,
     ICopyCensus census,
     IClusterDagReader dags,
+    ClockGuard clock,
     TimeProvider timeProvider)
 {
     public async Task<V1.PlanRestoreResponse> PlanAsync(V1.PlanRestoreRequest request, CancellationToken cancellationToken)
@@ -92,7 +94,8 @@ internal sealed class ContentRestorer(
     private MissingClaims Decide(ByteString lines, Api.RestoreOptions options)
     {
         using var snapshot = consensus.State.CreateSnapshot();
-        var rule = new SavedPinRule(snapshot, consensus.State.Sites.Current, options, planner.DefaultReplication, GoTime.Now(timeProvider));
+        var now = GoTime.FromDateTimeOffset(clock.GetSafeTime());
+        var rule = new SavedPinRule(snapshot, consensus.State.Sites.Current, options, planner.DefaultReplication, now);
         var claims = rule.Decide(RestoreInput.Parse(lines));
 
         // The placement rule that the content has today outranks the saved one.

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Cluster.Consensus.Pinning;
+using Cluster.Hosting.Clocks;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset;
@@ -12,9 +13,10 @@ namespace Cluster.Consensus.Undo;
 /// <summary>
 /// Writes removed claims again, as a user's writes: an administrator's pins, and requests with their owners. Thread-safe.
 /// </summary>
-public sealed class PinRestorer(PinStore state, RemovedPinReader reader, PinOperations pins, PinPlanner planner, TimeProvider timeProvider)
+public sealed class PinRestorer(PinStore state, RemovedPinReader reader, PinOperations pins, PinPlanner planner, ClockGuard clock)
 {
-    private GoTime Now => GoTime.Now(timeProvider);
+    /// <summary>A clock that has jumped ahead must not make claims look expired.</summary>
+    private GoTime Now => GoTime.FromDateTimeOffset(clock.GetSafeTime());
 
     /// <summary>Restores one pin, a sharded one with its parts, and returns the written records.</summary>
     /// <exception cref="ClusterException">The history lacks the pin, or it is only a part.</exception>
