@@ -90,6 +90,20 @@ public sealed class ShardTests : IAsyncLifetime
         AssertFactor(Shared, 2);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task An_add_writes_its_parts_again_with_the_root_so_that_a_concurrent_removal_covers_none(int earlierFile)
+    {
+        await AddAsync(earlierFile, Factors(1, 1));
+        ulong beforeRoot = 0;
+
+        await AddAsync(1, Factors(1, 1), beforeRoot: () => Task.FromResult(beforeRoot = _peer.State.Totals.Sequence));
+
+        Assert.All([Shared, 21, 11], part => Assert.True(_peer.State.LastChangeOf(Cid(part)) > beforeRoot));
+        Assert.Empty(_peer.State.Find(Cid(Shared))!.Options.Metadata ?? Metadata.Empty);
+    }
+
     [Fact]
     public async Task An_add_raises_a_shard_that_was_lowered_before_its_root_came()
     {

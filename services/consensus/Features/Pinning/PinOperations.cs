@@ -199,16 +199,15 @@ public sealed class PinOperations
         PinScope scope, PlannedWrite root, bool isUpload, CancellationToken cancellationToken)
     {
         List<StateOperation> operations = [];
-        if (_consensus.State.Find(root.Pin.Cid) is not { } before)
-        {
-            // An add commits its shards first. Only for the sake of another root can they have been lowered since.
-            if (_consensus.State.Totals.CountOf(PinType.Meta) > 0)
-                operations = await _shards.PlanEntryAsync(root.Pin, isUpload, cancellationToken);
-        }
-        else if (!isUpload || ChangesShards(before, root.Pin))
+        if (_consensus.State.Find(root.Pin.Cid) is { } before && (!isUpload || ChangesShards(before, root.Pin)))
         {
             operations = await _shards.PlanChangeAsync(
                 root.Pin, isUpload, part => PlanPinAsync(scope, part, uploadedBytes: null, cancellationToken), cancellationToken);
+        }
+        else if (_consensus.State.Totals.CountOf(PinType.Meta) > 0)
+        {
+            // An add commits its shards first. Only a change of a root can have lowered or removed them since.
+            operations = await _shards.PlanEntryAsync(root.Pin, isUpload, cancellationToken);
         }
 
         return root with { Operations = [.. operations, .. root.Operations] };

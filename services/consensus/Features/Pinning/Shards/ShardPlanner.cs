@@ -10,7 +10,8 @@ namespace Cluster.Consensus.Pinning;
 /// <summary>Plans what becomes of the shards and the cluster DAG of a root when that root comes, changes or goes. Thread-safe.</summary>
 /// <remarks>
 /// In CRDT mode a removal covers only the writes that it has seen. A root that is written concurrently therefore stays, and its parts
-/// stay only if they were written with it. A write of a part that changes nothing else is called a <i>renewal</i> here.
+/// stay only if they were written with it. A write of a part that changes nothing else is called a <i>renewal</i> here. An add has to
+/// write its parts again too, because another peer can receive them before the root, and remove them together with another file.
 /// </remarks>
 public sealed class ShardPlanner(
     PinStore state, IClusterDagReader dags, SettlingPlanner settling, TimeProvider timeProvider, ILogger logger)
@@ -29,7 +30,7 @@ public sealed class ShardPlanner(
 
     /// <summary>Plans the writes of all parts for a root that is written again, perhaps with new options.</summary>
     /// <param name="root">The root as it will be.</param>
-    /// <param name="isUpload">Whether an add has just written the parts, so that only those with new options need a write.</param>
+    /// <param name="isUpload">Whether an add has just written the parts, so that they are not marked as renewed.</param>
     /// <param name="planPin">Plans a part with new options as a user's pin. If its factors are new, it has no holders.</param>
     /// <param name="cancellationToken">Cancels the plan.</param>
     internal async Task<List<StateOperation>> PlanChangeAsync(
@@ -48,9 +49,9 @@ public sealed class ShardPlanner(
                 var planned = (await planPin(changed)).Operations.Single().Pin!;
                 operations.Add(isUpload ? StateOperation.Put(planned) : Renew(planned with { Timestamp = part.Timestamp }));
             }
-            else if (!isUpload)
+            else
             {
-                operations.Add(Renew(part));
+                operations.Add(isUpload ? StateOperation.Put(part) : Renew(part));
             }
         }
 
@@ -107,7 +108,7 @@ public sealed class ShardPlanner(
 
         var raised = await RaiseAsync(root, list, cancellationToken);
         if (isUpload)
-            return raised.ConvertAll(StateOperation.Put);
+            return [.. raised.UnionBy(FindParts(list), part => part.Cid).Select(StateOperation.Put)];
         var older = FindParts(list).Where(part => part.Timestamp.UnixSeconds < root.Timestamp.UnixSeconds);
         return [.. await PlanReturnAsync(root, list, cancellationToken), .. raised.UnionBy(older, part => part.Cid).Select(Renew)];
     }
