@@ -91,9 +91,16 @@ public sealed class SpareMarker(IPinIndex index, TrackerOptions settings, Deleti
     }
 
     /// <summary>Returns whether a purge would bring the deletion of an item forward.</summary>
-    public bool CanReclaim(Cid cid) =>
-        index.TryGet(cid, out var pin) && pin is { InPinset: false, Stage: not SpareStage.Urgent } && !checks.IsInRetention(pin)
-        && !index.ListLaterVersions(cid).Take(VersionGraph.MaxUpdates).Any(static version => version.InPinset);
+    public bool CanReclaim(Cid cid)
+    {
+        if (!index.TryGet(cid, out var pin) || pin.InPinset || checks.IsInRetention(pin))
+            return false;
+
+        // An item that was purged already can still wait for the grace of an update.
+        var later = index.ListLaterVersions(cid).Take(VersionGraph.MaxUpdates).ToList();
+        return !later.Exists(static version => version.InPinset)
+            && (pin.Stage != SpareStage.Urgent || later.Exists(static version => version.IsInGrace));
+    }
 
     /// <summary>Purges an item for its space, together with the removed updates that would keep it.</summary>
     public bool Reclaim(Cid cid)

@@ -74,8 +74,10 @@ public sealed class EarlyGraceEndTests
         await Eventually.HoldsAsync(async () => await fixture.Removed.MeasureAsync(long.MaxValue, repoSize: 500, default) == 0);
     }
 
-    [Fact]
-    public async Task An_old_version_yields_its_space_only_once_its_unfinished_update_is_removed_too()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_old_version_yields_its_space_only_once_its_unfinished_update_is_removed_too(bool isPurged)
     {
         await using var fixture = await TrackerFixture.OpenAsync(new TrackerOptions { UnpinGrace = TimeSpan.FromDays(1) });
         var (old, next) = (OperationTrackerFixture.CidOf(1), OperationTrackerFixture.CidOf(2));
@@ -88,6 +90,8 @@ public sealed class EarlyGraceEndTests
         await fixture.UntilAsync(next, TrackerStatus.PinError);
         fixture.State.Remove(old);
         await fixture.UntilAsync(old, TrackerStatus.Unpinned);
+        if (isPurged)
+            Assert.True(fixture.Tracker.Apply((core, _) => core.Marks.Purge(old)));
         Assert.False(fixture.Tracker.Read(core => core.Marks.CanReclaim(old)));
 
         fixture.Connector.Failing.Clear();
