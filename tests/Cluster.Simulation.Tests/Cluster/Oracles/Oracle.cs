@@ -266,8 +266,12 @@ internal sealed class Oracle(SimCluster cluster)
                 later.AddRange([.. removed.Successors.Except(later)]);
         }
 
-        return later.Exists(version => (CountCopies(version) == 0 || LacksFollowers(GetLedger(version)))
+        return later.Exists(version => (HasOnlyLeftovers(version) || LacksFollowers(GetLedger(version)))
             && (ledger.Successors.Contains(version) || !GetLedger(version).IsUnwanted));
+
+        // No peer knows of a copy that was unpinned while its disk was absent.
+        bool HasOnlyLeftovers(Content version) =>
+            cluster.Machines.TrueForAll(machine => !machine.Repo.Keeps(version) || machine.Repo.Leftovers.Contains(version));
 
         // It also stays if too few honest followers are left for the minimum of the update.
         bool LacksFollowers(Ledger update) => cluster.Settings.Cluster.PinOnlyOnUntrustedPeers
