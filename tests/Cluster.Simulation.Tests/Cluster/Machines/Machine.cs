@@ -35,6 +35,9 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
     /// <summary>The running peer, or null.</summary>
     public PeerProcess? Process { get; private set; }
 
+    /// <summary>The running time at which its peer was last killed.</summary>
+    public TimeSpan KilledAt { get; private set; }
+
     /// <summary>The replica on the disk, which can be read while the peer is down too. Null if the disk is blank.</summary>
     public IConsensus? Replica { get; private set; }
 
@@ -93,6 +96,8 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
 
     public void KillPeer()
     {
+        if (Process is not null)
+            KilledAt = cluster.Scheduler.RunningTime;
         Process?.Kill();
         Process = null;
     }

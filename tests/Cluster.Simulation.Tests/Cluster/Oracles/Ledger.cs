@@ -101,6 +101,9 @@ internal sealed class Ledger(SimCluster cluster)
     /// <summary>Whether some wish has an expiry that is still to come.</summary>
     public bool WillExpire => _wishes.Exists(wish => wish.State != WishState.Ended && wish.Expiry != TimeSpan.MaxValue);
 
+    /// <summary>Returns whether no call for the content can have succeeded up to a running time.</summary>
+    public bool WasUnusedAt(TimeSpan time) => !IsUncertain && _wishes.TrueForAll(wish => wish.AcknowledgedAt > time);
+
     /// <summary>Returns the wishes that a party has had, whatever their state.</summary>
     public IEnumerable<Wish> GetWishes(string party) => _wishes.Where(wish => wish.Party == party);
 

@@ -186,7 +186,7 @@ internal sealed class Oracle(SimCluster cluster)
     {
         // A fetch can complete the very first copy between the check and its answer, which no check can prevent.
         var held = GetCovered(question).Except(question.WithoutCopy).Where(machine.Repo.Keeps).ToList();
-        held.RemoveAll(content => IsUnreportedSpare(machine, content));
+        held.RemoveAll(content => IsUnreportedSpare(machine, content) || IsFailedUpload(machine, content));
         foreach (var content in machine.Repo.Pins.Concat(machine.Repo.DirectPins).Except(held))
             Excuse(content);
         OnBlocksChanged();
@@ -249,6 +249,11 @@ internal sealed class Oracle(SimCluster cluster)
         (machine.Process is null || !machine.IsIpfsUp || cluster.Network.Cut is not null)
         && cluster.Members.Any(member => member.Replica?.State.Find(content.Root.Cid) is { } pin && pin.IsRemoteFor(machine.Id)
             && cluster.Machines.Count(other => other != machine && SeemsToKeep(other, content)) >= pin.Options.Replication.Minimum);
+
+    /// <summary>A drain vouches for the pins of its peer. What a failed upload has left before that peer died is none of them.</summary>
+    private bool IsFailedUpload(Machine machine, Content content) =>
+        machine.Process is null && machine.Repo.Uploads.Contains(content) && GetLedger(content).WasUnusedAt(machine.KilledAt)
+        && !cluster.Members.Any(member => member.Replica?.State.Find(content.Root.Cid)?.Allocations?.Contains(machine.Id) == true);
 
     /// <summary>An old version stays on a peer that lacks its update, if too few holders of the update can confirm it.</summary>
     private bool WaitsForFollower(Machine machine, Content old) => !machine.IsFollower && GetLedger(old).Successors.Exists(version =>
