@@ -233,7 +233,7 @@ internal sealed class Oracle(SimCluster cluster)
             // The real connector removes the pin of an upload whose record never arrives.
             var holder = cluster.Machines.Find(machine => machine.Repo is var repo && !repo.Leftovers.Contains(content)
                 && (repo.DirectPins.Contains(content) || (repo.Pins.Contains(content) && !repo.Uploads.Contains(content)))
-                && !WaitsForFollower(machine, content));
+                && !WaitsForFollower(machine, content) && !WaitsForRoom(machine, content));
             if (ledger.IsUnwanted && holder is not null && !WaitsForUpdate(ledger))
                 return (content, $"{holder} still pins {content}, which no party wants");
         }
@@ -260,6 +260,11 @@ internal sealed class Oracle(SimCluster cluster)
         GetLedger(version) is { IsUnwanted: false } update && !machine.Repo.Keeps(version)
         && cluster.Machines.Exists(each => each.ReleasesAtOnce && each.Repo.Pins.Contains(version))
         && (update.IsUncertain || cluster.Members.Count(each => each.Repo.Keeps(version)) < update.MaxCopies));
+
+    /// <summary>An old version stays on a volunteer that has no room for its update. Only the disks of other peers are enlarged.</summary>
+    private bool WaitsForRoom(Machine machine, Content old) => machine.IsVolunteer && GetLedger(old).Successors.Exists(version =>
+        !GetLedger(version).IsUnwanted && !machine.Repo.Keeps(version)
+        && machine.Repo.Bytes + machine.Repo.GetMissingBytes(version) > machine.Budget);
 
     /// <summary>An old version stays while its update has no copy. If that update was removed, it stays for the updates of that.</summary>
     private bool WaitsForUpdate(Ledger ledger)
