@@ -9,7 +9,7 @@ public sealed class MetricTests
 {
     private readonly CancellationToken _limit = new CancellationTokenSource(TimeSpan.FromSeconds(120)).Token;
 
-    internal static Metric Metric(PeeringTestPeer of, string name, string value = "1", int seconds = 3600) => new()
+    internal static Metric Metric(PeeringTestPeer of, string name, string value = "1", int seconds = 600) => new()
     {
         Name = name,
         Peer = of.Id,
