@@ -1,4 +1,3 @@
-using Cluster.Consensus.Pinning;
 using Cluster.Hosting.Workers;
 using Cluster.Pinset;
 
