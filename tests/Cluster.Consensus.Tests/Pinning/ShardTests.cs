@@ -91,11 +91,13 @@ public sealed class ShardTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData(null)]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task An_add_writes_its_parts_again_with_the_root_so_that_a_concurrent_removal_covers_none(int earlierFile)
+    public async Task An_add_writes_its_parts_again_with_the_root_so_that_a_concurrent_removal_covers_none(int? earlierFile)
     {
-        await AddAsync(earlierFile, Factors(1, 1));
+        if (earlierFile is { } file)
+            await AddAsync(file, Factors(1, 1));
         ulong beforeRoot = 0;
 
         await AddAsync(1, Factors(1, 1), beforeRoot: () => Task.FromResult(beforeRoot = _peer.State.Totals.Sequence));

@@ -204,9 +204,9 @@ public sealed class PinOperations
             operations = await _shards.PlanChangeAsync(
                 root.Pin, isUpload, part => PlanPinAsync(scope, part, uploadedBytes: null, cancellationToken), cancellationToken);
         }
-        else if (_consensus.State.Totals.CountOf(PinType.Meta) > 0)
+        else if (isUpload || _consensus.State.Totals.CountOf(PinType.Meta) > 0)
         {
-            // An add commits its shards first. Only a change of a root can have lowered or removed them since.
+            // An add commits its shards first. A change of another root, which this peer may not know, can lower or remove them.
             operations = await _shards.PlanEntryAsync(root.Pin, isUpload, cancellationToken);
         }
 
