@@ -97,16 +97,16 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
         }
 
         if (terms.AwaitsHashes)
-            await ConfirmAsync(pin.Cid, terms.Required, cancellationToken);
+            await ConfirmAsync(pin.Cid, terms, cancellationToken);
     }
 
-    private async Task ConfirmAsync(ByteString root, int required, CancellationToken cancellationToken)
+    private async Task ConfirmAsync(ByteString root, AcknowledgementTerms terms, CancellationToken cancellationToken)
     {
         var request = new ConfirmUploadRequest(Sources ?? new())
         {
             Root = root,
-            MinCopies = required,
-            Receivers = { upload.PinnedPeers },
+            MinCopies = terms.Required,
+            Receivers = { IsAnchored ? upload.PinnedPeers : terms.Counted },
             HasAllBlocks = !IsAnchored,
         };
         try

@@ -27,10 +27,44 @@ public sealed class ProofTests
     [InlineData("Proven Damaged", true, 0, "Damaged")]
     public void An_upload_of_two_copies_needs_two_proofs(string stages, bool hasAllBlocks, int idleSeconds, string verdict)
     {
-        var rule = new ProofRule(2, hasAllBlocks, _ => true);
+        var rule = new ProofRule(2, hasAllBlocks, _ => true) { Receivers = [TestPeer.Id(0), TestPeer.Id(1)] };
 
         Assert.Equal(Enum.Parse<ProofVerdict>(verdict), rule.Decide(Parse(stages), TimeSpan.FromSeconds(idleSeconds)));
     }
+
+    [Theory]
+    [InlineData("Failed Proven", 10, "Acknowledge")]
+    [InlineData("Proven Failed", 10, "TooFewCopies")]
+    [InlineData("Proven Waiting", 119, "Wait")]
+    [InlineData("Proven Waiting", 120, "TooFewCopies")]
+    public void A_holder_that_has_received_nothing_of_a_whole_upload_needs_a_proof(string stages, int idleSeconds, string verdict)
+    {
+        var rule = new ProofRule(2, HasAllBlocks: true, _ => true) { Receivers = [TestPeer.Id(0)] };
+
+        Assert.Equal(Enum.Parse<ProofVerdict>(verdict), rule.Decide(Parse(stages), TimeSpan.FromSeconds(idleSeconds)));
+    }
+
+    [Theory]
+    [InlineData(PeerFailure.Unsupported, true, "Acknowledge")]
+    [InlineData(PeerFailure.Unsupported, false, "TooFewCopies")]
+    [InlineData(PeerFailure.Unreachable, true, "TooFewCopies")]
+    public async Task A_holder_that_is_too_old_to_hash_counts_for_a_whole_upload(PeerFailure failure, bool hasAllBlocks, string verdict)
+    {
+        var rule = new ProofRule(2, hasAllBlocks, _ => true) { Receivers = [TestPeer.Id(0)] };
+        var proofs = Parse("Proven");
+        _holder.Error = new(failure, "no response");
+
+        await CheckAsync(CopyState.Good, hashedAfterSeconds: -2);
+        proofs[TestPeer.Id(1)] = _proof!;
+
+        Assert.Equal(Enum.Parse<ProofVerdict>(verdict), rule.Decide(proofs, ProofRule.ErrorDelay));
+    }
+
+    [Fact]
+    public void A_whole_upload_whose_root_was_unpinned_does_not_fail() =>
+        Assert.Equal(
+            ProofVerdict.Acknowledge,
+            new ProofRule(2, HasAllBlocks: true, _ => true).Decide(new Dictionary<PeerId, CopyProof>(), ProofRule.ErrorDelay));
 
     [Fact]
     public void The_word_of_an_untrusted_holder_is_not_enough()
@@ -99,11 +133,13 @@ public sealed class ProofTests
 
         public int Starts { get; private set; }
 
+        public PeerError? Error { get; set; }
+
         public override Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
             PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
         {
             Starts += request is V1.ScrubRequest { Start: true } ? 1 : 0;
-            return Task.FromResult(new PeerResult<TResponse>((TResponse)(object)Response));
+            return Task.FromResult(Error is null ? new PeerResult<TResponse>((TResponse)(object)Response) : new(Error));
         }
     }
 }

@@ -38,6 +38,9 @@ internal sealed record CopyProof(ProofStage Stage, string Reason = "")
     /// <summary>Whether the holder has said that it has no check left to do.</summary>
     public bool HasEnded { get; init; }
 
+    /// <summary>Whether the holder has pinned the root but lacks the protocol for a hash, as v1.1.6 does.</summary>
+    public bool CannotHash { get; init; }
+
     /// <summary>Returns whether the last hash of a copy is one that the request has caused.</summary>
     public bool IsAnsweredBy(PeerCopy copy) =>
         Requested is not null && copy.CheckedAt != Requested.CheckedAt && copy.CheckedAt >= RequestedAt;

@@ -27,6 +27,7 @@ internal sealed class CopyProver(IPeerCalls calls) : ICopyProver
         var starts = !isAnswered && (proof.Requested is null || proof.HasEnded || proof.Requested.Since != copy.Since);
         var request = new V1.ScrubRequest { Cid = root.ToByteString(), Start = starts, Sources = sources };
         var result = await calls.CallAsync(copy.Peer, ScrubHandler.Method, request, cancellationToken);
+        proof = proof with { CannotHash = result.Error?.Kind == PeerFailure.Unsupported };
         if (result.Value is not { Error.Length: 0 } scrub)
             return proof with { Stage = ProofStage.Failed, Reason = result.Error?.Message ?? result.Value!.Error };
         if (starts)

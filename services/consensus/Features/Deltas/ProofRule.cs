@@ -17,7 +17,7 @@ internal enum ProofVerdict
 
 /// <summary>Decides from the proofs of the recorded holders whether an upload is acknowledged. No I/O.</summary>
 /// <param name="Required">The copies that the acknowledgement promises.</param>
-/// <param name="HasAllBlocks">Whether the upload has stored those copies itself, so that only damage speaks against them.</param>
+/// <param name="HasAllBlocks">Whether the upload has left nothing out, so that only damage speaks against its receivers' copies.</param>
 /// <param name="IsBelieved">Returns whether a holder's word counts. The proofs of the others are never enough by themselves.</param>
 internal sealed record ProofRule(int Required, bool HasAllBlocks, Func<PeerId, bool> IsBelieved)
 {
@@ -26,6 +26,9 @@ internal sealed record ProofRule(int Required, bool HasAllBlocks, Func<PeerId, b
 
     /// <summary>The time for which the error of a holder may be older than the upload.</summary>
     public static readonly TimeSpan ErrorDelay = TimeSpan.FromSeconds(10);
+
+    /// <summary>The recorded holders that have stored the sent blocks.</summary>
+    public IReadOnlyList<PeerId> Receivers { get; init; } = [];
 
     /// <summary>Returns the next step.</summary>
     /// <param name="proofs">The progress of each holder.</param>
@@ -39,9 +42,14 @@ internal sealed record ProofRule(int Required, bool HasAllBlocks, Func<PeerId, b
         var canHeal = proofs.Values.Any(static proof => proof.Stage is ProofStage.Proven or ProofStage.Working or ProofStage.Waiting);
         var isPossible = AreEnough(stage => stage != ProofStage.Failed && !IsLost(stage));
         var hasDamage = proofs.Values.Any(proof => IsLost(proof.Stage));
-        if (idle < (isPossible && !HasAllBlocks ? IdleTimeout : ErrorDelay) && (isPossible || !hasDamage))
+
+        // A holder that has received nothing may have an old, damaged copy. It needs a proof, unless it is too old to give one.
+        var others = proofs.Where(static proof => proof.Value.Stage == ProofStage.Proven || proof.Value.CannotHash);
+        var isUnpinned = proofs.Count == 0;
+        var isStored = HasAllBlocks && (isUnpinned || Receivers.Union(others.Select(static proof => proof.Key)).Count() >= Required);
+        if (idle < (isPossible && !isStored ? IdleTimeout : ErrorDelay) && (isPossible || !hasDamage))
             return ProofVerdict.Wait;
-        return hasDamage ? ProofVerdict.Damaged : HasAllBlocks ? ProofVerdict.Acknowledge : ProofVerdict.TooFewCopies;
+        return hasDamage ? ProofVerdict.Damaged : isStored ? ProofVerdict.Acknowledge : ProofVerdict.TooFewCopies;
 
         bool IsLost(ProofStage stage) => stage == ProofStage.Damaged || (stage == ProofStage.Healing && !canHeal);
 

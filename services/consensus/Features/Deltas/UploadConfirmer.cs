@@ -15,11 +15,13 @@ internal sealed class UploadConfirmer(
     {
         await consensus.SynchronizeAsync(cancellationToken);
         var root = request.Root.ToCid();
-        var rule = new ProofRule(Math.Max(1, request.MinCopies), request.HasAllBlocks, new TrustPolicy(consensus, options).CountsCopiesOf);
+        var rule = new ProofRule(Math.Max(1, request.MinCopies), request.HasAllBlocks, new TrustPolicy(consensus, options).CountsCopiesOf)
+        {
+            Receivers = [.. request.Receivers.Select(IdentifierMapper.ToPeerId)],
+        };
         var pieces = uploads.Find(scope, request.Upload, root).Pieces.Select(static piece => piece.Cid.ToByteString());
         var hashed = request.Run is null ? null : new V1.RunSources { Run = request.Run, Base = request.Base, Pieces = { pieces } };
-        var error = await new UploadProof(root, rule, census, prover, timeProvider) { Sources = hashed }
-            .WaitAsync([.. request.Receivers.Select(IdentifierMapper.ToPeerId)], cancellationToken);
+        var error = await new UploadProof(root, rule, census, prover, timeProvider) { Sources = hashed }.WaitAsync(cancellationToken);
 
         var upload = uploads.Find(scope, request.Upload, root);
         await uploads.RemoveAsync(scope, error is null ? upload : upload with { Pieces = [] }, cancellationToken);

@@ -24,7 +24,7 @@ internal sealed class UploadProof(Cid root, ProofRule rule, ICopyCensus census, 
 
     /// <summary>Waits for the required copies, and a little longer for the other receivers.</summary>
     /// <returns>The error for the sender; null if the upload is acknowledged.</returns>
-    public async Task<ClusterException?> WaitAsync(IReadOnlyList<PeerId> receivers, CancellationToken cancellationToken)
+    public async Task<ClusterException?> WaitAsync(CancellationToken cancellationToken)
     {
         var (idle, polledAt) = (TimeSpan.Zero, timeProvider.GetTimestamp());
         long? reachedAt = null;
@@ -39,7 +39,7 @@ internal sealed class UploadProof(Cid root, ProofRule rule, ICopyCensus census, 
             if (verdict is ProofVerdict.Damaged or ProofVerdict.TooFewCopies)
                 return CreateError(verdict);
             if (verdict == ProofVerdict.Acknowledge
-                && (!receivers.Any(IsLagging) || timeProvider.GetElapsedTime(reachedAt ??= polledAt) >= LagTimeout))
+                && (!rule.Receivers.Any(IsLagging) || timeProvider.GetElapsedTime(reachedAt ??= polledAt) >= LagTimeout))
             {
                 return null;
             }

@@ -21,7 +21,7 @@ internal sealed class VersionProver(
         try
         {
             var proof = new UploadProof(version.Cid, rule, census, prover, timeProvider);
-            return await proof.WaitAsync(receivers: [], deadline.Token) is { } error ? throw error : null;
+            return await proof.WaitAsync(deadline.Token) is { } error ? throw error : null;
         }
         catch (OperationCanceledException) when (deadline.HasExpired)
         {
