@@ -190,10 +190,11 @@ public sealed class PinTransaction : IDisposable
         var value = Value(number, record);
         Batch.Put(_key.Begin(generation, StateKeys.Pins).Add(pin.Cid.Bytes).Span, value);
         Batch.Put(_key.Begin(generation, StateKeys.Puts).AddNumber(number).Span, pin.Cid.Bytes);
-        _indexes.Add(generation, new PinRecordView(record));
+        var view = new PinRecordView(record);
+        _indexes.Add(generation, view);
         _counts[pin.Type.ToStoredIndex()]++;
         _staged[pin.Cid] = new StagedChange(number, record);
-        _changes.Add(new StateChange(number, ChangeKind.Put, record));
+        _changes.Add(new StateChange(number, ChangeKind.Put, record) { DropsHolder = view.DropsHolderOf(old) });
         if (PutClassifier.GetKind(old, record, isPlain) is { } kind && !PinRecordView.IsPiece(record))
             Events.Add(new JournalEntry(kind, record) { Sequence = number });
         NotifyPinChanged(pin.Cid, wasData, pin);

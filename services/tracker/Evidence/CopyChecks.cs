@@ -147,12 +147,16 @@ public sealed class CopyChecks(IPinIndex index, TrackerOptions settings)
     /// <summary>
     /// Returns whether content that is to be fetched may have had a copy before. A peer with a replaced disk remembers nothing, and can
     /// only tell that the pin was made before its start. The receiver of a move must assume it too, because a drain drops a holder
-    /// that has lost its copy, and with it the only peer that knew.
+    /// that has lost its copy, and with it the only peer that knew. The same holds for a peer that a new write puts in a holder's place.
     /// If a pin is dated more than a minute ahead, some clock is wrong, so the pin may be older than the start too.
     /// </summary>
-    public bool MayBeLost(PinsetEntry wanted, TrackedPin? before, DateTimeOffset now) => before is null
-        ? wanted.IsMoving || IsBeforeRestart(wanted.Created) || wanted.Created - now > TimeSpan.FromMinutes(1)
-        : before.MayBeLost || before.State == TrackedPinState.UnexpectedlyUnpinned || (wanted.IsMoving && !before.HasCopy);
+    public bool MayBeLost(PinsetEntry wanted, TrackedPin? before, DateTimeOffset now)
+    {
+        var isReceiver = wanted.IsMoving || (wanted.DropsHolder && before is not { IsAllocated: true });
+        return before is null
+            ? isReceiver || IsBeforeRestart(wanted.Created) || wanted.Created - now > TimeSpan.FromMinutes(1)
+            : before.MayBeLost || before.State == TrackedPinState.UnexpectedlyUnpinned || (isReceiver && !before.HasCopy);
+    }
 
     /// <remarks>Records have whole seconds, so one of the restart's own second may be younger than the restart.</remarks>
     private bool IsBeforeRestart(DateTimeOffset created) => _restartedAt - created >= TimeSpan.FromSeconds(1);

@@ -150,6 +150,9 @@ public sealed record PinsetEntry
     /// <summary>Whether the pin is being moved off some of its holders.</summary>
     public bool IsMoving { get; init; }
 
+    /// <summary>Whether this write has dropped a holder of the earlier record.</summary>
+    public bool DropsHolder { get; init; }
+
     /// <summary>Whether the pin is a part of a sharded file that was written again without an upload.</summary>
     public bool IsRenewed { get; init; }
 

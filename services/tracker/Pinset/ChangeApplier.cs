@@ -223,6 +223,7 @@ public sealed class ChangeApplier(PinTracker tracker, OperationTracker core, Pin
         change.Put.ToPinsetEntry(cid, self, tracker.IsVolunteer) with
         {
             Sequence = change.Sequence,
+            DropsHolder = change.DropsHolder,
             IsListed = Listed?.Satisfies(cid, change.Put.MaxDepth) == true,
         };
 

@@ -106,6 +106,15 @@ public sealed class LostCopyTests
     }
 
     [Fact]
+    public void Only_a_new_holder_assumes_a_loss_when_a_write_drops_another()
+    {
+        _peer.Track(2);
+        _peer.Tracker.Track(Wanted(1, _peer.Now) with { DropsHolder = true }, _peer.Now);
+        _peer.Tracker.Track(Wanted(2, _peer.Now) with { DropsHolder = true }, _peer.Now);
+        Assert.Equal((true, false), (MayBeLost(1), MayBeLost(2)));
+    }
+
+    [Fact]
     public void A_stop_needs_a_recent_hash_but_not_one_after_each_restart()
     {
         var stop = new StopTerms(AfterReleaseDelay: false, TimeSpan.Zero);

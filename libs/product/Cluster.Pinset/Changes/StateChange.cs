@@ -16,4 +16,8 @@ public enum ChangeKind : byte
 /// <param name="Sequence">Its number; grows by one with each change.</param>
 /// <param name="Kind">What happened.</param>
 /// <param name="Record">The pin as it is, or as it was when it was removed; see <see cref="Records.PinRecord"/>.</param>
-public readonly record struct StateChange(ulong Sequence, ChangeKind Kind, ReadOnlyMemory<byte> Record);
+public readonly record struct StateChange(ulong Sequence, ChangeKind Kind, ReadOnlyMemory<byte> Record)
+{
+    /// <summary>Whether a put has dropped a holder of the earlier record. Only the recent changes in memory have this value.</summary>
+    public bool DropsHolder { get; init; }
+}

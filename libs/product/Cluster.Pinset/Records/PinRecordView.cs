@@ -99,11 +99,14 @@ public readonly ref struct PinRecordView
         UploadPiece.MayBeIn(record) && UploadPiece.IsPiece(PinRecord.Read(record).Options.Metadata);
 
     /// <summary>Whether a peer is named.</summary>
-    public bool IsAllocatedTo(in PeerId peer)
+    public bool IsAllocatedTo(in PeerId peer) => Names(peer.Bytes);
+
+    /// <summary>Returns whether an earlier record, which may be empty, names a peer to which this one is not allocated.</summary>
+    public bool DropsHolderOf(ReadOnlySpan<byte> earlier)
     {
-        foreach (var allocation in Allocations)
+        foreach (var allocation in new AllocationEnumerator(earlier))
         {
-            if (allocation.SequenceEqual(peer.Bytes))
+            if (!Replication.IsAllPeers && !Names(allocation))
                 return true;
         }
 
@@ -117,6 +120,17 @@ public readonly ref struct PinRecordView
         while (HasLeavingPeers && reader.Next())
         {
             if (reader.Field == 8 && reader.Content.SequenceEqual(peer.Bytes))
+                return true;
+        }
+
+        return false;
+    }
+
+    private bool Names(scoped ReadOnlySpan<byte> peer)
+    {
+        foreach (var allocation in Allocations)
+        {
+            if (allocation.SequenceEqual(peer))
                 return true;
         }
 

@@ -20,4 +20,5 @@ public enum Script
     RenewalMeetsExpiry,
     VersionWaitsForSilentPeer,
     NewWriteReplacesEmptyHolder,
+    NewWriteReplacesBlankPeer,
 }

@@ -73,6 +73,7 @@ internal sealed class ScriptedScenario(SimCluster cluster)
             Script.RenewalMeetsExpiry => RenewAtExpiryAsync(),
             Script.VersionWaitsForSilentPeer => KeepWaitingVersionAsync(),
             Script.NewWriteReplacesEmptyHolder => ReplaceEmptyHolderAsync(),
+            Script.NewWriteReplacesBlankPeer => ReplaceBlankPeerAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         });
     }
@@ -267,6 +268,25 @@ internal sealed class ScriptedScenario(SimCluster cluster)
         Subject.IsPublished = true;
         await UntilAsync(() => Peer.Machine.Repo.Keeps(Subject));
         await UntilAsync(() => holder.Process!.FindRow(Subject) is null);
+    }
+
+    /// <summary>The only holder has lost all its disks, so it cannot report the loss after a new write has replaced it.</summary>
+    private async Task ReplaceBlankPeerAsync()
+    {
+        var holder = cluster.Machines[1];
+        Array.ForEach(Subject.Blocks, holder.Repo.Put);
+        await PutAsync(CreatePin(Subject, holder));
+        await UntilAsync(() => holder.Repo.Keeps(Subject));
+        holder.KillPeer();
+        holder.ErasePeerDisk();
+        holder.EraseIpfsDisk();
+        await PutAsync(CreatePin(Subject, Peer.Machine));
+        await PassAsync(2);
+        holder.StartPeer();
+        await PassAsync(5);
+
+        var summary = await Peer.Get<ICopyCensus>().TakeAsync(new(), null, default);
+        Assert.Equal(1, summary.Pins[V1.PinHealth.Unavailable]);
     }
 
     private async Task StoreOnFollowerAsync(IReadOnlyList<Content> contents)
