@@ -1,4 +1,5 @@
 using Cluster.CommandLine;
+using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Ctl.Output;
 using Cluster.Model;
@@ -118,12 +119,13 @@ internal static class UndoCommands
         var peers = (await context.Client.CallAsync<PurgePinResponse>(request, cancellationToken)).Peers;
         foreach (var peer in peers)
         {
-            var result = peer.Error.Length > 0 ? $"not purged: {peer.Error}" : peer.Purged ? "purged" : "kept no content";
+            var result = peer.Error.Length > 0 ? $"not purged: {ErrorWording.Simplify(peer.Error)}"
+                : peer.Purged ? "purged" : "kept no content";
             await PrintAsync(invocation, context, peer, $"{names.GetName(peer.Peer)}: {result}");
         }
 
         if (peers.Count(peer => peer.Error.Length > 0) is > 0 and var failed)
-            throw new CommandException("purging", $"peers that may keep the content until their grace ends: {failed}");
+            throw new CommandException("purging", $"peers that may keep the content until their grace or retention ends: {failed}");
     }
 
     private static async Task<(string? Cid, Duration? MaxAge)> ParseSelectionAsync(
