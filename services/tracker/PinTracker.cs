@@ -74,6 +74,9 @@ public sealed partial class PinTracker : IDisposable
 
     public TrackerOptions Settings { get; }
 
+    /// <inheritdoc cref="PinIndex.RunningTime"/>
+    public TimeSpan RunningTime => _runningTimeOffset + _time.GetElapsedTime(0);
+
     public ChangeApplier Changes { get; }
 
     /// <summary>The progress of the running snapshot; null if there is none.</summary>
@@ -344,7 +347,7 @@ public sealed partial class PinTracker : IDisposable
             var now = _time.GetUtcNow();
             _core.Advance(now, _time.GetElapsedTime(0));
             if (Settings.MinRetention > TimeSpan.Zero)
-                _index.RunningTime = _runningTimeOffset + _time.GetElapsedTime(0);
+                _index.RunningTime = RunningTime;
             input(now);
             Changes.CommitIndex(reached);
             _core.Scheduler.OnCommitted();

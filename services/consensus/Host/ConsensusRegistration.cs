@@ -37,7 +37,7 @@ internal static class ConsensusRegistration
         var recorder = new PinsetRecorder(service.Context, logger);
         var metrics = new MetricCache(TimeProvider.System);
         var peering = PeeringOptions.From(configuration, identity, service.Context.Options);
-        settings = settings with { JoinAddresses = peering.GetJoinAddresses(identity.Id) };
+        settings = settings with { JoinAddresses = peering.GetJoinAddresses(identity.Id), LossAcceptance = recorder.LossAcceptance };
         settings = settings with { SupervisedNetwork = service.Context.Options.Variable(ServiceOptions.IpfsNetworkVariable) };
         var workers = new WorkerRunner(Failures.IsExpected, TimeProvider.System, logger);
         var network = new ClusterNetwork(peering, TimeProvider.System, service.Context.Loggers) { Workers = workers };

@@ -25,6 +25,7 @@ public sealed class KeptRootApiService(PinTracker tracker, PinReconciler reconci
         Empty request, IServerStreamWriter<UnpinnedRoots> responseStream, ServerCallContext context)
     {
         await CatchUpAsync(context.CancellationToken);
+        ThrowIfRetainedCopiesAreUnknown();
 
         // These come first, so that a pin which the volunteer takes meanwhile is found among the rows.
         var pending = Share?.ListPendingAsync(context.CancellationToken) ?? AsyncEnumerable.Empty<Cid>();
@@ -45,6 +46,16 @@ public sealed class KeptRootApiService(PinTracker tracker, PinReconciler reconci
     private static bool KeepsBlocks(TrackedPin pin) => pin.State is TrackedPinState.Remote or TrackedPinState.Sharded
         ? pin.MayBePinned
         : pin is not { State: TrackedPinState.PinError or TrackedPinState.PinQueued, LacksSpace: true, MayBeLost: false };
+
+    /// <summary>Other peers can return the pinset, but only the lost index had the removed content that this peer was to keep.</summary>
+    private void ThrowIfRetainedCopiesAreUnknown()
+    {
+        if (tracker.RunningTime >= tracker.Settings.MinRetention || tracker.Settings.FindLossAcceptance() is not { } command)
+            return;
+        var text = "this peer has lost its list of removed content, so it keeps all blocks until replicas.min_retention has passed. "
+            + $"To give that content up earlier, stop the peer and run: {command}";
+        throw new RpcException(new Status(StatusCode.FailedPrecondition, text));
+    }
 
     private IEnumerable<Cid> FindUnpinned(PinHashSet pins)
     {

@@ -126,6 +126,20 @@ public sealed partial class MissingDiskTests
         await one.RunAsync($"{Service} open-apis");
         await one.StartAsync(WithDisk(spare, Daemon));
         Assert.StartsWith("20", await one.RunAsync(Status));
+
+        // Kubo has lost its pin too, so nothing protects the blocks. A new upload does not show that the pinset is complete.
+        await one.RunAsync($"curl -sf -X POST 'http://127.0.0.1:5001/api/v0/pin/rm?arg={cid}'");
+        await one.RunAsync("echo later | ipfs-cluster-ctl add --wait -");
+        var skipped = await one.RunAsync("ipfs-cluster-ctl ipfs gc | cat");
+        Assert.Contains("has lost its pinset", skipped);
+        var read = $"curl -s -X POST 'http://127.0.0.1:5001/api/v0/cat?offline=true&arg={cid}'";
+        Assert.Equal("kept", (await one.RunAsync(read)).Trim());
+        Assert.Equal(0, await one.SignalAsync("TERM"));
+
+        await one.RunAsync(Cure().Match(skipped).Value);
+        await one.StartAsync(WithDisk(spare, Daemon));
+        await one.RunAsync("ipfs-cluster-ctl ipfs gc");
+        Assert.Contains("not found", await one.RunAsync(read));
     }
 
     private static string WithDisk(SmallDisk disk, string command) =>

@@ -14,6 +14,9 @@ public sealed record StoreEntry(string Path, string Id)
 
     /// <summary>Whether the operator has declared it replaced, so that the next start takes whatever it finds.</summary>
     public bool IsReplaced { get; init; }
+
+    /// <summary>Whether it is a pinset that began empty in place of a lost one, so that blocks may have lost their records.</summary>
+    public bool FollowsLoss { get; init; }
 }
 
 /// <summary>The identity of an IPFS daemon that the operator runs, and its last change.</summary>

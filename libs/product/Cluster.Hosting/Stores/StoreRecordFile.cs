@@ -52,18 +52,25 @@ public sealed class StoreRecordFile(string configurationFolder)
     }
 
     /// <summary>Marks an existing directory, and records it as the store. A store that is recorded already keeps its origin.</summary>
-    public void Remember(StoreLocation store, bool isAdopted)
+    public void Remember(StoreLocation store, bool isAdopted, bool followsLoss = false)
     {
         var id = DirectoryMark.GetOrCreate(store.Folder);
         var path = StoreLocation.IsWithin(store.Folder, Folder) ? Path.GetRelativePath(Folder, store.Folder) : store.Folder;
         Update(record => record.WithStore(store.Name, new(path, id)
         {
             IsAdopted = record.Stores.GetValueOrDefault(store.Name) is { } known && known.Id == id ? known.IsAdopted : isAdopted,
+            FollowsLoss = followsLoss,
         }));
     }
 
     /// <summary>Returns the absolute path at which a store was last seen.</summary>
     public string GetPath(StoreEntry entry) => StoreLocation.Normalize(Path.Combine(Folder, entry.Path));
+
+    /// <summary>Returns the command that accepts a pinset which follows a lost one; null if the pinset is no such one.</summary>
+    public string? FindLossAcceptance(StoreLocation pinset) =>
+        StoreRule.FollowsLoss(Read().Stores.GetValueOrDefault(pinset.Name), pinset.HasData)
+            ? FormatCommand("stores", "replace", pinset.Folder)
+            : null;
 
     /// <summary>Returns a command line for this peer that the operator can paste into a shell.</summary>
     public string FormatCommand(params IEnumerable<string> arguments) =>

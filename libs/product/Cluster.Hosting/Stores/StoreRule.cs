@@ -28,4 +28,8 @@ public static class StoreRule
         : found.Id == recorded.Id ? StoreVerdict.Same
         : found.HasData ? StoreVerdict.Other
         : StoreVerdict.Missing;
+
+    /// <summary>Returns whether a store began empty in place of a lost one. Declaring it replaced once it has data ends that.</summary>
+    public static bool FollowsLoss(StoreEntry? recorded, bool hasData) =>
+        recorded is { IsReplaced: true } ? !hasData : recorded is { FollowsLoss: true };
 }

@@ -4,7 +4,7 @@ namespace Cluster.Consensus.Replication;
 
 /// <summary>Makes sure that the pinset is that of the cluster before a garbage collection relies on it. Thread-safe.</summary>
 public sealed class PinsetCatchUp(
-    IConsensus consensus, KnownMembers known, INetworkView network, LocalPeer localPeer, TimeProvider timeProvider)
+    IConsensus consensus, KnownMembers known, INetworkView network, LocalPeer localPeer, ClusterOptions options, TimeProvider timeProvider)
 {
     private static readonly TimeSpan FetchPollInterval = TimeSpan.FromMilliseconds(50);
 
@@ -33,6 +33,15 @@ public sealed class PinsetCatchUp(
                 ClusterErrorKind.Unavailable,
                 "this peer may lack the pins of its cluster, because none of the peers that it names has responded. Start one of them. "
                 + "If they are gone for good, stop this peer and remove them from its peerstore file and its configuration");
+        }
+
+        // The addresses of the other peers may have been lost with the pinset.
+        if (!hasMetOthers && options.LossAcceptance is { } command)
+        {
+            throw new ClusterException(
+                ClusterErrorKind.Unavailable,
+                "this peer has lost its pinset and has met no other peer since. Start it with an invite of its cluster. "
+                + $"If it is alone and you have pinned again all that you need, stop it and run: {command}");
         }
 
         _hasCaughtUp = !isEmpty && contact == PeerContact.Current && (hasMetOthers || consensus.HasExplicitPeerset);

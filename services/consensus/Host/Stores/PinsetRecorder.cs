@@ -24,6 +24,7 @@ internal sealed partial class PinsetRecorder
         _pinset = StoreLocation.FromPinset(context.Configuration);
         (_hadData, _isCovered) = (Directory.Exists(_pinset.Folder), StoreCheck.CoversPinset(context.Configuration));
         WasClosed = _isCovered && File.Read().IsClosed;
+        LossAcceptance = File.FindLossAcceptance(_pinset);
     }
 
     public StoreRecordFile File { get; }
@@ -31,6 +32,9 @@ internal sealed partial class PinsetRecorder
     public StoreCheck Check { get; }
 
     public bool WasClosed { get; }
+
+    /// <inheritdoc cref="ClusterOptions.LossAcceptance"/>
+    public string? LossAcceptance { get; }
 
     /// <summary>Records the pinset after it has been opened, and before it takes a write.</summary>
     public void RecordOpened(PinStore state)
@@ -60,7 +64,7 @@ internal sealed partial class PinsetRecorder
     public void Record()
     {
         if (_isCovered && !_isRecorded)
-            File.Remember(_pinset, isAdopted: _hadData);
+            File.Remember(_pinset, isAdopted: _hadData, followsLoss: LossAcceptance is not null);
         _isRecorded = true;
     }
 

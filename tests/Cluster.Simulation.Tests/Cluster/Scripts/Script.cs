@@ -21,4 +21,5 @@ public enum Script
     VersionWaitsForSilentPeer,
     NewWriteReplacesEmptyHolder,
     NewWriteReplacesBlankPeer,
+    RetentionOutlastsLostRecords,
 }

@@ -34,6 +34,9 @@ internal sealed class ScriptedScenario(SimCluster cluster)
         new(Peers: 3, Regions: 1, new() { DisableRepinning = true, StateSyncInterval = TimeSpan.FromSeconds(15) }, new(), new())
         {
             Followers = script is Script.LoweringDropsLyingFollower or Script.FollowerLosesAllBlocks ? 1 : 0,
+            Tracker = script is Script.RetentionOutlastsLostRecords
+                ? new() { MinRetention = TimeSpan.FromHours(1), FindLossAcceptance = () => "the command" }
+                : new(),
         };
 
     /// <summary>Runs the script on the only thread of the pool. A violation is left in <see cref="SimCluster.Failure"/>.</summary>
@@ -74,6 +77,7 @@ internal sealed class ScriptedScenario(SimCluster cluster)
             Script.VersionWaitsForSilentPeer => KeepWaitingVersionAsync(),
             Script.NewWriteReplacesEmptyHolder => ReplaceEmptyHolderAsync(),
             Script.NewWriteReplacesBlankPeer => ReplaceBlankPeerAsync(),
+            Script.RetentionOutlastsLostRecords => RetainUnknownBlocksAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         });
     }
@@ -204,12 +208,21 @@ internal sealed class ScriptedScenario(SimCluster cluster)
         holder.Side = 0;
         await CollectAsync();
         await UntilAsync(() => holder.Repo.Keeps(Subject));
+    }
 
-        async Task CollectAsync()
-        {
-            using var collection = new V1.Connector.ConnectorClient(Peer.Channel).RepoGc(new());
-            await collection.ResponseStream.ReadAllAsync().CountAsync();
-        }
+    /// <summary>A peer with a minimum retention has lost all but its blocks, so no record names the removed content among them.</summary>
+    private async Task RetainUnknownBlocksAsync()
+    {
+        await PutAsync(CreatePin(cluster.Contents[1], cluster.Machines[1]));
+        Array.ForEach(Subject.Blocks, Peer.Machine.Repo.Put);
+
+        var error = await Assert.ThrowsAsync<RpcException>(CollectAsync);
+        Assert.Contains("until replicas.min_retention has passed", error.Status.Detail);
+        Assert.True(Peer.Machine.Repo.Has(Subject.Root));
+        cluster.Leap(TimeSpan.FromHours(2));
+        await PassAsync(5);
+        await CollectAsync();
+        Assert.False(Peer.Machine.Repo.Has(Subject.Root));
     }
 
     /// <summary>The expirer reads a request just before its user uploads the content again, and commits the removal just after.</summary>
@@ -287,6 +300,12 @@ internal sealed class ScriptedScenario(SimCluster cluster)
 
         var summary = await Peer.Get<ICopyCensus>().TakeAsync(new(), null, default);
         Assert.Equal(1, summary.Pins[V1.PinHealth.Unavailable]);
+    }
+
+    private async Task CollectAsync()
+    {
+        using var collection = new V1.Connector.ConnectorClient(Peer.Channel).RepoGc(new());
+        await collection.ResponseStream.ReadAllAsync().CountAsync();
     }
 
     private async Task StoreOnFollowerAsync(IReadOnlyList<Content> contents)
