@@ -1,3 +1,7 @@
+using Cluster.Model;
+using Cluster.Pinset.CrdtStore;
+using Ipld;
+
 namespace Cluster.Simulation.Tests.Writes;
 
 /// <summary>Invariant 3: after convergence, pins and options are those that the users' writes alone give.</summary>
@@ -16,6 +20,22 @@ public sealed class WriteSimulationTests
     [InlineData(BrokenWriteRule.UnpinsCoverMergedNodesOnly)]
     [InlineData(BrokenWriteRule.NoExpectedRecord)]
     public void A_broken_rule_violates_the_invariant(BrokenWriteRule rule) => Assert.Throws<ViolationException>(() => Run(2000, rule));
+
+    [Fact]
+    public void An_automatic_write_that_arrives_before_its_base_hides_no_stronger_pin()
+    {
+        WritingReplica mover = new(BrokenWriteRule.None), user = new(BrokenWriteRule.None);
+        var cid = Cid.Parse("bafkqaalb");
+        var (key, weak) = (CrdtPinEntry.FromCid(cid), Pin.WithOptions(cid, new() { Replication = new(1, 1) }));
+        var strong = Pin.WithOptions(cid, new() { Replication = new(3, 3) });
+        mover.Write((automatic, nodes) => automatic.Put(key, PinProtobuf.ToBytes(weak), nodes));
+        mover.Write((automatic, nodes) => Assert.True(automatic.TryRewrite(weak, nodes)));
+        user.Write((automatic, nodes) => automatic.Put(key, PinProtobuf.ToBytes(strong), nodes));
+
+        Assert.Equal(1, user.Fetch(mover, maxNodes: 1));
+
+        Assert.Equal(3, user.Pins[key].Options.Replication.Minimum);
+    }
 
     private static void Run(int seeds, BrokenWriteRule rule)
     {

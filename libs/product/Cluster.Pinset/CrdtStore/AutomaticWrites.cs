@@ -197,10 +197,11 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
         var byUsers = additions.Where(IsByUser);
         var pin = byUsers.Where(each => !HoldCodec.IsHold(each.Value)).Max(Addition.Rank);
         var holds = byUsers.Where(each => pin is null || Addition.Rank.Compare(each, pin) > 0).Order(Addition.Rank);
-        return holds.Aggregate(pin, static (best, next) =>
-            best is not null && PinProtobuf.TryParse(next.Value, out var hold, out _)
-            && PinProtobuf.TryParse(best.Value, out var other, out _) && !HoldRule.MayReplace(hold!, other!) ? best : next);
+        return holds.Aggregate(pin, static (best, next) => MayReplace(next, best) ? next : best);
     }
+
+    private static bool MayReplace(Addition next, Addition? best) => best is null || !PinProtobuf.TryParse(next.Value, out var hold, out _)
+        || !PinProtobuf.TryParse(best.Value, out var other, out _) || HoldRule.MayReplace(hold!, other!);
 
     private static NodeRef GetBase(Addition addition) => BasedOnCodec.Read(addition.Value) ?? new(addition.Node, addition.Stamp);
 
@@ -219,10 +220,11 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
         if (!MayBeHidden(winner))
             return additions.Where(IsByUser).Max(Addition.Rank) is { } top ? (winner, GetBase(top)) : null;
 
-        // Nodes arrive out of order: a base that is not merged yet may be the best.
-        var best = SelectBest(additions)?.Node;
-        var visible = additions.Where(each => GetBase(each).Id == best || (!IsByUser(each) && _additions.IsAwaited(key, GetBase(each))))
-            .Max(Addition.Rank);
+        var best = SelectBest(additions);
+        var visible = additions.Where(each => GetBase(each).Id == best?.Node || IsAheadOfBase(each)).Max(Addition.Rank);
         return visible is null ? null : (visible.Value, GetBase(visible));
+
+        // Nodes arrive out of order, and a base that is not merged yet may be the best. It may be a hold, so the same rule applies.
+        bool IsAheadOfBase(Addition each) => !IsByUser(each) && _additions.IsAwaited(key, GetBase(each)) && MayReplace(each, best);
     }
 }
