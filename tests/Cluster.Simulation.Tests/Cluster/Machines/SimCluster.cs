@@ -228,6 +228,8 @@ internal sealed class SimCluster : IDisposable
     /// <summary>Ends the run with a violation. If it concerns one content, the history leaves out the others.</summary>
     public void Fail(string violation, Content? subject = null)
     {
+        if (Failure is null)
+            new RecordTracer(this).TraceChanges();
         var history = _history.Where(entry => subject is null || (entry.Subject ?? subject) == subject).Select(entry => entry.Text);
         var setup = $"  {Settings}, features [{string.Join(' ', _features)}]";
         Failure ??= string.Join('\n', [violation, setup, .. history.TakeLast(HistoryLines), Stamp("the violation")]);

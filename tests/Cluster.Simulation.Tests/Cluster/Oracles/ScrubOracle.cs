@@ -4,6 +4,7 @@ namespace Cluster.Simulation.Tests.Clusters;
 internal sealed class ScrubOracle(SimCluster cluster)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ReviewTime = TimeSpan.FromMinutes(1);
 
     private HashSet<(Machine Machine, Content Content)> _unread = [];
 
@@ -11,7 +12,10 @@ internal sealed class ScrubOracle(SimCluster cluster)
 
     public async Task CheckAsync(Func<Task> scrub)
     {
-        _unread = [.. cluster.Members.SelectMany(_ => cluster.Contents, (machine, content) => (machine, content)).Where(IsHeld)];
+        // A mark of the saboteur lasts until the next review of spare copies, and a scrub leaves out what is marked.
+        for (var end = cluster.Scheduler.Now + ReviewTime; ListHeld().Any(IsMarked) && cluster.Scheduler.Now < end;)
+            await cluster.Scheduler.DelayAsync(TimeSpan.FromSeconds(1));
+        _unread = [.. ListHeld()];
         await scrub();
         for (var end = cluster.Scheduler.Now + Patience; _unread.Count > 0 && cluster.Scheduler.Now < end;)
         {
@@ -22,6 +26,11 @@ internal sealed class ScrubOracle(SimCluster cluster)
         foreach (var (machine, content) in _unread)
             cluster.Fail($"check 24: a scrub has not read the copy of {content} on {machine}", content);
     }
+
+    private IEnumerable<(Machine Machine, Content Content)> ListHeld() =>
+        cluster.Members.SelectMany(_ => cluster.Contents, (machine, content) => (machine, content)).Where(IsHeld);
+
+    private static bool IsMarked((Machine Machine, Content Content) copy) => copy.Machine.Process!.FindRow(copy.Content)?.Spare is not null;
 
     private static bool IsHeld((Machine Machine, Content Content) copy) => copy.Machine.Repo.Keeps(copy.Content)
         && copy.Machine.Replica!.State.Find(copy.Content.Root.Cid) is { MaxDepth: not 0 } pin && !pin.IsRemoteFor(copy.Machine.Id);
