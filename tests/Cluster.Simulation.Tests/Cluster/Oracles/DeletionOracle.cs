@@ -70,7 +70,7 @@ internal sealed class DeletionOracle(SimCluster cluster)
     public void CheckLastCopy(Machine machine, Content content)
     {
         var hasAskedAll = !_mayLackMembers && !cluster.HasSmallDisks && cluster.Scheduler.Now < MaxSilence
-            && !cluster.Graces.WasPurged(content);
+            && !cluster.Graces.WasPurged(content) && !cluster.Graces.HasNeededSpace(machine);
         var earliestBegin = cluster.Scheduler.RunningTime - MaxCheck;
         foreach (var wish in cluster.Oracle.GetLedger(content).Standing.Where(wish => !wish.MayBeDirect && !IsSecured(content)))
         {

@@ -39,6 +39,10 @@ internal sealed class GraceOracle(SimCluster cluster)
 
     public bool HasHadFullDisk(Machine machine) => _fullDisks.Contains(machine);
 
+    /// <summary>Returns whether giving up removed content would have helped a machine just now.</summary>
+    public bool HasNeededSpace(Machine machine) =>
+        _facts.TryGetValue(machine, out var facts) && facts.LastUseful > Now - ReactionTime;
+
     public void OnReceived(Machine machine, Content content, Machine? sender) => GetFacts(machine).Received.Add((content, sender));
 
     public void OnPinRejected(Machine machine, Content content, KuboErrorCause cause)
