@@ -71,7 +71,6 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.ImaginesPublisher, "check 28")]
     [InlineData(BrokenFeature.BelievesFollowers, "check")]
     [InlineData(BrokenFeature.ForgetsItsStores, "check 20")]
-    [InlineData(BrokenFeature.DisksInheritHashes, "check")]
     [InlineData(BrokenFeature.BelievesFutureDates, "check")]
     [InlineData(BrokenFeature.CollectionsTrustPinList, "check 23")]
     [InlineData(BrokenFeature.SweepsUploadsByAge, "check")]

@@ -16,10 +16,11 @@ internal static class SimulationProgram
 
     public static int Main(string[] args)
     {
-        if (args is ["scripts"] or ["scripts", "trace"])
+        var broken = BrokenFeature.None;
+        if (args is ["scripts"] or ["scripts", "trace"] || (args is ["scripts", var name] && Enum.TryParse(name, out broken)))
         {
             Scheduler.UseOneThread();
-            return Task.Run(() => PlayScriptsAsync(args is [_] ? null : Console.Out)).GetAwaiter().GetResult();
+            return Task.Run(() => PlayScriptsAsync(args is [_, "trace"] ? Console.Out : null, broken)).GetAwaiter().GetResult();
         }
 
         if (args is ["traffic", var size, .. var rest] && rest is [] or ["mesh"] && byte.TryParse(size, out var peers) && peers > 3)
@@ -33,7 +34,7 @@ internal static class SimulationProgram
         if (runs is null)
         {
             Console.Error.WriteLine(
-                $"usage: dotnet Cluster.Simulation.Tests.dll {SeedOptions.Usage} | traffic PEERS [mesh] | scripts [trace]");
+                $"usage: dotnet Cluster.Simulation.Tests.dll {SeedOptions.Usage} | traffic PEERS [mesh] | scripts [trace|FEATURE]");
             return 2;
         }
 
@@ -94,13 +95,13 @@ internal static class SimulationProgram
         },
         cluster => new ClusterScenario(cluster).RunAsync());
 
-    private static async Task<int> PlayScriptsAsync(TextWriter? trace)
+    private static async Task<int> PlayScriptsAsync(TextWriter? trace, BrokenFeature broken)
     {
         var exitCode = 0;
         foreach (var script in Enum.GetValues<Script>())
         {
             var played = await RunAsync(
-                folder => new SimCluster(1, folder, trace, ScriptedScenario.CreateSettings(script)),
+                folder => new SimCluster(1, folder, trace, ScriptedScenario.CreateSettings(script)) { BrokenFeature = broken },
                 cluster => new ScriptedScenario(cluster).RunAsync(script));
             Console.WriteLine($"{script}: {played.Failure ?? "passed"}");
             exitCode = played.Failure is null ? exitCode : 1;

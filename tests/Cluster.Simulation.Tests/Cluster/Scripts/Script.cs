@@ -22,4 +22,5 @@ public enum Script
     NewWriteReplacesEmptyHolder,
     NewWriteReplacesBlankPeer,
     RetentionOutlastsLostRecords,
+    DamagedDiskReturns,
 }

@@ -10,4 +10,12 @@ public sealed class ScriptTests
         Assert.True(exitCode == 0, string.Join('\n', lines));
         Assert.All(Enum.GetValues<Script>(), script => Assert.Contains($"{script}: passed", lines));
     }
+
+    // Random runs bring a damaged disk back too seldom for this fault to show within the usual seeds.
+    [Fact]
+    public async Task A_disk_that_inherits_the_hashes_of_its_stand_in_fails_its_script()
+    {
+        var (_, lines) = await ClusterSimulationTests.RunProgramAsync("scripts", $"{BrokenFeature.DisksInheritHashes}");
+        Assert.Contains(lines, line => line.StartsWith($"{Script.DamagedDiskReturns}: ") && line.Contains("the returning disk counts"));
+    }
 }

@@ -2,6 +2,7 @@ using System.Text;
 using Cluster.Consensus;
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Copies;
+using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
@@ -34,9 +35,14 @@ internal sealed class ScriptedScenario(SimCluster cluster)
         new(Peers: 3, Regions: 1, new() { DisableRepinning = true, StateSyncInterval = TimeSpan.FromSeconds(15) }, new(), new())
         {
             Followers = script is Script.LoweringDropsLyingFollower or Script.FollowerLosesAllBlocks ? 1 : 0,
-            Tracker = script is Script.RetentionOutlastsLostRecords
-                ? new() { MinRetention = TimeSpan.FromHours(1), FindLossAcceptance = () => "the command" }
-                : new(),
+            Tracker = script switch
+            {
+                Script.RetentionOutlastsLostRecords => new() { MinRetention = TimeSpan.FromHours(1), FindLossAcceptance = () => "accept" },
+
+                // A restart has recent copies hashed in any case, which would hide an inherited hash.
+                Script.DamagedDiskReturns => new() { RecentPinAge = TimeSpan.FromSeconds(1) },
+                _ => new(),
+            },
         };
 
     /// <summary>Runs the script on the only thread of the pool. A violation is left in <see cref="SimCluster.Failure"/>.</summary>
@@ -78,6 +84,7 @@ internal sealed class ScriptedScenario(SimCluster cluster)
             Script.NewWriteReplacesEmptyHolder => ReplaceEmptyHolderAsync(),
             Script.NewWriteReplacesBlankPeer => ReplaceBlankPeerAsync(),
             Script.RetentionOutlastsLostRecords => RetainUnknownBlocksAsync(),
+            Script.DamagedDiskReturns => ReturnDamagedDiskAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         });
     }
@@ -300,6 +307,40 @@ internal sealed class ScriptedScenario(SimCluster cluster)
 
         var summary = await Peer.Get<ICopyCensus>().TakeAsync(new(), null, default);
         Assert.Equal(1, summary.Pins[V1.PinHealth.Unavailable]);
+    }
+
+    /// <summary>A disk rots while its stand-in fetches and hashes the content. That hash must not count when the disk returns.</summary>
+    private async Task ReturnDamagedDiskAsync()
+    {
+        var (holder, disk) = (cluster.Machines[1], cluster.Machines[1].Repo);
+        Subject.IsPublished = true;
+        await PutAsync(CreatePin(Subject, holder));
+        await UntilAsync(() => disk.Keeps(Subject));
+        await RebootAsync(holder.EraseIpfsDisk);
+        await UntilAsync(() => holder.Repo.Keeps(Subject) && holder.Process!.FindRow(Subject) is { HasCopy: true });
+        await PassAsync(10);
+        await Peer.Get<IPeerCalls>().CallAsync(holder.Id, ScrubHandler.Method, new() { Cid = Subject.Cid, Start = true }, default);
+        await UntilAsync(() => holder.Process!.FindRow(Subject) is { WasRead: true } row && row.CheckedAt > row.Since.AddSeconds(5));
+
+        Subject.IsPublished = false;
+        disk.Rot(Subject.Leaf);
+        await RebootAsync(() => holder.Mount(disk));
+        for (var halves = 0; halves < 20; halves++)
+        {
+            await PassAsync(0.5);
+            var summary = await Peer.Get<ICopyCensus>().TakeAsync(new(), null, default);
+            Assert.True(summary.Pins[V1.PinHealth.Healthy] == 0, "the copy on the returning disk counts");
+        }
+
+        async Task RebootAsync(Action changeDisk)
+        {
+            holder.KillPeer();
+            holder.SetIpfs(false);
+            changeDisk();
+            await PassAsync(1);
+            holder.SetIpfs(true);
+            holder.StartPeer();
+        }
     }
 
     private async Task CollectAsync()
