@@ -64,9 +64,6 @@ public sealed record TrackerOptions
     /// <summary>Running time for which every spare copy stays, whatever the cluster says.</summary>
     public TimeSpan MinRetention { get; init; }
 
-    /// <summary>Returns the command that accepts a pinset which began empty in place of a lost one; null for any other pinset.</summary>
-    public Func<string?> FindLossAcceptance { get; init; } = static () => null;
-
     /// <summary>The decision on a spare copy. The simulation replaces it to show that each clause is needed.</summary>
     public Func<DeletionFacts, Obstacle?> DeletionRule { get; init; } = Deletion.DeletionRule.FindObstacle;
 

@@ -120,7 +120,6 @@ public sealed class SpareMarker(IPinIndex index, TrackerOptions settings, Deleti
             Stage = stage,
             RetryAt = null,
             Error = string.Empty,
-            IpfsUnavailable = false,
         });
         checks.Enqueue(row.Cid);
     }

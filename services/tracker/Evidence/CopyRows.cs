@@ -14,7 +14,6 @@ internal static class CopyRows
         Attempts = 0,
         Priority = false,
         RetryAt = pin is { State: TrackedPinState.Pinned, IsDamaged: false } ? pin.RetryAt : null,
-        IpfsUnavailable = false,
         LacksSpace = false,
         MayBeLost = false,
     };

@@ -19,7 +19,6 @@ public static class TrackerFactory
         ArgumentNullException.ThrowIfNull(context);
         var configuration = context.Configuration;
         var clock = new ClockGuard(time, new ClockFile(context.Folder, context.Logger("pintracker")).Read());
-        var stores = new StoreRecordFile(context.Folder);
         var settings = new TrackerOptions
         {
             ConcurrentPins = configuration.Stateless.ConcurrentPins,
@@ -32,8 +31,7 @@ public static class TrackerFactory
             ClockMayBeAhead = () => clock.MayBeAhead,
             ReleaseDelay = configuration.Replicas.ReleaseDelay.ToTimeSpan(),
             ScrubInterval = configuration.Replicas.ScrubInterval.ToTimeSpan(),
-            StoreMarks = stores.Read().GetRepositoryMarks(),
-            FindLossAcceptance = () => stores.FindLossAcceptance(StoreLocation.FromPinset(configuration)),
+            StoreMarks = new StoreRecordFile(context.Folder).Read().GetRepositoryMarks(),
 
             // Followers may request confirmations only where they are the peers that store the content.
             CopyBeforeRelease = configuration.Replicas.CopyBeforeRelease

@@ -13,8 +13,8 @@ namespace Cluster.Tracker.Index;
 /// </summary>
 internal static class TrackedPinCodec
 {
+    // Rows of earlier releases may have the flag 2, so it must not get a new meaning.
     private const byte PriorityFlag = 1;
-    private const byte DaemonAwayFlag = 2;
     private const byte MayHoldFlag = 4;
     private const byte RetryFlag = 8;
     private const byte UpdateFlag = 16;
@@ -44,8 +44,6 @@ internal static class TrackedPinCodec
         byte flags = 0;
         if (pin.Priority)
             flags |= PriorityFlag;
-        if (pin.IpfsUnavailable)
-            flags |= DaemonAwayFlag;
         if (pin.MayBePinned)
             flags |= MayHoldFlag;
         if (pin.RetryAt is not null)
@@ -162,7 +160,6 @@ internal static class TrackedPinCodec
             Since = Time(row[3..]),
             Created = Time(row[11..]),
             Priority = (flags & PriorityFlag) != 0,
-            IpfsUnavailable = (flags & DaemonAwayFlag) != 0,
             MayBePinned = (flags & MayHoldFlag) != 0,
             MaxDepth = (int)(depth >> 1) ^ -(int)(depth & 1),
             Attempts = attempts,

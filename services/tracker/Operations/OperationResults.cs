@@ -54,7 +54,6 @@ public sealed class OperationResults(
             Priority = operation.Priority,
             Error = error,
             RetryAt = now + RetryDelay(operation, kind, isDaemonAway),
-            IpfsUnavailable = kind == RequestFailureKind.DaemonAway,
             LacksSpace = kind == RequestFailureKind.NoSpace,
         };
         // A remote item stays as it is, with the error.
@@ -93,7 +92,6 @@ public sealed class OperationResults(
             RetryAt = null,
             Attempts = 0,
             Error = string.Empty,
-            IpfsUnavailable = false,
 
             // The blocks may have outlived their pin. The row keeps them from a garbage collection until the rule lets them go.
             MayBeLost = pin.MayBeLost && !isPinned && !isDeleted,

@@ -222,7 +222,7 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
             index.Replace(before, row with
             {
                 State = before.State, Since = before.Since, Attempts = before.Attempts, Priority = before.Priority,
-                Error = before.Error, RetryAt = before.RetryAt, IpfsUnavailable = before.IpfsUnavailable, Verification = before.Verification,
+                Error = before.Error, RetryAt = before.RetryAt, Verification = before.Verification,
                 NeededVersions = before.RequiresVerification ? [] : row.NeededVersions, LacksSpace = before.LacksSpace,
             });
             return;
@@ -264,11 +264,11 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
         { State: TrackedPinState.UnexpectedlyUnpinned } => true,
         { State: TrackedPinState.Remote or TrackedPinState.Retained } => pin.MayBeLost,
 
-        // The blocks of a fetch that does not fit must not keep the disk full.
-        { HasCopy: true } or { LacksSpace: true } => false,
+        // The blocks of a first fetch that does not fit must not keep the disk full.
+        { HasCopy: true } or { LacksSpace: true, HasHadCopy: false } => false,
 
-        // A lost pin is soon queued again. If it was queued already when it was lost, only the date of its last check is left.
-        { State: TrackedPinState.PinQueued or TrackedPinState.PinError } => pin.MayBeLost || pin.CheckedAt is not null,
+        // A lost pin is soon queued again, and may have been queued already when it was lost.
+        { State: TrackedPinState.PinQueued or TrackedPinState.PinError } => pin.MayBeLost || pin.HasHadCopy,
         _ => false,
     };
 
@@ -328,7 +328,7 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
         var queued = row with
         {
             State = TrackedPinState.PinQueued, Since = now, Attempts = attempts, Priority = priority, Error = string.Empty,
-            RetryAt = null, IpfsUnavailable = false, MayBePinned = false,
+            RetryAt = null, MayBePinned = false,
         };
         if (!Scheduler.HasRoomForPin(priority))
         {

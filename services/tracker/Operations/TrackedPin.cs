@@ -31,9 +31,6 @@ public sealed record TrackedPin
     /// <summary>Time of the next automatic retry.</summary>
     public DateTimeOffset? RetryAt { get; init; }
 
-    /// <summary>Whether the last attempt failed because the IPFS daemon did not respond.</summary>
-    public bool IpfsUnavailable { get; init; }
-
     /// <summary>Whether the last attempt failed because the IPFS daemon has no room for the content.</summary>
     public bool LacksSpace { get; init; }
 
@@ -77,6 +74,9 @@ public sealed record TrackedPin
     /// <summary>Whether the item has a complete pin that is scrubbed, whole or damaged.</summary>
     public bool HasCopy => this is { State: TrackedPinState.Pinned } or { State: TrackedPinState.Retained, MayBeLost: false }
         or { State: TrackedPinState.PinError, IsDamaged: true };
+
+    /// <summary>Whether the item has a copy or had one. A copy that was queued again keeps only the date of its last check.</summary>
+    public bool HasHadCopy => HasCopy || CheckedAt is not null;
 
     /// <summary>Whether the copy is known to be damaged. The item is then never <see cref="TrackedPinState.Pinned"/>.</summary>
     public bool IsDamaged => Verification is { Damage.Length: > 0 };

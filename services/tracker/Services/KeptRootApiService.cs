@@ -43,18 +43,18 @@ public sealed class KeptRootApiService(PinTracker tracker, PinReconciler reconci
     }
 
     /// <summary>The blocks of a first fetch that does not fit are not kept, because they would fill the peer for good.</summary>
-    private static bool KeepsBlocks(TrackedPin pin) => pin.State is TrackedPinState.Remote or TrackedPinState.Sharded
+    internal static bool KeepsBlocks(TrackedPin pin) => pin.State is TrackedPinState.Remote or TrackedPinState.Sharded
         ? pin.MayBePinned
-        : pin is not { State: TrackedPinState.PinError or TrackedPinState.PinQueued, LacksSpace: true, MayBeLost: false };
+        : pin is not { State: TrackedPinState.PinError or TrackedPinState.PinQueued, LacksSpace: true, MayBeLost: false, HasHadCopy: false };
 
-    /// <summary>Other peers can return the pinset, but only the lost index had the removed content that this peer was to keep.</summary>
+    /// <summary>Only the index lists the removed content that this peer retains, and a new index may have replaced a lost one.</summary>
     private void ThrowIfRetainedCopiesAreUnknown()
     {
-        if (tracker.RunningTime >= tracker.Settings.MinRetention || tracker.Settings.FindLossAcceptance() is not { } command)
+        if (tracker.RunningTime >= tracker.Settings.MinRetention)
             return;
-        var text = "this peer has lost its list of removed content, so it keeps all blocks until replicas.min_retention has passed. "
-            + $"To give that content up earlier, stop the peer and run: {command}";
-        throw new RpcException(new Status(StatusCode.FailedPrecondition, text));
+        const string Text = "this peer keeps all blocks until it has run for its replicas.min_retention, "
+            + "because they may belong to removed content that it has no record of. Try again after that time";
+        throw new RpcException(new Status(StatusCode.FailedPrecondition, Text));
     }
 
     private IEnumerable<Cid> FindUnpinned(PinHashSet pins)

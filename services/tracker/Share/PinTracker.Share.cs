@@ -31,7 +31,7 @@ public sealed partial class PinTracker
     /// <summary>Gives a chosen pin up unless it has, or once had, a copy here.</summary>
     internal void StopChosenFetch(Cid cid) => ApplyInput(now => GiveUpChosen(cid, IsFirstFetch, now));
 
-    private static bool IsFirstFetch(TrackedPin row) => row is { HasCopy: false, CheckedAt: null };
+    private static bool IsFirstFetch(TrackedPin row) => !row.HasHadCopy;
 
     private void GiveUpChosen(Cid cid, Func<TrackedPin, bool> isSelected, DateTimeOffset now)
     {

@@ -307,7 +307,6 @@ public sealed class PinIndexTests : IDisposable
             Priority = random.Next(2) == 0,
             Error = random.Next(3) == 0 ? string.Concat(Enumerable.Repeat("é☃ ", random.Next(1, 400))) : "",
             RetryAt = random.Next(3) == 0 ? OperationTrackerFixture.Start.AddSeconds(random.Next(2000)).AddTicks(number) : null,
-            IpfsUnavailable = random.Next(2) == 0,
             MayBePinned = random.Next(2) == 0,
             Generation = (uint)random.Next(),
             Kind = (PinsetEntryType)random.Next(1, 5),

@@ -1,4 +1,5 @@
 using Cluster.Contracts.V1;
+using Cluster.Tracker.Operations;
 using Cluster.Tracker.Services;
 using Cluster.Tracker.Tests.Operations;
 
@@ -20,5 +21,27 @@ public sealed class LackOfSpaceTests
         var copy = CopyReportMapper.ToMessage(fixture.Tracker.View(cid).Pin!, TimeSpan.Zero, default)!;
 
         Assert.Equal((true, isFull), (copy.HasLacksSpace, copy.LacksSpace));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_collection_spares_the_blocks_of_a_pin_without_room_only_if_it_had_a_copy(bool hadCopy)
+    {
+        var peer = new OperationTrackerFixture();
+        if (hadCopy)
+        {
+            peer.Track(1);
+            peer.Complete(1);
+        }
+
+        // The IPFS daemon loses its list of pins, and a user pins the content again before the tracker has noticed.
+        peer.Pass(TimeSpan.FromMinutes(1));
+        peer.Track(1, created: peer.Now);
+        peer.Fail(1, "full", RequestFailureKind.NoSpace);
+        Assert.Equal(hadCopy, KeptRootApiService.KeepsBlocks(peer.View(1).Pin!));
+
+        peer.Track(1, here: false, created: peer.Now);
+        Assert.Equal(hadCopy, peer.View(1).Pin!.MayBeLost);
     }
 }

@@ -37,7 +37,7 @@ internal sealed class ScriptedScenario(SimCluster cluster)
             Followers = script is Script.LoweringDropsLyingFollower or Script.FollowerLosesAllBlocks ? 1 : 0,
             Tracker = script switch
             {
-                Script.RetentionOutlastsLostRecords => new() { MinRetention = TimeSpan.FromHours(1), FindLossAcceptance = () => "accept" },
+                Script.RetentionOutlastsLostRecords => new() { MinRetention = TimeSpan.FromHours(1) },
 
                 // A restart has recent copies hashed in any case, which would hide an inherited hash.
                 Script.DamagedDiskReturns => new() { RecentPinAge = TimeSpan.FromSeconds(1) },
@@ -224,7 +224,7 @@ internal sealed class ScriptedScenario(SimCluster cluster)
         Array.ForEach(Subject.Blocks, Peer.Machine.Repo.Put);
 
         var error = await Assert.ThrowsAsync<RpcException>(CollectAsync);
-        Assert.Contains("until replicas.min_retention has passed", error.Status.Detail);
+        Assert.Contains("until it has run for its replicas.min_retention", error.Status.Detail);
         Assert.True(Peer.Machine.Repo.Has(Subject.Root));
         cluster.Leap(TimeSpan.FromHours(2));
         await PassAsync(5);
