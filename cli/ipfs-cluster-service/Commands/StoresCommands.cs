@@ -68,7 +68,8 @@ internal static class StoresCommands
             }
 
             replaced.UnionWith(stores.Select(store => file.GetPath(store.Value)));
-            return stores.Aggregate(record, static (before, store) => before.WithStore(store.Key, store.Value with { IsReplaced = true }));
+            return stores.Aggregate(record, static (before, store) =>
+                before.WithStore(store.Key, store.Value with { IsReplaced = true, FollowsLoss = false }));
         }
     }
 

@@ -44,6 +44,26 @@ public sealed class StoreRecordTests : IDisposable
     }
 
     [Theory]
+    [InlineData("crdt")]
+    [InlineData("raft")]
+    public async Task The_loss_of_a_pinset_outlasts_a_crash_in_the_first_start_until_the_operator_accepts_it(string mode)
+    {
+        await CreateAsync(mode);
+        var pinset = StoreLocation.FromPinset(Configuration);
+        Assert.False(Stores.RecordLoss(pinset));
+        Directory.Move(Pinset, Pinset + ".away");
+        await RunAsync(0, "stores", "replace", Pinset);
+        Assert.True(Stores.RecordLoss(pinset));
+
+        // The start has created its database, but has not recorded it.
+        await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(pinset.Folder).FullName, "CURRENT"), "new");
+        Assert.True(Stores.RecordLoss(pinset));
+
+        await RunAsync(0, "stores", "replace", pinset.Folder);
+        Assert.False(Stores.RecordLoss(pinset));
+    }
+
+    [Theory]
     [InlineData("crdt", "import")]
     [InlineData("raft", "import")]
     [InlineData("crdt", "cleanup")]

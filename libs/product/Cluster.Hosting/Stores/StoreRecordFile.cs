@@ -66,11 +66,23 @@ public sealed class StoreRecordFile(string configurationFolder)
     /// <summary>Returns the absolute path at which a store was last seen.</summary>
     public string GetPath(StoreEntry entry) => StoreLocation.Normalize(Path.Combine(Folder, entry.Path));
 
-    /// <summary>Returns the command that accepts a pinset which follows a lost one; null if the pinset is no such one.</summary>
-    public string? FindLossAcceptance(StoreLocation pinset) =>
-        StoreRule.FollowsLoss(Read().Stores.GetValueOrDefault(pinset.Name), pinset.HasData)
-            ? FormatCommand("stores", "replace", pinset.Folder)
-            : null;
+    /// <summary>Returns whether a pinset follows a lost one. Call it before the pinset is opened, so that a crash cannot hide that.</summary>
+    /// <exception cref="StartupException">The record cannot be read or written.</exception>
+    public bool RecordLoss(StoreLocation pinset)
+    {
+        if (Read().Stores.GetValueOrDefault(pinset.Name) is not { } entry || !StoreRule.FollowsLoss(entry, pinset.HasData))
+            return false;
+        try
+        {
+            Update(record => record.WithStore(pinset.Name, entry with { FollowsLoss = true }));
+            return true;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            var reason = $"{error.Message.TrimEnd('.')}. The peer must record the loss of its pinset, so make the file writable";
+            throw new StartupException($"writing {Location}", reason, error);
+        }
+    }
 
     /// <summary>Returns a command line for this peer that the operator can paste into a shell.</summary>
     public string FormatCommand(params IEnumerable<string> arguments) =>

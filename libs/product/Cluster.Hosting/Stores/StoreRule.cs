@@ -29,7 +29,7 @@ public static class StoreRule
         : found.HasData ? StoreVerdict.Other
         : StoreVerdict.Missing;
 
-    /// <summary>Returns whether a store began empty in place of a lost one. Declaring it replaced once it has data ends that.</summary>
+    /// <summary>Returns whether a store began empty in place of a lost one. Only the operator ends that.</summary>
     public static bool FollowsLoss(StoreEntry? recorded, bool hasData) =>
-        recorded is { IsReplaced: true } ? !hasData : recorded is { FollowsLoss: true };
+        recorded is { FollowsLoss: true } || (recorded is { IsReplaced: true } && !hasData);
 }

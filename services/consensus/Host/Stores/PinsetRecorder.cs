@@ -24,7 +24,7 @@ internal sealed partial class PinsetRecorder
         _pinset = StoreLocation.FromPinset(context.Configuration);
         (_hadData, _isCovered) = (Directory.Exists(_pinset.Folder), StoreCheck.CoversPinset(context.Configuration));
         WasClosed = _isCovered && File.Read().IsClosed;
-        LossAcceptance = File.FindLossAcceptance(_pinset);
+        LossAcceptance = File.RecordLoss(_pinset) ? File.FormatCommand("stores", "replace", _pinset.Folder) : null;
     }
 
     public StoreRecordFile File { get; }
