@@ -125,7 +125,7 @@ internal static class UndoCommands
         }
 
         if (peers.Count(peer => peer.Error.Length > 0) is > 0 and var failed)
-            throw new CommandException("purging", $"peers that may keep the content until their grace or retention ends: {failed}");
+            throw new CommandException("purging", $"peers that may still have the content: {failed}");
     }
 
     private static async Task<(string? Cid, Duration? MaxAge)> ParseSelectionAsync(

@@ -16,6 +16,8 @@ public sealed class RemovedContent(
     private const int PageSize = 500;
     private const int MaxListed = 100_000;
 
+    private const string StillKept = "it may not delete the content yet, and 'health spare' shows what it waits for";
+
     private static readonly TimeSpan PurgeTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan PurgePollInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan MeasureTimeout = TimeSpan.FromSeconds(5);
@@ -26,8 +28,8 @@ public sealed class RemovedContent(
     /// <summary>The sizes that were requested from the IPFS daemon, for the items of the last listing.</summary>
     private volatile Dictionary<Measurement, long> _measured = [];
 
-    /// <summary>Purges items, and returns how many were kept. It waits briefly, because a garbage collection usually follows.</summary>
-    public async Task<int> PurgeAsync(IReadOnlyList<Cid> cids, CancellationToken cancellationToken)
+    /// <summary>Purges items. It waits briefly, because a garbage collection usually follows.</summary>
+    public async Task<EndGraceResponse> PurgeAsync(IReadOnlyList<Cid> cids, CancellationToken cancellationToken)
     {
         var (started, kept) = (timeProvider.GetTimestamp(), tracker.Apply((core, _) => cids.Count(core.Marks.Purge)));
         while (timeProvider.GetElapsedTime(started) < PurgeTimeout
@@ -36,7 +38,10 @@ public sealed class RemovedContent(
             await Task.Delay(PurgePollInterval, timeProvider, cancellationToken);
         }
 
-        return kept;
+        return new() { Ended = (uint)kept, Error = cids.Any(IsDeferred) ? StillKept : string.Empty };
+
+        bool IsDeferred(Cid cid) => tracker.View(cid).Pin is { State: TrackedPinState.Deferred } pin
+            && tracker.Read(core => core.Deletions.Explain(pin, [])) is not { Reason: Contracts.Api.V1.SpareReason.Checking };
     }
 
     /// <summary>Returns the sum of the sizes, or any sum that is enough.</summary>

@@ -13,8 +13,7 @@ public sealed class GraceApiService(PinTracker tracker, RemovedContent removed) 
     {
         CopyLimits.ThrowIfTooMany(request.Cids.Count);
         await tracker.Sequence.WaitAsync(request.Sequence, context.CancellationToken);
-        var cids = request.Cids.Select(cid => cid.ToCid()).ToList();
-        return new EndGraceResponse { Ended = (uint)await removed.PurgeAsync(cids, context.CancellationToken) };
+        return await removed.PurgeAsync([.. request.Cids.Select(cid => cid.ToCid())], context.CancellationToken);
     }
 
     /// <inheritdoc/>

@@ -74,6 +74,20 @@ public sealed class EarlyGraceEndTests
         await Eventually.HoldsAsync(async () => await fixture.Removed.MeasureAsync(long.MaxValue, repoSize: 500, default) == 0);
     }
 
+    [Fact]
+    public async Task A_purge_that_nothing_holds_up_reports_no_error()
+    {
+        await using var fixture = await TrackerFixture.OpenAsync(new TrackerOptions { UnpinGrace = TimeSpan.FromDays(1) });
+        var cid = OperationTrackerFixture.CidOf(1);
+        fixture.State.Put(FakeState.PinOf(cid));
+        await fixture.UntilAsync(cid, TrackerStatus.Pinned);
+        fixture.State.Remove(cid);
+        await fixture.UntilAsync(cid, TrackerStatus.Unpinned);
+
+        Assert.Equal(new EndGraceResponse { Ended = 1 }, await fixture.Removed.PurgeAsync([cid], default));
+        await TrackerFixture.UntilAsync(() => fixture.Connector.Pins.IsEmpty);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -91,7 +105,7 @@ public sealed class EarlyGraceEndTests
         fixture.State.Remove(old);
         await fixture.UntilAsync(old, TrackerStatus.Unpinned);
         if (isPurged)
-            Assert.True(fixture.Tracker.Apply((core, _) => core.Marks.Purge(old)));
+            Assert.Contains("may not delete the content yet", (await fixture.Removed.PurgeAsync([old], default)).Error);
         Assert.False(fixture.Tracker.Read(core => core.Marks.CanReclaim(old)));
 
         fixture.Connector.Failing.Clear();
