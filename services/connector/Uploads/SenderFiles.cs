@@ -13,6 +13,8 @@ internal sealed class SenderFiles(string folder, ILogger logger)
 {
     private const string Extension = ".sender";
 
+    private readonly HashSet<ByteString> _unwritten = [];
+
     public IEnumerable<ByteString> ReadAll()
     {
         foreach (var file in (Directory.Exists(folder) ? Directory.GetFiles(folder, "*" + Extension) : []).Order(StringComparer.Ordinal))
@@ -33,10 +35,21 @@ internal sealed class SenderFiles(string folder, ILogger logger)
                 AtomicFile.Write(file, [], new() { TemporaryPath = Path.Combine(folder, "sender-draft") });
             else
                 File.Delete(file);
+            _unwritten.Remove(sender);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            ConnectorLog.SenderNotWritten(logger, file, error.Message);
+            if (!exists)
+                _unwritten.Remove(sender);
+            if (!exists || _unwritten.Add(sender))
+                ConnectorLog.SenderNotWritten(logger, file, error.Message);
         }
+    }
+
+    /// <summary>Tries again to create the files that could not be created.</summary>
+    public void Retry()
+    {
+        foreach (var sender in _unwritten.ToList())
+            Set(sender, exists: true);
     }
 }

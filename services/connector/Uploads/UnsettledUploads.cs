@@ -49,6 +49,7 @@ internal sealed class UnsettledUploads
     {
         lock (_lock)
         {
+            _files.Retry();
             if (!sender.IsEmpty)
             {
                 if (!_lastUploadBySender.ContainsKey(sender))
@@ -103,6 +104,7 @@ internal sealed class UnsettledUploads
                 _lastUploadBySender.Remove(sender);
             }
 
+            _files.Retry();
             return _byRoot.Count + _lastUploadBySender.Count == 0;
         }
     }
