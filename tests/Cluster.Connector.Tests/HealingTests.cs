@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using System.Security.Cryptography;
-using System.Text.Json;
 using Cluster.Connector.Healing;
 using Cluster.Connector.HostedServices;
 using Cluster.Connector.Reading;
@@ -256,8 +255,8 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
     public async Task The_default_datastore_of_Kubo_is_recognized_as_unsynced()
     {
         var spec = await _kubo.ConfigKeyAsync("Datastore/Spec");
-        Assert.True(HealingWorker.HasUnsyncedFlatfs(JsonElement.Parse(spec)));
-        Assert.False(HealingWorker.HasUnsyncedFlatfs(JsonElement.Parse(spec.Replace("false", "true", StringComparison.Ordinal))));
+        Assert.True(HealingWorker.HasUnsyncedFlatfs(spec));
+        Assert.False(HealingWorker.HasUnsyncedFlatfs(spec.Replace("false", "true", StringComparison.Ordinal)));
     }
 
     [Fact]

@@ -1,5 +1,7 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Cluster.Connector.Healing;
+using Cluster.Hosting.Stores;
 using KuboRpc;
 
 namespace Cluster.Connector.HostedServices;
@@ -13,14 +15,8 @@ internal sealed class HealingWorker(
     private static readonly TimeSpan MaxInterval = TimeSpan.FromHours(1);
 
     /// <summary>Returns whether a <c>Datastore.Spec</c> has a flatfs with <c>sync: false</c>, at any depth.</summary>
-    internal static bool HasUnsyncedFlatfs(JsonElement spec) => spec.ValueKind switch
-    {
-        JsonValueKind.Array => spec.EnumerateArray().Any(HasUnsyncedFlatfs),
-        JsonValueKind.Object when spec.TryGetProperty("type", out var type) && type.GetRawText() == "\"flatfs\"" =>
-            spec.TryGetProperty("sync", out var sync) && sync.ValueKind == JsonValueKind.False,
-        JsonValueKind.Object => spec.EnumerateObject().Any(member => HasUnsyncedFlatfs(member.Value)),
-        _ => false,
-    };
+    internal static bool HasUnsyncedFlatfs(string spec) =>
+        new DatastoreSpec(JsonNode.Parse(spec)).FlatStores.Any(static store => store["sync"]?.GetValueKind() == JsonValueKind.False);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -54,8 +50,7 @@ internal sealed class HealingWorker(
     {
         try
         {
-            using var spec = JsonDocument.Parse(await client.ConfigKeyAsync("Datastore/Spec", cancellationToken));
-            if (HasUnsyncedFlatfs(spec.RootElement))
+            if (HasUnsyncedFlatfs(await client.ConfigKeyAsync("Datastore/Spec", cancellationToken)))
                 HealingLog.BlocksNotSynced(logger);
         }
         catch (Exception error) when (error is KuboException or JsonException)

@@ -115,7 +115,7 @@ public sealed class ConnectorService(
         }
         catch (KuboResponseException error) when (GrpcErrors.GetPathCode(error.Cause) is { } code)
         {
-            throw new Status(code, error.Message).ToException(GrpcErrors.GetCause(error));
+            throw new Status(code, error.Message).ToException(KuboCauses.Get(error));
         }
         catch (OperationCanceledException) when (!cancelled.IsCancellationRequested)
         {

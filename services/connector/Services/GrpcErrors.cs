@@ -23,9 +23,6 @@ internal static class GrpcErrors
         _ => StatusCode.Internal,
     };
 
-    /// <summary>Returns the cause that clients get for an error of the IPFS daemon.</summary>
-    public static ErrorCause GetCause(Exception failure) => KuboCauses.Get(failure);
-
     /// <summary>Returns the status for an error of <c>resolve</c>; null if the path is not its cause.</summary>
     public static StatusCode? GetPathCode(KuboErrorCause cause) => cause switch
     {
@@ -37,7 +34,7 @@ internal static class GrpcErrors
     /// <summary>Returns the result of a batched call that the IPFS daemon has failed.</summary>
     public static ConnectorCallResult ToResult(KuboException error) => new()
     {
-        Error = new() { Code = (int)Code(error), Message = error.Message, Cause = GetCause(error).ToName() },
+        Error = new() { Code = (int)Code(error), Message = error.Message, Cause = KuboCauses.Get(error).ToName() },
         PinFailure = error.Cause switch
         {
             KuboErrorCause.DiskFull or KuboErrorCause.NoRoom => PinFailure.NoSpace,
@@ -47,7 +44,7 @@ internal static class GrpcErrors
     };
 
     public static RpcException Rpc(Exception failure) =>
-        failure as RpcException ?? new Status(Code(failure), failure.Message, failure).ToException(GetCause(failure));
+        failure as RpcException ?? new Status(Code(failure), failure.Message, failure).ToException(KuboCauses.Get(failure));
 
     /// <summary>Runs a call until its client or the process ends it, and maps its errors.</summary>
     public static async Task<T> MapAsync<T>(ServerCallContext context, IHostApplicationLifetime application, Func<CancellationToken, Task<T>> call)
