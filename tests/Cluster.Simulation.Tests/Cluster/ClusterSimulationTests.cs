@@ -74,6 +74,7 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.BelievesFutureDates, "check")]
     [InlineData(BrokenFeature.CollectionsTrustPinList, "check 23")]
     [InlineData(BrokenFeature.SweepsUploadsByAge, "check")]
+    [InlineData(BrokenFeature.DisksInheritHashes, "check 3")]
     [InlineData(BrokenFeature.SettlesWithoutSender, "check")]
     [InlineData(BrokenFeature.ReleasesUnconfirmed, "last")]
     [InlineData(BrokenFeature.ConfirmsWithoutMerging, "check 29")]

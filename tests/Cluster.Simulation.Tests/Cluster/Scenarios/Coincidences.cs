@@ -50,17 +50,30 @@ internal sealed class Coincidences(SimCluster cluster, Users users, Operators op
     /// <summary>Brings back a disk with a rotten copy after its stand-in was scrubbed, and then tries to retire a good copy.</summary>
     public async Task ReturnRottenDiskAsync()
     {
-        if (_random.PickOrNull(cluster.Contents, each => cluster.Oracle.CountCopies(each) == 2) is not { } content)
+        var content = users.PickContent(isUnused: true);
+        await users.AddTwoCopiesAsync(content);
+        await _scheduler.DelayAsync(_random.Seconds(1, 3));
+        if (_random.Sample(cluster.Machines.Where(machine => machine.Repo.Keeps(content)), 2) is not [var absent, var other])
             return;
-        var holders = _random.Sample(cluster.Machines.Where(machine => machine.Repo.Keeps(content)), 2);
-        faults.Rot(content.Leaf, [holders[0]]);
-        var absence = users.LeaveAloneAsync(content, faults.UnmountDiskAsync(holders[0], isOperatorsKubo: true));
-        while (await Task.WhenAny(absence, _scheduler.DelayAsync(TimeSpan.FromSeconds(6))) != absence)
+        faults.Rot(content.Leaf, [absent]);
+        await users.LeaveAloneAsync(content, faults.UnmountDiskAsync(absent, isOperatorsKubo: true, ScrubStandInAsync));
+        for (var i = 0; i < 6; i++)
+        {
+            await _scheduler.DelayAsync(_random.Seconds(0, 5));
+            await operators.CheckHealthAsync();
+        }
+
+        await _scheduler.DelayAsync(_random.Seconds(6, 12));
+        await operators.StopIfSafeAsync(other);
+
+        // A restart has the copies hashed that were new at the last check, so the scrub must come well after the fetch.
+        async Task ScrubStandInAsync()
+        {
+            for (var seconds = 0; seconds < 25 && !absent.Repo.Keeps(content); seconds++)
+                await _scheduler.DelayAsync(TimeSpan.FromSeconds(1));
+            await _scheduler.DelayAsync(_random.Seconds(2, 4));
             await operators.ScrubAsync();
-        await absence;
-        await _scheduler.DelayAsync(_random.Seconds(0, 5));
-        await operators.CheckHealthAsync();
-        await _scheduler.DelayAsync(_random.Seconds(18, 24));
-        await operators.StopIfSafeAsync(holders[1]);
+            await _scheduler.DelayAsync(_random.Seconds(2, 4));
+        }
     }
 }

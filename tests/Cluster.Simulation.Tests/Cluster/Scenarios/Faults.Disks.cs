@@ -13,9 +13,9 @@ internal sealed partial class Faults
     /// A peer that runs its own Kubo must refuse to start. A Kubo of the operator's makes a new repository in the mount point, and the peer
     /// goes on with it. To the cluster, each of the two changes is then a lost disk.
     /// </remarks>
-    public Task UnmountDiskAsync() => UnmountDiskAsync(PickMachine(), isOperatorsKubo: _random.OneIn(2));
+    public Task UnmountDiskAsync() => UnmountDiskAsync(PickMachine(), isOperatorsKubo: _random.OneIn(2), LastAsync);
 
-    public async Task UnmountDiskAsync(Machine machine, bool isOperatorsKubo)
+    public async Task UnmountDiskAsync(Machine machine, bool isOperatorsKubo, Func<Task> absence)
     {
         if (machine.IsClaimed)
             return;
@@ -34,7 +34,7 @@ internal sealed partial class Faults
             Boot(machine);
         }
 
-        await LastAsync();
+        await absence();
 
         // An operator may have destroyed the machine meanwhile, and its disk with it.
         if (machine.Repo == mountPoint)

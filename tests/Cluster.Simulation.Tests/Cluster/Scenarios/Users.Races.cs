@@ -7,6 +7,8 @@ internal sealed partial class Users
 
     private static Contracts.V1.PinOptions OneCopy => new() { ReplicationFactorMin = 1, ReplicationFactorMax = 1 };
 
+    private static Contracts.V1.PinOptions TwoCopies => new() { ReplicationFactorMin = 2, ReplicationFactorMax = 2 };
+
     /// <summary>Makes no call for a content during a fault, because a further wish would rescue it.</summary>
     public async Task LeaveAloneAsync(Content content, Task fault)
     {
@@ -18,6 +20,9 @@ internal sealed partial class Users
     /// <summary>Uploads a content with a single copy, which leaves no room for a mistake.</summary>
     public Task AddOneCopyAsync(Content content, PeerProcess? through) =>
         AddWholeAsync("adds", new(content, PickParty(), OneCopy), through);
+
+    public Task AddTwoCopiesAsync(Content content) =>
+        AddWholeAsync("adds", new(content, PickParty(), TwoCopies), through: null);
 
     public Task LowerFactorAsync(Content content) => PinAsync(content, PickKeeper(content), OneCopy);
 

@@ -11,7 +11,6 @@ public sealed class ScriptTests
         Assert.All(Enum.GetValues<Script>(), script => Assert.Contains($"{script}: passed", lines));
     }
 
-    // Random runs bring a damaged disk back too seldom for this fault to show within the usual seeds.
     [Fact]
     public async Task A_disk_that_inherits_the_hashes_of_its_stand_in_fails_its_script()
     {
