@@ -50,11 +50,19 @@ public sealed class PlacementCommandTests
     }
 
     [Fact]
+    public async Task The_wait_for_a_drain_outlasts_a_pin_that_is_blocked_only_until_its_copy_is_healed()
+    {
+        var blocked = StubPeer.Json("""{"ordered":true,"settled":true,"blocked":1}""");
+        await using var peer = new StubPeer(StubPeer.Json("{}"), blocked, StubPeer.Json("""{"ordered":true,"settled":true}"""));
+        Assert.Equal(0, (await RunAsync(peer, $"--enc json peers drain {Id} --wait")).Exit);
+    }
+
+    [Fact]
     public async Task All_drains_are_started_before_the_wait_for_the_first()
     {
         const string Other = "12D3KooWHfVCWrdyYBK6RtzKWwcUJv2mZTfLHi4aRXhpHZrgKpsf";
         var (empty, blocked) = (StubPeer.Json("{}"), StubPeer.Json("""{"ordered":true,"settled":true,"blocked":1}"""));
-        await using var peer = new StubPeer(empty, empty, blocked, StubPeer.Json("""{"ordered":true,"settled":true}"""));
+        await using var peer = new StubPeer(empty, empty, StubPeer.Json("""{"ordered":true,"settled":true}"""), blocked);
 
         Assert.Equal(1, (await RunAsync(peer, $"--enc json peers drain {Id} {Other} --wait")).Exit);
         var requests = string.Concat(peer.Requests);

@@ -14,6 +14,9 @@ internal sealed class JobRunner(Invocation invocation, CtlContext context)
 
     private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A job can find a damaged copy, which blocks its pin until it is healed. That usually takes less than a second.</summary>
+    private static readonly TimeSpan MinBlockedTime = TimeSpan.FromSeconds(3);
+
     private long _totalPins;
     private long _totalBytes;
 
@@ -107,13 +110,16 @@ internal sealed class JobRunner(Invocation invocation, CtlContext context)
         // The bar of a single pin stands still until the end, so a terminal gets the notices of a move too.
         var notices = !context.Json && (Console.IsErrorRedirected || query is GetMoveRequest) ? new WaitNotices(context.Clock) : null;
         PeerNames? names = null;
+        long? blockedAt = null;
         MoveReport report;
         using (var bar = ProgressBar.Create(invocation, context))
         {
             while (true)
             {
                 (report, var delay) = await PollAsync(query, bar, cancellationToken);
-                if (!invocation.Boolean("wait") || report.Settled || (!report.Ordered && (staysInForce || !IsInTransit(report))))
+                blockedAt = report is { Settled: true, Blocked: > 0 } ? blockedAt ?? context.Clock.GetTimestamp() : null;
+                var isFinal = blockedAt is { } since ? context.Clock.GetElapsedTime(since) >= MinBlockedTime : report.Settled;
+                if (!invocation.Boolean("wait") || isFinal || (!report.Ordered && (staysInForce || !IsInTransit(report))))
                     break;
                 if (notices?.IsDue(MoveOutput.FormatWait(report, static id => id)) == true)
                 {
