@@ -21,6 +21,8 @@ internal static class CliTranscripts
 
     private const string EitherVersion = "a pin is found by either version of its CID";
 
+    private const string KeptFactors = "an add of content that is pinned already does not lower its factors";
+
     // Steps that cannot pass, and why. Steps that record a fault of v1.1.6 are marked in the transcripts and not counted.
     private static readonly Dictionary<(string File, string Step), string> Exceptions = new()
     {
@@ -56,6 +58,8 @@ internal static class CliTranscripts
         [("three-basic.json", "health bandwidth")] =
             "other protocols are spoken: ours asks for heads at once, does not push its identity, and counts nothing under an empty name",
         [("three-pin.json", "status --filter remote")] = "v1.1.6 lists in the order of a hash table, here it is that of the CIDs",
+        [("three-pin.json", "pin ls after add")] = KeptFactors,
+        [("three-pin.json", "pin ls all")] = KeptFactors,
         [("three-down.json", "status --filter cluster_error")] = "the pin whose only holder is down is listed; v1.1.6 omits it",
         [("three-down.json", "health graph")] = OtherDaemon,
     };

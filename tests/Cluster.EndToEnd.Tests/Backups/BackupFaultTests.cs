@@ -43,7 +43,9 @@ public sealed class BackupFaultTests(ReleasedProgramsFixture released) : IClassF
         await RunAsync(contact, $"backup restore backup {rotting.Cid}");
         await UntilAsync(cluster, async () => await new[] { second.Ipfs, third.Ipfs }.CountCopiesAsync(rotting.Cid, rotting.Bytes) == 2);
 
+        // Without the purge, the deletion would wait a day for the dead member.
         await contact.Peer.UnpinAsync(surviving.Cid);
+        await RunAsync(contact, $"pin purge {surviving.Cid}", exitCode: 1);
         await UntilAsync(cluster, async () => await new[] { second.Ipfs }.CountCopiesAsync(surviving.Cid, surviving.Bytes) == 0);
         await RunAsync(contact, $"backup restore backup {surviving.Cid}");
         Assert.Equal(2, await cluster.Members.Select(static each => each.Ipfs).CountCopiesAsync(surviving.Cid, surviving.Bytes));
@@ -104,7 +106,7 @@ public sealed class BackupFaultTests(ReleasedProgramsFixture released) : IClassF
         await cluster.SamePinsetAsync(TimeSpan.FromMinutes(2));
         Assert.Single(await older.Peer.LinesAsync("allocations?filter=all"));
         Assert.Empty((await older.Peer.JsonAsync("api/v1/jobs"))!["jobs"]!.AsArray());
-        Assert.Contains("upgraded peer", await RunAsync(older, "backup create backup", exitCode: 2));
+        Assert.Contains("1 pin saved", await RunAsync(older, "backup create backup"));
     }
 
     private static async Task CorruptAsync(ClusterMember holder, byte[] file, int chunk)

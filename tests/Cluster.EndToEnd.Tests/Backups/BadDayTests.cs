@@ -74,7 +74,7 @@ public sealed class BadDayTests(ReleasedProgramsFixture released) : IClassFixtur
     }
 
     [KuboFact]
-    public async Task The_last_release_shares_a_plain_location_and_refuses_an_encrypted_one()
+    public async Task The_last_release_shares_a_plain_location_and_reads_an_encrypted_one()
     {
         await using var cluster = await ClusterBuilder.Peers(1).WithoutRepinning().StartAsync();
         (_peer, var ipfs) = (cluster.Members[0].Peer, cluster.Members[0].Ipfs);
@@ -90,7 +90,8 @@ public sealed class BadDayTests(ReleasedProgramsFixture released) : IClassFixtur
         _folder.Write("names", [.. Enumerable.Repeat((byte)'7', 64)]);
         Assert.Contains("a new key", await RunAsync("backup create --encrypt --key-file key --names-secret names sealed"));
 
-        Assert.Contains("Use a newer", await RunReleasedAsync("create sealed", exitCode: 1));
+        Assert.Contains("is encrypted", await RunReleasedAsync("create sealed", exitCode: 1));
+        await RunReleasedAsync("verify --read-data --key-file key sealed");
         Assert.StartsWith("Removed 1 backup and kept 2", await RunAsync("backup prune --keep 2 backup"));
         await RunReleasedAsync("verify --read-data backup");
         await AssertRestoresAsync(() => RunReleasedAsync("restore --merge backup"));
