@@ -20,6 +20,9 @@ internal sealed partial class Faults
         if (machine.IsClaimed)
             return;
         machine.IsClaimed = true;
+
+        // A volunteer always runs its own Kubo.
+        isOperatorsKubo &= !machine.IsVolunteer;
         _oracle.OnDisturbed([machine]);
         cluster.Note("absent disks", $"{machine} boots without the disk of {(isOperatorsKubo ? "the operator's" : "its own")} Kubo");
         PowerOff(machine);
