@@ -110,5 +110,9 @@ internal sealed partial class SimConnector : IKuboStore
         repo.Uploads.Remove(content);
         if (repo.Pins.Remove(content))
             _cluster.Oracle.OnUnpinned(_machine, content, wasKept);
+
+        // A later pin is a new copy. If it reuses the rotten block, that is rot which no scrub has found yet.
+        if (repo.UnreadDamage.Remove(content) && !repo.LastChecks.GetValueOrDefault(content))
+            repo.LastChecks.Remove(content);
     }
 }

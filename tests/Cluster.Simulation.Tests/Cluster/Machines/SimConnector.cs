@@ -130,6 +130,7 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
         var damaged = Array.Find(content.Blocks, block => !repo.HasWhole(block));
         _cluster.Oracle.OnHashing(_machine, content, isWhole: damaged is null);
         repo.LastChecks[content] = damaged is null;
+        repo.UnreadDamage.Remove(content);
         return new()
         {
             Damage = damaged is null ? string.Empty : $"block {damaged.Cid} is {(repo.Has(damaged) ? "corrupt" : "missing")}",

@@ -19,6 +19,9 @@ internal sealed class SimRepo
     /// <summary>Whether the last hashing of a content found it whole. Content that was never hashed here is missing.</summary>
     public Dictionary<Content, bool> LastChecks { get; } = [];
 
+    /// <summary>The pins that were damaged when this disk returned, and that no hashing has read since.</summary>
+    public HashSet<Content> UnreadDamage { get; } = [];
+
     /// <summary>The blocks of each upload that is running. They are kept as if they were pinned.</summary>
     public List<SimBlock[]> Importing { get; } = [];
 

@@ -51,7 +51,11 @@ internal sealed partial class Faults
             // No earlier hash counts for a disk that returns, so its damage is no excuse.
             disk.LastChecks.Clear();
             foreach (var damaged in disk.Pins.Where(content => !disk.Keeps(content)))
+            {
                 disk.LastChecks[damaged] = false;
+                disk.UnreadDamage.Add(damaged);
+            }
+
             if (machine.IsLying)
                 disk.DeleteLeaves();
             machine.Mount(disk);
