@@ -106,12 +106,15 @@ public sealed class LostCopyTests
     }
 
     [Fact]
-    public void Only_a_new_holder_assumes_a_loss_when_a_write_drops_another()
+    public void Each_holder_without_a_copy_assumes_a_loss_when_a_write_drops_another()
     {
         _peer.Track(2);
+        _peer.Track(3);
+        _peer.Complete(3);
         _peer.Tracker.Track(Wanted(1, _peer.Now) with { DropsHolder = true }, _peer.Now);
         _peer.Tracker.Track(Wanted(2, _peer.Now) with { DropsHolder = true }, _peer.Now);
-        Assert.Equal((true, false), (MayBeLost(1), MayBeLost(2)));
+        _peer.Tracker.Track(Wanted(3, _peer.Now) with { DropsHolder = true }, _peer.Now);
+        Assert.Equal((true, true, false), (MayBeLost(1), MayBeLost(2), MayBeLost(3)));
     }
 
     [Fact]

@@ -101,16 +101,19 @@ public readonly ref struct PinRecordView
     /// <summary>Whether a peer is named.</summary>
     public bool IsAllocatedTo(in PeerId peer) => Names(peer.Bytes);
 
-    /// <summary>Returns whether an earlier record, which may be empty, names a peer to which this one is not allocated.</summary>
+    /// <summary>Returns whether a holder of an earlier record, which may be empty, is no longer certain to be one.</summary>
+    /// <remarks>A pin on all peers names no holder, and one that has died drops out of it.</remarks>
     public bool DropsHolderOf(ReadOnlySpan<byte> earlier)
     {
         foreach (var allocation in new AllocationEnumerator(earlier))
         {
-            if (!Replication.IsAllPeers && !Names(allocation))
+            if (Replication.IsAllPeers ? !WasOnAllPeers(earlier) : !Names(allocation))
                 return true;
         }
 
-        return false;
+        return !Replication.IsAllPeers && WasOnAllPeers(earlier);
+
+        static bool WasOnAllPeers(ReadOnlySpan<byte> record) => !record.IsEmpty && new PinRecordView(record).Replication.IsAllPeers;
     }
 
     /// <summary>Whether a move in progress is to take the pin off a peer.</summary>

@@ -21,6 +21,8 @@ public enum Script
     VersionWaitsForSilentPeer,
     NewWriteReplacesEmptyHolder,
     NewWriteReplacesBlankPeer,
+    NewWriteSpreadsLostContent,
+    NewWriteNamesHoldersOfLostContent,
     RetentionOutlastsLostRecords,
     DamagedDiskReturns,
 }

@@ -83,6 +83,8 @@ internal sealed class ScriptedScenario(SimCluster cluster)
             Script.VersionWaitsForSilentPeer => KeepWaitingVersionAsync(),
             Script.NewWriteReplacesEmptyHolder => ReplaceEmptyHolderAsync(),
             Script.NewWriteReplacesBlankPeer => ReplaceBlankPeerAsync(),
+            Script.NewWriteSpreadsLostContent => RewriteAfterDeathAsync(isOnAllPeersFirst: false),
+            Script.NewWriteNamesHoldersOfLostContent => RewriteAfterDeathAsync(isOnAllPeersFirst: true),
             Script.RetentionOutlastsLostRecords => RetainUnknownBlocksAsync(),
             Script.DamagedDiskReturns => ReturnDamagedDiskAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
@@ -307,6 +309,27 @@ internal sealed class ScriptedScenario(SimCluster cluster)
 
         var summary = await Peer.Get<ICopyCensus>().TakeAsync(new(), null, default);
         Assert.Equal(1, summary.Pins[V1.PinHealth.Unavailable]);
+    }
+
+    /// <summary>The peer with the only copy dies, and a new write changes the pin from or to one on all peers.</summary>
+    private async Task RewriteAfterDeathAsync(bool isOnAllPeersFirst)
+    {
+        var holder = cluster.Machines[1];
+        Array.ForEach(Subject.Blocks, holder.Repo.Put);
+        holder.Side = isOnAllPeersFirst ? 1 : 0;
+        await PutAsync(isOnAllPeersFirst ? OnAllPeers() : CreatePin(Subject, holder));
+        await PassAsync(2);
+        holder.KillPeer();
+        holder.SetIpfs(false);
+        await PassAsync(20);
+        await PutAsync(isOnAllPeersFirst ? CreatePin(Subject, Peer.Machine) : OnAllPeers());
+        await PassAsync(2);
+
+        Assert.True(Peer.FindRow(Subject) is { MayBeLost: true }, "the peer takes the content for a first fetch");
+        var summary = await Peer.Get<ICopyCensus>().TakeAsync(new(), null, default);
+        Assert.Equal(1, summary.Pins[V1.PinHealth.Unavailable]);
+
+        Pin OnAllPeers() => CreatePin(Subject) with { Options = Copies(-1) };
     }
 
     /// <summary>A disk rots while its stand-in fetches and hashes the content. That hash must not count when the disk returns.</summary>
