@@ -45,7 +45,7 @@ public sealed class KeptRootApiService(PinTracker tracker, PinReconciler reconci
     /// <summary>The blocks of a first fetch that does not fit are not kept, because they would fill the peer for good.</summary>
     internal static bool KeepsBlocks(TrackedPin pin) => pin.State is TrackedPinState.Remote or TrackedPinState.Sharded
         ? pin.MayBePinned
-        : pin is not { State: TrackedPinState.PinError or TrackedPinState.PinQueued, LacksSpace: true, MayBeLost: false, HasHadCopy: false };
+        : pin.HasHadCopy || pin is not { State: TrackedPinState.PinError or TrackedPinState.PinQueued, LacksSpace: true, MayBeLost: false };
 
     /// <summary>Only the index lists the removed content that this peer retains, and a new index may have replaced a lost one.</summary>
     private void ThrowIfRetainedCopiesAreUnknown()

@@ -66,7 +66,7 @@ public sealed class StoreRecordFile(string configurationFolder)
     /// <summary>Returns the absolute path at which a store was last seen.</summary>
     public string GetPath(StoreEntry entry) => StoreLocation.Normalize(Path.Combine(Folder, entry.Path));
 
-    /// <summary>Returns whether a pinset follows a lost one. Call it before the pinset is opened, so that a crash cannot hide that.</summary>
+    /// <summary>Returns whether a pinset follows a lost one. Call it before that is opened, so that a crash cannot hide the loss.</summary>
     /// <exception cref="StartupException">The record cannot be read or written.</exception>
     public bool RecordLoss(StoreLocation pinset)
     {
