@@ -1,11 +1,9 @@
 using Cluster.Connector.Uploads;
 using Cluster.Contracts;
-using Cluster.Testing;
 using Google.Protobuf;
 using Ipld;
 using Libp2p;
 using Microsoft.Extensions.Logging.Abstractions;
-using Xunit;
 
 namespace Cluster.Connector.Tests;
 
