@@ -10,8 +10,6 @@ namespace Cluster.Tracker.HostedServices;
 /// <summary>Puts the tracker together from what its process was told.</summary>
 public static class TrackerFactory
 {
-    private const string IndexFolderName = "tracker";
-
     /// <summary>Opens the index in the folder for data.</summary>
     /// <exception cref="StartupException">The index or the identity cannot be read.</exception>
     public static async Task<TrackerComponents> OpenAsync(ServiceContext context, TimeProvider time, CancellationToken cancellation)
@@ -45,7 +43,7 @@ public static class TrackerFactory
         try
         {
             return new TrackerComponents(
-                DatabaseFolder.Get(context.Folder, configuration, IndexFolderName), settings, peer, consensus,
+                DatabaseFolder.Get(context.Folder, configuration, DatabaseFolder.TrackerName), settings, peer, consensus,
                 context.Channels.For(ServiceName.Connector), time, context.Logger("pintracker"),
                 context.Logger("optracker"));
         }

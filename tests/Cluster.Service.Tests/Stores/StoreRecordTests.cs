@@ -2,6 +2,7 @@ using System.Text;
 using Cluster.CommandLine;
 using Cluster.Fuzzing;
 using Cluster.Hosting;
+using Cluster.Hosting.Configuration;
 using Cluster.Hosting.Stores;
 using Cluster.Model.Configuration;
 using Cluster.Service.Commands;
@@ -59,8 +60,26 @@ public sealed class StoreRecordTests : IDisposable
         await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(pinset.Folder).FullName, "CURRENT"), "new");
         Assert.True(Stores.RecordLoss(pinset));
 
-        await RunAsync(0, "stores", "replace", pinset.Folder);
+        // The whole directory is also what an operator names after replacing another of its stores.
+        await RunAsync(0, "stores", "replace", Stores.Folder);
+        Assert.True(Stores.RecordLoss(pinset));
+
+        await RunAsync(0, "stores", "replace", pinset.Folder + "/");
         Assert.False(Stores.RecordLoss(pinset));
+    }
+
+    [Fact]
+    public async Task An_index_that_the_tracker_has_created_first_does_not_hide_the_loss_of_a_Raft_pinset()
+    {
+        _environment["CLUSTER_RAFT_DATAFOLDER"] = Path.Combine(_root, "disk");
+        await CreateAsync("raft");
+        Directory.Move(Pinset, Pinset + ".away");
+        await RunAsync(0, "stores", "replace", Pinset);
+
+        var index = Directory.CreateDirectory(DatabaseFolder.Get(Stores.Folder, Configuration, DatabaseFolder.TrackerName));
+
+        Assert.Equal(Pinset, index.Parent!.FullName);
+        Assert.True(Stores.RecordLoss(StoreLocation.FromPinset(Configuration)));
     }
 
     [Theory]

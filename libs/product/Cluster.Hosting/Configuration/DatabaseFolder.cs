@@ -8,6 +8,9 @@ namespace Cluster.Hosting.Configuration;
 /// </summary>
 public static class DatabaseFolder
 {
+    /// <summary>The name of the tracker's index.</summary>
+    public const string TrackerName = "tracker";
+
     /// <summary>Files of every RocksDB database. Either one counts: a database that has lost a file must be found, and reported as damaged.</summary>
     private static readonly string[] DatabaseMarkers = ["CURRENT", "IDENTITY"];
 

@@ -16,7 +16,8 @@ public sealed record StoreLocation(string Name, string Title, string Folder)
     internal const string CrdtName = "consensus";
 
     /// <summary>Whether the directory exists and has more in it than a new file system has.</summary>
-    public bool HasData => VolumeEntries.ListData(Folder).Any();
+    /// <remarks>The tracker may create its index in the directory of a Raft pinset before that is inspected.</remarks>
+    public bool HasData => VolumeEntries.ListData(Folder).Any(static entry => Path.GetFileName(entry) != DatabaseFolder.TrackerName);
 
     /// <summary>Returns the place of the pinset. Each consensus mode has its own.</summary>
     public static StoreLocation FromPinset(ClusterConfiguration configuration) => configuration.Consensus == "raft"

@@ -49,7 +49,7 @@ public sealed class KuboSetup(
 
     /// <summary>Returns whether a peer has left data in its configuration directory.</summary>
     public static bool HasRun(ClusterConfiguration configuration) =>
-        Directory.Exists(DatabaseFolder.Get(configuration.Folder, configuration, "tracker"))
+        Directory.Exists(DatabaseFolder.Get(configuration.Folder, configuration, DatabaseFolder.TrackerName))
         || Directory.Exists(configuration.DefaultDataPath);
 
     /// <summary>Creates or checks the repository, and adds the variables that tell the services about Kubo.</summary>
