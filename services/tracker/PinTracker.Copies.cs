@@ -59,12 +59,19 @@ public sealed partial class PinTracker
         ?? [];
 
     /// <summary>Lists all spare copies with what they wait for.</summary>
-    internal IEnumerable<(TrackedPin Pin, Obstacle Obstacle)> ListSpare()
+    internal IEnumerable<SpareCopy> ListSpare()
     {
         HashSet<Cid> needed = [];
         return _index.ListSpare().Chunk(RowsPerInput)
-            .SelectMany(page => Read(core => Array.ConvertAll(page, pin => (pin, core.Deletions.Explain(pin, needed)))) ?? []);
+            .SelectMany(page => Read(core => Array.ConvertAll(page, pin => Describe(pin, core.Deletions.Explain(pin, needed)))) ?? [])
+            .Concat(ListSpareUploads());
+
+        static SpareCopy Describe(TrackedPin pin, Obstacle obstacle) =>
+            new(pin.Cid, pin.Spare == SpareKind.Narrowed ? pin.Created : pin.Since, pin.Size, obstacle);
     }
+
+    /// <summary>Lists the pins of uploads that the rule keeps, such as those of a failed add while a member is down.</summary>
+    internal List<SpareCopy> ListSpareUploads() => Read(core => core.Deletions.Uploads.List(_time.GetUtcNow())) ?? [];
 
     /// <summary>Returns a page of the removed items in a state. Those in their grace come with the oldest first.</summary>
     /// <remarks>A tracker that is still catching up returns none. It unpins nothing, so a grace would be lost without any gain.</remarks>

@@ -33,6 +33,8 @@ public sealed class DeletionChecks(IPinIndex index, TrackerOptions settings, Ope
 
     public CheckLane Moves { get; } = new(isForMoves: true);
 
+    public WaitingUploads Uploads { get; } = new();
+
     /// <summary>Whether checks must wait, because the tracker has not caught up with the pinset.</summary>
     public bool AreHeld => operations.Scheduler.UnpinsHeld || operations.InSnapshot;
 
@@ -48,6 +50,7 @@ public sealed class DeletionChecks(IPinIndex index, TrackerOptions settings, Ope
     {
         _running.Remove(cid);
         _waits.Remove(cid);
+        Uploads.Forget(cid);
     }
 
     /// <summary>Begins the next checks of a lane. Each must end with <see cref="Conclude"/> or <see cref="Fail"/>.</summary>
@@ -90,8 +93,10 @@ public sealed class DeletionChecks(IPinIndex index, TrackerOptions settings, Ope
     /// <param name="keptFor">For each root, the time for which the upload has been kept.</param>
     /// <param name="before">The records when the check began.</param>
     /// <param name="findings">The results of the check.</param>
+    /// <param name="now">The present time.</param>
+    /// <param name="failed">The roots whose uploads have all failed.</param>
     public IReadOnlyList<Cid> JudgeUploads(
-        IReadOnlyDictionary<Cid, TimeSpan> keptFor, IReadOnlyDictionary<Cid, PinsetEntry> before, Findings findings,
+        IReadOnlyDictionary<Cid, TimeSpan> keptFor, IReadOnlyDictionary<Cid, PinsetEntry> before, Findings findings, DateTimeOffset now,
         IReadOnlySet<Cid>? failed = null)
     {
         List<Cid> deletable = [];
@@ -114,10 +119,15 @@ public sealed class DeletionChecks(IPinIndex index, TrackerOptions settings, Ope
             // An add of a file that is sharded is rejected only at its commit. No peer could ever confirm the root that it leaves.
             if (record is { Kind: PinsetEntryType.Meta } && row is { MayBePinned: false } && failed?.Contains(root) == true)
                 facts = facts with { Kind = SpareKind.Narrowed, MatchesPinset = true, Unconfirmed = null };
-            if (settings.DeletionRule(facts) is null)
+            var obstacle = settings.DeletionRule(facts);
+            if (obstacle is null)
                 deletable.Add(root);
             else if (facts.IsNeededByUpdate)
                 ConfirmUpdates(root);
+            if (obstacle is not null && facts.MatchesPinset)
+                Uploads.Note(root, obstacle, now);
+            else
+                Uploads.Forget(root);
         }
 
         NoteMissingMembers(deletable.Count, findings);

@@ -38,7 +38,8 @@ public sealed class RemovedContent(
             await Task.Delay(PurgePollInterval, timeProvider, cancellationToken);
         }
 
-        return new() { Ended = (uint)kept, Error = cids.Any(IsDeferred) ? StillKept : string.Empty };
+        var isKept = cids.Any(IsDeferred) || tracker.ListSpareUploads().IntersectBy(cids, static upload => upload.Cid).Any();
+        return new() { Ended = (uint)kept, Error = isKept ? StillKept : string.Empty };
 
         bool IsDeferred(Cid cid) => tracker.View(cid).Pin is { State: TrackedPinState.Deferred } pin
             && tracker.Read(core => core.Deletions.Explain(pin, [])) is not { Reason: Contracts.Api.V1.SpareReason.Checking };

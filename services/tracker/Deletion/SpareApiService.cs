@@ -35,7 +35,7 @@ public sealed class SpareApiService(PinTracker tracker, FindingsReader reader, T
         var needsRound = roots.Any(root => before.GetValueOrDefault(root) is null or { MaxDepth: 0 } or { Kind: PinsetEntryType.Meta });
         var findings = await reader.AskPeersAsync(roots, [.. moved.Select(static record => record.Cid)], needsRound, deadline.Token);
         var failed = request.Uploads.Where(static upload => upload.Failed).Select(static upload => upload.Root.ToCid()).ToHashSet();
-        var deletable = tracker.Apply((core, _) => core.Deletions.JudgeUploads(keptFor, before, findings, failed)) ?? [];
+        var deletable = tracker.Apply((core, now) => core.Deletions.JudgeUploads(keptFor, before, findings, now, failed)) ?? [];
         return new() { Deletable = { deletable.Select(static root => root.ToByteString()) } };
     }
 
@@ -58,10 +58,10 @@ public sealed class SpareApiService(PinTracker tracker, FindingsReader reader, T
     private PeerSpareCopies Report(long cidBytes, CancellationToken cancellationToken)
     {
         Dictionary<(SpareReason, string), SpareGroup> groups = [];
-        foreach (var (pin, obstacle) in tracker.ListSpare())
+        foreach (var (cid, spareSince, size, obstacle) in tracker.ListSpare())
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var since = new Timestamp { Seconds = (pin.Spare == SpareKind.Narrowed ? pin.Created : pin.Since).ToUnixTimeSeconds() };
+            var since = new Timestamp { Seconds = spareSince.ToUnixTimeSeconds() };
             if (!groups.TryGetValue((obstacle.Reason, obstacle.Peer), out var group))
             {
                 group = new() { Reason = obstacle.Reason, AwaitedPeer = obstacle.Peer, Message = obstacle.Detail, OldestTime = since };
@@ -69,11 +69,11 @@ public sealed class SpareApiService(PinTracker tracker, FindingsReader reader, T
             }
 
             group.Copies++;
-            group.SizeBytes += pin.Size;
+            group.SizeBytes += size;
             group.OldestTime = since < group.OldestTime ? since : group.OldestTime;
             if (cidBytes <= 0)
                 continue;
-            group.Cids.Add(pin.Cid.ToString());
+            group.Cids.Add(cid.ToString());
             cidBytes -= group.Cids[^1].Length;
         }
 

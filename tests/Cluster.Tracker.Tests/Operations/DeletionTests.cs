@@ -166,8 +166,26 @@ public sealed class DeletionTests
         var findings = Unlisted with { Records = records, Confirmations = new Dictionary<Cid, string?> { [CidOf(4)] = null } };
         var uploads = Enumerable.Range(1, 6).ToDictionary(CidOf, _ => TimeSpan.Zero);
         _peer.Untrack(1);
-        Assert.Equal([CidOf(4), CidOf(6)], Checks.JudgeUploads(uploads, records, findings));
-        Assert.Equal([CidOf(4)], Checks.JudgeUploads(uploads, records, findings with { Round = new([new("two", default)], true) }));
+        Assert.Equal([CidOf(4), CidOf(6)], Checks.JudgeUploads(uploads, records, findings, _peer.Now));
+        findings = findings with { Round = new([new("two", default)], true) };
+        Assert.Equal([CidOf(4)], Checks.JudgeUploads(uploads, records, findings, _peer.Now));
+    }
+
+    [Fact]
+    public void The_pin_of_an_upload_is_reported_for_as_long_as_the_rule_keeps_it()
+    {
+        var (uploads, start) = (Enumerable.Range(2, 3).ToDictionary(CidOf, _ => TimeSpan.Zero), _peer.Now);
+        var silent = Unlisted with { Round = new([new("two", default)], true) };
+        Checks.JudgeUploads(uploads, Unlisted.Records, silent, start);
+
+        // The connector has stopped asking about the third one, and the fourth has got a record.
+        uploads.Remove(CidOf(3));
+        Checks.JudgeUploads(uploads, Unlisted.Records, silent, start.AddSeconds(50));
+        _peer.Tracker.Track(Wanted(4), _peer.Now);
+        Assert.Equal([new SpareCopy(CidOf(2), start, 0, new(SpareReason.Member, "two"))], Checks.Uploads.List(start.AddSeconds(70)));
+
+        Checks.JudgeUploads(uploads, Unlisted.Records, Unlisted, start.AddSeconds(70));
+        Assert.Empty(Checks.Uploads.List(start.AddSeconds(70)));
     }
 
     private static OperationTrackerFixture CreateHolder(TrackerOptions options)
