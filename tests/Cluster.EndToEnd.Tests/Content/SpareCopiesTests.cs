@@ -18,7 +18,9 @@ public sealed class SpareCopiesTests
 
         await first.Peer.UnpinAsync(kept);
         await first.Peer.UnpinAsync(purged);
-        await RunAsync("pin", "purge", purged);
+        await Eventually.HoldsAsync(TimeSpan.FromMinutes(2), async () =>
+            await RunAsync("health", "spare") is var table && table.Contains("it sends no pings") ? null : table);
+        Assert.Contains(": not purged: it cannot be reached", await RunAsync("pin", "purge", purged));
         await UntilUnpinnedAsync(cluster, purged);
         await Eventually.HoldsAsync(TimeSpan.FromMinutes(2), async () =>
             await RunAsync("health", "spare", "--list") is var list && list.Contains($"{kept}  peer1  member peer3 has not") ? null : list);

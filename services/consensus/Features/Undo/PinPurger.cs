@@ -12,8 +12,8 @@ namespace Cluster.Consensus.Undo;
 
 /// <summary>Both sides of a purge: each peer ends the grace of a removed pin and forgets its record. Thread-safe.</summary>
 public sealed class PinPurger(
-    IPeerCalls calls, IConsensus consensus, RemovedPinReader reader, PinPlanner planner, V1.GraceService.GraceServiceClient tracker,
-    ClusterOptions options, TimeProvider timeProvider)
+    IPeerCalls calls, IConsensus consensus, KnownMembers known, RemovedPinReader reader, PinPlanner planner,
+    V1.GraceService.GraceServiceClient tracker, ClusterOptions options, TimeProvider timeProvider)
 {
     private const string NotTrusted = "it does not trust the contacted peer";
 
@@ -28,7 +28,7 @@ public sealed class PinPurger(
         Refusal = new(NotTrusted, static _ => new() { Error = NotTrusted }, static response => response.Error == NotTrusted),
     };
 
-    /// <summary>Purges a CID on the peerset and on its former allocations, and returns the result of each peer.</summary>
+    /// <summary>Purges a CID on the peerset, the known members and its former allocations, and returns the result of each peer.</summary>
     /// <exception cref="ClusterException">The CID is in the pinset.</exception>
     public async Task<V1.PurgeResponse> PurgeAsync(Cid cid, CancellationToken cancellationToken)
     {
@@ -40,6 +40,7 @@ public sealed class PinPurger(
         var parts = consensus.State.History.Find(cid) is { } root ? await reader.GetPurgedAsync(root, cancellationToken) : [];
         Cid[] cids = [.. parts.Select(part => part.Pin.Cid).DefaultIfEmpty(cid)];
         var peers = (await consensus.PeersAsync(cancellationToken)).Append(calls.LocalPeer)
+            .Union((await known.GetQuorumAsync(cancellationToken)).Members)
             .Union(parts.SelectMany(part => part.Pin.Allocations ?? []).Where(consensus.IsMember));
         var items = await Task.WhenAll(peers.Select(async peer => new V1.PurgeResponse.Types.Item
         {
