@@ -10,9 +10,13 @@ public static class BlockBatches
     // The CIDs of a batch must fit into a URL that common proxies accept.
     internal const int MaxBlocks = 64;
     private const int BufferBytes = 2 << 20;
+    private const int MaxBuffers = 16;
 
     /// <summary>Time without a further block after which a batch ends, so that the blocks of a stalled sender are passed on.</summary>
     private static readonly TimeSpan MaxIdle = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>The batches that are in use in this process.</summary>
+    private static int _batches;
 
     /// <summary>Returns the blocks in order. As with the blocks, the memory of a batch is valid until the next one is requested.</summary>
     public static async IAsyncEnumerable<IReadOnlyList<KuboBlock>> ReadAsync(
@@ -25,9 +29,17 @@ public static class BlockBatches
         {
             while (await source.PeekAsync())
             {
-                // Each batch rents its own buffer, so that a stalled sender holds none.
-                using var buffer = MemoryPool<byte>.Shared.Rent(BufferBytes);
-                yield return await FillAsync(source, buffer.Memory);
+                // Each batch rents its own buffer, so that a stalled sender holds none. A batch without a buffer has a single block.
+                var hasBuffer = Interlocked.Increment(ref _batches) <= MaxBuffers;
+                try
+                {
+                    using var buffer = hasBuffer ? MemoryPool<byte>.Shared.Rent(BufferBytes) : null;
+                    yield return await FillAsync(source, buffer?.Memory ?? default);
+                }
+                finally
+                {
+                    Interlocked.Decrement(ref _batches);
+                }
             }
         }
         finally
