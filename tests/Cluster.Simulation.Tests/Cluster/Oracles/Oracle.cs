@@ -259,7 +259,12 @@ internal sealed class Oracle(SimCluster cluster)
     private bool WaitsForFollower(Machine machine, Content old) => !machine.IsFollower && GetLedger(old).Successors.Exists(version =>
         GetLedger(version) is { IsUnwanted: false } update && !machine.Repo.Keeps(version)
         && cluster.Machines.Exists(each => each.ReleasesAtOnce && each.Repo.Pins.Contains(version))
-        && (update.IsUncertain || cluster.Members.Count(each => each.Repo.Keeps(version)) < update.MaxCopies));
+        && (update.IsUncertain
+            || cluster.Members.Count(each => each.Repo.Keeps(version) && !IsMovedOff(each, version)) < update.MaxCopies));
+
+    /// <summary>A peer that only waits to release its copy cannot confirm it.</summary>
+    private static bool IsMovedOff(Machine machine, Content content) =>
+        machine.Replica?.State.Find(content.Root.Cid) is { } pin && pin.IsRemoteFor(machine.Id);
 
     /// <summary>An old version stays on a volunteer that has no room for its update. Only the disks of other peers are enlarged.</summary>
     private bool WaitsForRoom(Machine machine, Content old) => machine.IsVolunteer && GetLedger(old).Successors.Exists(version =>
