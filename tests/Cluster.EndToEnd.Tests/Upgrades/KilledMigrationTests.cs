@@ -5,11 +5,11 @@ using Xunit.Abstractions;
 
 namespace Cluster.EndToEnd.Tests.Upgrades;
 
-/// <summary>The first start on a folder of the last release is killed again and again, each time after more of its writes.</summary>
+/// <summary>The first start on a folder without claims is killed again and again, each time after more of its writes.</summary>
 [Trait("Category", "Long")]
-public sealed class KilledMigrationTests(ReleasedProgramsFixture released, ITestOutputHelper output)
-    : IClassFixture<ReleasedProgramsFixture>
+public sealed class KilledMigrationTests(ITestOutputHelper output)
 {
+    private const string ReleaseBeforeClaims = "72ee567";
     private const int Contents = 5000;
     private const int Released = 100;
     private const long FirstKillBytes = 64 << 10;
@@ -19,7 +19,8 @@ public sealed class KilledMigrationTests(ReleasedProgramsFixture released, ITest
     [KuboFact]
     public async Task Every_claim_survives_kills_during_the_migration()
     {
-        await using var cluster = await ClusterBuilder.DefaultPeers().WithRelease(released.Service).CreateAsync();
+        var released = await ReleasedProgramsFixture.BuildServiceAsync(ReleaseBeforeClaims);
+        await using var cluster = await ClusterBuilder.DefaultPeers().WithRelease(released).CreateAsync();
         var peer = cluster.Peer;
         await peer.StartDaemonAsync();
         var root = await peer.AddUserAsync("", "--role admin --rate 1000000 root");
