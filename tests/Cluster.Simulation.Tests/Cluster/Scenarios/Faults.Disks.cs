@@ -48,9 +48,10 @@ internal sealed partial class Faults
             _oracle.OnIpfsDiskFailing(machine);
             disk.Leftovers.UnionWith(disk.Pins.Concat(disk.DirectPins));
 
-            // No earlier hash counts for a disk that returns, so its damage is no excuse.
+            // No earlier hash counts for a disk that returns, so its damage is no excuse. A pin that is allocated to the peer only later
+            // is a new copy, whose rot waits for a scrub like any other.
             disk.LastChecks.Clear();
-            foreach (var damaged in disk.Pins.Where(content => !disk.Keeps(content)))
+            foreach (var damaged in disk.Pins.Where(content => !disk.Keeps(content) && IsExpected(content)))
             {
                 disk.LastChecks[damaged] = false;
                 disk.UnreadDamage.Add(damaged);
@@ -63,6 +64,9 @@ internal sealed partial class Faults
         }
 
         Restart(machine);
+
+        bool IsExpected(Content content) => mountPoint!.Pins.Contains(content) || machine.Replica is not { } replica
+            || replica.State.Find(content.Root.Cid)?.IsRemoteFor(machine.Id) == false;
     }
 
     /// <summary>Loses Kubo's list of pins but not its blocks, at times with the disk of the peer. A collection follows at once.</summary>
