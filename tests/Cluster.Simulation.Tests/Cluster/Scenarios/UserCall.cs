@@ -24,6 +24,9 @@ internal sealed record UserCall(PeerProcess Peer, Content Content, Ledger Ledger
     /// <summary>Whether another call for the content has run at the same time.</summary>
     public bool IsOverlapped => _overlapping.Count > 0;
 
+    /// <summary>The wish that the call has committed, if it is an upload.</summary>
+    public Wish? Uploaded { get; set; }
+
     /// <summary>The description for the history.</summary>
     public string Text { get; set; } = string.Empty;
 
@@ -74,6 +77,10 @@ internal sealed record UserCall(PeerProcess Peer, Content Content, Ledger Ledger
         // A wish for all peers takes the factors of a pin with a rule, which can be lower than those of the wishes that it races with.
         if (minCopies == Wish.AllPeers && wish.MinCopies != minCopies && Peer.Machine.Cluster.Rules.HasHadRule(Content))
             wish.MinCopies = 1;
+
+        // An upload that overlaps the call may have seen the claim, and never weakens it.
+        foreach (var upload in _overlapping.Select(other => other.Uploaded).OfType<Wish>().Where(upload => upload.Party == party))
+            upload.MaxCopies = Math.Max(upload.MaxCopies, minCopies);
 
         // A removal that overlaps the call may have seen the wish.
         foreach (var removed in _overlapping.Select(other => other._removedParty).OfType<string>())
