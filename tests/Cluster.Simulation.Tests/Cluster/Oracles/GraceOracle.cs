@@ -67,6 +67,9 @@ internal sealed class GraceOracle(SimCluster cluster)
             var isHeld = pin?.IsRemoteFor(machine.Id) == false && (pin.MaxDepth != 0 || !content.HasMoreThanRoot)
                 && (!machine.IsVolunteer || machine.Process?.HasTaken(content) == true);
 
+            if (pin is not null)
+                facts.LastListed[content] = Now;
+
             // A peer that is down cannot take back a wrong mark.
             if (machine.Process is null && IsRecent(facts.LastMarked, content, MarkTime))
                 facts.LastMarked[content] = cluster.Scheduler.RunningTime;
@@ -117,7 +120,7 @@ internal sealed class GraceOracle(SimCluster cluster)
     {
         cluster.Note("uploads without room", $"  {machine} ends an upload; {Describe(machine)}");
         var facts = GetFacts(machine);
-        var removed = machine.Repo.Pins.Where(content => IsInGrace(machine, content) && facts.LastHeld[content] + ReactionTime < Now)
+        var removed = machine.Repo.Pins.Where(content => IsInGrace(machine, content) && facts.LastListed[content] + ReactionTime < Now)
             .Where(content => !MayBeNeededByUpdate(machine, content) && !MayBeUnsettled(facts, content));
         var hasMajority = 2 * cluster.Members.Count(member => !cluster.Oracle.IsDisturbed(member)) > cluster.Settings.Peers;
         var wouldFit = machine.Repo.Bytes - machine.Repo.GetBytesKeptOnlyBy([.. removed]) < machine.Disk.StorageMax;
@@ -184,6 +187,9 @@ internal sealed class GraceOracle(SimCluster cluster)
 
         /// <summary>The same times, also for the copies that have moved away since.</summary>
         public Dictionary<Content, TimeSpan> LastWanted { get; } = [];
+
+        /// <summary>The last time at which each was seen in the pinset, even if only for a moment after a restore.</summary>
+        public Dictionary<Content, TimeSpan> LastListed { get; } = [];
 
         public Dictionary<Content, TimeSpan> LastMarked { get; } = [];
 
