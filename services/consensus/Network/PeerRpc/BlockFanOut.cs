@@ -124,13 +124,13 @@ internal sealed class BlockFanOut : IAsyncDisposable
     {
         try
         {
-            var open = _destinations.ToList();
+            // The list loses only the task that has been awaited, so that a success between two looks at it cannot be missed.
+            var open = _destinations.Select(static d => d.Sending).ToList();
             while (!_destinations.Exists(static d => d.HasSucceeded))
             {
-                open.RemoveAll(static d => d.Sending.IsCompleted);
                 if (open.Count == 0)
                     return;
-                await Task.WhenAny(open.Select(static d => d.Sending)).WaitAsync(_stopping.Token);
+                open.Remove(await Task.WhenAny(open).WaitAsync(_stopping.Token));
             }
 
             var limit = LagTimeout + KuboClient.GetPinningTime(_bytes, _end?.Roots.Count ?? 0);
