@@ -52,7 +52,7 @@ internal sealed class UploadOracle(SimCluster cluster)
             run.Faults.UnionWith(run.Content.Blocks.Where(each => block is null || each == block).Select(each => (machine, each)));
         foreach (var (content, attempt) in _attempts)
         {
-            if ((block is null || content.Blocks.Contains(block)) && machine.Repo.Secures(content))
+            if ((block is null || content.Blocks.Contains(block)) && MayVouch(machine, content))
                 attempt.Excused.Add(machine);
         }
     }
@@ -73,8 +73,7 @@ internal sealed class UploadOracle(SimCluster cluster)
         _attempts.Remove(content);
         _acknowledged.UnionWith(attempt.UploadIds);
 
-        // A follower that has received the blocks can delete them at any moment. Only samples find that out.
-        var whole = cluster.Machines.Where(machine => machine.Repo.Secures(content) || machine.IsLying).Union(attempt.Excused).ToList();
+        var whole = cluster.Machines.Where(machine => MayVouch(machine, content)).Union(attempt.Excused).ToList();
         var recorded = whole.Count(machine => attempt.Recorded.Contains(machine) || attempt.Excused.Contains(machine));
         var promised = minCopies == Wish.AllPeers ? 1 : minCopies;
         if (recorded >= promised)
@@ -88,7 +87,7 @@ internal sealed class UploadOracle(SimCluster cluster)
     /// <summary>Checks an acknowledgement beside other calls, which may have changed the holders and lowered the factor to one.</summary>
     public void CheckOverlapped(PeerProcess peer, Content content)
     {
-        if (_attempts[content].Excused.Count == 0 && !cluster.Machines.Exists(machine => machine.Repo.Secures(content) || machine.IsLying))
+        if (_attempts[content].Excused.Count == 0 && !cluster.Machines.Exists(machine => MayVouch(machine, content)))
             cluster.Fail($"check 16: {peer.Machine} has acknowledged {content}, but it is whole nowhere", content);
     }
 
@@ -125,6 +124,9 @@ internal sealed class UploadOracle(SimCluster cluster)
     /// <summary>Returns a piece that a machine lists or pins. A peer that has lost its pinset keeps what was unpinned meanwhile.</summary>
     public Content? FindPiece(Machine machine) => cluster.Pieces.Find(piece => machine.Replica!.State.Contains(piece.Root.Cid)
         || (machine.Repo.Pins.Contains(piece) && !machine.Repo.Leftovers.Contains(piece)));
+
+    /// <summary>A follower that has received the blocks can delete them at any moment. Only samples find that out.</summary>
+    private static bool MayVouch(Machine machine, Content content) => machine.Repo.Secures(content) || machine.IsLying;
 
     private long GetKeptBytes(string owner) => cluster.Contents
         .Where(content => cluster.Oracle.GetLedger(content) is { IsUncertain: false } ledger
