@@ -30,6 +30,10 @@ public sealed class SpareMarker(IPinIndex index, TrackerOptions settings, Deleti
             NeededVersions = index.GetNeededVersions(before, null),
         }, before);
 
+        // An earlier mark may have been wrong, so the minimum retention counts from this one, as the grace does.
+        if (before is { Spare: SpareKind.Removed })
+            index.RestartSpareTime(cid);
+
         // A piece cannot be restored, and its grace would keep the blocks of a file that has been purged.
         var isRestorable = before is null || !PieceStatus.IsPiece(before.Details.Span);
         if (settings.UnpinGrace > TimeSpan.Zero && isRestorable && !skipsGrace)

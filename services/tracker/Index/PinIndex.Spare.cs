@@ -26,6 +26,9 @@ public sealed partial class PinIndex
     /// <inheritdoc/>
     public TimeSpan GetSpareTime(Cid cid) => _pendingMarks.Contains(cid) ? TimeSpan.Zero : RunningTime - ReadTime(IndexKeys.Mark(cid));
 
+    /// <inheritdoc/>
+    public void RestartSpareTime(Cid cid) => ReplaceMark(cid, null, SpareKind.Removed);
+
     /// <summary>Lists the committed rows of all spare copies. For any thread.</summary>
     public IEnumerable<TrackedPin> ListSpare()
     {

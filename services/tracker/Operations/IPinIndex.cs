@@ -33,6 +33,9 @@ public interface IPinIndex
     /// <summary>Returns for how much of the tracker's running time a copy has been spare. Only a minimum retention counts it.</summary>
     TimeSpan GetSpareTime(Cid cid);
 
+    /// <summary>Counts the spare time of a copy from now. It is stored with the next change of the row.</summary>
+    void RestartSpareTime(Cid cid);
+
     /// <summary>Time of the next retry; null if there is none.</summary>
     DateTimeOffset? NextRetry { get; }
 

@@ -114,6 +114,18 @@ public sealed class DeletionTests
     }
 
     [Fact]
+    public void A_wrong_mark_before_a_removal_does_not_shorten_the_minimum_retention()
+    {
+        _peer = CreateHolder(new() { MinRetention = TimeSpan.FromDays(30) });
+        _peer.Tracker.Marks.MarkRemoved(_peer.View(1).Pin, CidOf(1), _peer.Now, skipsGrace: true);
+        _peer.Index.SpareTime = _peer.Settings.MinRetention;
+        _peer.Untrack(1);
+        Conclude(Begin(), Unlisted);
+        Assert.False(IsDeleting);
+        Assert.Equal(SpareReason.Retention, Explain().Reason);
+    }
+
+    [Fact]
     public void A_moved_copy_whose_pin_is_lost_does_not_count_but_keeps_its_row_until_others_confirm()
     {
         _peer.Track(1, here: false);

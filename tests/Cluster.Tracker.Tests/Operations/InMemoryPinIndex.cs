@@ -58,6 +58,8 @@ internal sealed class InMemoryPinIndex : IPinIndex
 
     public TimeSpan GetSpareTime(Cid cid) => SpareTime;
 
+    public void RestartSpareTime(Cid cid) => SpareTime = TimeSpan.Zero;
+
     public long Count(TrackedPinState state) => _rows.Values.Count(r => r.State == state);
 
     public IReadOnlyList<TrackedPin> DueForRetry(DateTimeOffset now, int limit) =>
