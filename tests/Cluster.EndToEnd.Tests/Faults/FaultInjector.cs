@@ -58,6 +58,7 @@ internal sealed class FaultInjector(LocalCluster cluster, SteadyLoad load, Rando
 
     private async Task ReplaceAsync(ClusterMember victim)
     {
+        var deadId = victim.Id;
         await KillAsync(victim);
 
         // Its ports become free for other tests.
@@ -65,6 +66,13 @@ internal sealed class FaultInjector(LocalCluster cluster, SteadyLoad load, Rando
         await cluster.RemoveAsync(victim);
         await cluster.JoinAsync(_contact);
         load.SetMembers(cluster.Members);
+
+        // As in the manual, the dead machine is drained after the automatic repair. Later drains would otherwise wait for its uploads.
+        await WaitUntilHealthyAsync();
+        var (exitCode, output) = await RunAsync("peers", "drain", deadId);
+
+        // A peer that dies within a minute of a cancelled drain has not become a member again. It needs none if no peer waits for it.
+        Assert.True(exitCode == 0 || output.Contains("is neither a member nor allocated any pin"), $"{output}\n{cluster.Logs()}");
     }
 
     private async Task DrainAsync(ClusterMember victim)
