@@ -14,14 +14,7 @@ public sealed class HeliaTests
 
     private static async Task<(Libp2pHost Host, InMemoryBlockStore Store, BitswapExchange Exchange)> StartAsync(NetworkSecret? secret)
     {
-        var host = new Libp2pHost(new HostOptions
-        {
-            Key = PrivateKey.GenerateEd25519(),
-            Listen = [Multiaddr.Parse("/ip4/127.0.0.1/tcp/0")],
-            Secret = secret,
-            // On a busy machine Helia reads nothing for many seconds while it works through the blocks that it has.
-            Yamux = new() { ResponseTimeout = TimeSpan.FromMinutes(2) },
-        });
+        var host = new Libp2pHost(Patience.NewHostOptions() with { Secret = secret });
         await host.StartAsync();
         var store = new InMemoryBlockStore();
         return (host, store, new BitswapExchange(host, store));

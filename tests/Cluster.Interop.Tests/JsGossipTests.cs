@@ -41,7 +41,7 @@ public sealed class JsGossipTests
 
         public static async Task<GossipsubTestPeer> StartAsync(NetworkSecret? secret)
         {
-            var host = new Libp2pHost(new HostOptions { Key = PrivateKey.GenerateEd25519(), Listen = [Multiaddr.Parse("/ip4/127.0.0.1/tcp/0")], Secret = secret });
+            var host = new Libp2pHost(Patience.NewHostOptions() with { Secret = secret });
             await host.StartAsync();
             return new GossipsubTestPeer(host);
         }

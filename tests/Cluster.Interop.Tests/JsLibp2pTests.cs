@@ -15,13 +15,7 @@ public sealed class JsLibp2pTests
 
     private static async Task<Libp2pHost> StartAsync(bool secret)
     {
-        var host = new Libp2pHost(new HostOptions
-        {
-            Key = PrivateKey.GenerateEd25519(),
-            Listen = [Multiaddr.Parse("/ip4/127.0.0.1/tcp/0")],
-            Secret = secret ? Secret : null,
-            AgentVersion = "interop/1.0",
-        });
+        var host = new Libp2pHost(Patience.NewHostOptions() with { Secret = secret ? Secret : null, AgentVersion = "interop/1.0" });
         host.Handle("/test/echo/1.0.0", async (stream, token) => await stream.Input.CopyToAsync(stream.Output, token));
         host.Handle("/test/half-close/1.0.0", async (stream, token) =>
         {

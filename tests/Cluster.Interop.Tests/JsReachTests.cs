@@ -63,9 +63,9 @@ public sealed class JsReachTests
 
     private static async Task<Libp2pHost> StartAsync(string listen = "/ip4/127.0.0.1/tcp/0")
     {
-        var host = new Libp2pHost(new HostOptions
+        var host = new Libp2pHost(Patience.NewHostOptions() with
         {
-            Key = PrivateKey.GenerateEd25519(), Listen = [Multiaddr.Parse(listen)], Transports = [new TcpTransport(), new WebSocketTransport()], Relay = true,
+            Listen = [Multiaddr.Parse(listen)], Transports = [new TcpTransport(), new WebSocketTransport()], Relay = true,
         });
         await host.StartAsync();
         return host;

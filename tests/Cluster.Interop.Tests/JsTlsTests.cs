@@ -11,13 +11,7 @@ public sealed class JsTlsTests
 
     private static async Task<Libp2pHost> StartAsync(NetworkSecret? secret, SecurityProtocols security)
     {
-        var host = new Libp2pHost(new HostOptions
-        {
-            Key = PrivateKey.GenerateEd25519(),
-            Listen = [Multiaddr.Parse("/ip4/127.0.0.1/tcp/0")],
-            Secret = secret,
-            Security = security,
-        });
+        var host = new Libp2pHost(Patience.NewHostOptions() with { Secret = secret, Security = security });
         host.Handle("/test/echo/1.0.0", async (stream, token) => await stream.Input.CopyToAsync(stream.Output, token));
         await host.StartAsync();
         return host;

@@ -12,6 +12,7 @@ import { identify } from '@libp2p/identify'
 import { preSharedKey } from '@libp2p/pnet'
 import { multiaddr } from '@multiformats/multiaddr'
 import { soon, times, connectionTimes, monitorTimes, exchangeTimes } from '../js/patience.mjs'
+import { describeFailure } from '../js/failures.mjs'
 import { CID } from 'multiformats/cid'
 import { base32upper } from 'multiformats/bases/base32'
 import { sha256 } from 'multiformats/hashes/sha2'
@@ -118,7 +119,7 @@ const write = (message) => process.stdout.write(JSON.stringify(message) + '\n')
 write({ peer: helia.libp2p.peerId.toString(), addresses: helia.libp2p.getMultiaddrs().map(String) })
 for await (const line of createInterface({ input: process.stdin })) {
   const { id, cmd, ...rest } = JSON.parse(line)
-  commands[cmd](rest).then(ok => write({ id, ok }), e => write({ id, error: `${e.name}: ${e.message}` }))
+  commands[cmd](rest).then(ok => write({ id, ok }), e => write({ id, error: describeFailure(e) }))
 }
 await helia.stop()
 process.exit(0)

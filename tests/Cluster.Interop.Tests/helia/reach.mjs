@@ -15,6 +15,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { WebSocket } from 'undici'
 import { times, connectionTimes, monitorTimes } from '../js/patience.mjs'
+import { describeFailure } from '../js/failures.mjs'
 
 // Node.js has it from version 22 on.
 globalThis.WebSocket ??= WebSocket
@@ -58,7 +59,7 @@ const write = (message) => process.stdout.write(JSON.stringify(message) + '\n')
 write({ peer: node.peerId.toString(), addresses: listening() })
 for await (const line of createInterface({ input: process.stdin })) {
   const { id, cmd, ...rest } = JSON.parse(line)
-  commands[cmd](rest).then(ok => write({ id, ok }), e => write({ id, error: `${e.name}: ${e.message}` }))
+  commands[cmd](rest).then(ok => write({ id, ok }), e => write({ id, error: describeFailure(e) }))
 }
 await node.stop()
 process.exit(0)

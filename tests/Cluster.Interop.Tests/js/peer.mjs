@@ -12,6 +12,7 @@ import { ping } from '@libp2p/ping'
 import { preSharedKey } from '@libp2p/pnet'
 import { multiaddr } from '@multiformats/multiaddr'
 import { soon, times, connectionTimes, monitorTimes } from './patience.mjs'
+import { describeFailure } from './failures.mjs'
 import { peerIdFromString } from '@libp2p/peer-id'
 import xsalsa20 from 'xsalsa20'
 
@@ -151,7 +152,7 @@ const write = (message) => process.stdout.write(JSON.stringify(message) + '\n')
 write({ peer: node.peerId.toString(), addresses: node.getMultiaddrs().map(String) })
 for await (const line of createInterface({ input: process.stdin })) {
   const { id, cmd, ...rest } = JSON.parse(line)
-  commands[cmd](rest).then(ok => write({ id, ok }), e => write({ id, error: `${e.name}: ${e.message}` }))
+  commands[cmd](rest).then(ok => write({ id, ok }), e => write({ id, error: describeFailure(e) }))
 }
 await node.stop()
 process.exit(0)
