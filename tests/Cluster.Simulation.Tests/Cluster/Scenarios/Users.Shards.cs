@@ -155,7 +155,7 @@ internal sealed partial class Users
             var previous = index > 0 ? file.Shards[index - 1].Cid : Google.Protobuf.ByteString.Empty;
             var preset = new Pin { Type = PinType.Shard, MaxDepth = 1, Reference = previous, Allocations = { allocations[index].Peers } };
             await CommitAsync(shard, options, preset);
-            cluster.Uploads.CheckAcknowledged(peer, shard, GetMinCopies(options));
+            cluster.Uploads.OnCommitted(peer, shard);
         }
 
         var direct = new PinOptions(options) { Mode = PinMode.Direct };
@@ -165,6 +165,10 @@ internal sealed partial class Users
         await CommitAsync(file.List, onAllPeers, new Pin { Type = PinType.ClusterDag, Reference = file.Root.Cid });
         var root = await CommitAsync(file.Root, direct, new Pin { Type = PinType.Meta, Reference = file.List.Cid });
         ThrowIfIncomplete(file.Parts);
+
+        // Only the root is acknowledged to the client. Its commit raises a shard that a late write of another peer has lowered.
+        foreach (var shard in file.Shards)
+            cluster.Uploads.CheckAcknowledged(peer, shard, GetMinCopies(options));
         return root;
 
         Task<Pin> CommitAsync(Content content, PinOptions given, Pin preset) =>
