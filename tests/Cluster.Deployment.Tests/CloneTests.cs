@@ -27,10 +27,12 @@ public sealed partial class CloneTests : IAsyncLifetime
         await Command.RunAsync("chown", ["-R", $"{user}:{user}", home]);
     }
 
-    public Task DisposeAsync()
+    public async Task DisposeAsync()
     {
+        // A command that has failed or timed out may still be running.
+        foreach (var process in Processes())
+            await Command.TryRunAsync("kill", ["-KILL", process]);
         Directory.Delete(home, recursive: true);
-        return Task.CompletedTask;
     }
 
     [ContainerFact]
@@ -56,35 +58,27 @@ public sealed partial class CloneTests : IAsyncLifetime
     private async Task TryOutAsync(string[] command, string ready)
     {
         using var run = Start(command);
-        try
+        var output = new StringBuilder();
+        using var deadline = new CancellationTokenSource(limit);
+        while (await run.StandardOutput.ReadLineAsync(deadline.Token) is { } line)
         {
-            var output = new StringBuilder();
-            using var deadline = new CancellationTokenSource(limit);
-            while (await run.StandardOutput.ReadLineAsync(deadline.Token) is { } line)
-            {
-                output.AppendLine(line);
-                if (line.StartsWith("Ctrl-C", StringComparison.Ordinal))
-                    break;
-            }
-
-            Assert.Contains(ready, output.ToString(), StringComparison.Ordinal);
-            var advice = Advice().Matches(output.ToString()).Select(static match => match.Value.Trim().Split(' ')).ToArray();
-            Assert.Equal(3, advice.Length);
-            string last = "";
-            foreach (var words in advice)
-                last = await RunAsync(words);
-            Assert.Contains(": PIN", last, StringComparison.Ordinal);
-
-            await Command.RunAsync("kill", ["-INT", "--", Text(-run.Id)]);
-            await run.WaitForExitAsync(deadline.Token);
-            Assert.Equal(0, run.ExitCode);
-            await AllProcessesEndAsync();
+            output.AppendLine(line);
+            if (line.StartsWith("Ctrl-C", StringComparison.Ordinal))
+                break;
         }
-        finally
-        {
-            foreach (var process in Processes())
-                await Command.TryRunAsync("kill", ["-KILL", process]);
-        }
+
+        Assert.Contains(ready, output.ToString(), StringComparison.Ordinal);
+        var advice = Advice().Matches(output.ToString()).Select(static match => match.Value.Trim().Split(' ')).ToArray();
+        Assert.Equal(3, advice.Length);
+        string last = "";
+        foreach (var words in advice)
+            last = await RunAsync(words);
+        Assert.Contains(": PIN", last, StringComparison.Ordinal);
+
+        await Command.RunAsync("kill", ["-INT", "--", Text(-run.Id)]);
+        await run.WaitForExitAsync(deadline.Token);
+        Assert.Equal(0, run.ExitCode);
+        await AllProcessesEndAsync();
     }
 
     private async Task<string> RunAsync(params string[] command)
