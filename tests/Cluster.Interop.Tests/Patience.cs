@@ -11,12 +11,11 @@ internal static class Patience
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
     /// <summary>Returns the options of a new host on the loopback interface that waits as long as the JavaScript peers do.</summary>
+    /// <remarks>Dials and handshakes keep their timeouts, because with a wrong secret nothing else may end them.</remarks>
     public static HostOptions NewHostOptions() => new()
     {
         Key = PrivateKey.GenerateEd25519(),
         Listen = [Multiaddr.Parse("/ip4/127.0.0.1/tcp/0")],
-        DialTimeout = Limit,
-        HandshakeTimeout = Limit,
         NegotiationTimeout = Limit,
         Yamux = new() { ResponseTimeout = Limit, CloseTimeout = Limit },
     };
