@@ -15,7 +15,10 @@ public static class CopyReportMapper
 
     /// <summary>The states that a report lists. An allocated copy in any other state counts as good.</summary>
     public static IReadOnlyList<TrackedPinState> Exceptions { get; } =
-        [TrackedPinState.PinQueued, TrackedPinState.PinError, TrackedPinState.UnexpectedlyUnpinned, TrackedPinState.Retained];
+    [
+        TrackedPinState.PinQueued, TrackedPinState.PinError, TrackedPinState.UnexpectedlyUnpinned, TrackedPinState.Retained,
+        TrackedPinState.UnpinQueued,
+    ];
 
     /// <summary>Returns the copy of a row; null if the peer neither has, fetches nor misses one.</summary>
     public static ReportedCopy? ToMessage(
@@ -28,11 +31,14 @@ public static class CopyReportMapper
             TrackedPinState.PinQueued => (CopyState.Waiting, pin.Error),
             TrackedPinState.PinError => (CopyState.Failed, pin.Error),
             TrackedPinState.UnexpectedlyUnpinned or TrackedPinState.Retained => (CopyState.Failed, "its IPFS daemon has lost the pin"),
+
+            // A new mark may be wrong until its check has compared it with the pinset, and nothing watches the copy meanwhile.
+            TrackedPinState.UnpinQueued => (CopyState.Unknown, "it is checking whether it still needs this copy"),
             _ => (CopyState.Unspecified, string.Empty),
         };
         if (state == CopyState.Unspecified)
             return null;
-        if (pin.IsDamaged)
+        if (pin is { IsDamaged: true, InPinset: true })
             (state, error) = (CopyState.Damaged, pin.Verification!.Damage);
         var copy = new ReportedCopy
         {

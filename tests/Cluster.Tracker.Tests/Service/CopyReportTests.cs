@@ -66,6 +66,23 @@ public sealed class CopyReportTests
             peer.Tracker.BeginHash(peer.Tracker.View(CidOf(1)).Pin!), new(peer.Time.GetUtcNow(), string.Empty), bytes: 0));
     }
 
+    [Fact]
+    public async Task A_copy_that_is_marked_as_spare_is_unknown_until_its_check_has_taken_it_back()
+    {
+        await using var peer = await TrackerFixture.OpenAsync();
+        peer.State.Put(FakeState.PinOf(CidOf(1)));
+        await peer.UntilAsync(CidOf(1), TrackerStatus.Pinned);
+        await WaitUntilPresentAsync(peer);
+
+        await peer.StopConsensusAsync();
+        peer.Tracker.MarkSpare(CidOf(1));
+        Assert.Equal(CopyState.Unknown, Assert.Single((await peer.ReportCopiesAsync()).Copies).State);
+
+        await peer.StartConsensusAsync();
+        await peer.UntilAsync(CidOf(1), TrackerStatus.Pinned);
+        Assert.Empty((await WaitUntilPresentAsync(peer)).Copies);
+    }
+
     /// <summary>Returns the first report whose copies count.</summary>
     private static async Task<ReportCopiesResponse> WaitUntilPresentAsync(TrackerFixture peer)
     {
