@@ -74,6 +74,23 @@ public sealed class SavedPinTests : IAsyncLifetime
         Assert.NotNull(FindOwned("anna", 1));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_removed_request_returns_unless_its_owner_has_pinned_the_content_again_since(bool isNewerSaved)
+    {
+        var older = new PinningRequest { Id = PinningRequestId.Create(1), Cid = TestPeer.Cid(1), Owner = "anna", Replication = new(1, 1) };
+        var newer = older with { Id = PinningRequestId.Create(2) };
+        await _old.ForceAsync([older.ToPin(), .. isNewerSaved ? [newer.ToPin()] : Array.Empty<Pin>(), TestPeer.Request(1)]);
+        await _new.ForceAsync(CreateUser("anna").ToPin(), newer.ToPin());
+
+        await new SavedCluster(_old).RestorePinsAsync(_new, new());
+
+        using var snapshot = _new.State.CreateSnapshot();
+        PinningRequestId[] expected = isNewerSaved ? [newer.Id, older.Id] : [newer.Id];
+        Assert.Equal(expected, snapshot.Owned.ListRequests("anna", TestPeer.Cid(1)).Select(static request => request.Id));
+    }
+
     [Fact]
     public async Task The_restore_of_one_user_brings_no_claim_of_another_party()
     {

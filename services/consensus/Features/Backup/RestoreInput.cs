@@ -48,8 +48,12 @@ internal static class RestoreInput
         };
 
     /// <summary>Returns whether the pinset lacks a request. It does not if the owner has pinned the content again since.</summary>
-    public static bool Lacks(StateSnapshot snapshot, PinningRequest request) => snapshot.Requests.Find(request.Id) is null
+    /// <param name="snapshot">The pinset.</param>
+    /// <param name="request">The saved request.</param>
+    /// <param name="savedTogether">The requests of the same backup. They stood side by side, so none has replaced another.</param>
+    public static bool Lacks(StateSnapshot snapshot, PinningRequest request, IReadOnlySet<PinningRequestId>? savedTogether = null) =>
+        snapshot.Requests.Find(request.Id) is null
         && (request.Owner.Length == 0 || request.IsHidden
             || snapshot.Owned.FindNewest(request.Owner, request.Cid) is not { Failure.Length: 0 } newest
-            || newest.Id.Microseconds <= request.Id.Microseconds);
+            || newest.Id.Microseconds <= request.Id.Microseconds || savedTogether?.Contains(newest.Id) == true);
 }

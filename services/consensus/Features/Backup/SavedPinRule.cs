@@ -44,7 +44,8 @@ internal sealed class SavedPinRule(
         }
 
         var lacksSite = requests.RemoveAll(IsOfMissingSite) > 0;
-        requests.RemoveAll(request => !RestoreInput.Lacks(snapshot, request));
+        var savedIds = requests.Select(static request => request.Id).ToHashSet();
+        requests.RemoveAll(request => !RestoreInput.Lacks(snapshot, request, savedIds));
         var hasClaim = existing is not null && ClaimRule.GetOwn(existing) is not null;
         if (hasClaim && !ClaimRule.CanBeRequested(saved.Type))
             return new(RestoreResults.Restored()) { Pin = saved, Existing = existing, Requests = requests };

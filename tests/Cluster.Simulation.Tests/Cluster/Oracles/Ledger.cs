@@ -235,7 +235,8 @@ internal sealed class Ledger(SimCluster cluster)
     public void RestoreBackup(Wish[] saved, HashSet<Wish> known, Acknowledgement acknowledgement)
     {
         var returning = Array.FindAll(saved, wish => !IsUncertain && wish is { IsReplaced: false, HasBegunToExpire: false }
-            && GetWishes(wish.Party).All(each => each.State == WishState.Ended && !each.HasBegunToExpire));
+            && GetWishes(wish.Party).All(each => each.State == WishState.Ended && !each.HasBegunToExpire)
+            && !_wishes.Exists(each => MayHaveFollowed(each, wish)));
         foreach (var wish in Standing.Except(known))
             wish.State = WishState.Doubtful;
         _wishes.AddRange(_wishes.FindAll(wish => !wish.IsRestored).ConvertAll(wish => new Wish(wish.Party, acknowledgement)
@@ -253,6 +254,10 @@ internal sealed class Ledger(SimCluster cluster)
         _hasHadRestore = true;
         Record(acknowledgement);
         Expire();
+
+        // A request that a user has made since the backup takes the place of the saved ones.
+        bool MayHaveFollowed(Wish other, Wish wish) => other is { Payer: not null, State: not WishState.Ended }
+            && other.Payer == wish.Payer && !Array.Exists(saved, each => each.Party == other.Party);
     }
 
     /// <summary>Applies the expiries that are due by the true time.</summary>
