@@ -146,7 +146,8 @@ internal sealed class GraceOracle(SimCluster cluster)
         var room = limit - repo.Bytes;
         if (room >= limit / 10 && facts.Rejected.Count == 0)
             return HasHadFullDisk(machine);
-        var reachable = room + repo.Pins.Where(content => !IsListed(machine, content)).Sum(content => content.Bytes);
+        var reachable = room + repo.Pins.Where(content => !IsListed(machine, content)).Sum(content => content.Bytes)
+            + repo.DirectPins.Where(content => !IsListed(machine, content)).Sum(content => content.Root.Size);
         var helpsAdds = HasHadFullDisk(machine) || (room < limit / 10 && reachable > 0);
         if (helpsAdds)
             return true;
