@@ -75,6 +75,9 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
     public bool HasOrphanedRecords =>
         IsFollower && cluster.Oracle.HasLostReplica && !cluster.Members.Any(Acknowledgement.From(this).IsKnownTo);
 
+    /// <summary>Whether the disk with its pinset, and so with the members that it knew, has ever been replaced.</summary>
+    public bool HasLostPinset => _disks > 0;
+
     public bool IsSlow { get; set; }
 
     public TimeSpan ClockError { get; set; }

@@ -31,7 +31,8 @@ internal sealed class ClaimOracle(SimCluster cluster)
                     }
                 }
 
-                if (pin is null && ledger.IsRenewedFor(machine) && machine.Replica!.Includes(Beginning))
+                // A peer that has started with a blank disk during a partition takes its own side for a majority.
+                if (pin is null && ledger.IsRenewedFor(machine) && machine.Replica!.Includes(Beginning) && !machine.HasLostPinset)
                     cluster.Fail($"check 6: {content} has expired on {machine}, although a majority knew a newer wish", content);
             }
         }
