@@ -19,6 +19,9 @@ internal sealed class DeletionOracle(SimCluster cluster)
 
     public void OnUploaded(Content content, Wish wish)
     {
+        // If a fault has damaged the pinned copies during the request, blocks of an import that is about to fail do not replace them.
+        if (cluster.Uploads.HasExcuse(content) && !cluster.Machines.Exists(machine => machine.Repo.Keeps(content)))
+            return;
         if (!cluster.Machines.Exists(machine => machine.ReleasesAtOnce || machine.IsLying) && IsSecured(content))
             _uploads.Add((content, wish));
     }

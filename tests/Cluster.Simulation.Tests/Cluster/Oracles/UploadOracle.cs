@@ -65,6 +65,9 @@ internal sealed class UploadOracle(SimCluster cluster)
             _attempts.GetValueOrDefault(content)?.Excused.Add(machine);
     }
 
+    /// <summary>Returns whether some machine has lost its copy during the running request, and is excused for that.</summary>
+    public bool HasExcuse(Content content) => _attempts.GetValueOrDefault(content)?.Excused.Count > 0;
+
     /// <summary>Checks an acknowledgement. A copy counts only on a recorded holder, because no other peer would keep it.</summary>
     public void CheckAcknowledged(PeerProcess peer, Content content, int minCopies)
     {
