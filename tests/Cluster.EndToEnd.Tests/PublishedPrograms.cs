@@ -56,7 +56,16 @@ internal static class PublishedPrograms
         using var process = Start(program, arguments, Take, Take, folder);
         process.StandardInput.Close();
         using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(10));
-        await process.WaitForExitAsync(deadline.Token);
+        try
+        {
+            await process.WaitForExitAsync(deadline.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            // Left running, the program would slow down the tests that follow.
+            process.Kill(entireProcessTree: true);
+            lock (text) throw new TimeoutException($"{program} did not end within ten minutes. It printed:\n{text}");
+        }
         lock (text) return (process.ExitCode, text.ToString());
     }
 

@@ -6,29 +6,21 @@ public sealed class ReleasedProgramsFixture : IAsyncLifetime
     public string Service { get; private set; } = "";
 
     public async Task InitializeAsync() =>
-        Service = Path.Combine(RepositoryPaths.FromVariable("CLUSTER_RELEASED_OUT") ?? await BuildAsync([], []), "ipfs-cluster-service");
+        Service = Path.Combine(RepositoryPaths.FromVariable("CLUSTER_RELEASED_OUT") ?? await BuildAsync(), "ipfs-cluster-service");
 
     public Task DisposeAsync() => Task.CompletedTask;
 
     /// <summary>Makes a quick build of an earlier release, for a test of a peer that lacks a feature.</summary>
-    public static async Task<string> BuildServiceAsync(string commit) =>
-        Path.Combine(await BuildAsync([commit], ["--quick"]), "ipfs-cluster-service");
+    /// <remarks>Name the commit in <c>tests/tools/step</c> too, so that it is built before the tests compete for the processor.</remarks>
+    public static async Task<string> BuildServiceAsync(string commit) => Path.Combine(await BuildAsync(commit), "ipfs-cluster-service");
 
-    private static async Task<string> BuildAsync(string[] release, string[] options)
+    private static async Task<string> BuildAsync(params string[] release)
     {
-        var sources = await RunAsync(Path.Combine(RepositoryPaths.Root, "tests", "tools", "last-release"), release);
-        var programs = Path.Combine(sources, "out");
-
-        // The release would fail to build if an advisory for one of its packages has been published since.
-        if (!Directory.Exists(programs))
-            await RunAsync("env", ["NuGetAudit=false", Path.Combine(sources, "build"), .. options]);
-        return programs;
-    }
-
-    private static async Task<string> RunAsync(string script, params string[] arguments)
-    {
-        var (code, output) = await PublishedPrograms.RunAsync(script, arguments);
+        var script = Path.Combine(RepositoryPaths.Root, "tests", "tools", "released-programs");
+        var (code, output) = await PublishedPrograms.RunAsync(script, release);
         Assert.True(code == 0, $"{script}: {output}");
-        return output.Trim();
+
+        // The build's messages arrive on another stream, so the directory need not be the last line.
+        return Assert.Single(output.Split('\n'), Directory.Exists);
     }
 }
