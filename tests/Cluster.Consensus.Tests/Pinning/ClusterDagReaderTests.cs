@@ -38,7 +38,9 @@ public sealed class ClusterDagReaderTests
     {
         var reader = new ClusterDagReader(_daemon, _clock);
         _daemon.GetBlock = _ => Task.FromResult(ShardingSink.EncodeList([TestPeer.Cid(2)])[0].Data);
-        Assert.False(ShardLists.IsLost(await Assert.ThrowsAsync<ClusterException>(() => reader.ReadLinksAsync(List.Cid, default))));
+        var error = await Assert.ThrowsAsync<ClusterException>(() => reader.ReadLinksAsync(List.Cid, default));
+        Assert.False(ShardLists.IsLost(error));
+        Assert.True(ShardLists.IsLostOrCorrupt(error));
 
         _daemon.GetBlock = _ => Task.FromResult(List.Data);
         Assert.Equal([TestPeer.Cid(1)], await reader.ReadLinksAsync(List.Cid, default));

@@ -128,16 +128,31 @@ public sealed class ShardRepairTests : IAsyncLifetime
         Assert.Equal(0UL, _peer.State.Totals.Count);
     }
 
-    [Fact]
-    public async Task A_file_whose_list_is_lost_can_be_removed_and_purged()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_file_whose_list_is_lost_or_corrupt_can_be_removed_and_purged(bool isCorrupt)
     {
         var list = await AddAsync(1);
         _lists.LoseAllBut(default);
+        _lists.Cause = isCorrupt ? new FormatException() : new TimeoutException();
 
         await _peer.UnpinAsync(1);
 
         Assert.All(list.Shards, shard => Assert.True(_peer.State.Contains(shard)));
         Assert.Equal([list.ClusterDag, Cid(1)], await ListPurgedAsync(Cid(1)));
+    }
+
+    [Fact]
+    public async Task A_file_stays_while_the_IPFS_daemon_fails_to_read_its_list()
+    {
+        await AddAsync(1);
+        _lists.LoseAllBut(default);
+        _lists.Cause = new ClusterException(ClusterErrorKind.Unavailable, "the IPFS daemon is away");
+
+        await Assert.ThrowsAsync<ClusterException>(async () => await _peer.UnpinAsync(1));
+
+        Assert.True(_peer.State.Contains(Cid(1)));
     }
 
     [Fact]
@@ -246,6 +261,8 @@ public sealed class ShardRepairTests : IAsyncLifetime
     {
         public Dictionary<Cid, IReadOnlyList<Cid>> Links { get; } = [];
 
+        public Exception Cause { get; set; } = new TimeoutException();
+
         public void LoseAllBut(Cid kept)
         {
             foreach (var cid in Links.Keys.Where(cid => cid != kept).ToList())
@@ -253,6 +270,6 @@ public sealed class ShardRepairTests : IAsyncLifetime
         }
 
         public Task<IReadOnlyList<Cid>> ReadLinksAsync(Cid clusterDag, CancellationToken cancellationToken) => Task.FromResult(
-            Links.GetValueOrDefault(clusterDag) ?? throw new ClusterException(ClusterErrorKind.Internal, "lost", new TimeoutException()));
+            Links.GetValueOrDefault(clusterDag) ?? throw new ClusterException(ClusterErrorKind.Internal, "lost", Cause));
     }
 }

@@ -13,6 +13,9 @@ public static class ShardLists
     /// <summary>Returns whether a list could not be read because the IPFS daemon works, but has not found a block.</summary>
     public static bool IsLost(ClusterException error) => error.InnerException is TimeoutException;
 
+    /// <summary>Returns whether a list is lost or has a corrupt block. Unlike a failure of the daemon, that may last for good.</summary>
+    public static bool IsLostOrCorrupt(ClusterException error) => IsLost(error) || error.InnerException is FormatException;
+
     /// <summary>Reads the list of a cluster DAG.</summary>
     /// <exception cref="ClusterException">The IPFS daemon cannot read the list.</exception>
     public static async Task<ShardList> ReadListAsync(

@@ -63,7 +63,7 @@ public sealed class ClusterDagReader(IIpfsConnector daemon, TimeProvider timePro
             var block = await daemon.GetBlockAsync(cid, deadline.Token);
             var links = BlockHash.Matches(cid, block.Span) != false
                 ? DagCbor.Links(block.Span)
-                : throw new FormatException($"block {cid} is corrupt; \"scrub\" heals it");
+                : throw new FormatException($"block {cid} is corrupt; \"scrub\" heals it if another peer has a good copy");
             lock (_lock)
                 _cachedLinks += links.Count;
             return links;

@@ -34,7 +34,7 @@ public sealed class RemovedPinReader(PinStore state, IClusterDagReader dags)
         {
             parts = await GetPartsAsync(removed, cancellationToken);
         }
-        catch (ClusterException error) when (ShardLists.IsLost(error))
+        catch (ClusterException error) when (ShardLists.IsLostOrCorrupt(error))
         {
             parts = GetParts(removed, new ShardList(removed.Pin.Reference, [], []));
         }

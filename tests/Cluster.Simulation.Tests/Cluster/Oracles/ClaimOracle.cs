@@ -77,7 +77,7 @@ internal sealed class ClaimOracle(SimCluster cluster)
     {
         if (Find(machine, content) is not { } pin)
             return ledger.IsWanted ? $"check 5: {machine} does not list {content}, which is still wanted" : null;
-        if (ledger.IsUncertain || CannotExpire(pin, content))
+        if (ledger.IsUncertain)
             return null;
         if (!ledger.MayBePinned)
             return IsNeededBase(machine, content) ? null : $"check 7: {machine} still lists {content}, which no party wants";
@@ -99,10 +99,6 @@ internal sealed class ClaimOracle(SimCluster cluster)
     private bool IsNeededBase(Machine machine, Content content) => machine.Replica!.State.Requests.GetTally(content.Root.Cid).Count > 0
         && cluster.Oracle.GetLedger(content).Successors.Exists(
             root => Find(machine, root) is not null && cluster.Oracle.CountCopies(root) == 0);
-
-    /// <summary>A sharded file whose list has rotted on every peer stays until an operator removes it.</summary>
-    private bool CannotExpire(Pin pin, Content content) =>
-        pin.Options.HasExpiry && cluster.Files.Any(file => file.Root == content && cluster.Oracle.CountCopies(file.List) == 0);
 
     /// <summary>A pin cannot leave all peers while too few followers are left to be its holders.</summary>
     private bool MustStayOnAllPeers(Pin pin, Ledger ledger) => cluster.Settings.Cluster.PinOnlyOnUntrustedPeers

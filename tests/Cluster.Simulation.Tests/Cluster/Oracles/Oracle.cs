@@ -234,7 +234,7 @@ internal sealed class Oracle(SimCluster cluster)
             var holder = cluster.Machines.Find(machine => machine.Repo is var repo && !repo.Leftovers.Contains(content)
                 && (repo.DirectPins.Contains(content) || (repo.Pins.Contains(content) && !repo.Uploads.Contains(content)))
                 && !WaitsForFollower(machine, content) && !WaitsForRoom(machine, content));
-            if (ledger.IsUnwanted && holder is not null && !WaitsForUpdate(ledger))
+            if (ledger.IsUnwanted && holder is not null && !WaitsForUpdate(ledger) && !WaitsForList(content))
                 return (content, $"{holder} still pins {content}, which no party wants");
         }
 
@@ -270,6 +270,10 @@ internal sealed class Oracle(SimCluster cluster)
     private bool WaitsForRoom(Machine machine, Content old) => machine.IsVolunteer && GetLedger(old).Successors.Exists(version =>
         !GetLedger(version).IsUnwanted && !machine.Repo.Keeps(version)
         && machine.Repo.Bytes + machine.Repo.GetMissingBytes(version) > machine.Budget);
+
+    /// <summary>No part of any sharded file is removed while a file that is still wanted has no readable list, which may name it.</summary>
+    private bool WaitsForList(Content content) => cluster.Files.Any(file => file.Parts.Contains(content))
+        && cluster.Files.Any(file => GetLedger(file.Root).MayBePinned && CountCopies(file.List) == 0);
 
     /// <summary>An old version stays while its update has no copy. If that update was removed, it stays for the updates of that.</summary>
     private bool WaitsForUpdate(Ledger ledger)

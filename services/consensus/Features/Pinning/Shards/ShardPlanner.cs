@@ -66,7 +66,7 @@ public sealed class ShardPlanner(
         {
             list = await dags.ReadListAsync(state, root.Reference, cancellationToken);
         }
-        catch (ClusterException error) when (ShardLists.IsLost(error))
+        catch (ClusterException error) when (ShardLists.IsLostOrCorrupt(error))
         {
             // While such a root stays, no shard of any other file can be removed.
             PinningLog.ShardsLeft(logger, root.Cid, error.Message);
