@@ -47,6 +47,20 @@ public sealed class BlockComparisonTests
         Assert.Equal(UploadPinning.Blocks, comparison.LimitPinning(End)!.Pinning);
     }
 
+    [Theory]
+    [InlineData(UploadPinning.Blocks, 0, true)]
+    [InlineData(UploadPinning.Blocks, 1, false)]
+    [InlineData(UploadPinning.Roots, 0, false)]
+    public async Task A_partial_upload_that_met_only_a_corrupt_root_heals_none_of_its_links(UploadPinning pinning, int root, bool expected)
+    {
+        var (comparison, _) = await CompareAsync(Blocks[..1], number => number == 0
+            ? Step.Answer(200, "rotten", "text/plain")
+            : Step.Answer(200, $$"""{"Key":"{{BlockComparison.GetAlias(Blocks[0], Multicodec.Raw)}}","Size":1}"""));
+        var end = new UploadEnd { Roots = { Blocks[root].Cid.ToByteString() }, Pinning = pinning };
+
+        Assert.Equal(expected, comparison.CreateRequest(end, knownRoots: [])!.RootsOnly);
+    }
+
     [Fact]
     public async Task An_upload_with_wrong_bytes_offers_no_spare()
     {

@@ -107,6 +107,9 @@ public sealed class BlockComparison(KuboClient client, TimeProvider timeProvider
         {
             UploadId = end.UploadId,
             Roots = { _spares.Count > 0 ? end.Roots : knownRoots.Select(static root => root.ToByteString()) },
+
+            // A root such as a list of shards links content that this peer is not meant to store, and healing would fetch all of it.
+            RootsOnly = HasSpares && end.Pinning != UploadPinning.Roots && AreAllSparesRoots(end),
         };
         foreach (var (block, spare) in _spares)
             request.Spares.Add(new HealUploadRequest.Types.Spare { Block = block.ToByteString(), StoredAs = spare.ToByteString() });
@@ -117,6 +120,14 @@ public sealed class BlockComparison(KuboClient client, TimeProvider timeProvider
     private static bool IsRefusal(KuboException error) =>
         error is KuboResponseException { Status: HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden }
             or ({ IsDaemonAway: false, Cause: not KuboErrorCause.OutOfResources } and not KuboTimeoutException);
+
+    /// <remarks>The pin of a page of a long list names its block under another codec.</remarks>
+    private bool AreAllSparesRoots(UploadEnd end)
+    {
+        return end.Roots.Select(static root => AsRaw(root.ToCid())).ToHashSet().IsSupersetOf(_spares.Keys.Select(AsRaw));
+
+        static Cid AsRaw(Cid block) => Cid.CreateV1(Multicodec.Raw, block.Multihash);
+    }
 
     private async Task<HashSet<Cid>> FindMissingAsync(IReadOnlyList<KuboBlock> batch, CancellationToken cancellationToken)
     {

@@ -20,8 +20,8 @@ public sealed class UploadHealer(
         using var offer = spares.Add(request.Spares.Select(static spare => (spare.Block.ToCid(), spare.StoredAs.ToCid())));
         foreach (var root in request.Roots.Select(static root => root.ToCid()).Distinct())
         {
-            var isDamaged = (await verifier.VerifyAsync(root, direct: false, throttled: false, cancellationToken)).Damage.Length > 0;
-            if (isDamaged && await healer.HealAsync(root, direct: false, cancellationToken) is { } obstacle)
+            var isDamaged = (await verifier.VerifyAsync(root, request.RootsOnly, throttled: false, cancellationToken)).Damage.Length > 0;
+            if (isDamaged && await healer.HealAsync(root, request.RootsOnly, cancellationToken) is { } obstacle)
                 return CreateError(root, obstacle);
 
             // The import alone has healed a copy that only lacked blocks.

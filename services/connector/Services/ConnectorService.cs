@@ -210,7 +210,16 @@ public sealed class ConnectorService(
     /// <inheritdoc/>
     public override Task<Block> GetBlock(GetBlockRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
-        ReadOnlyMemory<byte> data = await client.GetBlockAsync(request.Cid.ToCid(), cancelled);
+        ReadOnlyMemory<byte> data;
+        try
+        {
+            data = await client.GetBlockAsync(request.Cid.ToCid(), cancelled);
+        }
+        catch (KuboException error) when (error.Cause == KuboErrorCause.HashMismatch)
+        {
+            throw new Status(GrpcErrors.Code(error), error.Message, error).ToException(ErrorCause.CopyNotHealed);
+        }
+
         data = data[(int)Math.Min(request.Offset, data.Length)..];
         if (request.Length > 0 && request.Length < data.Length)
             data = data[..(int)request.Length];

@@ -106,6 +106,33 @@ public sealed class ShardedFileTests : IDisposable
         }
     }
 
+    [KuboFact]
+    public async Task A_file_whose_list_has_rotted_everywhere_is_healed_by_an_add_and_can_be_removed()
+    {
+        await using var cluster = await ClusterBuilder.Peers(2).WithoutRepinning().StartAsync();
+        var (first, file) = (cluster.Members[0], IpfsContent.CreateFile(2 * Megabyte));
+        var options = $"--shard-size 600kB --rmin 1 --rmax 1 --allocations {cluster.Members[1].Peer.Id}";
+        var root = await AddAsync(first, file, options);
+        var list = (await RunAsync(first, "pin ls --filter clusterdag-pin")).Split(' ')[0];
+        var good = await File.ReadAllBytesAsync(first.Ipfs.GetBlockFile(list));
+
+        await RotAsync();
+        await AddAsync(first, file, options);
+
+        Assert.Equal(good, await File.ReadAllBytesAsync(first.Ipfs.GetBlockFile(list)));
+        Assert.InRange(Measure(first), 1, Megabyte / 10);
+
+        // A peer remembers the lists that it has read.
+        await first.Peer.StopDaemonAsync();
+        await RotAsync();
+        await first.Peer.StartDaemonAsync();
+        await RunAsync(first, $"pin rm --no-status {root}");
+
+        Assert.Empty((await RunAsync(first, "pin ls --filter meta-pin")).Trim());
+
+        Task RotAsync() => Task.WhenAll(cluster.Members.Select(member => File.WriteAllTextAsync(member.Ipfs.GetBlockFile(list), "rotten")));
+    }
+
     private static async Task<long[]> CollectAndMeasureAsync(LocalCluster cluster) =>
         await Task.WhenAll(cluster.Members.Select(static async member =>
         {

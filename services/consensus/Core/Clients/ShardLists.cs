@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Pinset;
 using Ipld;
@@ -14,7 +15,8 @@ public static class ShardLists
     public static bool IsLost(ClusterException error) => error.InnerException is TimeoutException;
 
     /// <summary>Returns whether a list is lost or has a corrupt block. Unlike a failure of the daemon, that may last for good.</summary>
-    public static bool IsLostOrCorrupt(ClusterException error) => IsLost(error) || error.InnerException is FormatException;
+    public static bool IsLostOrCorrupt(ClusterException error) =>
+        IsLost(error) || error.InnerException is FormatException or ClusterException { Cause: ErrorCause.CopyNotHealed };
 
     /// <summary>Reads the list of a cluster DAG.</summary>
     /// <exception cref="ClusterException">The IPFS daemon cannot read the list.</exception>

@@ -59,7 +59,7 @@ public sealed class ClusterDagReader(IIpfsConnector daemon, TimeProvider timePro
         using var deadline = new Deadline(SearchTimeout, timeProvider, CancellationToken.None);
         try
         {
-            // Kubo does not hash what it reads, and a wrong list would have the wrong shards removed.
+            // Kubo need not hash what it reads, and a wrong list would have the wrong shards removed.
             var block = await daemon.GetBlockAsync(cid, deadline.Token);
             var links = BlockHash.Matches(cid, block.Span) != false
                 ? DagCbor.Links(block.Span)
