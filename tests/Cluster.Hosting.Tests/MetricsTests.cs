@@ -40,6 +40,26 @@ public sealed class MetricsTests
     }
 
     [Fact]
+    public void A_meter_that_is_disposed_while_the_page_is_printed_does_not_fail_it()
+    {
+        using var collector = new MetricsCollector(ServiceName.Tracker);
+        using var meter = new Meter("MetricsTests.disposed");
+        var thread = Environment.CurrentManagedThreadId;
+        meter.CreateObservableGauge("ipfscluster_test_first", DisposeMeter);
+        meter.CreateObservableGauge("ipfscluster_test_second", DisposeMeter);
+
+        Assert.Contains("process_resident_memory_bytes", collector.Print(), StringComparison.Ordinal);
+
+        // The collectors of other tests observe these gauges too.
+        long DisposeMeter()
+        {
+            if (Environment.CurrentManagedThreadId == thread)
+                meter.Dispose();
+            return 1;
+        }
+    }
+
+    [Fact]
     public void Pages_of_several_processes_merge_by_family()
     {
         var merged = PrometheusText.Merge(

@@ -25,13 +25,15 @@ public sealed class MetricsCollector : IDisposable
         ArgumentNullException.ThrowIfNull(service);
         this.service = service;
         listener.InstrumentPublished = Published;
-        listener.SetMeasurementEventCallback<byte>(static (i, v, tags, state) => ((Family)state!).Record(v, tags));
-        listener.SetMeasurementEventCallback<short>(static (i, v, tags, state) => ((Family)state!).Record(v, tags));
-        listener.SetMeasurementEventCallback<int>(static (i, v, tags, state) => ((Family)state!).Record(v, tags));
-        listener.SetMeasurementEventCallback<long>(static (i, v, tags, state) => ((Family)state!).Record(v, tags));
-        listener.SetMeasurementEventCallback<float>(static (i, v, tags, state) => ((Family)state!).Record(v, tags));
-        listener.SetMeasurementEventCallback<double>(static (i, v, tags, state) => ((Family)state!).Record(v, tags));
-        listener.SetMeasurementEventCallback<decimal>(static (i, v, tags, state) => ((Family)state!).Record((double)v, tags));
+
+        // An instrument has no state any more if its meter is disposed while the page is being printed.
+        listener.SetMeasurementEventCallback<byte>(static (i, v, tags, state) => ((Family?)state)?.Record(v, tags));
+        listener.SetMeasurementEventCallback<short>(static (i, v, tags, state) => ((Family?)state)?.Record(v, tags));
+        listener.SetMeasurementEventCallback<int>(static (i, v, tags, state) => ((Family?)state)?.Record(v, tags));
+        listener.SetMeasurementEventCallback<long>(static (i, v, tags, state) => ((Family?)state)?.Record(v, tags));
+        listener.SetMeasurementEventCallback<float>(static (i, v, tags, state) => ((Family?)state)?.Record(v, tags));
+        listener.SetMeasurementEventCallback<double>(static (i, v, tags, state) => ((Family?)state)?.Record(v, tags));
+        listener.SetMeasurementEventCallback<decimal>(static (i, v, tags, state) => ((Family?)state)?.Record((double)v, tags));
         listener.Start();
     }
 
