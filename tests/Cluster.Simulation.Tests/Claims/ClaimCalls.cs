@@ -66,7 +66,8 @@ internal sealed class ClaimCalls(ClaimPeer peer)
     {
         var before = (await ListAsync(content, requests)).ConvertAll(wish => wish.Key);
         await peer.Restorer.RestoreAsync(PinScope.All, content, default);
-        return [new Told("restore") { Restored = content }, .. (await ListAsync(content, requests)).ExceptBy(before, wish => wish.Key)];
+        var restored = (await ListAsync(content, requests)).Where(wish => !before.Contains(wish.Key));
+        return [new Told("restore") { Restored = content }, .. restored];
     }
 
     /// <summary>Returns the wish that a party of the REST API is shown as its own; null if there is none.</summary>
@@ -92,7 +93,14 @@ internal sealed class ClaimCalls(ClaimPeer peer)
     {
         var wishes = await Task.WhenAll(PinUsers.Append("").Select(user => FindAsync(user, content)));
         using var snapshot = peer.Replica.State.CreateSnapshot();
-        var listed = snapshot.Requests.ListVisible(content).Select(request => request.Id.ToString()).ToList();
-        return [.. wishes.OfType<Told>(), .. requests.Where(request => listed.Contains(request.Key))];
+        var visible = snapshot.Requests.ListVisible(content).ToList();
+        var listed = visible.ConvertAll(request => request.Id.ToString());
+
+        // Concurrent pins of one user are separate requests. A restore brings back all of them, but the user is shown only the newest.
+        var older = visible.Where(request => PinUsers.Contains(request.Owner))
+            .Where(request => request.Id != snapshot.Owned.FindNewest(request.Owner, content)!.Id)
+            .Select(request => CreateWish(
+                request.Owner, Pin.WithOptions(content, new() { Replication = request.Replication, ExpireAt = request.ExpireAt })));
+        return [.. wishes.OfType<Told>(), .. older, .. requests.Where(request => listed.Contains(request.Key))];
     }
 }

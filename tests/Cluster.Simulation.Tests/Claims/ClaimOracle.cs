@@ -77,8 +77,13 @@ internal sealed class ClaimOracle(Cid unavailable, TimeProvider clock)
             // Requests outlive an administrator's unpin, and count again when anybody pins their content.
             var (content, hasLapsed) = (wish[0].Content, !wish.All(MustLast));
             var isPinned = told.Exists(each => (each.Content == content || each.Restored == content) && !IsUnpinned(each, content));
-            return new(wish, hasLapsed, !hasLapsed && wish.Any(each => !IsUnpinned(each, content)), isPinned && wish.Any(MayLast));
+            var isBinding = !hasLapsed && wish.Any(each => !IsUnpinned(each, content) && !IsOvertaken(each));
+            return new(wish, hasLapsed, isBinding, isPinned && wish.Any(MayLast));
         }
+
+        // A replacement keeps the old version without a new hold, so it does not undo a removal or an unpin that it has not seen.
+        bool IsOvertaken(Told version) => version.Successor is not null && told.Exists(other => !other.IsIn(version.Seen)
+            && (other.Unpinned == version.Content || (other.Key == version.Key && !other.Content.IsDefined)));
 
         bool IsUnpinned(Told call, Cid content) => told.Exists(later => later.Unpinned == content && call.IsIn(later.Seen));
 
