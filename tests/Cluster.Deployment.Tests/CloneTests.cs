@@ -13,7 +13,8 @@ public sealed partial class CloneTests : IAsyncLifetime
     /// <summary>Belongs to no account.</summary>
     private static readonly string user = string.Create(CultureInfo.InvariantCulture, $"{200_000 + Environment.ProcessId}");
 
-    private static readonly TimeSpan limit = TimeSpan.FromMinutes(20);
+    /// <summary>The build starts without caches, and shares the processor with the tests of the containers.</summary>
+    private static readonly TimeSpan limit = TimeSpan.FromMinutes(40);
 
     private readonly string home = Directory.CreateTempSubdirectory("clone-").FullName;
 
