@@ -179,14 +179,16 @@ internal sealed class Oracle(SimCluster cluster)
     public Question BeginQuestion(Machine asked) => new(
         _facts.Where(each => each.Value.Ledger.IsProtected && each.Value.Ledger.IsKnownTo(asked))
             .ToDictionary(each => each.Key, each => (each.Value.Ledger.Version, each.Value.Changes)),
-        [.. _facts.Keys.Where(content => !cluster.Machines.Exists(machine => machine.Repo.Keeps(content)))]);
+        [.. _facts.Keys.Where(content => !cluster.Machines.Exists(machine => machine.Repo.Keeps(content)))],
+        [.. cluster.Machines.SelectMany(machine => machine.Repo.Pins
+            .Where(content => !machine.Repo.Keeps(content) && SeemsToKeep(machine, content)).Select(content => (machine, content)))]);
 
     /// <summary>Destroys a machine that the cluster has called safe to stop, and checks that no content goes with it.</summary>
     public void CheckDestruction(Question question, Machine machine, Action destroy)
     {
         // A fetch can complete the very first copy between the check and its answer, which no check can prevent.
         var held = GetCovered(question).Except(question.WithoutCopy).Where(machine.Repo.Keeps).ToList();
-        held.RemoveAll(content => IsUnreportedSpare(machine, content) || IsFailedUpload(machine, content));
+        held.RemoveAll(content => IsUnreportedSpare(question, machine, content) || IsFailedUpload(machine, content));
         foreach (var content in machine.Repo.Pins.Concat(machine.Repo.DirectPins).Except(held))
             Excuse(content);
         OnBlocksChanged();
@@ -244,11 +246,15 @@ internal sealed class Oracle(SimCluster cluster)
     private static bool SeemsToKeep(Machine machine, Content content) =>
         machine.Repo.Keeps(content) || (machine.Repo.Pins.Contains(content) && machine.Repo.LastChecks.GetValueOrDefault(content, true));
 
-    /// <summary>A pin that has moved off a silent peer is not hashed for its sake while it seems to have its copies.</summary>
-    private bool IsUnreportedSpare(Machine machine, Content content) =>
+    /// <summary>
+    /// A pin that has moved off a silent peer is not hashed for its sake while it seems to have its copies. The check counts those at its
+    /// start, and may then wait for the hashes of other pins.
+    /// </summary>
+    private bool IsUnreportedSpare(Question question, Machine machine, Content content) =>
         (machine.Process is null || !machine.IsIpfsUp || cluster.Network.Cut is not null)
         && cluster.Members.Any(member => member.Replica?.State.Find(content.Root.Cid) is { } pin && pin.IsRemoteFor(machine.Id)
-            && cluster.Machines.Count(other => other != machine && SeemsToKeep(other, content)) >= pin.Options.Replication.Minimum);
+            && cluster.Machines.Count(other => other != machine
+                && (SeemsToKeep(other, content) || question.UnnoticedRot.Contains((other, content)))) >= pin.Options.Replication.Minimum);
 
     /// <summary>A drain vouches for the pins of its peer. What a failed upload has left before that peer died is none of them.</summary>
     private bool IsFailedUpload(Machine machine, Content content) =>
@@ -353,4 +359,5 @@ internal sealed class Oracle(SimCluster cluster)
 }
 
 /// <summary>The contents that an answer of a peer must be right about, with their state when it was asked.</summary>
-internal sealed record Question(Dictionary<Content, (int Version, int Changes)> Contents, HashSet<Content> WithoutCopy);
+internal sealed record Question(
+    Dictionary<Content, (int Version, int Changes)> Contents, HashSet<Content> WithoutCopy, HashSet<(Machine, Content)> UnnoticedRot);
