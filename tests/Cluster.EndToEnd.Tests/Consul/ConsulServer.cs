@@ -91,6 +91,8 @@ internal sealed class ConsulServer : IAsyncDisposable
         server._configuration["cert_file"] = Path.Combine(server._folder, "dc1-server-consul-0.pem");
         server._configuration["key_file"] = Path.Combine(server._folder, "dc1-server-consul-0-key.pem");
         server._configuration["verify_incoming"] = true;
+        // By default, Consul closes a connection whose handshake takes five seconds, which can happen on a busy machine.
+        server._configuration["limits"] = new JsonObject { ["https_handshake_timeout"] = "1m" };
         (server._configuration["ports"]!["https"], server._configuration["ports"]!["http"]) = (server._ports.First, -1);
         server.Variables["CLUSTER_CONSUL_ADDR"] = $"https://127.0.0.1:{server._ports.First}";
         server.Variables["CONSUL_CLIENT_CERT"] = Path.Combine(server._folder, "dc1-client-consul-0.pem");
