@@ -155,6 +155,12 @@ internal sealed class CrdtTestPeer : IAsyncDisposable
         return System.Text.Encoding.UTF8.GetString(buffer.WrittenSpan);
     }
 
+    /// <summary>
+    /// Returns whether the peer has exactly these heads and all their ancestors. The heads must be read first, because a peer misses
+    /// nothing before it hears of them, and has them before their ancestors arrive.
+    /// </summary>
+    public bool HasMerged(IEnumerable<BlockId> heads) => Heads.Keys.SequenceEqual(heads.Order()) && Missing == 0;
+
     /// <summary>Waits for a condition, and then until the changes so far are published.</summary>
     public async Task UntilAsync(Func<bool> holds)
     {
@@ -177,7 +183,7 @@ internal sealed class CrdtTestPeer : IAsyncDisposable
     public static async Task ConvergeAsync(params CrdtTestPeer[] peers)
     {
         // All at the same moment: one may change while another is checked.
-        await peers[0].UntilAsync(() => peers.All(peer => peer.Missing == 0 && peer.Heads.SequenceEqual(peers[0].Heads)));
+        await peers[0].UntilAsync(() => peers.All(peer => peer.HasMerged(peers[0].Heads.Keys)));
         foreach (var peer in peers)
         {
             await peer.PublishedAsync();

@@ -33,7 +33,7 @@ public sealed class RecordedHistoryTests
             peer.Consensus.HeadsAnnounced(TestPeer.Id(9), HeadsBroadcast.Encode([id]));
         await peer.RestartAsync();
         peer.Consensus.HeadsAnnounced(TestPeer.Id(9), HeadsBroadcast.Encode([.. ids.Where(id => !linked.Contains(id)).OrderBy(_ => random.Next())]));
-        await peer.UntilAsync(() => peer.Missing == 0 && peer.Heads.Keys.SequenceEqual(ids.Where(id => !linked.Contains(id)).Order()));
+        await peer.UntilAsync(() => peer.HasMerged(ids.Where(id => !linked.Contains(id))));
 
         var keys = events[0]["keys"]!.AsArray().Select(key => Cid.Parse(key!["cid"]!.GetValue<string>())).ToArray();
         var values = events.Where(e => e["value"] is not null)
@@ -62,7 +62,7 @@ public sealed class RecordedHistoryTests
 
         await using var peer = new CrdtTestPeer(1, network);
         peer.Consensus.HeadsAnnounced(TestPeer.Id(9), HeadsBroadcast.Encode(heads));
-        await peer.UntilAsync(() => peer.Missing == 0 && peer.Heads.Keys.SequenceEqual(heads.Order()));
+        await peer.UntilAsync(() => peer.HasMerged(heads));
 
         var exported = store["state_export"]!.AsArray().Select(line => Canonical(line!.GetValue<string>())).Order(StringComparer.Ordinal);
         var ours = peer.Export().Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(Canonical).Order(StringComparer.Ordinal);
