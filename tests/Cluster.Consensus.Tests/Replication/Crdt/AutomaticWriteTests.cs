@@ -32,7 +32,7 @@ public sealed class AutomaticWriteTests
         await using CrdtTestPeer mover = new(1, _network, Follower), user = new(2, _network, Follower);
         await ConflictAsync(mover, user, 3);
         await using var newcomer = new CrdtTestPeer(3, _network, Follower);
-        await newcomer.UntilAsync(() => newcomer.HasMerged(user.Heads.Keys));
+        await newcomer.UntilAsync(() => newcomer.Heads.SequenceEqual(user.Heads) && newcomer.Missing == 0);
         foreach (var peer in new[] { mover, user, newcomer })
         {
             await peer.RestartAsync();

@@ -183,7 +183,7 @@ internal sealed class CrdtTestPeer : IAsyncDisposable
     public static async Task ConvergeAsync(params CrdtTestPeer[] peers)
     {
         // All at the same moment: one may change while another is checked.
-        await peers[0].UntilAsync(() => peers.All(peer => peer.HasMerged(peers[0].Heads.Keys)));
+        await peers[0].UntilAsync(() => peers.All(peer => peer.Heads.SequenceEqual(peers[0].Heads) && peer.Missing == 0));
         foreach (var peer in peers)
         {
             await peer.PublishedAsync();
