@@ -48,6 +48,9 @@ public sealed class ShareEntry(Cid cid, ulong rank)
     /// <summary>The monotonic time of the next attempt.</summary>
     public TimeSpan RetryAt { get; private set; }
 
+    /// <summary>The monotonic time until which it is not assumed to share blocks with the versions that were known beside it.</summary>
+    public TimeSpan? ChargedInFullUntil { get; set; }
+
     /// <summary>Whether the volunteer may still pin it, so that a garbage collection must spare the blocks that are stored.</summary>
     public bool IsPending => Choice != ShareChoice.Skipped && Failures <= (Size == 0 ? MaxPassingFailures : 0);
 

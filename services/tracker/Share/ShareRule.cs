@@ -38,6 +38,7 @@ public sealed class ShareRule
     /// <param name="now">The monotonic time.</param>
     public static IReadOnlyList<ShareEntry> Choose(IReadOnlyList<ShareEntry[]> ranked, long budget, TimeSpan now)
     {
+        ranked = [.. ranked.SelectMany(versions => Split(versions, now))];
         var walk = new ShareRule(GetCapacity(budget), ranked.Count, now);
         foreach (var versions in ranked)
             walk.ChargeRequired(versions);
@@ -57,6 +58,16 @@ public sealed class ShareRule
         }
 
         return walk._unsized;
+    }
+
+    /// <summary>Separates the versions that are charged in full. Later ones are still charged together with one that is held.</summary>
+    private static ShareEntry[][] Split(ShareEntry[] versions, TimeSpan now)
+    {
+        if (versions.Length == 1)
+            return [versions];
+        var held = versions.FirstOrDefault(static pin => pin.Choice is ShareChoice.Taken or ShareChoice.Required);
+        var isApart = versions.ToLookup(pin => pin != held && now <= pin.ChargedInFullUntil);
+        return [.. isApart[true].Chunk(1).Prepend([.. isApart[false]]).Where(static part => part.Length > 0)];
     }
 
     /// <summary>Versions share most of their blocks, so together they cost as much as the largest.</summary>

@@ -29,6 +29,9 @@ internal sealed class ShareScheduler(
     /// <summary>The time that a garbage collection gets to bring the repository back within the budget.</summary>
     private static readonly TimeSpan MaxExcess = TimeSpan.FromMinutes(2);
 
+    /// <summary>How long versions that have outgrown the budget are charged in full, so that they are not fetched again.</summary>
+    private static readonly TimeSpan FullChargePeriod = TimeSpan.FromDays(1);
+
     private static readonly TrackedPinState[] HeldStates =
     [
         TrackedPinState.Pinned, TrackedPinState.PinQueued, TrackedPinState.PinError, TrackedPinState.UnexpectedlyUnpinned,
@@ -156,9 +159,10 @@ internal sealed class ShareScheduler(
         var held = _catalog.Entries.Where(pin => pin.Choice != ShareChoice.Required && IsAllocated(pin)).ToList();
         held.ForEach(static pin => pin.Choice = ShareChoice.Taken);
 
-        // Versions that share few blocks could keep the repository above its budget, so until it fits each is charged in full.
-        var ranked = HasFitted ? _catalog.Ranked : [.. _catalog.Entries.Chunk(1)];
-        _sizes.Plan(ShareRule.Choose(ranked, options.Budget, Now));
+        var now = Now;
+        if (!HasFitted)
+            ChargeInFull(now);
+        _sizes.Plan(ShareRule.Choose(_catalog.Ranked, options.Budget, now));
         foreach (var pin in held.Where(static pin => pin.Choice == ShareChoice.Skipped))
             tracker.DisplaceChosen(pin.Cid);
         _fetches.Plan(
@@ -166,6 +170,16 @@ internal sealed class ShareScheduler(
             _catalog.Entries.Where(pin => pin.Choice != ShareChoice.Skipped && rows.GetValueOrDefault(pin.Cid).IsQueued));
 
         bool IsAllocated(ShareEntry pin) => rows.GetValueOrDefault(pin.Cid).IsAllocated;
+    }
+
+    /// <summary>
+    /// Versions that share few blocks could keep the repository above its budget. If it has not fitted since the start, the cause may be a
+    /// lowered budget, so the full charge then ends as soon as it fits.
+    /// </summary>
+    private void ChargeInFull(TimeSpan now)
+    {
+        foreach (var pin in _catalog.Entries)
+            pin.ChargedInFullUntil = _fittedAt is null ? now : now + FullChargePeriod;
     }
 
     /// <summary>Versions are charged as one, so the uploaded blocks of pending ones could keep the repository above its budget.</summary>

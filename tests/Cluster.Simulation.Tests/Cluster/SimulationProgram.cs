@@ -100,8 +100,9 @@ internal static class SimulationProgram
         var exitCode = 0;
         foreach (var script in Enum.GetValues<Script>())
         {
+            var (settings, features) = (ScriptedScenario.CreateSettings(script), ScriptedScenario.ListFeatures(script));
             var played = await RunAsync(
-                folder => new SimCluster(1, folder, trace, ScriptedScenario.CreateSettings(script)) { BrokenFeature = broken },
+                folder => new SimCluster(1, folder, trace, settings, features) { BrokenFeature = broken },
                 cluster => new ScriptedScenario(cluster).RunAsync(script));
             Console.WriteLine($"{script}: {played.Failure ?? "passed"}");
             exitCode = played.Failure is null ? exitCode : 1;

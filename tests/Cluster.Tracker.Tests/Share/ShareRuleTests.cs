@@ -64,6 +64,21 @@ public sealed class ShareRuleTests
     }
 
     [Fact]
+    public void Versions_that_are_charged_in_full_stay_skipped_until_that_ends_but_an_update_is_taken()
+    {
+        ShareEntry[] pins = [Create(1, 60), Create(1, 60), Create(1, 20)];
+        Choose(pins, 100);
+        Assert.All(pins, pin => Assert.True(IsTaken(pin)));
+        Array.ForEach(pins, pin => pin.ChargedInFullUntil = TimeSpan.FromDays(1));
+        Choose(pins, 100);
+        Assert.Equal([true, false, true], pins.Select(IsTaken));
+        Choose(pins = [.. pins, Create(1, 61)], 100);
+        Assert.Equal([true, false, true, true], pins.Select(IsTaken));
+        ShareRule.Choose([pins], 100, TimeSpan.FromDays(2));
+        Assert.All(pins, pin => Assert.True(IsTaken(pin)));
+    }
+
+    [Fact]
     public void A_required_pin_comes_first_and_displaces_the_worst_rank()
     {
         ShareEntry[] pins = [Create(1, 40), Create(2, 1000), Create(3, ShareEntry.NoSize), Create(4, 40), Create(5, 30)];

@@ -8,8 +8,12 @@ internal sealed class VolunteerOracle(SimCluster cluster)
     /// <summary>A side of a partition that no other fault uses.</summary>
     private const int LoneSide = -1;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    /// <summary>A volunteer waits two minutes for a collection before it gives copies up, and after a restart it may do so twice.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(6);
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
+
+    /// <summary>Longer than a volunteer needs to fetch again what it has given up.</summary>
+    private static readonly TimeSpan Rest = TimeSpan.FromMinutes(1);
 
     /// <summary>Longer than a ping and a check that relied on it are valid.</summary>
     private static readonly TimeSpan Absence = TimeSpan.FromSeconds(45);
@@ -65,11 +69,13 @@ internal sealed class VolunteerOracle(SimCluster cluster)
     private async Task CheckAtRestAsync()
     {
         var (census, end) = (new CensusService.CensusServiceClient(cluster.PickPeer()!.Channel), cluster.Scheduler.Now + Patience);
-        while ((await census.CountCopiesAsync(new())).Peers.Select(FindError).OfType<string>().FirstOrDefault() is { } error)
+        for (var since = cluster.Scheduler.Now; cluster.Scheduler.Now - since < Rest; await cluster.Scheduler.DelayAsync(PollInterval))
         {
+            if ((await census.CountCopiesAsync(new())).Peers.Select(FindError).OfType<string>().FirstOrDefault() is not { } error)
+                continue;
             if (cluster.Scheduler.Now > end)
                 cluster.Fail(error);
-            await cluster.Scheduler.DelayAsync(PollInterval);
+            since = cluster.Scheduler.Now;
         }
     }
 

@@ -25,4 +25,5 @@ public enum Script
     NewWriteNamesHoldersOfLostContent,
     RetentionOutlastsLostRecords,
     DamagedDiskReturns,
+    VersionsOutgrowBudget,
 }

@@ -45,6 +45,8 @@ internal sealed class ScriptedScenario(SimCluster cluster)
             },
         };
 
+    public static RunFeature[] ListFeatures(Script script) => script is Script.VersionsOutgrowBudget ? [RunFeature.Volunteers] : [];
+
     /// <summary>Runs the script on the only thread of the pool. A violation is left in <see cref="SimCluster.Failure"/>.</summary>
     public async Task RunAsync(Script script)
     {
@@ -87,6 +89,7 @@ internal sealed class ScriptedScenario(SimCluster cluster)
             Script.NewWriteNamesHoldersOfLostContent => RewriteAfterDeathAsync(isOnAllPeersFirst: true),
             Script.RetentionOutlastsLostRecords => RetainUnknownBlocksAsync(),
             Script.DamagedDiskReturns => ReturnDamagedDiskAsync(),
+            Script.VersionsOutgrowBudget => OutgrowBudgetAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         });
     }
@@ -363,6 +366,27 @@ internal sealed class ScriptedScenario(SimCluster cluster)
             await PassAsync(1);
             holder.SetIpfs(true);
             holder.StartPeer();
+        }
+    }
+
+    /// <summary>A volunteer charges versions as one that share few blocks. It must not fetch again those that it gives up.</summary>
+    private async Task OutgrowBudgetAsync()
+    {
+        foreach (var version in cluster.Contents)
+        {
+            version.IsPublished = true;
+            await PutAsync(CreatePin(version) with { Options = Copies(-1) with { PinUpdate = Subject.Root.Cid } });
+            await PassAsync(15);
+        }
+
+        await PassAsync(300);
+        Content[] held = [.. Follower.Repo.Pins];
+        Assert.NotEmpty(held);
+        Assert.InRange(held.SelectMany(version => version.Blocks).Distinct().Sum(block => block.Size), 0, Follower.Budget);
+        for (var seconds = 0; seconds < 300; seconds++)
+        {
+            await PassAsync(1);
+            Assert.Equivalent(held.Select(version => $"{version}"), Follower.Repo.Pins.Select(version => $"{version}"), strict: true);
         }
     }
 
