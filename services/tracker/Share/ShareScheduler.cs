@@ -29,7 +29,7 @@ internal sealed class ShareScheduler(
     /// <summary>The time that a garbage collection gets to bring the repository back within the budget.</summary>
     private static readonly TimeSpan MaxExcess = TimeSpan.FromMinutes(2);
 
-    /// <summary>How long versions that have outgrown the budget are charged in full, so that they are not fetched again.</summary>
+    /// <summary>The period in which each version counts at its full size, after the versions together have exceeded the budget.</summary>
     private static readonly TimeSpan FullChargePeriod = TimeSpan.FromDays(1);
 
     private static readonly TrackedPinState[] HeldStates =

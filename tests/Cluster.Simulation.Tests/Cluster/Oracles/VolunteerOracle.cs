@@ -12,7 +12,7 @@ internal sealed class VolunteerOracle(SimCluster cluster)
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(6);
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>Longer than a volunteer needs to fetch again what it has given up.</summary>
+    /// <summary>The time without an error that counts as rest. A volunteer would fetch a displaced copy again within it.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromMinutes(1);
 
     /// <summary>Longer than a ping and a check that relied on it are valid.</summary>

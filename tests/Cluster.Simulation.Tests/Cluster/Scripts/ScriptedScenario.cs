@@ -369,7 +369,7 @@ internal sealed class ScriptedScenario(SimCluster cluster)
         }
     }
 
-    /// <summary>A volunteer charges versions as one that share few blocks. It must not fetch again those that it gives up.</summary>
+    /// <summary>Versions with few common blocks exceed a volunteer's budget. It must not fetch the displaced ones again.</summary>
     private async Task OutgrowBudgetAsync()
     {
         foreach (var version in cluster.Contents)
