@@ -29,7 +29,7 @@ public sealed class ClusterSimulationTests
         "lying followers", "followers that failed a sample", "followers that passed their samples",
         "unpins of needed bases", "versions that share their charge", "restores of sharded backups",
         "marks of the saboteur", "faults of hours", "faults of days", "lost pin lists", "collections beside a lost pin",
-        "overlapping calls", "wishes after an uncertain call", "uploads swept", "unpins of old versions",
+        "overlapping calls", "wishes after an uncertain call", "uploads swept", "unpins of old versions", "lost announcements",
     ];
 
     [Fact]

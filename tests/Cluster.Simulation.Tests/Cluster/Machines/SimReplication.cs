@@ -32,6 +32,8 @@ internal sealed class SimReplication(PeerProcess process) : ICrdtNetwork, IState
             // Gossip is not reliable. The periodic broadcast makes up for it, but that wait would distort a count of messages.
             if (!_cluster.Random.OneIn(30) || _network.Traffic is not null)
                 other.Consensus.HeadsAnnounced(process.Machine.Id, message);
+            else
+                _cluster.Graces.OnAnnouncementLost(other.Machine, process.Machine);
         });
     }
 

@@ -45,6 +45,14 @@ internal sealed class GraceOracle(SimCluster cluster)
 
     public void OnReceived(Machine machine, Content content, Machine? sender) => GetFacts(machine).Received.Add((content, sender));
 
+    /// <summary>Notes a lost announcement. The rounds of its receiver wait for the change until it is announced again.</summary>
+    public void OnAnnouncementLost(Machine receiver, Machine sender)
+    {
+        cluster.Count("lost announcements");
+        cluster.Trace($"  {receiver} misses an announcement of {sender}");
+        GetFacts(receiver).Unheard.Add(sender);
+    }
+
     public void OnPinRejected(Machine machine, Content content, KuboErrorCause cause)
     {
         var (facts, missing) = (GetFacts(machine), machine.Repo.GetMissingBytes(content));
@@ -89,6 +97,9 @@ internal sealed class GraceOracle(SimCluster cluster)
 
         if (WouldHelp(machine, facts))
             facts.LastUseful = Now;
+        facts.Unheard.RemoveWhere(sender => !LacksChangesOf(machine, sender));
+        if (facts.Unheard.Count > 0)
+            facts.LastBehind = Now;
     }
 
     /// <summary>The mark of the saboteur has no grace, and a removal may arrive before the peer has taken it back.</summary>
@@ -124,7 +135,8 @@ internal sealed class GraceOracle(SimCluster cluster)
             .Where(content => !MayBeNeededByUpdate(machine, content) && !MayBeUnsettled(facts, content));
         var hasMajority = 2 * cluster.Members.Count(member => !cluster.Oracle.IsDisturbed(member)) > cluster.Settings.Peers;
         var wouldFit = machine.Repo.Bytes - machine.Repo.GetBytesKeptOnlyBy([.. removed]) < machine.Disk.StorageMax;
-        if (wouldFit && hasMajority && Retention == TimeSpan.Zero && !cluster.Oracle.IsDisturbed(machine))
+        var couldDelete = hasMajority && facts.LastBehind < Now - ReactionTime && !cluster.Oracle.IsDisturbed(machine);
+        if (wouldFit && couldDelete && Retention == TimeSpan.Zero)
             cluster.Fail($"check 14: {machine} has ended an upload that would have had room without its removed content");
     }
 
@@ -132,6 +144,9 @@ internal sealed class GraceOracle(SimCluster cluster)
 
     private static bool IsAllocated(Machine machine, Content content) =>
         machine.Replica?.State.Find(content.Root.Cid) is { } pin && !pin.IsRemoteFor(machine.Id);
+
+    private static bool LacksChangesOf(Machine machine, Machine sender) =>
+        machine.Process is { } own && sender.Process is { } other && !own.Consensus.Includes(other.Consensus.GetPosition());
 
     private static string ToBlocks(long bytes) => $"{bytes / Content.BlockBytes} blocks";
 
@@ -202,5 +217,11 @@ internal sealed class GraceOracle(SimCluster cluster)
         public Dictionary<Content, long> Rejected { get; } = [];
 
         public TimeSpan LastUseful { get; set; } = TimeSpan.MinValue;
+
+        /// <summary>The peers whose changes the machine lacks because their announcement was lost.</summary>
+        public HashSet<Machine> Unheard { get; } = [];
+
+        /// <summary>The last time at which the machine lacked such changes.</summary>
+        public TimeSpan LastBehind { get; set; } = TimeSpan.MinValue;
     }
 }
