@@ -46,7 +46,7 @@ public sealed class Delta
     /// <summary>Removals in the order of the calls.</summary>
     public IReadOnlyList<DeltaTombstone> Tombstones { get; init; } = [];
 
-    /// <summary>Height of the node: one more than the highest of its links; the first node has 1.</summary>
+    /// <summary>Height of the node: at least one more than the highest of its links; the first node has 1.</summary>
     public ulong Priority { get; init; }
 
     /// <summary>Bytes that an addition adds to the encoding.</summary>

@@ -26,6 +26,8 @@ public sealed class DeltaBuilder
     /// <summary>Bytes of the delta so far, without its priority.</summary>
     public int Size => _size;
 
+    internal IEnumerable<string> AddedKeys => _places.Keys;
+
     /// <summary>Gives a key a value.</summary>
     public void Put(string key, ReadOnlyMemory<byte> value)
     {

@@ -80,9 +80,18 @@ public sealed partial class MerkleCrdt
 
     private Delta BuildDelta(ICrdtTransaction store, DeltaBuilder builder)
     {
+        var priority = ChoosePriority(store, builder);
         if (Writer == Guid.Empty)
-            return builder.Build(MaxHeight + 1, default, []);
+            return builder.Build(priority, default, []);
         _lastStamp = new Stamp(Writer, _lastStamp.Counter + 1);
-        return builder.Build(MaxHeight + 1, _lastStamp, [.. _heads.Keys.Select(head => SeenSet.GetRef(store, head).Stamp)]);
+        return builder.Build(priority, _lastStamp, [.. _heads.Keys.Select(head => SeenSet.GetRef(store, head).Stamp)]);
     }
+
+    /// <summary>Returns a priority above the heads, and above the values that a new node replaces.</summary>
+    /// <remarks>
+    /// A walk merges its highest nodes first, and its root is no head until it has reached a known node. Meanwhile a key can have a value
+    /// above all heads. go-ds-crdt looks only at the heads, so it accepts a write for such a key that has no effect.
+    /// </remarks>
+    private ulong ChoosePriority(ICrdtTransaction store, DeltaBuilder builder) =>
+        1 + (_roots.Count == 0 ? MaxHeight : builder.AddedKeys.Select(key => GetPriority(store, key)).Append(MaxHeight).Max());
 }

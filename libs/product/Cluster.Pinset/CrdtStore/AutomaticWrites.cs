@@ -159,7 +159,7 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
     }
 
     /// <summary>Ends a conflict: writes the visible value again, or removes the automatic writes that are left of a pin.</summary>
-    /// <returns>False if a new node would not win yet, because the winner is above the heads.</returns>
+    /// <returns>False while the winner is above the heads, because its older changes are still to come.</returns>
     public bool TryCorrect(string key, MerkleCrdt core, DagNodeWriter nodes)
     {
         // No tombstones beside a surviving addition: v1.1.6 unpins at every tombstone.
