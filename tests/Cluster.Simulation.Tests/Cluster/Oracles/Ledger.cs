@@ -189,8 +189,12 @@ internal sealed class Ledger(SimCluster cluster)
     private Action BeginRemoval(Func<Wish, bool> isRemoved, HashSet<Wish> known)
     {
         var before = _wishes.ConvertAll(wish => (Wish: wish, wish.State, wish.ProtectsBytes));
-        var version = ++Version;
+        var (version, renewal) = (++Version, _renewal);
         _hasHadRemoval = true;
+
+        // The cluster also removes wishes without a call, such as a request that it gives up. A pin that goes with one has not expired.
+        if (renewal?.Earlier.Any(isRemoved) == true)
+            _renewal = null;
         foreach (var wish in Standing.ToList())
         {
             wish.ProtectsBytes &= known.Contains(wish);
@@ -200,8 +204,10 @@ internal sealed class Ledger(SimCluster cluster)
 
         return () =>
         {
-            if (Version == version)
-                before.ForEach(each => (each.Wish.State, each.Wish.ProtectsBytes) = (each.State, each.ProtectsBytes));
+            if (Version != version)
+                return;
+            before.ForEach(each => (each.Wish.State, each.Wish.ProtectsBytes) = (each.State, each.ProtectsBytes));
+            _renewal = renewal;
         };
     }
 
