@@ -60,6 +60,9 @@ internal static partial class ConnectorLog
     [LoggerMessage(3018, LogLevel.Warning, "could not update {File}, which protects recent uploads across a restart: {Reason}")]
     public static partial void SenderNotWritten(ILogger logger, string file, string reason);
 
+    [LoggerMessage(3019, LogLevel.Warning, "could not read {File}: {Reason}. No copy is deleted until all members have answered")]
+    public static partial void SenderNotRead(ILogger logger, string file, string reason);
+
     [LoggerMessage(3017, LogLevel.Warning, "could not read an entry of {File}: {Reason}. The pin of that upload stays in the IPFS daemon")]
     public static partial void JournalSlotNotRead(ILogger logger, string file, string reason);
 }

@@ -25,8 +25,9 @@ internal sealed class FakePinset : IPinsetReader
     public IAsyncEnumerable<Cid> ListUnpinnedRootsAsync(CancellationToken cancellationToken) => Records.Keys.ToAsyncEnumerable()
         .Where(async (cid, token) => await GetAsync(cid, token) is { IsLocal: true });
 
-    public Task<IReadOnlyList<ByteString>> SettleAsync(ByteString sender, CancellationToken cancellationToken) =>
-        Task.FromResult<IReadOnlyList<ByteString>>(OpenUploads ?? throw new RpcException(new Status(StatusCode.Unavailable, "off")));
+    public Task<OpenUploads> SettleAsync(SettleUploadsRequest request, CancellationToken cancellationToken) => OpenUploads is { } open
+        ? Task.FromResult(new OpenUploads { UploadIds = { open } })
+        : throw new RpcException(new Status(StatusCode.Unavailable, "off"));
 
     public Task<IReadOnlyList<Cid>> JudgeAsync(JudgeUploadsRequest request, CancellationToken cancellationToken) =>
         Task.FromResult<IReadOnlyList<Cid>>(AllowsDeletion ? [.. request.Uploads.Select(static upload => upload.Root.ToCid())] : []);

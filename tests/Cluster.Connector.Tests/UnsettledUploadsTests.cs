@@ -1,5 +1,6 @@
 using Cluster.Connector.Uploads;
 using Cluster.Contracts;
+using Cluster.Contracts.V1;
 using Google.Protobuf;
 using Ipld;
 using Libp2p;
@@ -11,6 +12,7 @@ public sealed class UnsettledUploadsTests : IDisposable
 {
     private static readonly Cid Root = Cid.Parse("bafkqaaa");
     private static readonly ByteString Sender = PeerId.Parse("QmXZrtE5jQwXNqCJMfHUTQkvhQ4ZAnqMnmzFMJfLewuabc").ToByteString();
+    private static readonly PinsetMark Mark = new() { Epoch = ByteString.CopyFromUtf8("epoch"), Run = 7, Sequence = 3 };
 
     private readonly DirectoryInfo _parent = Directory.CreateTempSubdirectory();
 
@@ -25,15 +27,37 @@ public sealed class UnsettledUploadsTests : IDisposable
     {
         var uploads = Open();
         File.WriteAllText(Folder, "in the way");
-        uploads.Add(Root, Sender, ByteString.CopyFromUtf8("first"));
+        uploads.Add(Root, Sender, ByteString.CopyFromUtf8("first"), Mark);
         File.Delete(Folder);
 
         if (uploadsAgain)
-            uploads.Add(Root, Sender, ByteString.CopyFromUtf8("second"));
+            uploads.Add(Root, Sender, ByteString.CopyFromUtf8("second"), Mark);
         else
             Assert.False(uploads.Prune());
 
-        Assert.Equal(Sender, Assert.Single(Open().Get(Root)).Sender);
+        var awaited = Assert.Single(Open().Get(Root));
+        Assert.Equal((Sender, Mark), (awaited.Sender, awaited.Mark));
+    }
+
+    [Fact]
+    public void The_earliest_mark_of_a_sender_outlasts_a_restart()
+    {
+        var uploads = Open();
+        uploads.Add(Root, Sender, ByteString.CopyFromUtf8("of another peer"), mark: null);
+        Assert.Null(Assert.Single(Open().Get(Root)).Mark);
+
+        uploads.Add(Root, Sender, ByteString.CopyFromUtf8("first"), Mark);
+        uploads.Add(Root, Sender, ByteString.CopyFromUtf8("second"), new() { Epoch = ByteString.CopyFromUtf8("blank") });
+        Assert.Equal(Mark, Assert.Single(Open().Get(Root)).Mark);
+    }
+
+    [Fact]
+    public void A_damaged_file_gives_a_mark_that_no_pinset_has()
+    {
+        Open().Add(Root, Sender, ByteString.CopyFromUtf8("first"), Mark);
+        File.WriteAllBytes(Assert.Single(Directory.GetFiles(Folder)), new byte[20]);
+
+        Assert.Equal(new PinsetMark(), Assert.Single(Open().Get(Root)).Mark);
     }
 
     private UnsettledUploads Open() => new(new SenderFiles(Folder, NullLogger.Instance), new FakeTimeProvider());

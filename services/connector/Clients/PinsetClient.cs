@@ -31,8 +31,8 @@ internal sealed class PinsetClient(CallInvoker consensus, CallInvoker tracker, T
     }
 
     /// <inheritdoc/>
-    public async Task<IReadOnlyList<ByteString>> SettleAsync(ByteString sender, CancellationToken cancellationToken) =>
-        (await _settling.SettleUploadsAsync(new() { Peer = sender }, CreateOptions(cancellationToken))).UploadIds;
+    public async Task<OpenUploads> SettleAsync(SettleUploadsRequest request, CancellationToken cancellationToken) =>
+        await _settling.SettleUploadsAsync(request, CreateOptions(cancellationToken));
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<Cid>> JudgeAsync(JudgeUploadsRequest request, CancellationToken cancellationToken) =>

@@ -1,5 +1,4 @@
 using Cluster.Contracts.V1;
-using Google.Protobuf;
 using Ipld;
 
 namespace Cluster.Connector.Uploads;
@@ -13,8 +12,8 @@ public interface IPinsetReader
     /// <summary>Returns the roots that this peer keeps but its IPFS daemon does not pin, once the pinset has caught up.</summary>
     IAsyncEnumerable<Cid> ListUnpinnedRootsAsync(CancellationToken cancellationToken);
 
-    /// <summary>Merges the changes of a peer, and returns the IDs of the uploads that it may still commit.</summary>
-    Task<IReadOnlyList<ByteString>> SettleAsync(ByteString sender, CancellationToken cancellationToken);
+    /// <summary>Merges the changes of a peer, and returns the uploads that it may still commit.</summary>
+    Task<OpenUploads> SettleAsync(SettleUploadsRequest request, CancellationToken cancellationToken);
 
     /// <summary>Returns the roots whose uploads the deletion rule lets go.</summary>
     Task<IReadOnlyList<Cid>> JudgeAsync(JudgeUploadsRequest request, CancellationToken cancellationToken);

@@ -1,3 +1,4 @@
+using Cluster.Contracts.V1;
 using Cluster.Hosting.Workers;
 using Google.Protobuf;
 using Ipld;
@@ -6,10 +7,11 @@ namespace Cluster.Connector.Uploads;
 
 /// <summary>An upload whose record may still be on its way.</summary>
 /// <param name="Root">Undefined for an upload from before the start, which may concern any content.</param>
-/// <param name="Sender">Empty for an older peer.</param>
+/// <param name="Sender">The sender, or a member that must report in its place. Empty for an older peer.</param>
 /// <param name="Id">The sender's name of the upload; null for all of its uploads from before the start.</param>
+/// <param name="Mark">The sender's pinset when the upload began; null for such a member.</param>
 /// <param name="ReceivedAt">The timestamp of its arrival.</param>
-internal sealed record UnsettledUpload(Cid Root, ByteString Sender, ByteString? Id, long ReceivedAt);
+internal sealed record UnsettledUpload(Cid Root, ByteString Sender, ByteString? Id, PinsetMark? Mark, long ReceivedAt);
 
 /// <summary>
 /// The uploads that forbid a deletion, and the running checks that a new upload voids. Only the senders are stored. After a restart, every
@@ -32,11 +34,8 @@ internal sealed class UnsettledUploads
     public UnsettledUploads(SenderFiles files, TimeProvider timeProvider)
     {
         (_files, _timeProvider) = (files, timeProvider);
-        foreach (var sender in files.ReadAll())
-        {
-            _lastUploadBySender[sender] = timeProvider.GetTimestamp();
-            Add(AnyRoot, sender, null);
-        }
+        foreach (var (sender, mark) in files.Load())
+            Add(AnyRoot, sender, null, mark);
     }
 
     /// <summary>Set when an upload is added.</summary>
@@ -45,22 +44,21 @@ internal sealed class UnsettledUploads
     private static Cid AnyRoot => default;
 
     /// <summary>Adds an upload. The caller holds its root in the <see cref="PinGate"/>.</summary>
-    public void Add(Cid root, ByteString sender, ByteString? id)
+    public void Add(Cid root, ByteString sender, ByteString? id, PinsetMark? mark)
     {
         lock (_lock)
         {
             _files.Retry();
             if (!sender.IsEmpty)
             {
-                if (!_lastUploadBySender.ContainsKey(sender))
-                    _files.Set(sender, exists: true);
+                _files.Add(sender, mark);
                 _lastUploadBySender[sender] = _timeProvider.GetTimestamp();
             }
 
             VoidChecks(root);
             if (!_byRoot.TryGetValue(root, out var uploads))
                 _byRoot[root] = uploads = [];
-            uploads.Add(new(root, sender, id, _timeProvider.GetTimestamp()));
+            uploads.Add(new(root, sender, id, mark, _timeProvider.GetTimestamp()));
         }
 
         Added.Set();
@@ -100,7 +98,7 @@ internal sealed class UnsettledUploads
             var quiet = _lastUploadBySender.Keys.Where(sender => _timeProvider.GetElapsedTime(_lastUploadBySender[sender]) >= SenderTtl);
             foreach (var sender in quiet.Except(GetAll().Select(static upload => upload.Sender)).ToList())
             {
-                _files.Set(sender, exists: false);
+                _files.Remove(sender);
                 _lastUploadBySender.Remove(sender);
             }
 

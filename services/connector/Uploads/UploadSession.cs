@@ -127,7 +127,7 @@ internal sealed class UploadSession(
         if (end.Pinning == UploadPinning.Candidates)
             unsettled.VoidChecks(root);
         else
-            unsettled.Add(root, end.Sender, end.UploadId);
+            unsettled.Add(root, end.Sender, end.UploadId, end.SenderPinset);
         var entry = new UploadPin(root, root, timeProvider.GetUtcNow()) { UploadId = end.UploadId.ToBase64(), Pinning = end.Pinning };
         foreach (var earlierAnchor in anchors[..^1])
             TryRecord(entry with { Pin = earlierAnchor });

@@ -73,7 +73,9 @@ internal sealed class UploadSettler(UnsettledUploads unsettled, IPinsetReader pi
         var uploads = unsettled.GetAll().FindAll(upload => upload.Sender == sender);
         try
         {
-            await (sender.IsEmpty ? SettleByRecordsAsync(uploads) : SettleByReportAsync(sender, uploads));
+            if (!sender.IsEmpty)
+                return await TrySettleByReportAsync(sender, uploads);
+            await SettleByRecordsAsync(uploads);
             return true;
         }
         catch (RpcException error)
@@ -83,18 +85,27 @@ internal sealed class UploadSettler(UnsettledUploads unsettled, IPinsetReader pi
         }
     }
 
-    private async Task SettleByReportAsync(ByteString sender, List<UnsettledUpload> uploads)
+    /// <returns>False if other members must report in the place of the sender.</returns>
+    private async Task<bool> TrySettleByReportAsync(ByteString sender, List<UnsettledUpload> uploads)
     {
-        var open = (await pinset.SettleAsync(sender, CancellationToken.None)).ToHashSet();
+        var marks = uploads.Select(static upload => upload.Mark).OfType<PinsetMark>()
+            .OrderByDescending(static mark => mark.Sequence).DistinctBy(static mark => (mark.Epoch, mark.Run));
+        var report = await pinset.SettleAsync(new() { Peer = sender, Marks = { marks } }, CancellationToken.None);
+        var open = report.UploadIds.ToHashSet();
 
         // Any of the open uploads may have arrived before the start.
         if (uploads.Find(static upload => upload.Id is null) is { } unknown)
         {
             foreach (var id in open)
-                unsettled.Add(unknown.Root, sender, id);
+                unsettled.Add(unknown.Root, sender, id, unknown.Mark);
         }
 
-        unsettled.Settle(uploads.Where(upload => upload.Id is null || !open.Contains(upload.Id)));
+        // The awaited members are added first, so that no check finds an upload settled in between.
+        var ended = uploads.FindAll(upload => upload.Id is null || !open.Contains(upload.Id));
+        foreach (var member in report.AwaitedMembers)
+            ended.ForEach(upload => unsettled.Add(upload.Root, member, upload.Id, mark: null));
+        unsettled.Settle(ended);
+        return report.AwaitedMembers.Count == 0;
     }
 
     /// <summary>Older peers do not report, so any record that allocates the content here has to do.</summary>

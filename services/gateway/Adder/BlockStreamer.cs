@@ -37,14 +37,16 @@ internal sealed class BlockStreamer : IAsyncDisposable
     private readonly ByteString _uploadId = ByteString.CopyFrom(Guid.NewGuid().ToByteArray());
     private readonly ServiceClients _client;
     private readonly ByteString _localPeer;
+    private readonly PinsetMark? _pinset;
     private readonly ILogger _logger;
     private long _sentBytes;
     private bool _isCommitted;
 
-    private BlockStreamer(ServiceClients client, ByteString localPeer, IReadOnlyList<ByteString> peers, ILogger logger)
+    private BlockStreamer(ServiceClients client, ByteString localPeer, PinsetMark? pinset, IReadOnlyList<ByteString> peers, ILogger logger)
     {
         _client = client;
         _localPeer = localPeer;
+        _pinset = pinset;
         _logger = logger;
         Peers = peers;
     }
@@ -64,13 +66,15 @@ internal sealed class BlockStreamer : IAsyncDisposable
     /// <summary>Opens one stream to the local IPFS daemon and one for all other peers.</summary>
     /// <param name="peer">Clients of the services.</param>
     /// <param name="localPeer">ID of the local peer.</param>
+    /// <param name="pinset">The mark that came with the allocation; null if consensus is of an earlier release.</param>
     /// <param name="peers">Peers that receive the blocks.</param>
     /// <param name="logger">Logger of the facility <c>adder</c>.</param>
     /// <param name="cancellationToken">Cancels the streams when the client disconnects.</param>
     public static async ValueTask<BlockStreamer> OpenAsync(
-        ServiceClients peer, ByteString localPeer, IReadOnlyList<ByteString> peers, ILogger logger, CancellationToken cancellationToken)
+        ServiceClients peer, ByteString localPeer, PinsetMark? pinset, IReadOnlyList<ByteString> peers, ILogger logger,
+        CancellationToken cancellationToken)
     {
-        var streamer = new BlockStreamer(peer, localPeer, [.. peers.Distinct()], logger);
+        var streamer = new BlockStreamer(peer, localPeer, pinset, [.. peers.Distinct()], logger);
         if (peers.Contains(localPeer))
         {
             streamer._destinations.Add(peer.LocalIpfs is { } daemon && await daemon.CanImportAsync(cancellationToken).ConfigureAwait(false)
@@ -117,7 +121,7 @@ internal sealed class BlockStreamer : IAsyncDisposable
     public async ValueTask FinishAsync(IReadOnlyList<Cid> roots, UploadPinning pinning, CancellationToken cancellationToken)
     {
         _client.OpenUploads.Add(_uploadId);
-        var end = new UploadEnd { UploadId = _uploadId, Sender = _localPeer, Pinning = pinning, Roots = { roots.Select(root => root.ToByteString()) } };
+        var end = new UploadEnd { UploadId = _uploadId, Sender = _localPeer, SenderPinset = _pinset, Pinning = pinning, Roots = { roots.Select(root => root.ToByteString()) } };
         (BlockDestination Destination, Task Task)[] finishing = [.. _destinations.Select(destination => (destination, destination.FinishAsync(end, cancellationToken)))];
         TimeSpan limit = LagTimeout + KuboClient.GetPinningTime(_sentBytes, roots.Count);
         foreach ((BlockDestination destination, Task task) in finishing)

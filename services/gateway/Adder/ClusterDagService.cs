@@ -19,6 +19,7 @@ namespace Cluster.Gateway.Adder;
 internal abstract class ClusterDagService(ServiceClients peer, AddParameters parameters, ILogger logger) : IBlockSink, IAsyncDisposable
 {
     private ByteString _localPeer = ByteString.Empty;
+    private PinsetMark? _pinset;
     private int _minCopies;
 
     /// <summary>The roots that are known so far.</summary>
@@ -77,6 +78,7 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
         // With local=true the contacted peer replaces the last allocated one, unless the user chose the peers.
         if (parameters.Local && allocations.Count > 0 && !allocations.Contains(_localPeer) && parameters.Options.UserAllocations is not { Count: > 0 })
             allocations[^1] = _localPeer;
+        _pinset = response.Pinset;
         _minCopies = response.ReplicationFactorMin;
         Allocations = allocations;
         AllocatedPeers = [.. allocations.Select(IdentifierMapper.ToPeerId)];
@@ -130,7 +132,7 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
         Meter is { } meter ? Roots.Index().DistinctBy(root => root.Item).ToDictionary(root => root.Item, root => meter.GetSize(root.Index)) : [];
 
     private ValueTask<BlockStreamer> OpenAsync(IReadOnlyList<ByteString> peers, CancellationToken cancellationToken) =>
-        BlockStreamer.OpenAsync(peer, _localPeer, peers, logger, cancellationToken);
+        BlockStreamer.OpenAsync(peer, _localPeer, _pinset, peers, logger, cancellationToken);
 
     private async ValueTask GetLocalPeerIdAsync(CancellationToken cancellationToken)
     {

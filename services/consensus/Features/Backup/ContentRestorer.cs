@@ -39,7 +39,7 @@ internal sealed class ContentRestorer(
         var missing = request.Items.Select(item => DecideOrFail(item.Lines, options)).ToList();
         var unchanged = missing.Where(static each => each is { IsWanted: true, IsEmpty: true }).Select(static each => each.Pin.Cid);
         var counted = await census.CountAsync(unchanged, cancellationToken);
-        var response = new V1.PlanRestoreResponse();
+        var response = new V1.PlanRestoreResponse { Pinset = consensus.State.CreateMark() };
         foreach (var (claims, item) in missing.Zip(request.Items))
         {
             var isStored = claims.Pin.Type == PinType.Meta || counted.GetValueOrDefault(claims.Pin.Cid) is { Count.Good: > 0 };

@@ -67,7 +67,7 @@ internal sealed class SpareReporter(
             SpareReason.Retention => "the minimum retention has not passed",
             SpareReason.Grace => "the grace has not passed",
             SpareReason.Update => "an unfinished update may need the blocks",
-            SpareReason.Upload => peer.Length > 0 ? $"the upload through {peer} is not settled" : "an upload is not settled",
+            SpareReason.Upload => peer.Length > 0 ? $"an upload is not settled until {peer} answers" : "an upload is not settled",
             SpareReason.Member => $"member {peer} has not answered",
             SpareReason.Checking => group.Message.Length > 0 ? $"the check has failed: {group.Message}" : "the deletion is under way",
             SpareReason.Failed => $"the unpin has failed: {group.Message}",

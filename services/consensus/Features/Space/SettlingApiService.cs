@@ -1,5 +1,6 @@
 using Cluster.Consensus.Census;
 using Cluster.Consensus.PeerCalls;
+using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Pinset.SystemRecords;
@@ -12,14 +13,14 @@ namespace Cluster.Consensus.Space;
 
 /// <summary>Fetches the report of a sender on its uploads for the local connector, and reports to other peers. Thread-safe.</summary>
 public sealed class SettlingApiService(
-    IConsensus consensus, IPeerCalls calls, V1.OpenUploadService.OpenUploadServiceClient gateway, TimeProvider timeProvider)
-    : V1.SettlingService.SettlingServiceBase
+    IConsensus consensus, IPeerCalls calls, RoundApiService rounds, V1.OpenUploadService.OpenUploadServiceClient gateway,
+    TimeProvider timeProvider) : V1.SettlingService.SettlingServiceBase
 {
     /// <summary>Any peer may call, because followers receive uploads too.</summary>
-    public static PeerMethod<V1.Empty, V1.OpenUploads> Method { get; } = new()
+    public static PeerMethod<V1.SettleUploadsRequest, V1.OpenUploads> Method { get; } = new()
     {
         Protocol = "/cluster-micro/open-uploads/1.0.0",
-        Request = FrameCodec.Of(V1.Empty.Parser),
+        Request = FrameCodec.Of(V1.SettleUploadsRequest.Parser),
         Response = FrameCodec.Of(V1.OpenUploads.Parser),
         MaxStreamsPerPeer = 4,
         Timeout = TimeSpan.FromSeconds(5),
@@ -29,24 +30,40 @@ public sealed class SettlingApiService(
     /// <inheritdoc/>
     public override async Task<V1.OpenUploads> SettleUploads(V1.SettleUploadsRequest request, ServerCallContext context)
     {
-        var sender = request.Peer.ToPeerId();
-        var result = await calls.CallAsync(sender, Method, new(), context.CancellationToken);
-        if (result.Succeeded && await consensus.TryReachAsync(result.Value.Position.Memory, timeProvider, context.CancellationToken))
-            return result.Value;
+        var report = await FetchReportAsync(request, context.CancellationToken);
+        var response = new V1.OpenUploads { UploadIds = { report.UploadIds } };
 
-        // A sender that lacks the protocol has gone back to an earlier release.
-        if (result.Error?.Kind == PeerFailure.Unsupported || await HasLeftAsync(sender, context.CancellationToken))
-            return new();
-        throw new ClusterException(ClusterErrorKind.Unavailable, result.Error?.Message ?? "its changes have not arrived yet");
+        // Any member may have fetched a record before the sender lost it, so a majority is not enough.
+        if (report.MayLackRecords && request.Marks.Count > 0)
+        {
+            var round = await rounds.MakeRoundAsync(context.CancellationToken);
+            response.AwaitedMembers.Add(round.Missing.Select(static member => member.Peer));
+        }
+
+        return response;
     }
 
     /// <summary>Responds to a destination. The list comes first, so the position has the record of every upload that it lacks.</summary>
-    public async Task<V1.OpenUploads> HandleAsync(PeerId caller, V1.Empty request, CancellationToken cancellationToken)
+    public async Task<V1.OpenUploads> HandleAsync(PeerId caller, V1.SettleUploadsRequest request, CancellationToken cancellationToken)
     {
-        var open = await gateway.ListOpenUploadsAsync(request, cancellationToken: cancellationToken);
+        var open = await gateway.ListOpenUploadsAsync(new(), cancellationToken: cancellationToken);
         await consensus.SynchronizeAsync(cancellationToken);
         open.Position = ByteString.CopyFrom(consensus.GetPosition());
+        open.MayLackRecords = !request.Marks.All(consensus.State.Continues);
         return open;
+    }
+
+    private async Task<V1.OpenUploads> FetchReportAsync(V1.SettleUploadsRequest request, CancellationToken cancellationToken)
+    {
+        var sender = request.Peer.ToPeerId();
+        var result = await calls.CallAsync(sender, Method, request, cancellationToken);
+        if (result.Succeeded && await consensus.TryReachAsync(result.Value.Position.Memory, timeProvider, cancellationToken))
+            return result.Value;
+
+        // A sender that lacks the protocol has gone back to an earlier release.
+        if (result.Error?.Kind == PeerFailure.Unsupported || await HasLeftAsync(sender, cancellationToken))
+            return new() { MayLackRecords = true };
+        throw new ClusterException(ClusterErrorKind.Unavailable, result.Error?.Message ?? "its changes have not arrived yet");
     }
 
     private async Task<bool> HasLeftAsync(PeerId peer, CancellationToken cancellationToken)

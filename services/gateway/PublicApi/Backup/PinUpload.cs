@@ -21,6 +21,7 @@ internal sealed class PinUpload(
     private readonly DagCompleteness _completeness = new();
     private readonly List<Api.RestoredBlock> _queued = [];
     private PlannedRestore? _plan;
+    private PinsetMark? _pinset;
     private BlockStreamer? _destinations;
     private long _sentBytes;
 
@@ -86,7 +87,8 @@ internal sealed class PinUpload(
         {
             var request = new PlanRestoreRequest { Options = options };
             request.Items.Add(new PlanRestoreRequest.Types.Item { Lines = lines, Size = size });
-            _plan = (await peer.SendAsync(consensus.PlanRestoreAsync, request, cancellationToken)).Items.Single();
+            var response = await peer.SendAsync(consensus.PlanRestoreAsync, request, cancellationToken);
+            (_plan, _pinset) = (response.Items.Single(), response.Pinset);
             if (_plan.Result.Outcome != Api.RestoreOutcome.Restored)
             {
                 _result = _plan.Result;
@@ -104,7 +106,7 @@ internal sealed class PinUpload(
             _completeness.Add(block);
             _sentBytes += block.Data.Length;
             _destinations ??= await BlockStreamer.OpenAsync(
-                peer, await peer.GetLocalPeerIdAsync(cancellationToken), _plan.Peers, logger, cancellationToken);
+                peer, await peer.GetLocalPeerIdAsync(cancellationToken), _pinset, _plan.Peers, logger, cancellationToken);
             await _destinations.PutAsync(new SharedBlock(block.Cid, block.Data, null), cancellationToken);
         }
 

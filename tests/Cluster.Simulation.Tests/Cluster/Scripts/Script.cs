@@ -26,4 +26,10 @@ public enum Script
     RetentionOutlastsLostRecords,
     DamagedDiskReturns,
     VersionsOutgrowBudget,
+    SenderLosesPinset,
+    SenderLosesPinsetAndHolderRestarts,
+    SenderLosesPinsetAfterUnpin,
+    SenderKeepsPinset,
+    DeadSenderIsDrained,
+    DeadWitnessIsDrained,
 }

@@ -18,8 +18,8 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
-/// <summary>Plays one <see cref="Script"/> on three trusted peers. All calls go through the first.</summary>
-internal sealed class ScriptedScenario(SimCluster cluster)
+/// <summary>Plays one <see cref="Script"/> on three or four trusted peers. Most calls go through the first.</summary>
+internal sealed partial class ScriptedScenario(SimCluster cluster)
 {
     private static readonly V1.Caller Bob = new() { User = "bob", Role = V1.Role.Pin };
 
@@ -32,12 +32,13 @@ internal sealed class ScriptedScenario(SimCluster cluster)
     private Pin? Recorded => Peer.Consensus.State.Find(Subject.Root.Cid);
 
     public static ClusterSettings CreateSettings(Script script) =>
-        new(Peers: 3, Regions: 1, new() { DisableRepinning = true, StateSyncInterval = TimeSpan.FromSeconds(15) }, new(), new())
+        new(CountPeers(script), Regions: 1, new() { DisableRepinning = true, StateSyncInterval = TimeSpan.FromSeconds(15) }, new(), new())
         {
             Followers = script is Script.LoweringDropsLyingFollower or Script.FollowerLosesAllBlocks ? 1 : 0,
             Tracker = script switch
             {
                 Script.RetentionOutlastsLostRecords => new() { MinRetention = TimeSpan.FromHours(1) },
+                Script.SenderLosesPinsetAfterUnpin => new() { UnpinGrace = TimeSpan.FromHours(1) },
 
                 // A restart has recent copies hashed in any case, which would hide an inherited hash.
                 Script.DamagedDiskReturns => new() { RecentPinAge = TimeSpan.FromSeconds(1) },
@@ -58,6 +59,9 @@ internal sealed class ScriptedScenario(SimCluster cluster)
         cluster.Machines.ForEach(machine => machine.KillPeer());
         await Scheduler.DrainAsync();
     }
+
+    /// <summary>The peers that are left after the drain must be a majority.</summary>
+    private static int CountPeers(Script script) => script is Script.DeadSenderIsDrained ? 4 : 3;
 
     private static PinOptions Copies(int count) => new() { Replication = new(count, count) };
 
@@ -90,6 +94,12 @@ internal sealed class ScriptedScenario(SimCluster cluster)
             Script.RetentionOutlastsLostRecords => RetainUnknownBlocksAsync(),
             Script.DamagedDiskReturns => ReturnDamagedDiskAsync(),
             Script.VersionsOutgrowBudget => OutgrowBudgetAsync(),
+            Script.SenderLosesPinset => LoseSendersPinsetAsync(restartsHolder: false),
+            Script.SenderLosesPinsetAndHolderRestarts => LoseSendersPinsetAsync(restartsHolder: true),
+            Script.SenderLosesPinsetAfterUnpin => LoseRecordAfterUnpinAsync(),
+            Script.SenderKeepsPinset => RestartSenderAsync(),
+            Script.DeadSenderIsDrained => DrainDeadSenderAsync(),
+            Script.DeadWitnessIsDrained => DrainDeadWitnessAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         });
     }

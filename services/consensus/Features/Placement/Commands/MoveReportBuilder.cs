@@ -64,7 +64,7 @@ internal sealed class MoveReportBuilder(ICopyCensus census, bool isInForce)
         {
             Cid = upload.Cid,
             Stage = MoveStage.Blocked,
-            Obstacle = $"an upload through {upload.Sender.ToOptionalPeerId()} is not settled; start that peer, or drain it if it is gone",
+            Obstacle = $"an upload waits for a report of {upload.Sender.ToOptionalPeerId()}; start that peer, or drain it if it is gone",
         });
     }
 

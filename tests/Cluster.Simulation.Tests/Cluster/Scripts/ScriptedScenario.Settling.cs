@@ -1,0 +1,121 @@
+using Cluster.Consensus.Replication;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+// The histories in which the holder of an upload misses its record, and the only other peer that has fetched the record is down.
+internal sealed partial class ScriptedScenario
+{
+    private Machine Sender => cluster.Machines[0];
+
+    private Machine Holder => cluster.Machines[1];
+
+    private Machine Witness => cluster.Machines[2];
+
+    /// <summary>The sender returns with a blank disk, so its report lacks the record.</summary>
+    private async Task LoseSendersPinsetAsync(bool restartsHolder)
+    {
+        await UploadUnheardAsync();
+        if (restartsHolder)
+            await RestartHolderAsync();
+        Sender.ErasePeerDisk();
+        Sender.StartPeer();
+        await PassAsync(30);
+        if (restartsHolder)
+            await RestartHolderAsync();
+        await OutlastWitnessAsync();
+    }
+
+    /// <summary>The holder follows an earlier unpin, so it is the tracker and not the sweeper that wants to delete the copy.</summary>
+    private async Task LoseRecordAfterUnpinAsync()
+    {
+        Array.ForEach(Subject.Blocks, Holder.Repo.Put);
+        await PutAsync(CreatePin(Subject, Holder));
+        await UntilAsync(() => Holder.Process!.FindRow(Subject) is { HasCopy: true });
+        await Peer.Consensus.CommitAsync([StateOperation.Remove(Subject.Root.Cid)], default);
+        await UntilAsync(() => Holder.Process!.FindRow(Subject) is { IsInGrace: true });
+        await LoseSendersPinsetAsync(restartsHolder: false);
+    }
+
+    private async Task DrainDeadSenderAsync()
+    {
+        await UploadUnheardAsync();
+        await DrainAsync(Sender);
+        await OutlastWitnessAsync();
+    }
+
+    /// <summary>An operator can end the wait for a member that will not return.</summary>
+    private async Task DrainDeadWitnessAsync()
+    {
+        await UploadUnheardAsync();
+        Sender.ErasePeerDisk();
+        Sender.StartPeer();
+        await PassDaysAsync();
+        Assert.Equal(Witness.Peer, Assert.Single((await BeginCheckAsync()).Unsettled).Sender);
+
+        await DrainAsync(Witness);
+        await UntilAsync(() => !Holder.Repo.Secures(Subject));
+    }
+
+    /// <summary>A sender that has kept its pinset settles the upload alone, so that a restart makes no peer wait for a dead one.</summary>
+    private async Task RestartSenderAsync()
+    {
+        await UploadUnheardAsync();
+        await RestartHolderAsync();
+        Sender.StartPeer();
+        await PassAsync(30);
+
+        Assert.Empty((await BeginCheckAsync()).Unsettled);
+    }
+
+    /// <summary>Uploads one copy to the holder. When only the witness has fetched the record, it and the sender go down.</summary>
+    private async Task UploadUnheardAsync()
+    {
+        var others = cluster.Machines.FindAll(machine => machine != Sender && machine != Witness);
+        var gateway = new SimGateway(Peer, caller: null) { Committed = _ => others.ForEach(machine => machine.Side = 1) };
+        await gateway.AddAsync(new() { Options = Copies(1) with { UserAllocations = [Holder.Id] } }, Subject, Subject.Blocks);
+        await UntilAsync(() => Witness.Replica!.State.Contains(Subject.Root.Cid));
+        Sender.KillPeer();
+        Witness.KillPeer();
+        others.ForEach(machine => machine.Side = 0);
+        await PassAsync(1);
+        Assert.False(Holder.Replica!.State.Contains(Subject.Root.Cid));
+    }
+
+    /// <summary>The copy must stay until the witness brings its record, and must still go after an unpin.</summary>
+    private async Task OutlastWitnessAsync()
+    {
+        await PassDaysAsync();
+        Assert.True(Holder.Repo.Secures(Subject), "the only copy of the upload is gone");
+
+        Witness.StartPeer();
+        await UntilAsync(() => Holder.Repo.Keeps(Subject) && Holder.Process!.FindRow(Subject) is { HasCopy: true, InPinset: true });
+        await Holder.Process!.Consensus.CommitAsync([StateOperation.Remove(Subject.Root.Cid)], default);
+        await PassDaysAsync();
+        Assert.False(Holder.Repo.Secures(Subject));
+    }
+
+    /// <summary>In this time a majority stops waiting for a silent member, and then forgets it.</summary>
+    private async Task PassDaysAsync()
+    {
+        await PassAsync(90);
+        for (var days = 0; days < 3; days++)
+        {
+            cluster.Leap(TimeSpan.FromHours(25));
+            await PassAsync(90);
+        }
+    }
+
+    private async Task RestartHolderAsync()
+    {
+        Holder.KillPeer();
+        await PassAsync(1);
+        Holder.StartPeer();
+    }
+
+    private async Task DrainAsync(Machine dead) => await new V1.PlacementService.PlacementServiceClient(Holder.Process!.Channel)
+        .StartOrderAsync(new() { Order = new() { Type = V1.OrderType.Drain, Peer = dead.Peer } });
+
+    private async Task<V1.BeginCheckResponse> BeginCheckAsync() =>
+        await new V1.Connector.ConnectorClient(Holder.Process!.Channel).BeginCheckAsync(new() { Cids = { Subject.Cid } });
+}
