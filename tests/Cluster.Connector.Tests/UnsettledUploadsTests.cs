@@ -15,6 +15,7 @@ public sealed class UnsettledUploadsTests : IDisposable
     private static readonly PinsetMark Mark = new() { Epoch = ByteString.CopyFromUtf8("epoch"), Run = 7, Sequence = 3 };
 
     private readonly DirectoryInfo _parent = Directory.CreateTempSubdirectory();
+    private readonly FakeTimeProvider _timeProvider = new();
 
     private string Folder => Path.Combine(_parent.FullName, "uploads");
 
@@ -60,5 +61,24 @@ public sealed class UnsettledUploadsTests : IDisposable
         Assert.Equal(new PinsetMark(), Assert.Single(Open().Get(Root)).Mark);
     }
 
-    private UnsettledUploads Open() => new(new SenderFiles(Folder, NullLogger.Instance), new FakeTimeProvider());
+    [Fact]
+    public void A_sender_stays_on_disk_until_the_member_in_its_place_is_written()
+    {
+        var (uploads, member) = (Open(), PrivateKey.GenerateEd25519().PeerId);
+        uploads.Add(Root, Sender, ByteString.CopyFromUtf8("first"), Mark);
+        var obstacle = Directory.CreateDirectory(Path.Combine(Folder, member.ToString() + ".sender"));
+        var upload = Assert.Single(uploads.GetAll());
+        uploads.Add(upload with { Sender = member.ToByteString(), Mark = null });
+        uploads.Settle([upload]);
+        _timeProvider.Advance(TimeSpan.FromMinutes(1));
+        uploads.Prune();
+        Assert.Equal(Sender, Assert.Single(Open().Get(Root)).Sender);
+
+        obstacle.Delete();
+        uploads.Prune();
+        uploads.Prune();
+        Assert.Equal(member.ToByteString(), Assert.Single(Open().Get(Root)).Sender);
+    }
+
+    private UnsettledUploads Open() => new(new SenderFiles(Folder, NullLogger.Instance), _timeProvider);
 }

@@ -43,6 +43,8 @@ internal sealed class SenderFiles(string folder, ILogger logger)
         Store(sender);
     }
 
+    public bool IsUnwritten(ByteString sender) => _unwritten.Contains(sender);
+
     /// <summary>Tries again to create the files that could not be created.</summary>
     public void Retry() => _unwritten.ToList().ForEach(Store);
 

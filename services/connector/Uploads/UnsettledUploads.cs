@@ -44,21 +44,26 @@ internal sealed class UnsettledUploads
     private static Cid AnyRoot => default;
 
     /// <summary>Adds an upload. The caller holds its root in the <see cref="PinGate"/>.</summary>
-    public void Add(Cid root, ByteString sender, ByteString? id, PinsetMark? mark)
+    public void Add(Cid root, ByteString sender, ByteString? id, PinsetMark? mark) =>
+        Add(new(root, sender, id, mark, _timeProvider.GetTimestamp()));
+
+    /// <summary>Adds an entry, unless an equal one is there already.</summary>
+    public void Add(UnsettledUpload upload)
     {
+        var (root, sender) = (upload.Root, upload.Sender);
         lock (_lock)
         {
             _files.Retry();
             if (!sender.IsEmpty)
             {
-                _files.Add(sender, mark);
+                _files.Add(sender, upload.Mark);
                 _lastUploadBySender[sender] = _timeProvider.GetTimestamp();
             }
 
             VoidChecks(root);
             if (!_byRoot.TryGetValue(root, out var uploads))
                 _byRoot[root] = uploads = [];
-            uploads.Add(new(root, sender, id, mark, _timeProvider.GetTimestamp()));
+            uploads.Add(upload);
         }
 
         Added.Set();
@@ -96,7 +101,10 @@ internal sealed class UnsettledUploads
         {
             RemoveExpiredChecks();
             var quiet = _lastUploadBySender.Keys.Where(sender => _timeProvider.GetElapsedTime(_lastUploadBySender[sender]) >= SenderTtl);
-            foreach (var sender in quiet.Except(GetAll().Select(static upload => upload.Sender)).ToList())
+            var awaited = GetAll().Select(static upload => upload.Sender).ToHashSet();
+
+            // The file of a sender stays until those of the members that must report in its place are written.
+            foreach (var sender in awaited.Any(_files.IsUnwritten) ? [] : quiet.Except(awaited).ToList())
             {
                 _files.Remove(sender);
                 _lastUploadBySender.Remove(sender);

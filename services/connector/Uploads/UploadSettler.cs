@@ -94,18 +94,18 @@ internal sealed class UploadSettler(UnsettledUploads unsettled, IPinsetReader pi
         var open = report.UploadIds.ToHashSet();
 
         // Any of the open uploads may have arrived before the start.
-        if (uploads.Find(static upload => upload.Id is null) is { } unknown)
+        foreach (var unknown in uploads.Where(static upload => upload.Id is null))
         {
             foreach (var id in open)
-                unsettled.Add(unknown.Root, sender, id, unknown.Mark);
+                unsettled.Add(unknown with { Id = id });
         }
 
         // The awaited members are added first, so that no check finds an upload settled in between.
         var ended = uploads.FindAll(upload => upload.Id is null || !open.Contains(upload.Id));
         foreach (var member in report.AwaitedMembers)
-            ended.ForEach(upload => unsettled.Add(upload.Root, member, upload.Id, mark: null));
+            ended.ForEach(upload => unsettled.Add(upload with { Sender = member, Mark = null }));
         unsettled.Settle(ended);
-        return report.AwaitedMembers.Count == 0;
+        return ended.Count == 0 || report.AwaitedMembers.Count == 0;
     }
 
     /// <summary>Older peers do not report, so any record that allocates the content here has to do.</summary>

@@ -81,6 +81,13 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
     }
 
     [Fact]
+    public async Task A_sender_admits_that_it_lacks_the_pinset_of_a_mark()
+    {
+        var request = Parse("12 1210 0a03'old' 11 0700000000000000 1803");
+        Assert.Equal(Parse("0c 0a02'id' 1204 00000000 1801"), await server.ExchangeAsync(server.Untrusted, "open-uploads", request));
+    }
+
+    [Fact]
     public async Task Any_peer_gets_the_open_uploads_and_only_a_trusted_one_the_unreported()
     {
         Assert.Equal(Parse("0a 0a02'id' 1204 00000000"), await server.ExchangeAsync(server.Untrusted, "open-uploads", Parse("00")));

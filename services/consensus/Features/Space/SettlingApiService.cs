@@ -34,7 +34,7 @@ public sealed class SettlingApiService(
         var response = new V1.OpenUploads { UploadIds = { report.UploadIds } };
 
         // Any member may have fetched a record before the sender lost it, so a majority is not enough.
-        if (report.MayLackRecords && request.Marks.Count > 0)
+        if (report.MayLackRecords)
         {
             var round = await rounds.MakeRoundAsync(context.CancellationToken);
             response.AwaitedMembers.Add(round.Missing.Select(static member => member.Peer));
@@ -60,8 +60,10 @@ public sealed class SettlingApiService(
         if (result.Succeeded && await consensus.TryReachAsync(result.Value.Position.Memory, timeProvider, cancellationToken))
             return result.Value;
 
-        // A sender that lacks the protocol has gone back to an earlier release.
-        if (result.Error?.Kind == PeerFailure.Unsupported || await HasLeftAsync(sender, cancellationToken))
+        // A peer that lacks the protocol runs an earlier release, and cannot confirm a mark.
+        if (result.Error?.Kind == PeerFailure.Unsupported)
+            return new() { MayLackRecords = request.Marks.Count > 0 };
+        if (await HasLeftAsync(sender, cancellationToken))
             return new() { MayLackRecords = true };
         throw new ClusterException(ClusterErrorKind.Unavailable, result.Error?.Message ?? "its changes have not arrived yet");
     }

@@ -32,4 +32,5 @@ public enum Script
     SenderKeepsPinset,
     DeadSenderIsDrained,
     DeadWitnessIsDrained,
+    WitnessPassesRecordOn,
 }

@@ -23,7 +23,7 @@ internal sealed partial class ScriptedScenario
         await PassAsync(30);
         if (restartsHolder)
             await RestartHolderAsync();
-        await OutlastWitnessAsync();
+        await OutlastAsync(Witness);
     }
 
     /// <summary>The holder follows an earlier unpin, so it is the tracker and not the sweeper that wants to delete the copy.</summary>
@@ -41,7 +41,7 @@ internal sealed partial class ScriptedScenario
     {
         await UploadUnheardAsync();
         await DrainAsync(Sender);
-        await OutlastWitnessAsync();
+        await OutlastAsync(Witness);
     }
 
     /// <summary>An operator can end the wait for a member that will not return.</summary>
@@ -55,6 +55,24 @@ internal sealed partial class ScriptedScenario
 
         await DrainAsync(Witness);
         await UntilAsync(() => !Holder.Repo.Secures(Subject));
+    }
+
+    /// <summary>The witness gives the record to a peer that has answered the holder already, and is then lost and drained.</summary>
+    private async Task PassRecordOnAsync()
+    {
+        await UploadUnheardAsync();
+        Sender.ErasePeerDisk();
+        Sender.StartPeer();
+        await PassAsync(60);
+        var next = cluster.Machines[3];
+        Witness.Side = next.Side = 1;
+        Witness.StartPeer();
+        await UntilAsync(() => next.Replica!.State.Contains(Subject.Root.Cid));
+        Witness.KillPeer();
+        next.KillPeer();
+        next.Side = 0;
+        await DrainAsync(Witness);
+        await OutlastAsync(next);
     }
 
     /// <summary>A sender that has kept its pinset settles the upload alone, so that a restart makes no peer wait for a dead one.</summary>
@@ -83,12 +101,12 @@ internal sealed partial class ScriptedScenario
     }
 
     /// <summary>The copy must stay until the witness brings its record, and must still go after an unpin.</summary>
-    private async Task OutlastWitnessAsync()
+    private async Task OutlastAsync(Machine witness)
     {
         await PassDaysAsync();
         Assert.True(Holder.Repo.Secures(Subject), "the only copy of the upload is gone");
 
-        Witness.StartPeer();
+        witness.StartPeer();
         await UntilAsync(() => Holder.Repo.Keeps(Subject) && Holder.Process!.FindRow(Subject) is { HasCopy: true, InPinset: true });
         await Holder.Process!.Consensus.CommitAsync([StateOperation.Remove(Subject.Root.Cid)], default);
         await PassDaysAsync();

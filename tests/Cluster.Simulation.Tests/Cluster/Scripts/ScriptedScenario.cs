@@ -61,7 +61,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
     }
 
     /// <summary>The peers that are left after the drain must be a majority.</summary>
-    private static int CountPeers(Script script) => script is Script.DeadSenderIsDrained ? 4 : 3;
+    private static int CountPeers(Script script) => script is Script.DeadSenderIsDrained or Script.WitnessPassesRecordOn ? 4 : 3;
 
     private static PinOptions Copies(int count) => new() { Replication = new(count, count) };
 
@@ -100,6 +100,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.SenderKeepsPinset => RestartSenderAsync(),
             Script.DeadSenderIsDrained => DrainDeadSenderAsync(),
             Script.DeadWitnessIsDrained => DrainDeadWitnessAsync(),
+            Script.WitnessPassesRecordOn => PassRecordOnAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         });
     }
