@@ -134,6 +134,23 @@ public sealed class PeerClockTests
         Assert.Empty(_log.Lines);
     }
 
+    [Theory]
+    [InlineData(45)]
+    [InlineData(300)]
+    [InlineData(216_000)]
+    public void Equal_gaps_between_pings_neither_prolong_them_nor_make_the_clock_wrong(int seconds)
+    {
+        var clocks = new PeerClocks(PingLife, _time, _log.CreateLogger("monitor"));
+        for (var i = 0; i < 5; i++)
+        {
+            _time.Advance(TimeSpan.FromSeconds(seconds));
+            var ping = Ping(TestPeer.Id(1), GoTime.Now(_time), PingLife);
+            Assert.Equal(ping, clocks.Correct(ping));
+        }
+
+        Assert.Empty(clocks.GetWrong());
+    }
+
     private static Metric Ping(PeerId peer, GoTime sent, TimeSpan life) =>
         new() { Name = "ping", Peer = peer, Valid = true, Expire = sent.Add(GoDuration.FromTimeSpan(life)).UnixNanoseconds };
 }

@@ -99,8 +99,9 @@ internal sealed class PeerClocks(TimeSpan pingLife, TimeProvider time, ILogger l
             (clock.Expire, clock.Step, clock.Arrived) = (expire, step, now);
             if (isSteady)
             {
-                clock.Interval = step;
-                var behind = TimeSpan.FromTicks((now + (2 * step) - expire) / 100);
+                // If the ping has the usual life left, the steps are gaps, as from a peer that crashes after each start.
+                clock.Interval = IsClose(Nanoseconds(pingLife), expire - now) ? Nanoseconds(pingLife / 2) : step;
+                var behind = TimeSpan.FromTicks((now + (2 * clock.Interval) - expire) / 100);
                 clock.Behind = behind.Duration() < Tolerance && expire > now ? TimeSpan.Zero : behind;
             }
         }
@@ -138,7 +139,7 @@ internal sealed class PeerClocks(TimeSpan pingLife, TimeProvider time, ILogger l
         /// <summary>Between the last two pings, in nanoseconds.</summary>
         public long Step { get; set; }
 
-        /// <summary>The last step that was steady, in nanoseconds; 0 if there was none.</summary>
+        /// <summary>The interval of the pings at the last steady step, in nanoseconds; 0 if there was none.</summary>
         public long Interval { get; set; }
 
         /// <summary>Delay of the clock relative to this machine's; zero within the tolerance.</summary>
