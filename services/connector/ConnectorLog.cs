@@ -1,4 +1,5 @@
 using Ipld;
+using Libp2p;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Connector;
@@ -62,6 +63,9 @@ internal static partial class ConnectorLog
 
     [LoggerMessage(3019, LogLevel.Warning, "could not read {File}: {Reason}. No copy is deleted until all members have answered")]
     public static partial void SenderNotRead(ILogger logger, string file, string reason);
+
+    [LoggerMessage(3020, LogLevel.Warning, "keeping the uploads that {Sender} cannot report, because {Member} may have their records")]
+    public static partial void AwaitingMember(ILogger logger, PeerId sender, PeerId member);
 
     [LoggerMessage(3017, LogLevel.Warning, "could not read an entry of {File}: {Reason}. The pin of that upload stays in the IPFS daemon")]
     public static partial void JournalSlotNotRead(ILogger logger, string file, string reason);

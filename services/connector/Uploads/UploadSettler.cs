@@ -100,12 +100,19 @@ internal sealed class UploadSettler(UnsettledUploads unsettled, IPinsetReader pi
                 unsettled.Add(unknown with { Id = id });
         }
 
-        // The awaited members are added first, so that no check finds an upload settled in between.
         var ended = uploads.FindAll(upload => upload.Id is null || !open.Contains(upload.Id));
+        if (ended.Count == 0)
+            return true;
+
+        // The awaited members are added first, so that no check finds an upload settled in between.
         foreach (var member in report.AwaitedMembers)
+        {
+            ConnectorLog.AwaitingMember(logger, sender.ToPeerId(), member.ToPeerId());
             ended.ForEach(upload => unsettled.Add(upload with { Sender = member, Mark = null }));
+        }
+
         unsettled.Settle(ended);
-        return ended.Count == 0 || report.AwaitedMembers.Count == 0;
+        return report.AwaitedMembers.Count == 0;
     }
 
     /// <summary>Older peers do not report, so any record that allocates the content here has to do.</summary>

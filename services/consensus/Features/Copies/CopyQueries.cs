@@ -151,7 +151,7 @@ public sealed class CopyQueries(
             (awaited, summary.Peers.FirstOrDefault(each => each.Peer == peer)) switch
             {
                 ([var upload, ..], _) => $"{peer} may have the only copy of an upload that {upload.Sender.ToOptionalPeerId()} has not "
-                    + "reported; repeat the command when that peer is running, or drain it if it is gone",
+                    + "reported; repeat the command when that peer is running, or drain it if it is gone, which may give up that upload",
                 (null, { Presence: PeerPresence.Present }) => $"{peer} has not listed its latest uploads in time; repeat the command",
                 (_, { Presence: PeerPresence.Lagging } lagging) when !consensus.HasExplicitPeerset && consensus.IsTrusted(peer) =>
                     $"{peer} may have pins that this peer has not heard of ({lagging.Error}); repeat the command when it has caught up",

@@ -64,7 +64,8 @@ internal sealed class MoveReportBuilder(ICopyCensus census, bool isInForce)
         {
             Cid = upload.Cid,
             Stage = MoveStage.Blocked,
-            Obstacle = $"an upload waits for a report of {upload.Sender.ToOptionalPeerId()}; start that peer, or drain it if it is gone",
+            Obstacle = $"an upload waits for a report of {upload.Sender.ToOptionalPeerId()}; start that peer, or drain it if it is gone, "
+                + "which may give up that upload",
         });
     }
 
