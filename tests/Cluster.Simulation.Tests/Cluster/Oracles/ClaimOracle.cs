@@ -57,6 +57,9 @@ internal sealed class ClaimOracle(SimCluster cluster)
 
     private static Pin? Find(Machine machine, Content content) => machine.Replica!.State.Find(content.Root.Cid);
 
+    private static bool IsRequested(Machine machine, Content content) =>
+        machine.Replica!.State.Requests.GetTally(content.Root.Cid).Count > 0;
+
     private static string? FindShortfall(Pin? pin, Wish wish, bool hasHadRule)
     {
         if (pin is null)
@@ -82,6 +85,8 @@ internal sealed class ClaimOracle(SimCluster cluster)
         if (!ledger.MayBePinned)
             return IsNeededBase(machine, content) ? null : $"check 7: {machine} still lists {content}, which no party wants";
         var maxCopies = Math.Max(ledger.MaxCopies, ledger.InheritedCopies);
+        if (IsNeededBase(machine, content))
+            maxCopies = Math.Max(maxCopies, ledger.MaxRequestedCopies);
         if (Wish.ToCopies(pin.Options.Replication.Minimum) > maxCopies && !MustStayOnAllPeers(pin, ledger))
             return $"check 7: {machine} shows {content} with the factor {pin.Options.Replication.Minimum}, which no party wants";
         if (machine.Replica!.State.Requests.GetTally(content.Root.Cid).Count is var requests && requests > ledger.MaxRequests)
@@ -95,10 +100,13 @@ internal sealed class ClaimOracle(SimCluster cluster)
             : null;
     }
 
-    /// <summary>A hidden request keeps the base of a user's delta for as long as the new root is listed and has no copy.</summary>
-    private bool IsNeededBase(Machine machine, Content content) => machine.Replica!.State.Requests.GetTally(content.Root.Cid).Count > 0
+    /// <summary>
+    /// A hidden request keeps the base of a user's delta, with its factor, for as long as the new root has no copy. An administrator's
+    /// unpin of that root does not end this, because the user's request stays.
+    /// </summary>
+    private bool IsNeededBase(Machine machine, Content content) => IsRequested(machine, content)
         && cluster.Oracle.GetLedger(content).Successors.Exists(
-            root => Find(machine, root) is not null && cluster.Oracle.CountCopies(root) == 0);
+            root => (Find(machine, root) is not null || IsRequested(machine, root)) && cluster.Oracle.CountCopies(root) == 0);
 
     /// <summary>A pin cannot leave all peers while too few followers are left to be its holders.</summary>
     private bool MustStayOnAllPeers(Pin pin, Ledger ledger) => cluster.Settings.Cluster.PinOnlyOnUntrustedPeers

@@ -95,6 +95,10 @@ internal sealed class Ledger(SimCluster cluster)
         .Where(wish => MayLast(wish) || wish is { Party: Wish.Administrator, HasBegunToExpire: true })
         .Select(wish => wish.MaxCopies).DefaultIfEmpty().Max();
 
+    /// <summary>The highest factor of a request, which may have ended.</summary>
+    public int MaxRequestedCopies =>
+        _wishes.Where(wish => wish.Party != Wish.Administrator).Select(wish => wish.MaxCopies).DefaultIfEmpty().Max();
+
     /// <summary>The highest factor that an upload of the administrator may have taken over from the wishes of other parties.</summary>
     public int InheritedCopies { get; private set; }
 
