@@ -24,6 +24,9 @@ internal sealed record UserCall(PeerProcess Peer, Content Content, Ledger Ledger
     /// <summary>Whether another call for the content has run at the same time.</summary>
     public bool IsOverlapped => _overlapping.Count > 0;
 
+    /// <summary>Whether the call is a publication that ends the claim of the administrator's upload, which rewrites the pin.</summary>
+    public bool WithdrawsClaim { get; set; }
+
     /// <summary>The wish that the call has committed, if it is an upload.</summary>
     public Wish? Uploaded { get; set; }
 

@@ -54,6 +54,7 @@ internal sealed partial class Users
             if (upload.SharedBytes > 0 && call is { KnowsAllCalls: true, Known.Count: 1, Ledger.HasHadRemoval: false })
                 cluster.Deltas.OnPublishing(call.Peer.Machine, content, earlier!, upload.SharedBytes);
             call.Ledger.BeginRemoval(party, call.Known);
+            call.WithdrawsClaim = party == Wish.Administrator;
             var cid = content.Root.Cid.ToString();
             var request = new Api.PublishSiteRequest { Name = _site.Name, Cid = cid, SkipBadRules = true, EndUpload = true };
             return client.PublishSiteAsync(request, CreateHeaders(party));
@@ -142,6 +143,10 @@ internal sealed partial class Users
         if (version.Unchanged)
         {
             cluster.Note("unchanged publications", $"the version {version.Number} already has {call.Content}", call.Content);
+
+            // As any write of a person, it outlasts an unpin that its peer has not heard of.
+            if (call.WithdrawsClaim)
+                call.Ledger.EndRemoval(Wish.Administrator, known: [], knewAllCalls: false, call.Acknowledge());
             return;
         }
 
