@@ -155,6 +155,8 @@ public sealed class CopyQueries(
                 (null, { Presence: PeerPresence.Present }) => $"{peer} has not listed its latest uploads in time; repeat the command",
                 (_, { Presence: PeerPresence.Lagging } lagging) when !consensus.HasExplicitPeerset && consensus.IsTrusted(peer) =>
                     $"{peer} may have pins that this peer has not heard of ({lagging.Error}); repeat the command when it has caught up",
+                _ when summary.LosesPinset => "no other trusted peer that stays has confirmed the pinset; start one, or use "
+                    + "\"peers maintenance\" for a reboot",
                 _ => null,
             };
     }

@@ -33,4 +33,5 @@ public enum Script
     DeadSenderIsDrained,
     DeadWitnessIsDrained,
     WitnessPassesRecordOn,
+    LastPublisherIsDrained,
 }

@@ -32,9 +32,10 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
     private Pin? Recorded => Peer.Consensus.State.Find(Subject.Root.Cid);
 
     public static ClusterSettings CreateSettings(Script script) =>
-        new(CountPeers(script), Regions: 1, new() { DisableRepinning = true, StateSyncInterval = TimeSpan.FromSeconds(15) }, new(), new())
+        new(CountPeers(script), Regions: 1, CreateOptions(script), new(), new())
         {
-            Followers = script is Script.LoweringDropsLyingFollower or Script.FollowerLosesAllBlocks ? 1 : 0,
+            Followers =
+                script is Script.LoweringDropsLyingFollower or Script.FollowerLosesAllBlocks or Script.LastPublisherIsDrained ? 1 : 0,
             Tracker = script switch
             {
                 Script.RetentionOutlastsLostRecords => new() { MinRetention = TimeSpan.FromHours(1) },
@@ -62,6 +63,13 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
 
     /// <summary>The peers that are left after the drain must be a majority.</summary>
     private static int CountPeers(Script script) => script is Script.DeadSenderIsDrained or Script.WitnessPassesRecordOn ? 4 : 3;
+
+    private static ClusterOptions CreateOptions(Script script) => new()
+    {
+        DisableRepinning = true,
+        StateSyncInterval = TimeSpan.FromSeconds(15),
+        PinOnlyOnUntrustedPeers = script is Script.LastPublisherIsDrained,
+    };
 
     private static PinOptions Copies(int count) => new() { Replication = new(count, count) };
 
@@ -101,6 +109,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.DeadSenderIsDrained => DrainDeadSenderAsync(),
             Script.DeadWitnessIsDrained => DrainDeadWitnessAsync(),
             Script.WitnessPassesRecordOn => PassRecordOnAsync(),
+            Script.LastPublisherIsDrained => RetireLastPublisherAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         });
     }

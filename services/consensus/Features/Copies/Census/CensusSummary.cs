@@ -29,6 +29,9 @@ public sealed record CensusSummary(IReadOnlyDictionary<PinHealth, long> Pins, lo
     /// It is empty after a count that has ended with the holders (<see cref="CensusQuery.StartsWithHolders"/>).
     /// </summary>
     public IReadOnlyList<PeerId> Unheard { get; init; } = [];
+
+    /// <summary>Whether records may be lost with the leaving peers, although followers have the content.</summary>
+    public bool LosesPinset { get; init; }
 }
 
 /// <summary>The part of one peer in a census.</summary>

@@ -78,7 +78,7 @@ public sealed class CopyCensus(
         var summary = cids is null
             ? await walk.CountAllAsync(before, after, faultyRoots, cancellationToken)
             : await walk.CountAsync(cids.Select(after.Find).OfType<Pin>());
-        return summary with { Unheard = ListUnheard(summary, quorum) };
+        return summary with { Unheard = ListUnheard(summary, quorum), LosesPinset = LosesPinset(reports) };
 
         Task AskAsync(IEnumerable<PeerReport> peers) => Task.WhenAll(
             peers.Where(static report => report.Presence == PeerPresence.Unspecified)
@@ -128,6 +128,21 @@ public sealed class CopyCensus(
         // A peer that has sent no ping to this process was last seen before its start.
         var lastSeen = metrics.GetLastSeen();
         return (silent.Max(peer => lastSeen.GetValueOrDefault(peer, _startedAt)) + SilenceMargin).ToUnixTimeSeconds();
+    }
+
+    /// <summary>
+    /// A peer reports only when it has the changes of the counting one, so a reliable copy normally shows that the records are safe too.
+    /// That is not so for the copy of a follower, because no peer accepts records from it.
+    /// </summary>
+    private bool LosesPinset(PeerReport[] reports)
+    {
+        if (!options.PinOnlyOnUntrustedPeers || options.FollowerMode)
+            return false;
+        var trusted = Array.FindAll(reports, report => consensus.IsTrusted(report.Peer));
+        return trusted.Any(static report => report.IsLeaving) && !trusted.Any(static report => report is
+        {
+            IsLeaving: false, IsClosed: false, Presence: PeerPresence.Present or PeerPresence.Legacy or PeerPresence.IpfsDown,
+        });
     }
 
     private PeerId[] ListUnheard(CensusSummary summary, Quorum quorum)

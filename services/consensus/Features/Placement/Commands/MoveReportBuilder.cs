@@ -1,6 +1,7 @@
 using Cluster.Consensus.Census;
 using Cluster.Contracts;
 using Cluster.Model;
+using Google.Protobuf;
 using Ipld;
 using V1 = Cluster.Contracts.V1;
 
@@ -57,16 +58,16 @@ internal sealed class MoveReportBuilder(ICopyCensus census, bool isInForce)
     }
 
     /// <summary>Adds a copy that the pinset may not list.</summary>
-    public void AddBlocked(V1.BeginCheckResponse.Types.Upload upload)
+    public void AddBlocked(V1.BeginCheckResponse.Types.Upload upload) => AddBlocked(
+        upload.Cid,
+        $"an upload waits until {upload.Sender.ToOptionalPeerId()} reports; start that peer, or drain it if it is gone, "
+            + "which may give up that upload");
+
+    /// <summary>Adds an obstacle. Its CID is empty if it may concern any pin.</summary>
+    public void AddBlocked(ByteString cid, string obstacle)
     {
         _report.Blocked++;
-        _report.Pins.Add(new V1.MoveReport.Types.Item
-        {
-            Cid = upload.Cid,
-            Stage = MoveStage.Blocked,
-            Obstacle = $"an upload waits for a report of {upload.Sender.ToOptionalPeerId()}; start that peer, or drain it if it is gone, "
-                + "which may give up that upload",
-        });
+        _report.Pins.Add(new V1.MoveReport.Types.Item { Cid = cid, Stage = MoveStage.Blocked, Obstacle = obstacle });
     }
 
     /// <summary>Completes the report. A census of all pins has no sizes, so they are estimated from a sample.</summary>

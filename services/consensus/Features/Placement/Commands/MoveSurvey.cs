@@ -4,6 +4,7 @@ using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Pinset.SystemRecords;
+using Google.Protobuf;
 using Ipld;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
@@ -108,11 +109,13 @@ public sealed class MoveSurvey(
         var unreported = isSilent ? [] : await uploads.FindAsync(drain.Peer, cancellationToken);
         Array.ForEach(unreported ?? [], report.AddBlocked);
         var summary = await stopChecks.Create(options).WalkAsync(query, Visit, cancellationToken);
+        if (summary.LosesPinset)
+            report.AddBlocked(ByteString.Empty, "no other trusted peer that stays has confirmed the pinset; start or add one");
 
         // A peer that lags may retain copies that it has not reported. So may one that has failed while its last ping is still valid.
         var presence = summary.Peers.FirstOrDefault(each => each.Peer == drain.Peer)?.Presence;
         var isLagging = presence == PeerPresence.Lagging || (!isSilent && presence is PeerPresence.Unreachable or PeerPresence.IpfsDown);
-        return await report.BuildAsync(isOpen: isLagging || unreported is not [], cancellationToken);
+        return await report.BuildAsync(isOpen: isLagging || unreported is not [] || summary.LosesPinset, cancellationToken);
 
         ValueTask<bool> Visit(PinCensus pin, StopRisk risk)
         {
