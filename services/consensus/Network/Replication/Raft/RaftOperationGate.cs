@@ -1,5 +1,7 @@
 using Cluster.Consensus.Replication;
+using Cluster.Model.PinningService;
 using Cluster.Pinset;
+using Cluster.Pinset.Claims;
 using Cluster.Pinset.RaftStore;
 using Libp2p;
 
@@ -28,11 +30,12 @@ internal sealed class RaftOperationGate(PinStore state, PeerCapabilities capabil
     public IReadOnlyList<StateOperation> Admit(IReadOnlyList<StateOperation> operations)
     {
         ThrowIfUnsupported(operations);
-        var isNeeded = operations.Count > 0 && !_usesClaims
-            && (state.Requests.Totals.Requests > 0 || operations.Any(static operation => operation.Kind >= StateOperationKind.Hold));
-        return isNeeded && !UsesClaims && capabilities.IsKnownToAll(StateOperationKind.UseClaims, getMembers())
-            ? [StateOperation.UseClaims, .. operations]
-            : operations;
+        if (_usesClaims || !operations.Any(DependsOnSwitch) || UsesClaims)
+            return operations;
+        if (capabilities.IsKnownToAll(StateOperationKind.UseClaims, getMembers()))
+            return [StateOperation.UseClaims, .. operations];
+        var added = operations.Select(ReadRequest).OfType<PinningRequest>().ToLookup(static request => request.HeldCid);
+        return [.. operations.Select(operation => RaiseToRequests(operation, added[operation.Cid]))];
     }
 
     /// <exception cref="ClusterException">A member is not known to understand one of the operations.</exception>
@@ -41,5 +44,22 @@ internal sealed class RaftOperationGate(PinStore state, PeerCapabilities capabil
         var isBasic = operations.All(static operation => operation.Kind <= StateOperationKind.Settle);
         if (isBasic || !UsesClaims || operations.Any(static operation => operation.Kind > StateOperationKind.UseClaims))
             capabilities.ThrowIfUnsupported(operations, getMembers);
+    }
+
+    private static PinningRequest? ReadRequest(StateOperation operation) =>
+        operation.Pin is { } entry && PinningRequest.TryFromPin(entry, out var request) ? request : null;
+
+    private bool DependsOnSwitch(StateOperation operation) =>
+        state.Requests.Totals.Requests > 0 || operation.Kind >= StateOperationKind.Hold || ReadRequest(operation) is not null;
+
+    /// <summary>Before the switch a pin is stored as it is written, so it must carry the copies and the depth of its requests.</summary>
+    private StateOperation RaiseToRequests(StateOperation operation, IEnumerable<PinningRequest> added)
+    {
+        if (operation is not { Kind: StateOperationKind.Pin, Pin: { } pin })
+            return operation;
+        var requests = added.Aggregate(state.Requests.GetTally(pin.Cid), static (tally, request) => tally.Add(request, 1));
+        var needed = ClaimRule.Compute(pin, ClaimRule.ReadOwn(pin), requests);
+        var isEnough = needed.Options.Replication == pin.Options.Replication && needed.MaxDepth == pin.MaxDepth;
+        return isEnough ? operation : operation with { Pin = needed with { Basis = null } };
     }
 }
