@@ -75,6 +75,30 @@ public sealed class SavedPinTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData(Model.PinMode.Recursive, 2)]
+    [InlineData(Model.PinMode.Direct, 2)]
+    [InlineData(Model.PinMode.Recursive, 3)]
+    [InlineData(null, 2)]
+    public async Task A_request_that_has_outlasted_an_unpin_gets_its_copies_as_far_as_there_are_peers(Model.PinMode? claim, int copies)
+    {
+        if (claim is { } mode)
+            await _old.PinAsync(TestPeer.Request(1, TestPeer.Factors(1, 1) with { Mode = mode }));
+        else
+            await PinAsAsync("ben", 1, TestPeer.Factors(1, 1));
+        var request = new PinningRequest { Id = PinningRequestId.Create(1), Cid = TestPeer.Cid(1), Replication = new(copies, copies) };
+        await _new.ForceAsync(request.ToPin());
+        var saved = new SavedCluster(_old);
+        var item = new PlanRestoreRequest.Types.Item { Lines = ByteString.CopyFromUtf8(saved.Pins.Single()) };
+
+        var plan = Assert.Single((await _new.Get<ContentRestorer>().PlanAsync(new() { Items = { item } }, default)).Items);
+        var result = Assert.Single(await saved.RestorePinsAsync(_new, new()));
+
+        Assert.Equal((2, PinDepth.Recursive), (plan.Peers.Count, plan.Pin.MaxDepth));
+        Assert.Equal((Outcome.Restored, request.Replication, 2), (result.Outcome, Find(1).Options.Replication, Find(1).Allocations!.Count));
+        Assert.Equal(claim, ClaimRule.GetOwn(Find(1))?.Options.Mode);
+    }
+
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_removed_request_returns_unless_its_owner_has_pinned_the_content_again_since(bool isNewerSaved)

@@ -1,3 +1,4 @@
+using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Model.PinningService;
@@ -20,6 +21,9 @@ internal sealed record MissingClaims(Api.RestoreResult Result)
 
     /// <summary>The pin in the pinset; null if there is none.</summary>
     public Pin? Existing { get; init; }
+
+    /// <summary>The requests that have outlasted an administrator's unpin. They take effect again when the pin returns.</summary>
+    public RequestTally Dormant { get; init; } = RequestTally.Empty;
 
     public IReadOnlyList<PinningRequest> Requests { get; init; } = [];
 
@@ -45,9 +49,10 @@ internal sealed record MissingClaims(Api.RestoreResult Result)
             .Concat(new[] { IsClaim ? Pin : null, Existing }.OfType<Pin>().Select(static pin => pin.Options.Replication))
             .DefaultIfEmpty(Pin.Options.Replication)
             .Aggregate(HoldRule.Max);
-        var isDirect = (Existing is null || Existing.MaxDepth == 0) && Requests.Count == 0 && (IsEmpty || (IsClaim && Pin.MaxDepth == 0));
+        var isRequested = Requests.Count > 0 || Dormant.Count > 0;
+        var isDirect = (Existing is null || Existing.MaxDepth == 0) && !isRequested && (IsEmpty || (IsClaim && Pin.MaxDepth == 0));
         var depth = Pin.Type != PinType.Data ? Pin.MaxDepth : isDirect ? 0 : PinDepth.Recursive;
-        var options = Pin.Options with { Replication = factors, ExpireAt = GoTime.Zero };
+        var options = Pin.Options with { Replication = PinPlanner.WidenForRequests(factors, Dormant), ExpireAt = GoTime.Zero };
         return Pin with { MaxDepth = depth, Options = Pin.Type == PinType.Data ? options with { Mode = PinDepth.ToMode(depth) } : options };
     }
 

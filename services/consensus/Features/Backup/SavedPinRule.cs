@@ -49,7 +49,8 @@ internal sealed class SavedPinRule(
         var hasClaim = existing is not null && ClaimRule.GetOwn(existing) is not null;
         if (hasClaim && !ClaimRule.CanBeRequested(saved.Type))
             return new(RestoreResults.Restored()) { Pin = saved, Existing = existing, Requests = requests };
-        var isKept = existing is not null || snapshot.Requests.CountFor(saved.Cid.Bytes) > 0;
+        var dormant = existing is null ? snapshot.Requests.GetTally(saved.Cid.Bytes) : RequestTally.Empty;
+        var isKept = existing is not null || dormant.Count > 0;
         var plan = RestoreRule.Plan(isForUser || hasClaim ? ClaimRule.MarkAsRequested(saved) : saved, requests, isKept, options.Named, now);
         if (plan.Skipped is { } reason)
             return new(RestoreResults.Skipped(lacksSite ? "it is a version of a site that does not exist" : reason));
@@ -59,6 +60,7 @@ internal sealed class SavedPinRule(
             Pin = plan.Pin,
             IsClaim = plan.IsClaim,
             Existing = existing,
+            Dormant = ClaimRule.CanBeRequested(saved.Type) ? dormant : RequestTally.Empty,
             Requests = plan.Requests,
             Versions = [.. lines.Where(line => SiteRecordCodec.ReadVersion(line) is { } version && ids.Contains(version.Id))],
         };

@@ -104,11 +104,16 @@ public sealed partial class PinPlanner(
         return wanted with { Options = options, Allocations = isRaised ? [] : wanted.Allocations };
     }
 
-    /// <summary>Allocates a claim beside requests. It keeps as many holders as they may need, but fails only for its own minimum.</summary>
+    /// <summary>Returns factors that get as many holders as the requests may need, but fail only for their own minimum.</summary>
+    internal static ReplicationFactors WidenForRequests(ReplicationFactors own, RequestTally requests)
+    {
+        var all = HoldRule.Max(own, requests.Factors);
+        return all.IsAllPeers ? own : own with { Maximum = all.Maximum };
+    }
+
     private Pin PlaceBesideRequests(Pin claim, Pin? existing, RequestTally requests)
     {
-        var (own, all) = (claim.Options.Replication, HoldRule.Max(claim.Options.Replication, requests.Factors));
-        var factors = all.IsAllPeers ? own : own with { Maximum = all.Maximum };
+        var factors = WidenForRequests(claim.Options.Replication, requests);
         return ClaimRule.WithPlacement(claim, Place(claim with { Options = claim.Options with { Replication = factors } }, existing));
     }
 

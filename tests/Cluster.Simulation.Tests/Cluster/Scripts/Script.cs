@@ -34,4 +34,5 @@ public enum Script
     DeadWitnessIsDrained,
     WitnessPassesRecordOn,
     LastPublisherIsDrained,
+    RequestOutlastsUnpin,
 }

@@ -110,6 +110,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.DeadWitnessIsDrained => DrainDeadWitnessAsync(),
             Script.WitnessPassesRecordOn => PassRecordOnAsync(),
             Script.LastPublisherIsDrained => RetireLastPublisherAsync(),
+            Script.RequestOutlastsUnpin => RestoreBesideRequestAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         });
     }
@@ -130,6 +131,21 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
         holder.IsSlow = false;
 
         Assert.Equal(Api.RestoreOutcome.Restored, (await restore).Outcome);
+        Assert.Equal(2, cluster.Machines.Count(machine => Recorded!.IsAllocatedTo(machine.Id) && machine.Repo.Secures(Subject)));
+    }
+
+    /// <summary>An administrator unpins for all. The request stays, and needs more copies than the claim that the restore writes.</summary>
+    private async Task RestoreBesideRequestAsync()
+    {
+        await new SimGateway(Peer, caller: null).AddAsync(new() { Options = Copies(1) }, Subject, Subject.Blocks);
+        await new SimGateway(Peer, Bob).AddAsync(new() { Options = Copies(2) }, Subject, Subject.Blocks);
+        var saved = Save();
+        await Peer.Get<PinOperations>().UnpinAsync(PinScope.All, Subject.Root.Cid, default);
+        await UntilAsync(() => !cluster.Machines.Exists(machine => machine.Repo.Pins.Contains(Subject)));
+
+        var result = await new SimGateway(Peer, caller: null).RestoreAsync(saved);
+
+        Assert.Equal((Api.RestoreOutcome.Restored, ""), (result.Outcome, result.Reason));
         Assert.Equal(2, cluster.Machines.Count(machine => Recorded!.IsAllocatedTo(machine.Id) && machine.Repo.Secures(Subject)));
     }
 
