@@ -67,8 +67,10 @@ public sealed class NameTests : IAsyncLifetime
         Assert.Equal(TestPeer.Cid(1), _peer.Get<IServedNames>().FindByIpnsName(name.ToCidBase36())?.Root);
     }
 
-    [Fact]
-    public async Task A_restored_name_outranks_the_records_that_came_after_its_backup()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_restored_name_outranks_the_records_that_came_after_its_backup(bool isOverwritten)
     {
         await SetAsync(new() { Ipns = true });
         await _peer.PublishLiveAsync(1);
@@ -83,6 +85,13 @@ public sealed class NameTests : IAsyncLifetime
 
         await saved.RestoreRecordsAsync(fresh, new());
         Assert.Equal(PathOf(1), (await SignAsync()).Value);
+        if (isOverwritten)
+        {
+            // This is the write of a signer that has seen the restored site, but not yet its record.
+            var first = NameRules.Sign(NameSecret.Read(_secretFile).DeriveKey(Site.Id), null, null, fresh.Clock.GetUtcNow())!;
+            await fresh.Get<NameWriter>().PutAsync([new SignedName(Site.Id, NameUse.Own, first)], default);
+        }
+
         await saved.RestorePinsAsync(fresh, new() { MinCopies = -1 });
         var restored = await SignAsync();
 

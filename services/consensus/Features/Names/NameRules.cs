@@ -23,7 +23,11 @@ public static class NameRules
     public static IpnsRecord? Sign(PrivateKey key, IpnsRecord? current, SiteVersion? served, DateTimeOffset now)
     {
         var value = GetValue(served);
-        var sequence = (ulong)(served?.Number ?? 0);
+
+        // A signer that sees a restored site before its record writes the empty folder in that record's place. The name may therefore
+        // have had other versions before the one that seems to be its first.
+        var seemsFirst = served is not null && (current is null || current.Value == EmptyFolder);
+        var sequence = seemsFirst ? OutrankPast(served, now) : (ulong)(served?.Number ?? 0);
         if (current is not null)
         {
             var isSame = current.Value == value;
@@ -37,15 +41,12 @@ public static class NameRules
         return IpnsRecord.Create(key, value, sequence, now + Lifetime, TimeToLive);
     }
 
-    /// <summary>
-    /// Returns the record that replaces one from a backup; null while the restore has yet to bring back a version. A sequence is the time
-    /// of a version in milliseconds, so the present time outranks whatever the lost cluster has published after its backup.
-    /// </summary>
+    /// <summary>Returns the record that replaces one from a backup; null while the restore has yet to bring back a version.</summary>
     public static IpnsRecord? SignRestored(PrivateKey key, IpnsRecord restored, SiteVersion? served, DateTimeOffset now)
     {
         if (served is null && restored.Value != EmptyFolder)
             return null;
-        var sequence = Math.Max(restored.Sequence + 1, (ulong)Math.Max(served?.Number ?? 0, now.ToUnixTimeMilliseconds()));
+        var sequence = Math.Max(restored.Sequence + 1, OutrankPast(served, now));
         return IpnsRecord.Create(key, GetValue(served), sequence, now + Lifetime, TimeToLive);
     }
 
@@ -92,4 +93,10 @@ public static class NameRules
         SignedName signed => GetFollowedKey(site) == signed.Record.Name,
         _ => site.Follow.Length > 0,
     };
+
+    /// <summary>
+    /// A sequence is the time of a version in milliseconds, so the present time outranks whatever a lost cluster has published.
+    /// </summary>
+    private static ulong OutrankPast(SiteVersion? served, DateTimeOffset now) =>
+        (ulong)Math.Max(served?.Number ?? 0, now.ToUnixTimeMilliseconds());
 }
