@@ -50,7 +50,7 @@ public sealed class CopyReportTests
         peer.State.Put(FakeState.PinOf(CidOf(1)));
         await peer.UntilAsync(CidOf(1), TrackerStatus.Pinned);
         await WaitUntilPresentAsync(peer);
-        Hash();
+        Hash(peer);
         for (var starts = 0; starts < 2; starts++)
         {
             await peer.StopTrackerAsync();
@@ -59,11 +59,8 @@ public sealed class CopyReportTests
             Assert.Equal(CopyState.Unknown, Assert.Single((await WaitUntilPresentAsync(peer)).Copies).State);
         }
 
-        Hash();
+        Hash(peer);
         Assert.Equal(CopyState.Good, Assert.Single((await peer.ReportCopiesAsync(listGood: true)).Copies).State);
-
-        void Hash() => Assert.True(peer.Tracker.ReportVerified(
-            peer.Tracker.BeginHash(peer.Tracker.View(CidOf(1)).Pin!), new(peer.Time.GetUtcNow(), string.Empty), bytes: 0));
     }
 
     [Fact]
@@ -74,6 +71,8 @@ public sealed class CopyReportTests
         await peer.UntilAsync(CidOf(1), TrackerStatus.Pinned);
         await WaitUntilPresentAsync(peer);
 
+        // The pin may be dated before the tracker's start. Its copy is then due for a hash, and would not count again without one.
+        Hash(peer);
         await peer.StopConsensusAsync();
         peer.Tracker.MarkSpare(CidOf(1));
         Assert.Equal(CopyState.Unknown, Assert.Single((await peer.ReportCopiesAsync()).Copies).State);
@@ -82,6 +81,9 @@ public sealed class CopyReportTests
         await peer.UntilAsync(CidOf(1), TrackerStatus.Pinned);
         Assert.Empty((await WaitUntilPresentAsync(peer)).Copies);
     }
+
+    private static void Hash(TrackerFixture peer) => Assert.True(peer.Tracker.ReportVerified(
+        peer.Tracker.BeginHash(peer.Tracker.View(CidOf(1)).Pin!), new(peer.Time.GetUtcNow(), string.Empty), bytes: 0));
 
     /// <summary>Returns the first report whose copies count.</summary>
     private static async Task<ReportCopiesResponse> WaitUntilPresentAsync(TrackerFixture peer)
