@@ -98,6 +98,10 @@ public sealed partial class PinTracker
     internal bool ReportVerified(HashEvidence hash, Verification verification, long bytes) =>
         Apply((core, now) => core.Checks.Verified(hash, verification, now, bytes));
 
+    /// <inheritdoc cref="CopyChecks.KeepDamage"/>
+    internal bool KeepDamage(TrackedPin hashed, HashEvidence hash, Verification damage) =>
+        Apply((core, now) => core.Checks.KeepDamage(hashed, hash, damage, now));
+
     private void SignalScrubWork()
     {
         if (_arrivals == Copies.Arrivals && !_core.Checks.IsSelecting)

@@ -131,6 +131,7 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
     private void Report(TrackedPin pin, HashEvidence hash, DateTimeOffset startedAt, VerifyContentResponse response, string obstacle)
     {
         var damage = response.Damage.Length > 0 && obstacle.Length > 0 ? $"{response.Damage}; not healed: {obstacle}" : response.Damage;
+        var result = new Verification(startedAt, damage);
 
         // Blocks are expected to be missing without a pin. Such an item is pinned again, not healed.
         var isLost = response.Unpinned && pin.State == TrackedPinState.Pinned;
@@ -147,7 +148,8 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
         if (response.Unpinned)
             tracker.Observe([(pin.Cid, IpfsPinStatus.Unpinned)], startedAt, recover: pin.IsDamaged);
 
-        bool Store() => tracker.ReportVerified(hash, new Verification(startedAt, damage), (long)response.Bytes);
+        bool Store() => tracker.ReportVerified(hash, result, (long)response.Bytes)
+            || (damage.Length > 0 && !response.Unpinned && tracker.KeepDamage(pin, hash, result));
     }
 
     private sealed record QueuedCheck(bool SharesList, TaskCompletionSource Ended);

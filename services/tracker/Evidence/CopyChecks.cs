@@ -52,7 +52,7 @@ public sealed class CopyChecks(IPinIndex index, TrackerOptions settings)
     /// <summary>Handles a completed pin. A row from the store before may get its copy long after the walk.</summary>
     public void OnPinned(TrackedPin before)
     {
-        if (before.IsCheckUrgent && index.Store is { FirstLife: > 1, IsUnchecked: false } && !Life.WasHashedInStore(before))
+        if (before.IsCheckUrgent && index.Store is { FirstLife: > 0, IsUnchecked: false } && !Life.WasHashedInStore(before))
             index.Store = index.Store with { IsUnchecked = true };
     }
 
@@ -105,6 +105,28 @@ public sealed class CopyChecks(IPinIndex index, TrackerOptions settings)
         };
         index.Replace(pin, pin.State == TrackedPinState.Retained ? row : WithStateOfCopy(row));
         Life.Record(hash with { CopySince = row.Since });
+        return true;
+    }
+
+    /// <summary>
+    /// Stores damage that <see cref="Verified"/> has rejected because the record was written or removed during the hash. Neither changes a
+    /// block, and the copy must not count as good until its next hash. Returns false if it has been fetched or hashed again since.
+    /// </summary>
+    /// <param name="hashed">The row at the start of the hash.</param>
+    /// <param name="hash">The result of <see cref="StoreLife.BeginHash"/>.</param>
+    /// <param name="damage">The damage with its date.</param>
+    /// <param name="now">The time of day.</param>
+    public bool KeepDamage(TrackedPin hashed, HashEvidence hash, Verification damage, DateTimeOffset now)
+    {
+        // A row keeps the date of its last check or fetch through every write of its record.
+        var checkedAt = hashed.CheckedAt ?? hashed.Since;
+        if (!Life.Includes(hash) || !index.TryGet(hash.Cid, out var pin) || pin.CheckedAt != checkedAt || pin.IsDamaged)
+            return false;
+        if (pin.HasCopy)
+            return Verified(hash with { CopySince = pin.Since }, damage, now);
+        if (pin.InPinset && pin.State != TrackedPinState.PinQueued)
+            return false;
+        index.Replace(pin, pin with { Verification = damage, IsCheckUrgent = true });
         return true;
     }
 

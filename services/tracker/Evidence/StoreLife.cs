@@ -34,15 +34,18 @@ public sealed class StoreLife(IPinIndex index, TrackerOptions options)
         if (id == index.Store.Id)
             return false;
         var isExchanged = index.Store.Id.Length > 0;
-        index.Store = new KnownStore(id, _number, _number, IsUnchecked: isExchanged);
+        index.Store = new KnownStore(id, FirstLife: isExchanged ? _number : 0, LastLife: _number, IsUnchecked: isExchanged);
         return isExchanged;
     }
 
     /// <summary>Returns the evidence that a hash which begins now will give.</summary>
     public HashEvidence BeginHash(TrackedPin pin) => new(pin.Cid, pin.Since, _number, _monotonic);
 
+    /// <summary>Returns whether a hash was begun in this life.</summary>
+    public bool Includes(HashEvidence hash) => hash.Life == _number;
+
     /// <summary>Returns whether a hash is about the present copy of an item, and was begun in this life.</summary>
-    public bool Covers(HashEvidence hash, TrackedPin pin) => hash.Life == _number && hash.CopySince == pin.Since && pin.HasCopy;
+    public bool Covers(HashEvidence hash, TrackedPin pin) => Includes(hash) && hash.CopySince == pin.Since && pin.HasCopy;
 
     /// <summary>Stores a completed hash. The number of the life is stored with it, so that no later process uses that again.</summary>
     public void Record(HashEvidence hash)

@@ -74,6 +74,53 @@ public sealed class EvidenceTests
     }
 
     [Fact]
+    public void A_pin_that_is_written_again_during_a_scrub_does_not_make_the_first_store_an_exchanged_one()
+    {
+        Pin();
+        Assert.True(Checks.RequestCheck(CidOf(1)));
+        Pin();
+        Assert.Equal((true, false), (Row.IsCheckUrgent, Checks.IsInherited(Row)));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Damage_stays_known_if_the_pin_is_removed_and_restored_during_its_hash(int stepsDuringHash)
+    {
+        Action[] steps = [() => _peer.Untrack(1), () => _peer.Track(1), () => _peer.Complete(1)];
+        Pin();
+        _peer.Round = null;
+        var endHash = BeginHashOfDamage();
+
+        Array.ForEach(steps[..stepsDuringHash], step => step());
+        Assert.True(endHash());
+        Array.ForEach(steps[stepsDuringHash..], step => step());
+
+        Assert.True(Row is { State: TrackedPinState.PinError, IsDamaged: true, IsCheckUrgent: true }, $"{Row}");
+    }
+
+    [Theory]
+    [InlineData("hash")]
+    [InlineData("fetch")]
+    [InlineData("restart")]
+    public void Damage_from_before_a_later_hash_fetch_or_restart_is_dropped(string later)
+    {
+        Pin();
+        var endHash = BeginHashOfDamage();
+        if (later == "fetch")
+            _peer.Tracker.Observe(CidOf(1), IpfsPinStatus.Unpinned, _peer.Now, _peer.Now);
+        Pin();
+        if (later == "hash")
+            Hash();
+        if (later == "restart")
+            Checks.BeginLife("disk");
+
+        Assert.False(endHash());
+        Assert.Equal(TrackedPinState.Pinned, Row.State);
+    }
+
+    [Fact]
     public void A_hash_that_spans_a_restart_of_the_IPFS_daemon_is_dropped()
     {
         Pin();
@@ -157,6 +204,13 @@ public sealed class EvidenceTests
     private (bool ByDefault, bool IfTrusted) CountsAsSource(TimeSpan runStart) => (
         Checks.FindSourceHash(CidOf(1), runStart, acceptsEarlier: false, _peer.Now) is not null,
         Checks.FindSourceHash(CidOf(1), runStart, acceptsEarlier: true, _peer.Now) is not null);
+
+    private Func<bool> BeginHashOfDamage()
+    {
+        var (row, hash, damage) = (Row, Checks.Life.BeginHash(Row), new Verification(_peer.Now, "a block is corrupt"));
+        _peer.Pass(Hour);
+        return () => Checks.KeepDamage(row, hash, damage, _peer.Now);
+    }
 
     private void Pin()
     {
