@@ -57,6 +57,29 @@ public sealed class StopCheckTests : IAsyncLifetime
         Assert.False((await _peer.Get<MoveSurvey>().SurveyDrainAsync(Id(2), default)).Settled);
     }
 
+    [Theory]
+    [InlineData(PeerPresence.Present, Unspecified, "ok")]
+    [InlineData(PeerPresence.Present, Good, "verifying")]
+    [InlineData(PeerPresence.Present, Waiting, "verifying")]
+    [InlineData(PeerPresence.Present, Unknown, "verifying")]
+    [InlineData(PeerPresence.Lagging, Unspecified, "verifying")]
+    [InlineData(PeerPresence.IpfsDown, Unspecified, "verifying")]
+    [InlineData(PeerPresence.Unreachable, Unspecified, "verifying")]
+    public async Task A_volunteer_may_stop_without_a_hash_only_if_it_reports_that_it_has_skipped_the_pin(
+        PeerPresence presence, CopyState state, string result)
+    {
+        await PinAsync();
+        _peer.Metrics.Update(
+            [new Metric { Name = "tag:volunteer", Peer = Id(2), Value = "20000000", Valid = true, Expire = long.MaxValue }], []);
+        var header = _reports.Set(2, state == Unspecified ? [] : [(1, state)])[0].Header;
+        (header.Presence, header.ListsGood) = (presence, true);
+
+        _peer.Copies.Confirms = false;
+        Assert.Equal(result, await CheckStopAsync());
+        _peer.Copies.Confirms = true;
+        Assert.Equal("ok", await CheckStopAsync());
+    }
+
     [Fact]
     public async Task A_drain_waits_for_an_upload_that_the_pinset_does_not_list()
     {

@@ -35,4 +35,6 @@ public enum Script
     WitnessPassesRecordOn,
     LastPublisherIsDrained,
     RequestOutlastsUnpin,
+    SilentVolunteerHasLastCopy,
+    NewWriteMeetsHash,
 }

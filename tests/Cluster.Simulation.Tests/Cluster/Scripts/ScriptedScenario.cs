@@ -47,7 +47,8 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             },
         };
 
-    public static RunFeature[] ListFeatures(Script script) => script is Script.VersionsOutgrowBudget ? [RunFeature.Volunteers] : [];
+    public static RunFeature[] ListFeatures(Script script) =>
+        script is Script.VersionsOutgrowBudget or Script.SilentVolunteerHasLastCopy ? [RunFeature.Volunteers] : [];
 
     /// <summary>Runs the script on the only thread of the pool. A violation is left in <see cref="SimCluster.Failure"/>.</summary>
     public async Task RunAsync(Script script)
@@ -111,6 +112,8 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.WitnessPassesRecordOn => PassRecordOnAsync(),
             Script.LastPublisherIsDrained => RetireLastPublisherAsync(),
             Script.RequestOutlastsUnpin => RestoreBesideRequestAsync(),
+            Script.SilentVolunteerHasLastCopy => RetireSilentVolunteerAsync(),
+            Script.NewWriteMeetsHash => RewriteDuringHashAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         });
     }

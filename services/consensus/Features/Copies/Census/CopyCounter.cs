@@ -206,7 +206,10 @@ public sealed class CopyCounter
 
             // No copy is expected on a volunteer. One that it lists is shown, but does not make up for a missing one of a member.
             holder.IsChosen = report.IsVolunteer && pin.Replication.IsAllPeers;
-            if (holder.IsChosen)
+
+            // A volunteer that leaves takes with it whatever it lists, in any state. If it cannot report, it may have chosen any pin.
+            var mayTakeCopyAway = report.IsLeaving && (report.Current is not null || report.Presence != PeerPresence.Present);
+            if (holder.IsChosen && !mayTakeCopyAway)
             {
                 holder.IsAllocated = report.GetState(isAllocated: true, isCovered: false, pin.MaxDepth == 0) == CopyState.Good;
                 holder.State = holder.IsAllocated ? CopyState.Good : CopyState.Unspecified;

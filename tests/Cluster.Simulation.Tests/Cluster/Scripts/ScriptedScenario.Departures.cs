@@ -1,0 +1,66 @@
+using Cluster.Consensus;
+using Cluster.Consensus.Copies;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+// The histories in which an operator wants to retire a machine that has something which no other one has.
+internal sealed partial class ScriptedScenario
+{
+    /// <summary>The only trusted peer that runs has no copy, but no other trusted peer has its last record.</summary>
+    private async Task RetireLastPublisherAsync()
+    {
+        cluster.Machines[1].KillPeer();
+        cluster.Machines[2].KillPeer();
+        await StoreOnFollowerAsync([Subject]);
+        Assert.False(await TryDrainAsync(Peer.Machine), "the drain has ended");
+        var refusal = await Assert.ThrowsAsync<ClusterException>(() => CountLastCopiesAsync(Peer.Machine));
+        Assert.Contains("no other trusted peer", refusal.Message);
+
+        cluster.Machines[1].StartPeer();
+        Assert.True(await TryDrainAsync(Peer.Machine));
+        Assert.True(cluster.Machines[1].Replica!.State.Contains(Subject.Root.Cid));
+        Assert.Equal(0, await CountLastCopiesAsync(Peer.Machine));
+    }
+
+    /// <summary>A volunteer that is down cannot say which pins it has chosen, and the rot of the other copies has not been found.</summary>
+    private async Task RetireSilentVolunteerAsync()
+    {
+        Subject.IsPublished = true;
+        await PutAsync(CreatePin(Subject) with { Options = Copies(-1) });
+        await UntilAsync(() => cluster.Machines.TrueForAll(machine => machine.Repo.Keeps(Subject)));
+        Subject.IsPublished = false;
+        Follower.KillPeer();
+        Follower.SetIpfs(false);
+        cluster.Machines.FindAll(machine => machine != Follower).ForEach(machine => machine.Repo.Rot(Subject.Leaf));
+
+        // Both begin at once, because a follower cannot be drained after it has been forgotten.
+        var draining = TryDrainAsync(Follower);
+        Assert.Equal(1, await CountLastCopiesAsync(Follower));
+        Assert.False(await draining, "the drain has ended");
+
+        // One good copy elsewhere is enough, although the volunteer never answers again.
+        await new SimGateway(Peer, caller: null).AddAsync(new() { Options = Copies(-1) }, Subject, Subject.Blocks);
+        await UntilAsync(() => Peer.FindRow(Subject) is { IsDamaged: false });
+        Assert.True(await TryDrainAsync(Follower));
+        Assert.Contains(cluster.Members, member => member.Repo.Keeps(Subject));
+    }
+
+    /// <summary>Returns whether <c>peers drain --wait</c> succeeds within 100 seconds.</summary>
+    private async Task<bool> TryDrainAsync(Machine machine)
+    {
+        var placement = new V1.PlacementService.PlacementServiceClient(Peer.Channel);
+        var order = new V1.PlacementOrder { Type = V1.OrderType.Drain, Peer = machine.Peer };
+        await placement.StartOrderAsync(new() { Order = order });
+        for (var polls = 0; polls < 20; polls++, await PassAsync(5))
+        {
+            if ((await placement.SurveyMovesAsync(new() { Order = order })).Report is { Settled: true, Blocked: 0 })
+                return true;
+        }
+
+        return false;
+    }
+
+    private async Task<long> CountLastCopiesAsync(Machine machine) =>
+        (await Peer.Get<CopyQueries>().CountAsync(new() { Stopping = { machine.Peer } }, default)).LastCopies;
+}
