@@ -332,6 +332,8 @@ internal sealed class ClusterScenario
                 // A drain whose operator was interrupted can leave too few peers for a pin to get its lower factor.
                 await _operators.CancelOrdersAsync();
                 await _operators.DrainDestroyedAsync();
+                if (_cluster.Machines.Exists(HasUnnoticedHealing))
+                    await _operators.ScrubAsync();
                 _cluster.Leap(LeapPastExpiries, isSuspension: _random.OneIn(4));
             }
 
@@ -345,6 +347,13 @@ internal sealed class ClusterScenario
         if (FindUnsettled() is var (content, reason))
             _cluster.Fail(reason, content);
     }
+
+    /// <summary>
+    /// A copy that an upload has made whole counts as damaged until its next check, which can be six hours away. The real connector asks
+    /// for that check at once, but not for other content that shares the block.
+    /// </summary>
+    private static bool HasUnnoticedHealing(Machine machine) =>
+        machine.Repo.Pins.Any(content => machine.Repo.Keeps(content) && machine.Process?.FindRow(content) is { IsDamaged: true });
 
     private (Content? Content, string Reason)? FindUnsettled()
     {
