@@ -123,6 +123,9 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
             cluster.DisposeAtEnd(database);
         (_database, Replica) = (null, null);
         _disks++;
+
+        // Only the index knew of the damage, so it is again rot that no scrub has found.
+        Repo.ForgetFailedChecks(static _ => true);
     }
 
     public void Dispose() => _database?.Dispose();

@@ -65,9 +65,14 @@ internal sealed class SimRepo
     public void Rot(SimBlock block)
     {
         // A hash that found damage says nothing about a copy that has become whole since.
-        foreach (var (content, _) in LastChecks.Where(check => !check.Value && check.Key.Blocks.All(HasWhole)).ToList())
-            LastChecks.Remove(content);
+        ForgetFailedChecks(content => content.Blocks.All(HasWhole));
         _isWhole[block] = false;
+    }
+
+    public void ForgetFailedChecks(Func<Content, bool> isSelected)
+    {
+        foreach (var (content, _) in LastChecks.Where(check => !check.Value && isSelected(check.Key)).ToList())
+            LastChecks.Remove(content);
     }
 
     /// <summary>Loses the datastore, and keeps the blocks.</summary>

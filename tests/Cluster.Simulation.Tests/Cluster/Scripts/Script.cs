@@ -37,4 +37,5 @@ public enum Script
     RequestOutlastsUnpin,
     SilentVolunteerHasLastCopy,
     NewWriteMeetsHash,
+    BlankPeerFindsDamageAgain,
 }

@@ -114,6 +114,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.RequestOutlastsUnpin => RestoreBesideRequestAsync(),
             Script.SilentVolunteerHasLastCopy => RetireSilentVolunteerAsync(),
             Script.NewWriteMeetsHash => RewriteDuringHashAsync(),
+            Script.BlankPeerFindsDamageAgain => ForgetDamageAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         });
     }
