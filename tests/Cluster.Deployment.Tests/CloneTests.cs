@@ -50,7 +50,13 @@ public sealed partial class CloneTests : IAsyncLifetime
 
         Assert.Empty(await RunAsync("git", "status", "--porcelain"));
         // The caches of NuGet, npm and .NET are in the home folder.
-        Assert.Empty(await Command.RunAsync("find", ["/", "-xdev", "(", "-path", "/proc", "-o", "-path", home, ")", "-prune", "-o", "-user", user, "-print"]));
+        string[] search = ["/", "-xdev", "(", "-path", "/proc", "-o", "-path", home, ")", "-prune", "-o", "-user", user, "-print"];
+        var (code, files, errors) = await Command.TryRunAsync("find", search, new Dictionary<string, string> { ["LC_ALL"] = "C" });
+        Assert.Empty(files);
+
+        // Other tests delete their folders meanwhile. Even with -ignore_readdir_race, find reports those and ends as for any other error.
+        if (code != 0)
+            Assert.All(errors.TrimEnd().Split('\n'), line => Assert.EndsWith("No such file or directory", line, StringComparison.Ordinal));
     }
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
