@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.EndToEnd.Tests.Content;
@@ -7,6 +8,9 @@ namespace Cluster.EndToEnd.Tests.Faults;
 /// <summary>Injects faults into a cluster under load. Commands go to a member that the fault has spared.</summary>
 internal sealed class FaultInjector(LocalCluster cluster, SteadyLoad load, Random random)
 {
+    /// <summary>The value that the peers must have in <c>replicas.repair_delay</c>.</summary>
+    public const int RepairDelaySeconds = 10;
+
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
 
     private ClusterMember _contact = cluster.Members[0];
@@ -96,8 +100,18 @@ internal sealed class FaultInjector(LocalCluster cluster, SteadyLoad load, Rando
         await File.WriteAllBytesAsync(path, stored);
 
         // The command stands for the monthly scrub: a damaged copy counts as good until one finds it.
-        await RequireAsync("scrub", cid);
-        Assert.True(await victim.Ipfs.HasFileAsync(cid, bytes), $"{victim} has not healed block {block} of {cid}");
+        var time = Stopwatch.StartNew();
+        var (exitCode, output) = await RunAsync("scrub", cid);
+        if (exitCode == 0 && await victim.Ipfs.HasFileAsync(cid, bytes))
+            return victim;
+
+        // On a busy machine, a healing can outlast the repair delay. Repair then replaces the holder, and the scrub loses sight of it.
+        var failure = $"{victim} has not healed block {block} of {cid}: {output}\n{cluster.Logs()}";
+        Assert.True(time.Elapsed.TotalSeconds >= RepairDelaySeconds, failure);
+        await Eventually.HoldsAsync(Timeout, FindMoveAsync, cluster.Logs);
+        Assert.False(holders.Contains(victim.Id), failure);
+        foreach (var holder in cluster.Members.Where(member => holders.Contains(member.Id)))
+            Assert.True(await holder.Ipfs.HasFileAsync(cid, bytes), $"{holder} has no whole copy of {cid} after the repair");
         return victim;
 
         async Task<string?> FindMoveAsync()

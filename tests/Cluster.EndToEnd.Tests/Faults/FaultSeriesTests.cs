@@ -61,6 +61,6 @@ public sealed class FaultSeriesTests(ITestOutputHelper output)
     {
         json["cluster"]!["monitor_ping_interval"] = "3s";
         json["informer"]!["disk"]!["metric_ttl"] = "8s";
-        json["replicas"]!["repair_delay"] = "10s";
+        json["replicas"]!["repair_delay"] = $"{FaultInjector.RepairDelaySeconds}s";
     }
 }
