@@ -328,9 +328,13 @@ internal sealed class Oracle(SimCluster cluster)
             cluster.Fail($"check 1: {machine} has unpinned the last root block of {content}, which is still wanted", content);
     }
 
-    private IEnumerable<Content> GetCovered(Question question) =>
-        question.Contents.Where(each => GetLedger(each.Key) is { IsProtected: true, IsBusy: false } ledger
+    private IEnumerable<Content> GetCovered(Question question)
+    {
+        // The cluster may have given up a request since the ledgers were last brought up to date. Check 15 judges that decision.
+        cluster.Fetches.CheckFailures();
+        return question.Contents.Where(each => GetLedger(each.Key) is { IsProtected: true, IsBusy: false } ledger
             && ledger.Version == each.Value.Version).Select(each => each.Key);
+    }
 
     /// <summary>Returns whether no good copy is left, and none has failed that the cluster was entitled to rely on.</summary>
     private bool IsLost(Content content) =>
