@@ -75,7 +75,8 @@ public sealed class SimulationTests(ITestOutputHelper output)
         }
 
         var violations = new ConcurrentBag<(int Seed, string What)>();
-        Parallel.ForEach(Partitioner.Create(Enumerable.Range(First, seeds), EnumerablePartitionerOptions.NoBuffering), (seed, state) =>
+        var numbers = Partitioner.Create(Enumerable.Range(First, seeds), EnumerablePartitionerOptions.NoBuffering);
+        Parallel.ForEach(numbers, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, (seed, state) =>
         {
             try
             {
