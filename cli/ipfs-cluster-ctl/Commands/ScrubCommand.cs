@@ -100,7 +100,8 @@ internal static class ScrubCommand
 
     private static bool HasFailed(PeerScrub peer) => peer.Error.Length > 0;
 
-    public static string DescribeUnchecked(PeerScrub peer) => HasFailed(peer) ? peer.Error : "it is no longer among the peers";
+    public static string DescribeUnchecked(PeerScrub peer) =>
+        HasFailed(peer) ? peer.Error : "it has left the cluster or was replaced as a holder meanwhile";
 
     public static bool IsUnchecked(PeerScrub peer) => HasFailed(peer) || peer.Remaining > 0;
 
