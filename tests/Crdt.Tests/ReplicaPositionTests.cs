@@ -7,7 +7,7 @@ public sealed class ReplicaPositionTests
     [Fact]
     public void A_replica_that_includes_a_position_has_all_its_keys()
     {
-        var results = new HashSet<bool>();
+        var results = new HashSet<(bool Alone, bool WithResponse)>();
         for (var seed = 0; seed < 50; seed++)
         {
             var random = new Random(seed);
@@ -21,14 +21,15 @@ public sealed class ReplicaPositionTests
                 else
                     one.Fetch(other, rounds: random.Next(1, 4));
                 var position = ReplicaPosition.Read(other.Store);
-                var isIncluded = ReplicaPosition.IsIncluded(one.Store, position);
-                results.Add(isIncluded);
+                var unknown = MissingLink.ReadAll(one.Store).Where(link => !link.IsMergedIn(other.Store));
+                var isIncluded = ReplicaPosition.IsIncluded(one.Store, position, unknown);
+                results.Add((ReplicaPosition.IsIncluded(one.Store, position), isIncluded));
                 Assert.True(!isIncluded || !other.Keys.Except(one.Keys).Any(), $"seed {seed}, step {step}");
                 Assert.True(ReplicaPosition.IsIncluded(other.Store, position));
             }
         }
 
-        Assert.Equal(2, results.Count);
+        Assert.Equal([(false, false), (false, true), (true, true)], results.Order());
     }
 
     [Fact]

@@ -35,14 +35,26 @@ public static class ReplicaPosition
     public static byte[] ReadMissing(ICrdtTransaction store) =>
         HeadsBroadcast.Encode([.. Scan(store, CrdtKeys.Missing).Take(HeadsBroadcast.MaxHeads)]);
 
+    /// <summary>Returns the missing links of a replica once a fetch has failed, because some of them may then never be merged.</summary>
+    public static IEnumerable<MissingLink> ReadOverdue(ICrdtTransaction store) =>
+        store.TryGet(CrdtKeys.Dirty, out _) ? MissingLink.ReadAll(store) : [];
+
     /// <summary>Returns whether a replica has merged all nodes of a position. False in doubt, and for a malformed position.</summary>
-    public static bool IsIncluded(ICrdtTransaction store, ReadOnlySpan<byte> position)
+    public static bool IsIncluded(ICrdtTransaction store, ReadOnlySpan<byte> position) => IsIncluded(store, position, unknown: []);
+
+    /// <summary>Returns whether a replica has merged all nodes of a position whose owner has not merged some of its missing ones.</summary>
+    /// <remarks>
+    /// A replica cannot tell whether a block that it lacks is below the heads of the position. If the owner has not merged that block, the
+    /// position contains neither it nor any node that can only be reached through it.
+    /// </remarks>
+    public static bool IsIncluded(ICrdtTransaction store, ReadOnlySpan<byte> position, IEnumerable<MissingLink> unknown)
     {
         if (!BinaryPrimitives.TryReadInt32LittleEndian(position, out var length) || length < 0 || length > position.Length - 4)
             return false;
         try
         {
             var missing = Parse(position[(4 + length)..]);
+            missing.UnionWith(unknown.Select(static link => link.Node.Id));
             return Parse(position.Slice(4, length)).All(head => MerkleCrdt.IsMerged(store, head))
                 && Scan(store, CrdtKeys.Missing).All(missing.Contains) && !StateMerge.IsRunning(store);
         }

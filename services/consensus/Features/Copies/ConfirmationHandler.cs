@@ -35,7 +35,7 @@ public sealed class ConfirmationHandler(
         request.Sequence = 0;
         if (!request.Position.IsEmpty)
         {
-            if (!await consensus.TryReachAsync(request.Position.Memory, timeProvider, cancellationToken))
+            if (!await consensus.TryReachAsync(caller, request.Position.Memory, timeProvider, cancellationToken))
                 return Reject(request, "its pinset is behind");
             using var snapshot = consensus.State.CreateSnapshot();
             request.Sequence = snapshot.Totals.Sequence;

@@ -30,7 +30,7 @@ public sealed class CopyReportHandler(LocalCopyReporter reporter)
     public async IAsyncEnumerable<V1.ReportCopiesResponse> HandleAsync(
         PeerId caller, V1.ReportCopiesRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await using var pages = reporter.ReadAsync(request, cancellationToken).GetAsyncEnumerator(cancellationToken);
+        await using var pages = reporter.ReadAsync(caller, request, cancellationToken).GetAsyncEnumerator(cancellationToken);
         string failure;
         while (true)
         {

@@ -112,7 +112,7 @@ public sealed class MajorityClock(
         var result = await calls.CallAsync(peer, Method, [], cancellationToken);
         if (result.Value is { Length: >= sizeof(long) } response)
         {
-            var isMerged = await consensus.TryReachAsync(response.AsMemory(sizeof(long)), timeProvider, cancellationToken);
+            var isMerged = await consensus.TryReachAsync(peer, response.AsMemory(sizeof(long)), timeProvider, cancellationToken);
             return isMerged ? BinaryPrimitives.ReadInt64BigEndian(response) : null;
         }
 

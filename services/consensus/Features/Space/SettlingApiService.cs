@@ -57,7 +57,7 @@ public sealed class SettlingApiService(
     {
         var sender = request.Peer.ToPeerId();
         var result = await calls.CallAsync(sender, Method, request, cancellationToken);
-        if (result.Succeeded && await consensus.TryReachAsync(result.Value.Position.Memory, timeProvider, cancellationToken))
+        if (result.Succeeded && await consensus.TryReachAsync(sender, result.Value.Position.Memory, timeProvider, cancellationToken))
             return result.Value;
 
         // A peer that lacks the protocol runs an earlier release, and cannot confirm a mark.

@@ -72,10 +72,10 @@ internal sealed class SimReplication(PeerProcess process) : ICrdtNetwork, IState
     public PeerId[] GetSources() =>
         [.. _network.GetNeighbors(process).Select(other => other.Machine.Id).Where(process.Consensus.IsTrusted)];
 
-    public async Task<BlockAvailability[]> ProbeAsync(PeerId peer, MissingLink[] links, CancellationToken cancellationToken) =>
+    public async Task<BlockAvailability[]?> ProbeAsync(PeerId peer, MissingLink[] links, CancellationToken cancellationToken) =>
         await TryReachAsync(peer, cancellationToken) is { } other
             ? Array.ConvertAll(links, link => StateProtocol.GetAvailability(other.Consensus.State, link))
-            : new BlockAvailability[links.Length];
+            : null;
 
     public async Task<int> DownloadAsync(PeerId peer, Func<int, byte[], Task> stage, CancellationToken cancellationToken)
     {

@@ -38,4 +38,5 @@ public enum Script
     SilentVolunteerHasLastCopy,
     NewWriteMeetsHash,
     BlankPeerFindsDamageAgain,
+    FollowerHasGapOfLostPeer,
 }

@@ -34,8 +34,8 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
     public static ClusterSettings CreateSettings(Script script) =>
         new(CountPeers(script), Regions: 1, CreateOptions(script), new(), new())
         {
-            Followers =
-                script is Script.LoweringDropsLyingFollower or Script.FollowerLosesAllBlocks or Script.LastPublisherIsDrained ? 1 : 0,
+            Followers = script is Script.LoweringDropsLyingFollower or Script.FollowerLosesAllBlocks or Script.LastPublisherIsDrained
+                or Script.FollowerHasGapOfLostPeer ? 1 : 0,
             Tracker = script switch
             {
                 Script.RetentionOutlastsLostRecords => new() { MinRetention = TimeSpan.FromHours(1) },
@@ -69,7 +69,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
     {
         DisableRepinning = true,
         StateSyncInterval = TimeSpan.FromSeconds(15),
-        PinOnlyOnUntrustedPeers = script is Script.LastPublisherIsDrained,
+        PinOnlyOnUntrustedPeers = script is Script.LastPublisherIsDrained or Script.FollowerHasGapOfLostPeer,
     };
 
     private static PinOptions Copies(int count) => new() { Replication = new(count, count) };
@@ -115,6 +115,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.SilentVolunteerHasLastCopy => RetireSilentVolunteerAsync(),
             Script.NewWriteMeetsHash => RewriteDuringHashAsync(),
             Script.BlankPeerFindsDamageAgain => ForgetDamageAsync(),
+            Script.FollowerHasGapOfLostPeer => LeaveGapOnFollowerAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         });
     }

@@ -182,10 +182,10 @@ public sealed class CopyCensus(
         {
             // Changes that only a follower has never arrive, such as the last ones of a peer that lost its disk. They may have removed
             // a pin there, so its silence about a copy proves nothing.
-            if (!await consensus.TryReachAsync(position.Memory, FollowerLeadTimeout, timeProvider, cancellationToken))
+            if (!await consensus.TryReachAsync(report.Peer, position.Memory, FollowerLeadTimeout, timeProvider, cancellationToken))
                 await streams.ListGoodCopiesAsync(report);
         }
-        else if (!await consensus.TryReachAsync(position.Memory, timeProvider, cancellationToken))
+        else if (!await consensus.TryReachAsync(report.Peer, position.Memory, timeProvider, cancellationToken))
         {
             report.Fail(PeerPresence.Lagging, "its pinset is ahead of that of the counting peer");
         }

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Cluster.Consensus.Replication;
 using Google.Protobuf;
 using Grpc.Core;
+using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Census;
@@ -18,9 +19,9 @@ public sealed class LocalCopyReporter(IConsensus consensus, V1.CopyReportService
     /// <summary>Streams the report. If the request has a position, so has the header.</summary>
     /// <exception cref="RpcException">The tracker failed.</exception>
     public async IAsyncEnumerable<V1.ReportCopiesResponse> ReadAsync(
-        V1.ReportCopiesRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
+        PeerId caller, V1.ReportCopiesRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        if (!request.Position.IsEmpty && !await consensus.TryReachAsync(request.Position.Memory, timeProvider, cancellationToken))
+        if (!request.Position.IsEmpty && !await consensus.TryReachAsync(caller, request.Position.Memory, timeProvider, cancellationToken))
         {
             yield return CreateError(PeerPresence.Lagging, "its pinset is behind that of the counting peer");
             yield break;

@@ -1,4 +1,5 @@
 using Cluster.Consensus.Replication;
+using Libp2p;
 
 namespace Cluster.Consensus.Census;
 
@@ -10,16 +11,17 @@ internal static class PositionWaiter
 
     /// <summary>Returns whether the local pinset includes the position of another peer in time.</summary>
     public static Task<bool> TryReachAsync(
-        this IConsensus consensus, ReadOnlyMemory<byte> position, TimeProvider timeProvider, CancellationToken cancellationToken) =>
-        consensus.TryReachAsync(position, Timeout, timeProvider, cancellationToken);
+        this IConsensus consensus, PeerId owner, ReadOnlyMemory<byte> position, TimeProvider timeProvider,
+        CancellationToken cancellationToken) =>
+        consensus.TryReachAsync(owner, position, Timeout, timeProvider, cancellationToken);
 
     public static async Task<bool> TryReachAsync(
-        this IConsensus consensus, ReadOnlyMemory<byte> position, TimeSpan timeout, TimeProvider timeProvider,
+        this IConsensus consensus, PeerId owner, ReadOnlyMemory<byte> position, TimeSpan timeout, TimeProvider timeProvider,
         CancellationToken cancellationToken)
     {
         // Polled: a merge that changes no pin gives no signal.
         var start = timeProvider.GetTimestamp();
-        while (!consensus.Includes(position.Span))
+        while (!await consensus.IncludesAsync(owner, position, cancellationToken))
         {
             if (timeProvider.GetElapsedTime(start) >= timeout)
                 return false;

@@ -1,6 +1,8 @@
 using Cluster.Consensus.Replication;
+using Cluster.Hosting.Workers;
 using Cluster.Pinset.CrdtStore;
 using Crdt;
+using Libp2p;
 
 namespace Cluster.Consensus.CrdtReplication;
 
@@ -10,7 +12,10 @@ public sealed partial class CrdtConsensus
     // A merge that changes no pin gives no signal, so the position is polled.
     private static readonly TimeSpan CatchUpPollInterval = TimeSpan.FromMilliseconds(20);
 
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
+
     private ICrdtNetwork? _network;
+    private volatile IStateExchange? _exchange;
 
     /// <summary>Time after which a missing block counts as lost. By then the merge of a state has begun, if a peer offers one.</summary>
     private TimeSpan MissingBlockTimeout => _settings.HistoryInterval * 8;
@@ -24,6 +29,32 @@ public sealed partial class CrdtConsensus
         if (_network is null || await _network.RequestHeadsAsync(cancellationToken) is not { } responses)
             return PeerContact.Current;
         return responses.Count > 0 && await TryMergeAsync(responses, cancellationToken) ? PeerContact.Current : PeerContact.None;
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>
+    /// When a peer loses its disk, a follower may be left with that peer's last node but without its ancestor. No other peer ever learns
+    /// of the gap, because the heads of a follower are not accepted, so no position lists the ancestor as missing.
+    /// </remarks>
+    public async ValueTask<bool> IncludesAsync(PeerId owner, ReadOnlyMemory<byte> position, CancellationToken cancellationToken)
+    {
+        if (Includes(position.Span))
+            return true;
+        MissingLink[] overdue = [.. ReplicaPosition.ReadOverdue(_reader).Take(StateProtocol.MaxLinks)];
+        if (overdue.Length == 0 || _exchange is not { } exchange || !ReplicaPosition.IsIncluded(_reader, position.Span, overdue))
+            return false;
+
+        using var deadline = new Deadline(ProbeTimeout, _clock, cancellationToken);
+        try
+        {
+            return await exchange.ProbeAsync(owner, overdue, deadline.Token) is { } response
+                && response.All(static block => block == BlockAvailability.Unknown);
+        }
+        catch (OperationCanceledException) when (deadline.HasExpired)
+        {
+            // An owner that does not respond may have merged them.
+            return false;
+        }
     }
 
     /// <summary>Waits until the heads are merged with all ancestors that can be had. Returns false if a head itself never comes.</summary>

@@ -44,6 +44,7 @@ public sealed partial class CrdtConsensus
     /// <summary>Merges states and deletes blocks, whatever the network is. Once, after <see cref="Start"/>.</summary>
     internal void StartHistory(IStateExchange exchange, ILegacyPeers legacyPeers)
     {
+        _exchange = exchange;
         _legacyPeers = legacyPeers;
         var dependencies = new HistoryDependencies(State, _writer, legacyPeers, _settings, _logger);
         _states = new StateFetcher(dependencies, exchange, _fetcher!);

@@ -3,7 +3,7 @@ namespace Cluster.Consensus.CrdtReplication;
 /// <summary>A peer's response about a node that another one lacks. The numbers are sent.</summary>
 internal enum BlockAvailability : byte
 {
-    /// <summary>The peer cannot help.</summary>
+    /// <summary>The peer has not merged the node.</summary>
     Unknown = 0,
 
     /// <summary>It has the block.</summary>

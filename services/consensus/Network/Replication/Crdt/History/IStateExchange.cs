@@ -12,8 +12,8 @@ internal interface IStateExchange
     /// <summary>Returns the connected peers whose states are accepted.</summary>
     PeerId[] GetSources();
 
-    /// <summary>Returns what a peer has of each link. A peer that does not respond has nothing.</summary>
-    Task<BlockAvailability[]> ProbeAsync(PeerId peer, MissingLink[] links, CancellationToken cancellationToken);
+    /// <summary>Returns what a peer has of each link, or null if it does not respond.</summary>
+    Task<BlockAvailability[]?> ProbeAsync(PeerId peer, MissingLink[] links, CancellationToken cancellationToken);
 
     /// <summary>Passes on the numbered pages of a peer's state, and returns their number if the state is whole.</summary>
     Task<int> DownloadAsync(PeerId peer, Func<int, byte[], Task> stage, CancellationToken cancellationToken);

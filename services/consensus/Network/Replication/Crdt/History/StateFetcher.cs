@@ -70,7 +70,7 @@ internal sealed class StateFetcher(HistoryDependencies dependencies, IStateExcha
         await Parallel.ForEachAsync(
             protocol.GetSources(),
             new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentProbes, CancellationToken = cancellationToken },
-            async (peer, token) => responses[peer] = await protocol.ProbeAsync(peer, links, token));
+            async (peer, token) => responses[peer] = await protocol.ProbeAsync(peer, links, token) ?? new BlockAvailability[links.Length]);
         int[] lost = [.. Enumerable.Range(0, links.Length).Where(i => responses.All(each => each.Value[i] != BlockAvailability.Stored))];
 
         // The order of the keys differs between processes, which would keep a simulated seed from repeating.

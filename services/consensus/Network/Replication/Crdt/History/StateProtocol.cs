@@ -51,8 +51,8 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
     public PeerId[] GetSources() =>
         [.. host.ConnectedPeers.Where(peer => isTrusted(peer) && host.Peerstore.Protocols(peer).Contains(Protocol))];
 
-    /// <summary>Returns what a peer has of each link; nothing if it does not respond.</summary>
-    public async Task<BlockAvailability[]> ProbeAsync(PeerId peer, MissingLink[] links, CancellationToken cancellationToken)
+    /// <summary>Returns what a peer has of each link, or null if it does not respond.</summary>
+    public async Task<BlockAvailability[]?> ProbeAsync(PeerId peer, MissingLink[] links, CancellationToken cancellationToken)
     {
         using var deadline = new Deadline(RequestTimeout, host.Options.Time, cancellationToken);
         try
@@ -67,7 +67,7 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
         {
             cancellationToken.ThrowIfCancellationRequested();
             HistoryLog.RequestFailed(logger, peer, e.Message);
-            return new BlockAvailability[links.Length];
+            return null;
         }
     }
 
