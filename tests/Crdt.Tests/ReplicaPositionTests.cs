@@ -52,6 +52,20 @@ public sealed class ReplicaPositionTests
         Assert.True(ReplicaPosition.IsIncluded(other.Store, ReplicaPosition.Read(one.Store)));
     }
 
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 0)]
+    public void A_missing_link_is_overdue_only_with_a_stamp_and_after_a_failed_fetch(bool hasStamps, int overdue)
+    {
+        var (lost, replica) = (new Copy(hasStamps), new Copy());
+        lost.Put("/lost");
+        lost.Put("/first");
+        replica.Fetch(lost, rounds: 1);
+        Assert.Empty(ReplicaPosition.ReadOverdue(replica.Store));
+        MerkleCrdt.Open(replica.Store).BlockUnavailable(replica.Store, Assert.Single(MissingLink.ReadAll(replica.Store)).Node.Id);
+        Assert.Equal(overdue, ReplicaPosition.ReadOverdue(replica.Store).Count());
+    }
+
     [Fact]
     public void Any_position_is_included_or_not()
     {

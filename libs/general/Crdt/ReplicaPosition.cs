@@ -36,13 +36,17 @@ public static class ReplicaPosition
         HeadsBroadcast.Encode([.. Scan(store, CrdtKeys.Missing).Take(HeadsBroadcast.MaxHeads)]);
 
     /// <summary>Returns the missing links of a replica once a fetch has failed, because some of them may then never be merged.</summary>
+    /// <remarks>Links without a stamp are left out, because a replica that has trimmed such a node may no longer recognize it.</remarks>
     public static IEnumerable<MissingLink> ReadOverdue(ICrdtTransaction store) =>
-        store.TryGet(CrdtKeys.Dirty, out _) ? MissingLink.ReadAll(store) : [];
+        store.TryGet(CrdtKeys.Dirty, out _) ? MissingLink.ReadAll(store).Where(static link => link.Node.Stamp.IsDefined) : [];
 
     /// <summary>Returns whether a replica has merged all nodes of a position. False in doubt, and for a malformed position.</summary>
     public static bool IsIncluded(ICrdtTransaction store, ReadOnlySpan<byte> position) => IsIncluded(store, position, unknown: []);
 
-    /// <summary>Returns whether a replica has merged all nodes of a position whose owner has not merged some of its missing ones.</summary>
+    /// <summary>
+    /// Returns whether a replica has merged all nodes of a position. <paramref name="unknown"/> lists the nodes that both the replica and
+    /// the owner of the position lack.
+    /// </summary>
     /// <remarks>
     /// A replica cannot tell whether a block that it lacks is below the heads of the position. If the owner has not merged that block, the
     /// position contains neither it nor any node that can only be reached through it.

@@ -77,8 +77,8 @@ public interface IConsensus : IAsyncDisposable
     /// <summary>Returns whether <see cref="State"/> has every change of a position; false in doubt.</summary>
     bool Includes(ReadOnlySpan<byte> position) => position.IsEmpty;
 
-    /// <summary>Returns the same as <see cref="Includes"/>, but may ask the owner of the position in order to settle a doubt.</summary>
-    ValueTask<bool> IncludesAsync(PeerId owner, ReadOnlyMemory<byte> position, CancellationToken cancellationToken) =>
+    /// <summary>Returns whether <see cref="State"/> has every change of a position. In doubt it may ask the position's owner.</summary>
+    ValueTask<bool> IncludesAsync(PeerId owner, ReadOnlyMemory<byte> position, TimeSpan timeout, CancellationToken cancellationToken) =>
         new(Includes(position.Span));
 
     /// <summary>The leader in Raft mode, as far as this peer knows.</summary>

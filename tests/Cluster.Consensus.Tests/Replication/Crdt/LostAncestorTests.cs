@@ -6,10 +6,14 @@ namespace Cluster.Consensus.Tests.CrdtReplication;
 
 public sealed class LostAncestorTests
 {
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
     [Fact]
-    public async Task A_peer_with_a_gap_includes_the_position_of_a_peer_only_if_that_says_that_it_lacks_the_ancestor_too()
+    public async Task A_peer_with_a_gap_includes_a_position_only_if_its_owner_says_that_it_lacks_the_ancestor_too()
     {
-        await using var writer = CrdtTestPeer.OnLoopback(pins: 2);
+        await using var writer = await CrdtTestPeer.OnLoopback().StartAsync();
+        await writer.PinAsync(1);
+        await writer.PinAsync(2);
         await using var unaware = await CrdtTestPeer.OnLoopback().StartAsync();
         await using var aware = await CrdtTestPeer.OnLoopback().StartAsync();
         await using var follower = await CrdtTestPeer.OnLoopback().StartAsync();
@@ -19,9 +23,9 @@ public sealed class LostAncestorTests
         var position = unaware.Consensus.GetPosition();
 
         Assert.False(follower.Consensus.Includes(position));
-        await Eventually.HoldsAsync(async () => await follower.Consensus.IncludesAsync(unaware.Id, position, default));
-        Assert.False(await follower.Consensus.IncludesAsync(aware.Id, aware.Consensus.GetPosition(), default));
-        Assert.False(await follower.Consensus.IncludesAsync(TestPeer.Id(9), position, default));
+        Assert.True(await follower.Consensus.IncludesAsync(unaware.Id, position, Patience, default));
+        Assert.False(await follower.Consensus.IncludesAsync(aware.Id, aware.Consensus.GetPosition(), Patience, default));
+        Assert.False(await follower.Consensus.IncludesAsync(TestPeer.Id(9), position, Patience, default));
     }
 
     /// <summary>Stores the newest nodes of a chain without the peer's writer, which would announce them and fetch the rest.</summary>

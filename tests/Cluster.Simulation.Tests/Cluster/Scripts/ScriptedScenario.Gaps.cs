@@ -34,7 +34,7 @@ internal sealed partial class ScriptedScenario
         var position = Peer.Consensus.GetPosition();
         Assert.False(following.Includes(position));
         Follower.Side = 1;
-        Assert.False(await following.IncludesAsync(Peer.Machine.Id, position, default));
+        Assert.False(await following.IncludesAsync(Peer.Machine.Id, position, TimeSpan.FromSeconds(5), default));
         Follower.Side = 0;
         await PassAsync(30);
 

@@ -8,6 +8,7 @@ internal static class PositionWaiter
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan QuestionInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Returns whether the local pinset includes the position of another peer in time.</summary>
     public static Task<bool> TryReachAsync(
@@ -21,10 +22,19 @@ internal static class PositionWaiter
     {
         // Polled: a merge that changes no pin gives no signal.
         var start = timeProvider.GetTimestamp();
-        while (!await consensus.IncludesAsync(owner, position, cancellationToken))
+        var nextQuestion = TimeSpan.Zero;
+        while (!consensus.Includes(position.Span))
         {
-            if (timeProvider.GetElapsedTime(start) >= timeout)
+            var elapsed = timeProvider.GetElapsedTime(start);
+            if (elapsed >= timeout)
                 return false;
+            if (elapsed >= nextQuestion)
+            {
+                if (await consensus.IncludesAsync(owner, position, timeout - elapsed, cancellationToken))
+                    return true;
+                nextQuestion = elapsed + QuestionInterval;
+            }
+
             await Task.Delay(Interval, timeProvider, cancellationToken);
         }
 

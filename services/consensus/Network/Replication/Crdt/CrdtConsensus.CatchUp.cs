@@ -12,8 +12,6 @@ public sealed partial class CrdtConsensus
     // A merge that changes no pin gives no signal, so the position is polled.
     private static readonly TimeSpan CatchUpPollInterval = TimeSpan.FromMilliseconds(20);
 
-    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
-
     private ICrdtNetwork? _network;
     private volatile IStateExchange? _exchange;
 
@@ -34,9 +32,11 @@ public sealed partial class CrdtConsensus
     /// <inheritdoc/>
     /// <remarks>
     /// When a peer loses its disk, a follower may be left with that peer's last node but without its ancestor. No other peer ever learns
-    /// of the gap, because the heads of a follower are not accepted, so no position lists the ancestor as missing.
+    /// of the gap, because the heads of a follower are not accepted, so no position lists the ancestor as missing. This peer therefore
+    /// asks the owner whether it has merged the missing nodes.
     /// </remarks>
-    public async ValueTask<bool> IncludesAsync(PeerId owner, ReadOnlyMemory<byte> position, CancellationToken cancellationToken)
+    public async ValueTask<bool> IncludesAsync(
+        PeerId owner, ReadOnlyMemory<byte> position, TimeSpan timeout, CancellationToken cancellationToken)
     {
         if (Includes(position.Span))
             return true;
@@ -44,7 +44,7 @@ public sealed partial class CrdtConsensus
         if (overdue.Length == 0 || _exchange is not { } exchange || !ReplicaPosition.IsIncluded(_reader, position.Span, overdue))
             return false;
 
-        using var deadline = new Deadline(ProbeTimeout, _clock, cancellationToken);
+        using var deadline = new Deadline(timeout, _clock, cancellationToken);
         try
         {
             return await exchange.ProbeAsync(owner, overdue, deadline.Token) is { } response
@@ -52,7 +52,7 @@ public sealed partial class CrdtConsensus
         }
         catch (OperationCanceledException) when (deadline.HasExpired)
         {
-            // An owner that does not respond may have merged them.
+            // An owner that does not respond may have merged the nodes.
             return false;
         }
     }
