@@ -122,7 +122,7 @@ public sealed class CopyQueries(
         }
     }
 
-    private StopCheck CreateStopCheck() => new(census, confirmer, new StopCheckOptions(), timeProvider);
+    private StopCheck CreateStopCheck() => new(consensus.State, census, confirmer, new StopCheckOptions(), timeProvider);
 
     internal async Task<CensusSummary> SummarizeAsync(V1.CountCopiesRequest request, CancellationToken cancellationToken)
     {

@@ -39,4 +39,5 @@ public enum Script
     NewWriteMeetsHash,
     BlankPeerFindsDamageAgain,
     FollowerHasGapOfLostPeer,
+    PinMovesDuringStopCheck,
 }

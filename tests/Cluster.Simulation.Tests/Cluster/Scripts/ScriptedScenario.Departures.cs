@@ -1,5 +1,6 @@
 using Cluster.Consensus;
 using Cluster.Consensus.Copies;
+using Cluster.Consensus.Replication;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Simulation.Tests.Clusters;
@@ -44,6 +45,29 @@ internal sealed partial class ScriptedScenario
         await UntilAsync(() => Peer.FindRow(Subject) is { IsDamaged: false });
         Assert.True(await TryDrainAsync(Follower));
         Assert.Contains(cluster.Members, member => member.Repo.Keeps(Subject));
+    }
+
+    /// <summary>While the check waits for the hash of another pin, the only copy of the subject moves to the stopping peer.</summary>
+    private async Task MoveDuringStopCheckAsync()
+    {
+        var (stopping, shared) = (Peer.Machine, cluster.Contents[1]);
+        Array.ForEach(Subject.Blocks, Holder.Repo.Put);
+        Array.ForEach(shared.Blocks, stopping.Repo.Put);
+        await PutAsync(CreatePin(Subject, Holder));
+        await PutAsync(CreatePin(shared, stopping, Witness));
+        await PassAsync(30);
+
+        // The hash finds this damage, and the check then waits for the healing.
+        Witness.Repo.Rot(shared.Leaf);
+        stopping.Repo.Rot(shared.Leaf);
+        var check = CountLastCopiesAsync(stopping);
+        await UntilAsync(() => Witness.Process!.FindRow(shared) is { IsDamaged: true });
+        await PutAsync(CreatePin(Subject, stopping));
+        await UntilAsync(() => !Holder.Repo.Keeps(Subject));
+        Assert.False(check.IsCompleted, "the check has ended before the move");
+
+        await Peer.Consensus.CommitAsync([StateOperation.Remove(shared.Root.Cid)], default);
+        Assert.Equal(1, await check);
     }
 
     /// <summary>Returns whether <c>peers drain --wait</c> succeeds within 100 seconds.</summary>

@@ -39,6 +39,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Tracker = script switch
             {
                 Script.RetentionOutlastsLostRecords => new() { MinRetention = TimeSpan.FromHours(1) },
+                Script.PinMovesDuringStopCheck => new() { ReleaseDelay = TimeSpan.FromSeconds(1) },
                 Script.SenderLosesPinsetAfterUnpin => new() { UnpinGrace = TimeSpan.FromHours(1) },
 
                 // A restart has recent copies hashed in any case, which would hide an inherited hash.
@@ -116,6 +117,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.NewWriteMeetsHash => RewriteDuringHashAsync(),
             Script.BlankPeerFindsDamageAgain => ForgetDamageAsync(),
             Script.FollowerHasGapOfLostPeer => LeaveGapOnFollowerAsync(),
+            Script.PinMovesDuringStopCheck => MoveDuringStopCheckAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         });
     }

@@ -1,5 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Model;
+using Cluster.Pinset;
 using Ipld;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
@@ -10,7 +11,8 @@ namespace Cluster.Consensus.Census;
 /// Finds the pins that would lose their last copy if some peers stopped. A census selects the copies that <see cref="RelianceRule"/>
 /// accepts, and one holder of each pin then confirms that its blocks are whole. An instance makes one check. Not thread-safe.
 /// </summary>
-public sealed class StopCheck(ICopyCensus census, ICopyConfirmer peers, StopCheckOptions options, TimeProvider timeProvider)
+public sealed class StopCheck(
+    PinStore pinset, ICopyCensus census, ICopyConfirmer peers, StopCheckOptions options, TimeProvider timeProvider)
 {
     /// <summary>A tracker queues no more verifications than this, so further pins are left to the next check.</summary>
     private const int MaxVerifying = 16_384;
@@ -27,7 +29,10 @@ public sealed class StopCheck(ICopyCensus census, ICopyConfirmer peers, StopChec
     public async Task<CensusSummary> CountAsync(CensusQuery query, CancellationToken cancellationToken)
     {
         long lastCopies = 0;
+        using var before = pinset.CreateSnapshot();
         var summary = await WalkAsync(query, Count, cancellationToken);
+        if (lastCopies == 0)
+            await WalkMovedAsync(before, query, Count, cancellationToken);
         return summary with { LastCopies = lastCopies, Verifying = _verifying };
 
         ValueTask<bool> Count(PinCensus pin, StopRisk risk)
@@ -81,6 +86,20 @@ public sealed class StopCheck(ICopyCensus census, ICopyConfirmer peers, StopChec
     /// </summary>
     private static PeerId ChooseWitness(PinCensus pin) => pin.Copies.Where(static copy => copy.IsReliable)
         .OrderBy(static copy => copy.IsLegacy).ThenBy(copy => copy.Peer.Bytes[^1] ^ pin.Pin.Cid.Bytes[^1]).First().Peer;
+
+    /// <summary>
+    /// Visits the pins that have moved since a snapshot. Unlike a draining peer, a peer that is only checked still receives copies, and
+    /// others release theirs in reliance on it. A check can take longer than such a move.
+    /// </summary>
+    private async Task WalkMovedAsync(
+        StateSnapshot before, CensusQuery query, Func<PinCensus, StopRisk, ValueTask<bool>> visit, CancellationToken cancellationToken)
+    {
+        // Further pins could move during another wait for hashes.
+        _waited = options.HashTimeout;
+        using var after = pinset.CreateSnapshot();
+        foreach (var cids in MovedPins.List(before, after, query.Leaving, cancellationToken).Chunk(CopyLimits.MaxCids))
+            await WalkAsync(query with { Cids = cids }, visit, cancellationToken);
+    }
 
     /// <summary>Assesses a page, and repeats that for the pins that are being verified until they are done or the time is up.</summary>
     private async Task<List<Assessment>> AssessPatientlyAsync(List<PinCensus> pins, CensusQuery query, CancellationToken cancellationToken)
