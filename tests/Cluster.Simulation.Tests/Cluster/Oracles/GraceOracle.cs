@@ -1,3 +1,4 @@
+using Cluster.Tracker.Operations;
 using KuboRpc;
 
 namespace Cluster.Simulation.Tests.Clusters;
@@ -16,6 +17,9 @@ internal sealed class GraceOracle(SimCluster cluster)
 
     /// <summary>The time in which a slow peer takes back a wrong mark.</summary>
     private static readonly TimeSpan MarkTime = TimeSpan.FromSeconds(20);
+
+    /// <summary>A copy that had to stay is checked again about twice a minute, and that check may wait for a dead member.</summary>
+    private static readonly TimeSpan RecheckTime = TimeSpan.FromSeconds(40);
 
     private readonly Dictionary<Machine, Facts> _facts = [];
     private readonly HashSet<Machine> _wrongClocks = [];
@@ -77,6 +81,8 @@ internal sealed class GraceOracle(SimCluster cluster)
 
             if (pin is not null)
                 facts.LastListed[content] = Now;
+            else if (MayHaveToStay(machine, content) && machine.Process?.FindRow(content) is { State: TrackedPinState.Deferred })
+                facts.LastDeferred[content] = cluster.Scheduler.RunningTime;
 
             // A peer that is down cannot take back a wrong mark.
             if (machine.Process is null && IsRecent(facts.LastMarked, content, MarkTime))
@@ -132,7 +138,7 @@ internal sealed class GraceOracle(SimCluster cluster)
         cluster.Note("uploads without room", $"  {machine} ends an upload; {Describe(machine)}");
         var facts = GetFacts(machine);
         var removed = machine.Repo.Pins.Where(content => IsInGrace(machine, content) && facts.LastListed[content] + ReactionTime < Now)
-            .Where(content => !MayBeNeededByUpdate(machine, content) && !MayBeUnsettled(facts, content));
+            .Where(content => !MayHaveToStay(machine, content) && !IsRecent(facts.LastDeferred, content, RecheckTime));
         var hasMajority = 2 * cluster.Members.Count(member => !cluster.Oracle.IsDisturbed(member)) > cluster.Settings.Peers;
         var wouldFit = machine.Repo.Bytes - machine.Repo.GetBytesKeptOnlyBy([.. removed]) < machine.Disk.StorageMax;
         var couldDelete = hasMajority && facts.LastBehind < Now - ReactionTime && !cluster.Oracle.IsDisturbed(machine);
@@ -174,6 +180,9 @@ internal sealed class GraceOracle(SimCluster cluster)
         return needs.Exists(need => need.Most > room && need.Least <= reachable);
     }
 
+    private bool MayHaveToStay(Machine machine, Content content) =>
+        MayBeNeededByUpdate(machine, content) || MayBeUnsettled(GetFacts(machine), content);
+
     /// <summary>A copy stays while an upload of it is running, or the sender of one does not answer.</summary>
     private bool MayBeUnsettled(Facts facts, Content content) => cluster.Oracle.GetLedger(content).IsBusy
         || facts.Received.Any(upload => upload.Content == content && (upload.Sender is null || cluster.Oracle.IsDisturbed(upload.Sender)));
@@ -210,6 +219,9 @@ internal sealed class GraceOracle(SimCluster cluster)
         public Dictionary<Content, TimeSpan> LastMarked { get; } = [];
 
         public Dictionary<Content, TimeSpan> LastSpare { get; } = [];
+
+        /// <summary>The last time at which the machine was seen to put off a deletion while it may have had a reason.</summary>
+        public Dictionary<Content, TimeSpan> LastDeferred { get; } = [];
 
         public HashSet<(Content Content, Machine? Sender)> Received { get; } = [];
 
