@@ -7,7 +7,7 @@ namespace Cluster.Consensus.Tests.Peering;
 
 /// <summary>Tests of the metrics page: what a relay and the two peers that meet through it report.</summary>
 [Trait("Category", "Slow")]
-[Collection(nameof(ScrapingTests))]
+[Collection(nameof(ExclusiveMetrics))]
 public sealed class RelayMetricsTests
 {
     private readonly CancellationToken _limit = new CancellationTokenSource(TimeSpan.FromSeconds(60)).Token;

@@ -1,5 +1,5 @@
 namespace Cluster.Consensus.Tests;
 
 /// <summary>Tests that scrape metrics run alone, because a scrape reads every gauge of the process and wakes their workers.</summary>
-[CollectionDefinition(nameof(ScrapingTests), DisableParallelization = true)]
-public sealed class ScrapingTests;
+[CollectionDefinition(nameof(ExclusiveMetrics), DisableParallelization = true)]
+public sealed class ExclusiveMetrics;
