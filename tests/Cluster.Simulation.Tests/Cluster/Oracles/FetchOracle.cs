@@ -17,8 +17,11 @@ internal sealed class FetchOracle(SimCluster cluster)
     private readonly HashSet<PinningRequestId> _failed = [];
     private readonly HashSet<Machine> _drained = [];
 
+    /// <summary>The ordinary followers that have had a fault. No peer waits for them, or any of them could suspend all quotas.</summary>
+    private readonly HashSet<Machine> _unreliable = [];
+
     /// <summary>The time at which each tracker has last completed a pin, if that was after the last call for the content.</summary>
-    private readonly Dictionary<(Machine, Content), TimeSpan> _pinnedAt = [];
+    private readonly Dictionary<(Machine Machine, Content Content), TimeSpan> _pinnedAt = [];
 
     private TimeSpan _margin = Margin;
     private bool _mayLackMembers;
@@ -44,6 +47,7 @@ internal sealed class FetchOracle(SimCluster cluster)
             return;
         if (cluster.Machines.Exists(machine => machine.IsSlow))
             _margin = SlowMargin;
+        _unreliable.UnionWith(cluster.Machines.Where(machine => machine.ReleasesAtOnce && MayBeUnheard(machine)));
         foreach (var machine in cluster.Machines.Where(machine => machine.Replica is not null))
         {
             using var snapshot = machine.Replica!.State.CreateSnapshot();
@@ -52,6 +56,10 @@ internal sealed class FetchOracle(SimCluster cluster)
                 OnFailed(machine, request);
         }
     }
+
+    private bool MayBeUnheard(Machine follower) => _pinnedAt.Keys.Any(pinned => pinned.Machine == follower)
+        && (follower is not { Process: not null, IsIpfsUp: true, IsSlow: false, IsLying: false, HasLostBlocks: false }
+            || cluster.Members.Any(member => member.Side != follower.Side));
 
     private void OnFailed(Machine machine, PinningRequest request)
     {
@@ -71,7 +79,7 @@ internal sealed class FetchOracle(SimCluster cluster)
         if (!_mayLackMembers && cluster.Machines.Find(HasLongHad) is { } holder)
             cluster.Fail($"check 15: a request for {content} was given up, although {holder} has all of it", content);
 
-        bool HasLongHad(Machine other) => other.Repo.Keeps(content) && !_drained.Contains(other)
+        bool HasLongHad(Machine other) => other.Repo.Keeps(content) && !_drained.Contains(other) && !_unreliable.Contains(other)
             && _pinnedAt.TryGetValue((other, content), out var time) && cluster.Scheduler.RunningTime - time > _margin;
     }
 }
