@@ -28,6 +28,12 @@ public sealed class SinglePeerConsensus : IConsensus
     /// <inheritdoc/>
     public bool HasExplicitPeerset => true;
 
+    /// <summary>Whether the history is taken to lack older changes.</summary>
+    public bool HasGap { get; set; }
+
+    /// <inheritdoc/>
+    public bool AwaitsOlderChanges() => HasGap;
+
     /// <inheritdoc/>
     public PinStore State { get; }
 

@@ -89,6 +89,15 @@ internal sealed class TestPeer : IAsyncDisposable
 
     public IConsensus Consensus { get; }
 
+    /// <summary>Runs an action while the history lacks older changes.</summary>
+    public async Task DuringGapAsync(Func<Task> action)
+    {
+        var single = (SinglePeerConsensus)Consensus;
+        single.HasGap = true;
+        await action();
+        single.HasGap = false;
+    }
+
     public MetricCache Metrics { get; }
 
     public PinPlanner Planner => Get<PinPlanner>();

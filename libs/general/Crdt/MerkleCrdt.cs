@@ -90,6 +90,10 @@ public sealed partial class MerkleCrdt
     /// <summary>The priority of a key's value; 0 without one.</summary>
     public static ulong GetPriority(ICrdtTransaction store, string key) => KeyRecord.Load(store, key).Priority;
 
+    /// <summary>Returns whether a merged node removes or replaces an addition of a key that has not arrived.</summary>
+    public static bool HasUnmatchedTombstone(ICrdtTransaction store, string key) =>
+        KeyRecord.Load(store, key).GetEntries().Any(static entry => entry.Value is null);
+
     /// <summary>All keys with a value, ascending by their bytes.</summary>
     public static IEnumerable<KeyValuePair<string, byte[]>> All(ICrdtTransaction store)
     {

@@ -290,6 +290,17 @@ public sealed class DeltaCommitTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_piece_stays_while_its_user_may_be_in_a_gap_of_the_history()
+    {
+        await AddPieceAsync(Alice.GetScope(), 1, 10);
+        await _peer.Consensus.CommitAsync([StateOperation.Remove(Alice.ToPin().Cid)], default);
+
+        await _peer.DuringGapAsync(() => _peer.Get<UploadExpirer>().StepAsync(default));
+
+        Assert.Equal([1], _peer.GetPinned());
+    }
+
+    [Fact]
     public async Task A_piece_that_a_removal_has_missed_does_not_pass_to_a_new_user_of_that_name()
     {
         await AddPieceAsync(Alice.GetScope(), 1, 10);

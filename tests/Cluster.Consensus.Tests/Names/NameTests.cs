@@ -188,6 +188,8 @@ public sealed class NameTests : IAsyncLifetime
 
         await SetAsync(new() { Ipns = false });
         Assert.Null(_peer.Get<SiteNames>().FindRecord(name));
+        await _peer.DuringGapAsync(() => StepAsync());
+        Assert.NotEmpty(_peer.State.Names.All);
         await StepAsync();
         Assert.Empty(_peer.State.Names.All);
 

@@ -170,6 +170,8 @@ public sealed class ShardRepairTests : IAsyncLifetime
         Assert.Equal(3UL, _peer.State.Totals.Count);
 
         _majority.Responds = true;
+        await _peer.DuringGapAsync(() => RunPassesAsync(1));
+        Assert.Equal(3UL, _peer.State.Totals.Count);
         await RunPassesAsync(1);
 
         Assert.Equal([second.Shards[1]], first.Shards.Union(second.Shards).Where(_peer.State.Contains));

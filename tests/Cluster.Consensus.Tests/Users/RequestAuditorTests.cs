@@ -143,6 +143,20 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
     }
 
     [Fact]
+    public async Task A_replaced_version_stays_while_its_successor_may_be_in_a_gap_of_the_history()
+    {
+        await Alice.UnpinAsync(_peer, 1);
+        await Alice.UploadAsync(_peer, 2, 900);
+        await ReplaceAsync(2, 1);
+        await _peer.Consensus.CommitAsync(RequestPlanner.PlanRemoval([Alice.FindRequest(_peer, 1)!]), default);
+
+        await _peer.DuringGapAsync(() => Expirer.StepAsync(default));
+        Assert.True(_peer.State.Contains(TestPeer.Cid(2)));
+        await Expirer.StepAsync(default);
+        Assert.False(_peer.State.Contains(TestPeer.Cid(2)));
+    }
+
+    [Fact]
     public async Task An_upload_counts_at_once_and_is_not_given_up()
     {
         await Alice.UploadAsync(_peer, 1, 700);

@@ -43,6 +43,10 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
     /// <summary>Returns whether peers that know only the merge show something else for a key.</summary>
     public bool IsInConflict(string key) => !GetVisible(key).AsSpan().SequenceEqual(MerkleCrdt.Get(set, key));
 
+    /// <summary>Returns whether a merged write of a key replaces, or is based on, a write that has not arrived.</summary>
+    public bool LacksEarlierWrite(string key) => MerkleCrdt.HasUnmatchedTombstone(set, key)
+        || _additions.Read(key).Any(each => !IsByUser(each) && _additions.IsAwaited(key, GetBase(each)));
+
     /// <summary>Returns the visible value of a key whose additions have changed, and records a conflict.</summary>
     public byte[]? Resolve(string key)
     {

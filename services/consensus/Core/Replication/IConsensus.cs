@@ -22,6 +22,9 @@ public interface IConsensus : IAsyncDisposable
     /// <summary>Whether changes of other peers are known to be on their way.</summary>
     bool IsFetching => false;
 
+    /// <summary>Returns whether <see cref="State"/> has changes whose predecessors are missing and may still arrive.</summary>
+    bool AwaitsOlderChanges() => false;
+
     /// <summary>This peer's replica.</summary>
     PinStore State { get; }
 

@@ -21,20 +21,21 @@ internal sealed class UploadExpirer(PinStore state, UploadStore uploads, PieceCl
     public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
         clock.Observe(uploads.ListReachable(PinScope.Background).SelectMany(static upload => upload.Pieces));
-        if (ListExpired(timeProvider.GetUtcNow()).Length == 0 || await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
+        var candidates = ListExpired(timeProvider.GetUtcNow(), static _ => true).Select(static piece => piece.Id).ToHashSet();
+        if (candidates.Count == 0 || await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
             return Pace.After(Interval);
-        var expired = ListExpired(permit.Time.ToDateTimeOffset());
+        var expired = ListExpired(permit.Time.ToDateTimeOffset(), piece => permit.ProvesAbsence && candidates.Contains(piece.Id));
         return expired.Length > 0 && await permit.TryCommitAsync(RequestPlanner.PlanRemoval(expired), cancellationToken)
             ? Pace.Busy
             : Pace.After(Interval);
     }
 
-    private PinningRequest[] ListExpired(DateTimeOffset now)
+    private PinningRequest[] ListExpired(DateTimeOffset now, Func<PinningRequest, bool> mayEndAsOrphan)
     {
         using var snapshot = state.CreateSnapshot();
         var access = state.Access.Current;
-        var ended = snapshot.Uploads.List()
-            .SelectMany(upload => upload.Pieces.Where(piece => upload.IsOrphan(piece, access) || clock.HasExpired(piece, now)));
+        var ended = snapshot.Uploads.List().SelectMany(upload =>
+            upload.Pieces.Where(piece => (upload.IsOrphan(piece, access) && mayEndAsOrphan(piece)) || clock.HasExpired(piece, now)));
         return [.. ended.Take(PageSize)];
     }
 }

@@ -2,6 +2,7 @@ using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
+using Ipld;
 
 namespace Cluster.Consensus.Names;
 
@@ -16,11 +17,16 @@ internal sealed class NameWriter(IConsensus consensus, RemovalGate gate, TimePro
     /// <summary>Removes the entries of names that no site has any more. Without a majority they stay.</summary>
     public async Task RemoveUnusedAsync(CancellationToken cancellationToken)
     {
-        if (await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
-            return;
-        var sites = consensus.State.Sites.Current;
-        var unused = consensus.State.Names.All.Where(entry => !NameRules.IsInUse(entry, sites.FindById(entry.SiteId)));
-        await permit.TryCommitAsync([.. unused.Select(static entry => StateOperation.Remove(entry.RecordCid))], cancellationToken);
+        var candidates = ListUnused();
+        if (await gate.TryGetPermitAsync(cancellationToken) is { ProvesAbsence: true } permit)
+            await permit.TryCommitAsync([.. ListUnused().Intersect(candidates).Select(StateOperation.Remove)], cancellationToken);
+
+        Cid[] ListUnused()
+        {
+            var sites = consensus.State.Sites.Current;
+            var unused = consensus.State.Names.All.Where(entry => !NameRules.IsInUse(entry, sites.FindById(entry.SiteId)));
+            return [.. unused.Select(static entry => entry.RecordCid)];
+        }
     }
 
     /// <summary>Stores a report unless it is the same as the last one, so that a cluster at rest writes nothing.</summary>

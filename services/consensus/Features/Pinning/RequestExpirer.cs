@@ -80,14 +80,15 @@ public sealed class RequestExpirer(
         {
             var successors = page.Select(before.Requests.FindSuccessor).OfType<PinningRequest>();
             var copies = await census.CountAsync(successors.Select(static request => request.Cid), cancellationToken);
-            if (!page.Any(request => HasEnded(before, request, copies)))
+            var hasGap = consensus.AwaitsOlderChanges();
+            if (!page.Any(request => HasEnded(before, request, copies, absenceCounts: !hasGap)))
                 continue;
             if (await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
                 return false;
 
             // The changes of the majority may have given a request another successor.
-            var ended = Read(after => page.Select(request => after.Requests.FindRequest(request.Id))
-                .OfType<PinningRequest>().Where(request => request.IsHidden && HasEnded(after, request, copies)).ToArray());
+            var ended = Read(after => Array.FindAll(page, request => after.Requests.FindRequest(request.Id) is { IsHidden: true } present
+                && HasEnded(after, present, copies, absenceCounts: permit.ProvesAbsence && present.Parent == request.Parent)));
             if (!await permit.TryCommitAsync(RequestPlanner.PlanRemoval(ended), cancellationToken))
                 return false;
         }
@@ -95,10 +96,10 @@ public sealed class RequestExpirer(
         return true;
     }
 
-    private static bool HasEnded(StateSnapshot snapshot, PinningRequest replaced, Dictionary<Cid, PinCensus> copies)
+    private static bool HasEnded(StateSnapshot snapshot, PinningRequest replaced, Dictionary<Cid, PinCensus> copies, bool absenceCounts)
     {
         if (snapshot.Requests.FindSuccessor(replaced) is not { } successor)
-            return true;
+            return absenceCounts;
 
         // The shared pin may have the higher minimum of another user. Followers and leaving peers may help to reach the minimum,
         // or a pin on all peers would never reach it, but the old version is not given up on their word alone.

@@ -35,6 +35,7 @@ internal sealed class ClusterScenario
     private readonly Coincidences _coincidences;
     private readonly List<Task> _actions = [];
     private readonly List<(TimeSpan Time, Func<Task> Act)> _steps = [];
+    private bool _hasLeaptForGap;
 
     public ClusterScenario(SimCluster cluster)
     {
@@ -293,8 +294,9 @@ internal sealed class ClusterScenario
                 (deadline, delay, lastWrite) = (deadline + delay, TimeSpan.Zero, _scheduler.Now);
             }
 
-            // Removed content waits for a dead member until that is drained or has been silent for a day.
-            if (hasDeadMember && _scheduler.Now - lastWrite >= QuietTime && _cluster.Oracle.GetLedger(unfinished!.Value.Content).IsUnwanted)
+            // Removed content waits for a dead member until that is drained or has been silent for a day, and as long for a lost node.
+            if (_scheduler.Now - lastWrite >= QuietTime && _cluster.Oracle.GetLedger(unfinished!.Value.Content).IsUnwanted
+                && (hasDeadMember || TryTakeLeapForGap()))
             {
                 _cluster.Leap(LeapPastSilence);
                 (deadline, hasDeadMember, lastWrite) = (deadline + LeapPastSilence, false, lastWrite + LeapPastSilence);
@@ -335,6 +337,8 @@ internal sealed class ClusterScenario
                 if (_cluster.Machines.Exists(HasUnnoticedHealing))
                     await _operators.ScrubAsync();
                 _cluster.Leap(LeapPastExpiries, isSuspension: _random.OneIn(4));
+                if (TryTakeLeapForGap())
+                    _cluster.Leap(LeapPastSilence);
             }
 
             for (var end = _scheduler.Now + MaxSettling; _scheduler.Now < end; await _scheduler.DelayAsync(Tick))
@@ -346,6 +350,16 @@ internal sealed class ClusterScenario
 
         if (FindUnsettled() is var (content, reason))
             _cluster.Fail(reason, content);
+    }
+
+    /// <summary>Returns whether all members await a lost node. It says so only once, so that an endless wait fails the run.</summary>
+    private bool TryTakeLeapForGap()
+    {
+        if (_hasLeaptForGap || !_cluster.Members.All(machine => machine.Replica!.AwaitsOlderChanges()))
+            return false;
+        _cluster.Count("waits for lost nodes");
+        _hasLeaptForGap = true;
+        return true;
     }
 
     /// <summary>

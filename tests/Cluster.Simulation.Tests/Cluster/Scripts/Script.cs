@@ -40,4 +40,8 @@ public enum Script
     BlankPeerFindsDamageAgain,
     FollowerHasGapOfLostPeer,
     PinMovesDuringStopCheck,
+    SiteIsInSharedGap,
+    RequestIsInSharedGap,
+    ExpiryMeetsSharedGap,
+    SharedGapLasts,
 }

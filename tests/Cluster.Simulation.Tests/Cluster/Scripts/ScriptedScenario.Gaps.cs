@@ -1,10 +1,15 @@
 using Cluster.Consensus.Copies;
+using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
+using Cluster.Model;
+using Cluster.Model.PinningService;
+using Cluster.Pinset.Records;
+using Api = Cluster.Contracts.Api.V1;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
-// The histories in which a part of the CRDT's history is lost for good.
+// The histories in which a part of the CRDT's history is missing, for a while or for good.
 internal sealed partial class ScriptedScenario
 {
     /// <summary>A peer writes twice and loses its disk. Only the follower has the second node, and no peer has the first.</summary>
@@ -42,5 +47,109 @@ internal sealed partial class ScriptedScenario
         Assert.Equal(cluster.Machines.Count, count.Peers.Count(holder => holder.Presence == V1.PeerPresence.Present));
         await Peer.Consensus.CommitAsync([StateOperation.Remove(Subject.Root.Cid)], default);
         await UntilAsync(() => !Follower.Repo.Secures(Subject));
+    }
+
+    /// <summary>A majority has a version, but not the older record of its site.</summary>
+    private async Task KeepVersionWithoutSiteAsync()
+    {
+        var writer = await ShareGapAsync(async process =>
+        {
+            var sites = new Api.SiteService.SiteServiceClient(process.Channel);
+            await sites.CreateSiteAsync(new() { Name = "docs" });
+            await sites.PublishSiteAsync(new() { Name = "docs", Cid = $"{Subject.Root.Cid}", SkipBadRules = true });
+        });
+        Assert.Empty(Peer.Consensus.State.Sites.Current.Sites);
+        Assert.Single(Peer.Consensus.State.Sites.Current.Versions);
+
+        await CloseGapAsync(writer);
+        var catalog = Peer.Consensus.State.Sites.Current;
+        Assert.True(Assert.Single(catalog.GetVersions(Assert.Single(catalog.Sites).Id)).IsLive);
+    }
+
+    private async Task KeepPinWithoutRequestAsync() => await CloseGapAsync(await RemoveNewerRequestAsync());
+
+    /// <summary>An administrator's pin expires. A majority lacks a request, but has an automatic write that is based on its hold.</summary>
+    private async Task ExpireBesideMissingRequestAsync()
+    {
+        await PutExpiringAsync(Subject, seconds: 200);
+        var writer = await ShareGapAsync(async process =>
+        {
+            await RequestSubjectAsync(process);
+            var held = process.Consensus.State.Find(Subject.Root.Cid)!;
+            await process.Consensus.CommitAsync([StateOperation.Reallocate(AllocationChange.Create(held, held))], default);
+        });
+        Assert.Equal(0, Peer.Consensus.State.Requests.GetTally(Subject.Root.Cid).Count);
+        await CloseGapAsync(writer);
+    }
+
+    /// <summary>The writer never returns. Other pins expire meanwhile, and the doubtful one goes after a day.</summary>
+    private async Task OutwaitGapAsync()
+    {
+        await RemoveNewerRequestAsync();
+        await PutExpiringAsync(cluster.Contents[1], seconds: 5);
+        await UntilAsync(() => !Peer.Consensus.State.Contains(cluster.Contents[1].Root.Cid));
+
+        cluster.Leap(TimeSpan.FromHours(23));
+        await PassAsync(60);
+        Assert.NotNull(Recorded);
+        cluster.Leap(TimeSpan.FromHours(2));
+        await UntilAsync(() => Recorded is null);
+    }
+
+    /// <summary>A majority has only the second of two requests, whose hold has replaced the first one's. That request is removed.</summary>
+    private async Task<Machine> RemoveNewerRequestAsync()
+    {
+        PinningRequest? newer = null;
+        var writer = await ShareGapAsync(async process =>
+        {
+            await RequestSubjectAsync(process);
+            await PassAsync(0.1);
+            newer = await RequestSubjectAsync(process);
+        });
+        Assert.Equal(1, Peer.Consensus.State.Requests.GetTally(Subject.Root.Cid).Count);
+        await Peer.Consensus.CommitAsync(RequestPlanner.PlanRemoval([newer!]), default);
+        await PassAsync(30);
+        return writer;
+    }
+
+    private async Task<PinningRequest> RequestSubjectAsync(PeerProcess process)
+    {
+        var planner = new RequestPlanner(process.Consensus.State, process.Get<PinPlanner>());
+        var request = new PinningRequest { Id = planner.CreateId(), Cid = Subject.Root.Cid };
+        await process.Consensus.CommitAsync(planner.PlanUnowned(request, replaced: null).Operations, default);
+        return request;
+    }
+
+    private Task PutExpiringAsync(Content content, int seconds) => PutAsync(CreatePin(content, Peer.Machine) with
+    {
+        Options = Copies(1) with { ExpireAt = GoTime.FromDateTimeOffset(Peer.Clock.GetUtcNow().AddSeconds(seconds)) },
+    });
+
+    /// <summary>A peer writes alone, and dies when it has sent only its last node. Returns it after further fetches have failed.</summary>
+    private async Task<Machine> ShareGapAsync(Func<PeerProcess, Task> writeAsync)
+    {
+        var writer = cluster.Machines[1];
+        await PassAsync(15);
+        writer.Side = 1;
+        await writeAsync(writer.Process!);
+        await PassAsync(1);
+        (writer.Side, writer.IsSlow) = (0, true);
+        Peer.Consensus.HeadsAnnounced(writer.Id, writer.Process!.Consensus.CurrentHeads());
+        await PassAsync(0.09);
+        writer.KillPeer();
+        writer.IsSlow = false;
+        Array.ForEach(Subject.Blocks, Peer.Machine.Repo.Put);
+        await PassAsync(360);
+        Assert.False(Peer.Consensus.IsFetching);
+        return writer;
+    }
+
+    private async Task CloseGapAsync(Machine writer)
+    {
+        writer.StartPeer();
+        await UntilAsync(() => !Peer.Consensus.AwaitsOlderChanges());
+        await PassAsync(60);
+        Assert.NotNull(Recorded);
+        Assert.True(Peer.Machine.Repo.Keeps(Subject));
     }
 }

@@ -36,6 +36,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
         {
             Followers = script is Script.LoweringDropsLyingFollower or Script.FollowerLosesAllBlocks or Script.LastPublisherIsDrained
                 or Script.FollowerHasGapOfLostPeer ? 1 : 0,
+            Crdt = new() { MaxHistoryBytes = script is Script.RequestIsInSharedGap or Script.SharedGapLasts ? 1 << 20 : 0 },
             Tracker = script switch
             {
                 Script.RetentionOutlastsLostRecords => new() { MinRetention = TimeSpan.FromHours(1) },
@@ -118,6 +119,10 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.BlankPeerFindsDamageAgain => ForgetDamageAsync(),
             Script.FollowerHasGapOfLostPeer => LeaveGapOnFollowerAsync(),
             Script.PinMovesDuringStopCheck => MoveDuringStopCheckAsync(),
+            Script.SiteIsInSharedGap => KeepVersionWithoutSiteAsync(),
+            Script.RequestIsInSharedGap => KeepPinWithoutRequestAsync(),
+            Script.ExpiryMeetsSharedGap => ExpireBesideMissingRequestAsync(),
+            Script.SharedGapLasts => OutwaitGapAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         });
     }

@@ -14,6 +14,12 @@ public interface IRemovalPermit
     /// <summary>The time that the clocks of a majority had reached. Use it for everything that ends with time.</summary>
     GoTime Time { get; }
 
+    /// <summary>
+    /// Whether an absent record counts as removed. While the history has a gap, the record may not have arrived yet, and a majority can
+    /// share that gap. This says nothing about changes that arrive after the permit, so list the candidates for a removal before it.
+    /// </summary>
+    bool ProvesAbsence { get; }
+
     /// <summary>Counts the copies of some pins, for a removal whose reason is that no peer has the content.</summary>
     /// <returns>The pins that are in the pinset; null unless every peer that may have a copy has reported.</returns>
     Task<Dictionary<Cid, PinCensus>?> CountEverywhereAsync(IReadOnlyList<Cid> cids, CancellationToken cancellationToken);

@@ -49,6 +49,8 @@ public sealed class RemovalGate(IConsensus consensus, IExpiryClock clock, ICopyC
 
         public GoTime Time => time;
 
+        public bool ProvesAbsence { get; } = !consensus.AwaitsOlderChanges();
+
         public async Task<Dictionary<Cid, PinCensus>?> CountEverywhereAsync(IReadOnlyList<Cid> cids, CancellationToken cancellationToken)
         {
             var pins = new Dictionary<Cid, PinCensus>();

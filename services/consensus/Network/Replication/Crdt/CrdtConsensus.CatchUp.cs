@@ -22,6 +22,9 @@ public sealed partial class CrdtConsensus
     public bool IsFetching => _writer.CatchUp.IsFetching;
 
     /// <inheritdoc/>
+    public bool AwaitsOlderChanges() => _writer.AwaitsMissingNodes() || !_writer.WhenStateMerged.IsCompleted;
+
+    /// <inheritdoc/>
     public async Task<PeerContact> CatchUpWithPeersAsync(CancellationToken cancellationToken)
     {
         if (_network is null || await _network.RequestHeadsAsync(cancellationToken) is not { } responses)

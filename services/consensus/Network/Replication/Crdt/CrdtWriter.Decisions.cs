@@ -12,6 +12,22 @@ namespace Cluster.Consensus.CrdtReplication;
 /// <content>Writes that depend on the pinset. They are decided after the merges, pins and unpins of their transaction.</content>
 internal sealed partial class CrdtWriter
 {
+    private volatile BlockId[] _missingAfterWrite = [];
+
+    internal MissingNodeTimer MissingNodes { private get; init; } = new(TimeProvider.System);
+
+    /// <summary>Returns whether a missing node may still arrive. Thread-safe.</summary>
+    /// <remarks>
+    /// A write reaches the database before the records in memory, such as the sites. The database therefore shows a new gap in time, but
+    /// a gap is closed only when that write has ended.
+    /// </remarks>
+    internal bool AwaitsMissingNodes()
+    {
+        var missing = MissingLink.ReadAll(_reader).Select(static link => link.Node.Id).ToHashSet();
+        missing.UnionWith(_missingAfterWrite);
+        return MissingNodes.IsAnyAwaited(missing);
+    }
+
     /// <summary>Writes the holds into the open node, which has their requests. The pinset must show the merges already.</summary>
     private static void Hold(IReadOnlyList<CommitRequest> requests, LocalWrite write)
     {
@@ -51,7 +67,7 @@ internal sealed partial class CrdtWriter
 
             hasFailures = isFailure;
             var decision = ConditionalWrite.Decide(write.Pins, operation);
-            if (decision == default || MustWaitForMerge(operation.Kind))
+            if (decision == default || MustWaitForMerge(operation.Kind) || (decision.Removes && MayLackClaim(operation.Cid, write)))
                 continue;
             if (decision.Written is { } pin)
                 write.Automatic.TryRewrite(pin, write.Nodes);
@@ -69,6 +85,13 @@ internal sealed partial class CrdtWriter
     /// </summary>
     private bool MustWaitForMerge(StateOperationKind kind) =>
         kind is StateOperationKind.Recompute or StateOperationKind.Settle or StateOperationKind.Expire && _core.IsCatchingUp;
+
+    /// <summary>
+    /// Returns whether a request for a content may be in a node that could not be fetched. Its hold normally survives the removal of the
+    /// pin. But with a bounded history a later write replaces that hold, and an expiry also removes the base of an automatic write.
+    /// </summary>
+    private bool MayLackClaim(Cid cid, LocalWrite write) => _core.Missing.Count > 0
+        && write.Automatic.LacksEarlierWrite(CrdtPinEntry.FromCid(cid)) && MissingNodes.IsAnyAwaited(_core.Missing);
 
     private void Remove(StateOperation operation, LocalWrite write)
     {

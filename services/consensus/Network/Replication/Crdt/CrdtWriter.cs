@@ -51,6 +51,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         _removals = new DeferredRemovals(store);
         _corrector = new ConflictCorrector(store, getResponsibility);
         _heads = HeadsBroadcast.Encode(_core.HeadsToBroadcast);
+        _missingAfterWrite = [.. _core.Missing];
         CatchUp = new CrdtCatchUp(isEmpty: _core.Heads.Count == 0);
     }
 
@@ -139,6 +140,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         if (_logger.IsEnabled(LogLevel.Debug))
             output.Merged.ForEach(block => CrdtLog.Merged(_logger, block.ToString()));
         _heads = HeadsBroadcast.Encode(_core.HeadsToBroadcast);
+        _missingAfterWrite = [.. _core.Missing];
         _announce.AddRange(output.Broadcast.Where(_core.HeadsToBroadcast.Contains));
         Fetch(output.Merged);
         if (_corrector.IsDue(_core))
