@@ -14,7 +14,7 @@ internal sealed partial class CrdtWriter
 {
     private volatile BlockId[] _missingAfterWrite = [];
 
-    internal MissingNodeTimer MissingNodes { private get; init; } = new(TimeProvider.System);
+    internal required MissingNodeTimer MissingNodes { private get; init; }
 
     /// <summary>Returns whether a missing node may still arrive. Thread-safe.</summary>
     /// <remarks>
