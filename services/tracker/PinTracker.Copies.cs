@@ -35,6 +35,13 @@ public sealed partial class PinTracker
         return result;
     }
 
+    /// <inheritdoc cref="OperationScheduler.Expedite"/>
+    internal void Expedite(IEnumerable<Cid> cids) => ApplyInput(now =>
+    {
+        foreach (var cid in cids)
+            _core.Scheduler.Expedite(cid, now);
+    });
+
     /// <summary>Reads from the core under its lock. Returns the default value after the tracker was disposed.</summary>
     internal T? Read<T>(Func<OperationTracker, T> query)
     {

@@ -2,6 +2,7 @@ using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
 using Google.Protobuf;
+using Grpc.Core;
 using Ipld;
 
 namespace Cluster.Gateway.Adder;
@@ -12,12 +13,16 @@ namespace Cluster.Gateway.Adder;
 /// <param name="peer">Clients of the services.</param>
 /// <param name="goal">The required copies.</param>
 /// <param name="pinned">Destinations that have pinned the upload. Their trackers may not know that yet.</param>
-internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyList<ByteString> pinned)
+/// <param name="batch">The pins of the upload that are expedited together, so that they do not wait one after another.</param>
+internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyList<ByteString> pinned, IReadOnlyList<Pin> batch)
 {
     private const int MaxAttempts = 3;
 
     private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>The time after which a pin that is still queued is worth a further call to its holders.</summary>
+    private static readonly TimeSpan ExpediteDelay = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Waits until a root has its copies.</summary>
     /// <exception cref="AddException">Too few peers make progress.</exception>
@@ -25,7 +30,8 @@ internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyLi
     {
         TimeSpan idle = TimeSpan.Zero;
         var firstAttempts = new Dictionary<ByteString, int>();
-        long polled = peer.Time.GetTimestamp();
+        long started = peer.Time.GetTimestamp();
+        long polled = started;
         for (TimeSpan interval = MinPollInterval; ; interval = interval < MaxPollInterval ? interval * 1.25 : interval)
         {
             var call = new Call { Status = new StatusRequest { Cid = root.ToByteString() } };
@@ -53,7 +59,23 @@ internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyLi
                 };
             }
 
+            PinInfo[] queued = [.. working.Where(static info => info.Status == TrackerStatus.PinQueued)];
+            if (queued.Length > 0 && peer.Time.GetElapsedTime(started) >= ExpediteDelay)
+                await ExpediteAsync(queued.Select(static info => info.Peer), cancellationToken);
             await Task.Delay(interval, peer.Time, cancellationToken);
+        }
+    }
+
+    private async Task ExpediteAsync(IEnumerable<ByteString> holders, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var request = new ExpeditePinsRequest { Roots = { batch.Select(static pin => pin.Cid) }, Holders = { holders } };
+            await peer.SendAsync(new DeltaService.DeltaServiceClient(peer.Consensus).ExpeditePinsAsync, request, cancellationToken);
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
+        {
+            // An older consensus service cannot tell the holders, so the pin waits for its turn.
         }
     }
 

@@ -43,7 +43,7 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
         if (pins is [var only])
         {
             Pin? record = await PinAsync(only, cancellationToken) ?? (await ReadRecordsAsync([only], cancellationToken)).SingleOrDefault();
-            await WaitForCopiesAsync(only, record, cancellationToken);
+            await WaitForCopiesAsync(only, record, pins, cancellationToken);
             return;
         }
 
@@ -62,7 +62,7 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
         {
             IReadOnlyList<Pin> records = await ReadRecordsAsync(chunk, cancellationToken);
             foreach (Pin pin in chunk)
-                await WaitForCopiesAsync(pin, records.FirstOrDefault(record => record.Cid == pin.Cid), cancellationToken);
+                await WaitForCopiesAsync(pin, records.FirstOrDefault(record => record.Cid == pin.Cid), chunk, cancellationToken);
         }
     }
 
@@ -80,7 +80,7 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
         }
     }
 
-    private async Task WaitForCopiesAsync(Pin pin, Pin? recorded, CancellationToken cancellationToken)
+    private async Task WaitForCopiesAsync(Pin pin, Pin? recorded, IReadOnlyList<Pin> batch, CancellationToken cancellationToken)
     {
         ByteString[] stored = [.. upload.Peers.Except(upload.PinnedPeers).Except(upload.Failures.Select(static failure => failure.Peer))];
         var sent = new SentRoot(pin, goal, upload.PinnedPeers, stored)
@@ -92,7 +92,7 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
         AcknowledgementTerms terms = AcknowledgementRule.Decide(sent, recorded);
         if (terms.AwaitsPins)
         {
-            await new CopyWaiter(peer, goal with { Required = terms.Required }, terms.Counted)
+            await new CopyWaiter(peer, goal with { Required = terms.Required }, terms.Counted, batch)
                 .WaitAsync(pin.Cid.ToCid(), terms.Holders, cancellationToken);
         }
 

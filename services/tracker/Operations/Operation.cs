@@ -30,6 +30,9 @@ internal sealed class Operation(ulong id, OperationType kind, Cid cid, ulong sou
 
     public bool Priority { get; set; }
 
+    /// <summary>Whether an upload waits for this pin.</summary>
+    public bool IsExpedited { get; init; }
+
     public bool Running { get; set; }
 
     /// <summary>Tries, the running one included.</summary>

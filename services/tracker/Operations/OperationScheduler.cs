@@ -216,6 +216,27 @@ public sealed partial class OperationScheduler(
         return operation;
     }
 
+    /// <summary>Lets a queued pin pass the others of its source, because the upload that waits for it would otherwise time out.</summary>
+    internal void Expedite(Cid cid, DateTimeOffset now)
+    {
+        if (Find(cid) is not { Kind: OperationType.Pin, Running: false, Waiting: false, IsExpedited: false } queued)
+            return;
+
+        // A queue drops only cancelled operations, so a new one takes over.
+        Cancel(queued, now);
+        var expedited = new Operation(++_lastId, queued.Kind, cid, queued.Source)
+        {
+            IsExpedited = true,
+            Attempts = queued.Attempts,
+            Priority = queued.Priority,
+            Since = queued.Since,
+            WasBlocked = queued.WasBlocked,
+            Returned = queued.Returned,
+        };
+        _byCid[cid] = expedited;
+        QueueOf(expedited).Enqueue(expedited);
+    }
+
     /// <summary>
     /// Cancels the operation of a CID; the next one waits for its end. A running unpin is not interrupted: the IPFS daemon might still
     /// execute it, after the pin that replaces it.

@@ -31,6 +31,8 @@ public sealed class CopyReportApiService(
         var cancellationToken = context.CancellationToken;
         Cid[] cids = [.. request.Cids.Select(cid => cid.ToCid())];
         var (presence, error) = await PrepareAsync(request, cids, cancellationToken);
+        if (request.Expedite)
+            tracker.Expedite(cids);
         var page = new ReportCopiesResponse { Header = new() { Presence = presence, Error = error, IpfsPeerId = connector.DaemonId } };
 
         // Silence about a copy would count as a good one, also for a pin that a volunteer has skipped.

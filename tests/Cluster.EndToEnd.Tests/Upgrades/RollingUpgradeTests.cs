@@ -37,8 +37,13 @@ public sealed partial class RollingUpgradeTests(ReleasedProgramsFixture released
             Assert.Empty(_unpinned.Intersect(pinset));
         }
 
+        await Task.WhenAll(_daemons.Select(daemon => daemon.CallAsync("repo/gc")));
         foreach (var (cid, file) in _files)
-            Assert.InRange(await _daemons.CountCopiesAsync(cid, file), Copies, _daemons.Count);
+        {
+            var found = await Task.WhenAll(_daemons.Select(daemon => daemon.HasFileAsync(cid, file)));
+            Assert.InRange(found.Count(has => has), Copies, _daemons.Count);
+        }
+
         foreach (var cid in _unpinned)
             await WaitUntilAsync($"{cid} is still pinned in Kubo", async () => await CountPinsAsync(cid) == 0);
     }
@@ -47,7 +52,11 @@ public sealed partial class RollingUpgradeTests(ReleasedProgramsFixture released
     private async Task<IEnumerable<string>> UpgradeUnderLoadAsync(PeerProcess upgraded)
     {
         var family = _peers.IndexOf(upgraded) * _peers.Count;
-        var posters = _peers.ToDictionary(peer => peer, peer => new PinPoster(peer, family++, connections: 1, limit: int.MaxValue));
+
+        // An upload that needs a peer of 2.2.0 as a substitute times out behind its queued pins, so only the last step builds a backlog.
+        var isPaced = upgraded != _peers[^1];
+        var posters = _peers.ToDictionary(
+            peer => peer, peer => new PinPoster(peer, family++, connections: 1, limit: int.MaxValue) { IsPaced = isPaced });
         var uploaders = _peers.ToDictionary(peer => peer, peer => new UploadingClient(peer));
         using var stop = new CancellationTokenSource();
         var posting = Task.WhenAll(posters.Values.Select(poster => poster.RunAsync(stop.Token)));

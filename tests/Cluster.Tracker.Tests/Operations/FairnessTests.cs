@@ -21,6 +21,25 @@ public class FairnessTests
     }
 
     [Fact]
+    public void Expedited_pins_take_turns_with_the_backlog_and_each_pin_runs_once()
+    {
+        var bench = new OperationTrackerFixture(new TrackerOptions { ConcurrentPins = 1 });
+        for (var i = 0; i < 8; i++)
+            bench.Track(i);
+        foreach (var awaited in new[] { 5, 6, 5, 0, 99 })
+            bench.Tracker.Scheduler.Expedite(OperationTrackerFixture.CidOf(awaited), bench.Now);
+        Assert.Equal(7, bench.Tracker.Scheduler.Counts.PriorityQueued);
+
+        foreach (var next in new[] { 0, 1, 5, 2, 6, 3, 4, 7 })
+        {
+            Assert.Equal((TrackedPinState.Pinning, 1), (bench.State(next), bench.View(next).Attempts));
+            bench.Complete(next);
+        }
+
+        Assert.Equal(default, bench.Tracker.Scheduler.Counts);
+    }
+
+    [Fact]
     public void Pins_do_not_wait_for_unpins_nor_unpins_for_pins()
     {
         var bench = new OperationTrackerFixture(new TrackerOptions { ConcurrentPins = 3 });

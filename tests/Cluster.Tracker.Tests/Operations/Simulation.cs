@@ -55,6 +55,9 @@ internal sealed class Simulation
     {
         switch (_random.Next(100))
         {
+            case < 3:
+                _bench.Tracker.Scheduler.Expedite(OperationTrackerFixture.CidOf(_random.Next(Cids)), _bench.Now);
+                break;
             case < 30:
                 Change();
                 break;

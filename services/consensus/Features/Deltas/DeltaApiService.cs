@@ -1,3 +1,4 @@
+using Cluster.Consensus.Copies;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Serving;
@@ -60,6 +61,17 @@ internal sealed class DeltaApiService(
         CopyLimits.ThrowIfTooMany(request.Roots.Count);
         var pins = request.Roots.Select(root => operations.FindPlacement(root.ToCid())).OfType<Pin>();
         return Task.FromResult(new V1.RecordedPins { Pins = { pins.Select(static pin => pin.ToMessage()) } });
+    }
+
+    public override async Task<V1.Empty> ExpeditePins(V1.ExpeditePinsRequest request, ServerCallContext context)
+    {
+        CopyLimits.ThrowIfTooMany(request.Roots.Count);
+        var holders = request.Holders.Select(IdentifierMapper.ToPeerId);
+        var report = new V1.ReportCopiesRequest { Cids = { request.Roots.OrderBy(static root => root.ToCid()) }, Expedite = true };
+
+        // The caller polls the statuses, which also show the failure of a holder, so the reports are not used.
+        await calls.CallAllAsync(holders, CopyReportHandler.Method, report, context.CancellationToken);
+        return new();
     }
 
     public override async Task<V1.Empty> ConfirmUpload(V1.ConfirmUploadRequest request, ServerCallContext context)

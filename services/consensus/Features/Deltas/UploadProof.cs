@@ -56,7 +56,8 @@ internal sealed class UploadProof(Cid root, ProofRule rule, ICopyCensus census, 
     private async Task PollAsync(CancellationToken cancellationToken)
     {
         List<PeerCopy> copies = [];
-        var summary = await census.TakeAsync(new() { Cids = [root], StartsWithHolders = true, Silent = _silent }, Visit, cancellationToken);
+        var query = new CensusQuery { Cids = [root], StartsWithHolders = true, Silent = _silent, Expedite = true };
+        var summary = await census.TakeAsync(query, Visit, cancellationToken);
         var proofs = await Task.WhenAll(copies.Select(copy => copy.State is CopyState.Good or CopyState.Damaged
             ? prover.CheckAsync(copy, root, Sources, _proofs.GetValueOrDefault(copy.Peer), cancellationToken)
             : Task.FromResult(JudgeUnpinned(copy))));

@@ -39,6 +39,9 @@ internal enum RunFeature
     /// <summary>The peers have a minimum retention.</summary>
     Retention,
 
+    /// <summary>Each tracker runs one pin at a time, so that uploads meet queued pins.</summary>
+    Queues,
+
     /// <summary>A disk with a rotten copy returns after another one has stood in for it.</summary>
     ReturningDisk,
 
@@ -66,7 +69,7 @@ internal static class RunFeatures
     {
         RunFeature.OnlyPartitions or RunFeature.OnlyRot => 20,
         RunFeature.Followers or RunFeature.Retention => 15,
-        RunFeature.Limits or RunFeature.ReturningDisk or RunFeature.Volunteers => 10,
+        RunFeature.Limits or RunFeature.ReturningDisk or RunFeature.Volunteers or RunFeature.Queues => 10,
         RunFeature.DirectPins or RunFeature.Shards => 7,
         _ => 5,
     };

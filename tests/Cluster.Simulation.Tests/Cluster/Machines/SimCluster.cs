@@ -44,6 +44,8 @@ internal sealed class SimCluster : IDisposable
             Settings = Settings.WithCollectionAndGrace();
         if (Has(RunFeature.Retention))
             Settings = Settings with { Tracker = Settings.Tracker with { MinRetention = TimeSpan.FromSeconds(25) } };
+        if (Has(RunFeature.Queues))
+            Settings = Settings with { Tracker = Settings.Tracker with { ConcurrentPins = 1 } };
         Network = new SimNetwork(this);
         var identities = Settings.Peers <= Identities.Length ? Identities : CreateIdentities(Settings.Peers);
         var chosen = Random.Sample(identities, Settings.Peers + Settings.Followers);

@@ -44,4 +44,7 @@ public sealed record CensusQuery
 
     /// <summary>Whether the holders start to measure their copies of <see cref="Cids"/> that have no size.</summary>
     public bool Measure { get; init; }
+
+    /// <summary>Whether an upload waits for the pins of <see cref="Cids"/>, so that the holders let them pass their queues.</summary>
+    public bool Expedite { get; init; }
 }

@@ -46,6 +46,7 @@ public sealed class CopyCensus(
             After = query.After.ToByteString(),
             Refresh = query.Refresh,
             Measure = query.Measure,
+            Expedite = query.Expedite,
             Position = cids is null ? ByteString.CopyFrom(consensus.GetPosition()) : ByteString.Empty,
         };
         await using var streams = new ReportStreams(_source, request, SendsPings, cancellationToken)

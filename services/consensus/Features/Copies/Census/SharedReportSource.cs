@@ -52,7 +52,7 @@ internal sealed class SharedReportSource(ICopyReportSource source) : ICopyReport
                 _requests[peer] = requests = [];
             var shared = requests.Find(each => each.CanTake(request));
             if (shared is null)
-                requests.Add(shared = new SharedRequest(request.Refresh));
+                requests.Add(shared = new SharedRequest(request.Refresh, request.Expedite));
             shared.Cids.UnionWith(request.Cids);
             shared.Measure |= request.Measure;
             shared.Callers++;
@@ -112,6 +112,7 @@ internal sealed class SharedReportSource(ICopyReportSource source) : ICopyReport
     {
         var request = new V1.ReportCopiesRequest { Cids = { shared.Cids.OrderBy(static cid => cid.ToCid()) }, Refresh = shared.Refresh };
         request.Measure = shared.Measure;
+        request.Expedite = shared.Expedite;
         var pages = new List<V1.ReportCopiesResponse>();
         var entries = 0;
         await foreach (var page in source.ReadAsync(peer, request, cancellationToken))
@@ -139,9 +140,11 @@ internal sealed class SharedReportSource(ICopyReportSource source) : ICopyReport
         }
     }
 
-    private sealed class SharedRequest(bool refresh)
+    private sealed class SharedRequest(bool refresh, bool expedite)
     {
         public bool Refresh => refresh;
+
+        public bool Expedite => expedite;
 
         public HashSet<ByteString> Cids { get; } = [];
 
@@ -157,6 +160,7 @@ internal sealed class SharedReportSource(ICopyReportSource source) : ICopyReport
         public TaskCompletionSource Abandoned { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public bool CanTake(V1.ReportCopiesRequest request) =>
-            !IsClosed && request.Refresh == refresh && Cids.Count + request.Cids.Count(cid => !Cids.Contains(cid)) <= CopyLimits.MaxCids;
+            !IsClosed && request.Refresh == refresh && request.Expedite == expedite
+            && Cids.Count + request.Cids.Count(cid => !Cids.Contains(cid)) <= CopyLimits.MaxCids;
     }
 }
