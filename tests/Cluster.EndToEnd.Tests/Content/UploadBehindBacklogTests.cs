@@ -1,5 +1,6 @@
 using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.EndToEnd.Tests.Deltas;
+using Cluster.EndToEnd.Tests.Users;
 using Ipld;
 
 namespace Cluster.EndToEnd.Tests.Content;
@@ -11,28 +12,50 @@ public sealed class UploadBehindBacklogTests
     // Two of these pins start every five seconds, so the queue lasts about four minutes.
     private const int Backlog = 90;
 
-    [KuboTheory]
-    [InlineData("substitute")]
-    [InlineData("delta")]
-    public async Task An_upload_does_not_wait_for_the_queued_pins_of_its_holders(string kind)
+    [KuboFact]
+    public async Task An_upload_does_not_wait_for_the_queued_pins_of_a_substitute()
     {
-        await using var cluster = await ClusterBuilder.Peers(3).WithoutRepinning()
-            .With(json => json["pin_tracker"]!["stateless"]!["concurrent_pins"] = 2).StartAsync();
-        var (peer, third) = (cluster.Members[0].Peer, cluster.Members[2]);
-        var file = IpfsContent.CreateFile();
-        var earlier = await AddAsync(peer, file, "--wait", "--allocations", $"{peer.Id},{cluster.Members[1].Id}");
+        await using var cluster = await StartAsync(peers: 3);
+        var (peer, lost, file) = (cluster.Peer, cluster.Members[2], IpfsContent.CreateFile());
+        var last = await FillQueuesAsync(peer);
+        await lost.Peer.KillDaemonAsync();
+
+        var cid = await AddAsync(peer, cluster.AdminKey, file, $"--allocations {peer.Id},{lost.Id}");
+
+        await AssertStoredBeforeAsync(cluster, last, cid, file);
+    }
+
+    [KuboTheory]
+    [InlineData("admin")]
+    [InlineData("pin")]
+    public async Task A_delta_does_not_wait_for_the_queued_pins_of_its_holders(string role)
+    {
+        await using var cluster = await StartAsync(peers: 2);
+        var (peer, file) = (cluster.Peer, IpfsContent.CreateFile());
+        var key = await peer.AddUserAsync(cluster.AdminKey, $"--role {role} uploader");
+        var earlier = await AddAsync(peer, key, file, "--wait");
         var last = await FillQueuesAsync(peer);
 
         file = [.. file, 1];
-        if (kind == "substitute")
-            await third.Peer.KillDaemonAsync();
-        var cid = await AddAsync(peer, file, kind == "delta" ? ["--base", earlier] : ["--allocations", $"{peer.Id},{third.Id}"]);
+        var cid = await AddAsync(peer, key, file, $"--base {earlier}");
 
-        Assert.Equal(2, (await peer.StatusAsync(last)).Count(status => status.Key != third.Id && status.Value == "pin_queued"));
+        await AssertStoredBeforeAsync(cluster, last, cid, file);
+    }
 
-        // A garbage collection would wait for the running pins, so the copies are read without one.
+    private static Task<LocalCluster> StartAsync(int peers) => ClusterBuilder.Peers(peers).WithKeys().WithoutRepinning()
+        .With(json => json["pin_tracker"]!["stateless"]!["concurrent_pins"] = 2).StartAsync();
+
+    /// <summary>Checks that the first two peers have the file, while an earlier pin is still in their queues.</summary>
+    private static async Task AssertStoredBeforeAsync(LocalCluster cluster, string queued, string cid, byte[] file)
+    {
+        var statuses = await cluster.Peer.StatusAsync(queued);
         foreach (var holder in cluster.Members.Take(2))
+        {
+            Assert.Equal("pin_queued", statuses[holder.Id]);
+
+            // A garbage collection would wait for the running pins, so the copies are read without one.
             Assert.True(await holder.Ipfs.HasPinAsync(cid) && await holder.Ipfs.HasFileAsync(cid, file), $"{holder} lacks its copy");
+        }
     }
 
     /// <summary>Pins content that no peer has, and returns the last CID when all peers have queued it.</summary>
@@ -46,13 +69,11 @@ public sealed class UploadBehindBacklogTests
         return cids[^1];
     }
 
-    private static async Task<string> AddAsync(PeerProcess peer, byte[] file, params string[] options)
+    private static async Task<string> AddAsync(PeerProcess peer, string key, byte[] file, string options)
     {
         var path = Path.Combine(peer.Folder, "upload");
         await File.WriteAllBytesAsync(path, file);
-        string[] arguments = ["--host", $"/ip4/127.0.0.1/tcp/{peer.RestPort}", "add", "-Q", "--rmin", "2", "--rmax", "2", .. options, path];
-        var (exitCode, output) = await PublishedPrograms.RunAsync(PublishedPrograms.Ctl, arguments);
-        Assert.True(exitCode == 0, output);
+        var output = await peer.RunAsAsync(key, $"add -Q --rmin 2 --rmax 2 --expire-in 1h {options} {path}");
 
         // A delta that fails is followed by a full upload, which needs no pin after its commit.
         Assert.DoesNotContain("note", output);

@@ -43,6 +43,27 @@ public sealed partial class OwnKuboTests
         await one.ObserveAsync("ss -Hlnt", string.IsNullOrWhiteSpace);
     }
 
+    [MachineTheory]
+    [InlineData("stop it")]
+    [InlineData("use it")]
+    public async Task The_manuals_advice_works_after_another_Kubo_has_made_the_first_start_fail(string advice)
+    {
+        const string FirstStart = Daemon + " --ipfs-network private";
+        await using var network = await MachineFixture.CreateNetworkAsync("one");
+        await using MachineFixture other = new(network, "one", PublishedPrograms.Out), one = new(network, "one", PublishedPrograms.Out);
+        await other.StartAsync("ipfs daemon --init --offline", "Daemon is ready");
+        Assert.Contains("address already in use", await one.RunAsync(FirstStart, exitCode: 1));
+
+        var stopsOther = advice == "stop it";
+        if (stopsOther)
+            await other.SignalAsync("INT");
+        await one.StartAsync(stopsOther ? FirstStart : "ipfs-cluster-service daemon --init");
+        var cid = (await one.RunAsync("echo kept >file; ipfs-cluster-ctl add -Q file | cat")).Trim();
+
+        Assert.Equal("kept", (await one.RunAsync($"ipfs-cluster-ctl cat {cid} | cat")).Trim());
+        Assert.Equal(!stopsOther, (await other.RunAsync("ipfs pin ls")).Contains(cid));
+    }
+
     [MachineFact]
     [Trait("Category", "Long")]
     public async Task A_Raft_peer_joins_by_a_file_and_doctor_names_a_closed_swarm_port()
