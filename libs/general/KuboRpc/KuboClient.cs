@@ -1,6 +1,7 @@
 using KuboRpc.Http;
 using KuboRpc.Json;
 using Libp2p;
+using Libp2p.Transfers;
 
 namespace KuboRpc;
 
@@ -85,6 +86,9 @@ public sealed partial class KuboClient : IKuboStore, IAsyncDisposable
             return false;
         }
     }
+
+    /// <summary>The signs of life of the IPFS daemon, for a <see cref="TransferWatch"/>. The probe is the command <c>id</c>.</summary>
+    public ILiveness Liveness => _transport.Liveness;
 
     /// <summary>Closes the connections and cancels background requests.</summary>
     public async ValueTask DisposeAsync()

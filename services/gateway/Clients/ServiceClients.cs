@@ -10,6 +10,7 @@ using Cluster.IpfsUploads;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
+using Libp2p.Transfers;
 using Microsoft.Extensions.Logging;
 using Monitor = Cluster.Contracts.V1.Monitor;
 
@@ -67,6 +68,8 @@ public sealed class ServiceClients
         Signing = new(WithCaller(channels, ServiceName.Consensus));
         Connector = new(WithCaller(channels, ServiceName.Connector));
         Network = new(WithCaller(channels, ServiceName.Consensus));
+        ConsensusLiveness = ServiceLiveness.Create(channels(ServiceName.Consensus), timeProvider);
+        ConnectorLiveness = ServiceLiveness.Create(channels(ServiceName.Connector), timeProvider);
         _holders = new(() => new(channels(ServiceName.Consensus), bulkChannels(ServiceName.Consensus), timeProvider, logger));
         _calls = calls;
         _timeProvider = timeProvider;
@@ -117,6 +120,12 @@ public sealed class ServiceClients
 
     /// <summary>Client for calls to other peers.</summary>
     public PeerNetwork.PeerNetworkClient Network { get; }
+
+    /// <summary>The signs of life of the consensus service, for a <see cref="TransferWatch"/>.</summary>
+    public ILiveness ConsensusLiveness { get; }
+
+    /// <summary>The signs of life of the connector service.</summary>
+    public ILiveness ConnectorLiveness { get; }
 
     /// <summary>The way to the peers that hold pinned content.</summary>
     internal HolderFinder Holders => _holders.Value;

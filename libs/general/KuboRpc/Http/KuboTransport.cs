@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using KuboRpc.Json;
+using Libp2p.Transfers;
 
 namespace KuboRpc.Http;
 
@@ -32,9 +33,12 @@ internal sealed class KuboTransport : IDisposable
         _time = timeProvider;
         Gate = gate;
         _pooled = new HttpMessageInvoker(Handler(ConnectAsync));
+        Liveness = new(ProbeAsync, timeProvider);
     }
 
     public RequestRateLimiter Gate { get; }
+
+    public ProbedLiveness Liveness { get; }
 
     public RequestTimeout Limit(TimeSpan limit, CancellationToken caller) => new(limit, RequestTimeout.DeadlineExceeded, _time, caller);
 
@@ -115,6 +119,22 @@ internal sealed class KuboTransport : IDisposable
     };
 
     public void Dispose() => _pooled.Dispose();
+
+    /// <summary>Sends <c>id</c> on a connection of its own, because transfers may have taken all those of the pool.</summary>
+    private async Task<bool> ProbeAsync(CancellationToken cancellationToken)
+    {
+        using var invoker = new HttpMessageInvoker(Handler(ConnectAsync));
+        using var request = Request("id", new ByteArrayContent([]));
+        try
+        {
+            using var response = await invoker.SendAsync(request, cancellationToken);
+            return true;
+        }
+        catch (HttpRequestException)
+        {
+            return false;
+        }
+    }
 
     private static bool IsStale(HttpRequestMessage request, KuboUnreachableException failure) =>
         !request.Options.TryGetValue(OpenedConnection, out _)
@@ -210,6 +230,7 @@ internal sealed class KuboTransport : IDisposable
             throw unreachable;
         }
         Gate.OnResponse();
+        Liveness.MarkHeard();
         exchange.OnResponse(response);
         if (response.StatusCode == HttpStatusCode.OK)
             return new KuboResponse(response, target, limit, this, exchange, connection);

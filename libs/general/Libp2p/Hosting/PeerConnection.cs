@@ -1,6 +1,7 @@
 using Libp2p.Hosting;
 using Libp2p.Muxing;
 using Libp2p.Negotiation;
+using Libp2p.Transfers;
 
 namespace Libp2p;
 
@@ -61,6 +62,9 @@ public sealed class PeerConnection
 
     /// <summary>The last measured round trip; zero if none was yet.</summary>
     public TimeSpan RoundTrip => _session.RoundTrip;
+
+    /// <summary>The signs of life of the remote peer on this connection. The probe is a ping of the multiplexer.</summary>
+    public ILiveness Liveness => _session.Liveness;
 
     /// <summary>Open streams, both directions.</summary>
     public int StreamCount => Volatile.Read(ref _streams);

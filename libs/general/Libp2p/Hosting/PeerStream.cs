@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
-using Libp2p.Muxing;
 using Libp2p.Hosting;
+using Libp2p.Muxing;
+using Libp2p.Transfers;
 
 namespace Libp2p;
 
@@ -51,6 +52,27 @@ public sealed class PeerStream : IDuplexPipe, IAsyncDisposable
 
     /// <summary>Data to send. A flush waits while the remote peer does not read.</summary>
     public PipeWriter Output { get; }
+
+    /// <summary>
+    /// The rank of the data that this side sends, <see cref="TrafficClass.Waiting"/> by default. The first kilobyte is always
+    /// <see cref="TrafficClass.Control"/>.
+    /// </summary>
+    public TrafficClass Class
+    {
+        get => _muxed.Class;
+        set => _muxed.Class = value;
+    }
+
+    /// <summary>A number that changes whenever the stream moves in either direction, for <see cref="TransferWatch.Follow"/>.</summary>
+    public long Progress => _muxed.Progress;
+
+    /// <summary>Starts a watch that follows the progress of this stream and the liveness of its connection.</summary>
+    public TransferWatch Watch(CancellationToken cancellationToken)
+    {
+        var watch = new TransferWatch(Connection.Liveness, Connection.Time, cancellationToken);
+        watch.Follow(Connection.Liveness, () => Progress);
+        return watch;
+    }
 
     /// <summary>The same as a <see cref="Stream"/>; disposing it disposes this.</summary>
     public Stream AsStream() => new PeerStreamAdapter(this);

@@ -1,18 +1,24 @@
+using Libp2p.Transfers;
+
 namespace Libp2p.Muxing;
 
 /// <summary>
 /// Pings: at the start and every 30 s for the round trip, after 30 s of silence for a sign of life. Only the latter ends a session,
 /// and any frame postpones it (golden/libp2p/yamux.json, idle). Also watches over writes that do not get through.
 /// </summary>
-internal sealed class YamuxKeepAlive(YamuxSession session)
+internal sealed class YamuxKeepAlive(YamuxSession session) : ILiveness
 {
+    // The value of a probe's ping. It waits behind data, so it is no measure of the round trip.
+    private const uint ProbeValue = uint.MaxValue;
+
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
     private readonly YamuxOptions _options = session.Options;
     private readonly TimeProvider _time = session.Time;
     private ITimer? _timer;
-    private long _lastFrame;
+    private long _lastFrame = session.Time.GetTimestamp();
+    private long _probedAfter = -1;
     private long _lastMeasured;
     private long _pingSent;
     private long _alarmSince;
@@ -22,6 +28,16 @@ internal sealed class YamuxKeepAlive(YamuxSession session)
     private long _roundTripTicks;
 
     public TimeSpan RoundTrip => new(Volatile.Read(ref _roundTripTicks));
+
+    public TimeSpan Silence => _time.GetElapsedTime(Volatile.Read(ref _lastFrame));
+
+    public void Probe()
+    {
+        // The connection loses nothing, so one ping for each silence is enough.
+        long last = Volatile.Read(ref _lastFrame);
+        if (Interlocked.Exchange(ref _probedAfter, last) != last)
+            session.Output.Append(new YamuxHeader(YamuxType.Ping, YamuxFlags.Syn, 0, ProbeValue));
+    }
 
     public void Start()
     {

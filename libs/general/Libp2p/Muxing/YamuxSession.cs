@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Threading.Channels;
+using Libp2p.Transfers;
 
 namespace Libp2p.Muxing;
 
@@ -51,6 +52,8 @@ internal sealed class YamuxSession : IAsyncDisposable
 
     /// <summary>The last measured round trip; zero before the first.</summary>
     public TimeSpan RoundTrip => _keepAlive.RoundTrip;
+
+    public ILiveness Liveness => _keepAlive;
 
     /// <summary>Completes with the reason when the session has ended.</summary>
     public Task<Exception> Closed => _closed.Task;

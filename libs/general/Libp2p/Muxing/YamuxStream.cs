@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
+using Libp2p.Transfers;
 
 namespace Libp2p.Muxing;
 
@@ -31,6 +32,7 @@ internal sealed class YamuxStream : IDuplexPipe
     private uint _credit = YamuxOptions.InitialWindow;
     private uint _unread;
     private long _windowEpoch;
+    private long _progress;
 
     private bool _writeClosed;
     private bool _readClosed;
@@ -89,6 +91,11 @@ internal sealed class YamuxStream : IDuplexPipe
     /// <summary>Whether the remote peer has not yet acknowledged this stream.</summary>
     public bool AwaitsAck { get; set; }
 
+    public TrafficClass Class { get; set; } = TrafficClass.Waiting;
+
+    /// <summary>A number that grows whenever the stream sends or receives bytes, or the remote peer reports that it has read some.</summary>
+    public long Progress => Volatile.Read(ref _progress);
+
     /// <summary>Sends bytes as the window and the session's line allow. One call at a time.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask SendAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken, bool hold = false)
@@ -117,6 +124,7 @@ internal sealed class YamuxStream : IDuplexPipe
                     throw;
                 }
             }
+            Interlocked.Add(ref _progress, n);
             // Held bytes are a proposal that goes ahead of the writer's own.
             if (!hold) _writer.OnSent(n);
             data = data[n..];
@@ -216,6 +224,7 @@ internal sealed class YamuxStream : IDuplexPipe
     public void OnWindowUpdate(uint delta)
     {
         lock (_gate) _sendWindow = (uint)Math.Min((ulong)_sendWindow + delta, uint.MaxValue);
+        Interlocked.Increment(ref _progress);
         _window.Set();
     }
 
@@ -236,6 +245,7 @@ internal sealed class YamuxStream : IDuplexPipe
         lock (_gate)
         {
             if (_remoteClosed || _readClosed) return;
+            Interlocked.Add(ref _progress, data.Length);
             _inbound.Writer.Write(data);
             var flush = _inbound.Writer.FlushAsync();
             System.Diagnostics.Debug.Assert(flush.IsCompleted, "the inbound pipe has no threshold");
