@@ -25,7 +25,7 @@ public sealed class PinApiTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _peer.HaveFreeSpace(0);
-        var queries = new PinQueries(_peer.Consensus, timed: null!, counter: null!, unpins: null!, _peer.Clock);
+        var queries = new PinQueries(_peer.Consensus, timed: null!, counter: null!, reads: null!, unpins: null!, _peer.Clock);
         _server = await GrpcTestServer.StartAsync(_peer.Create<PinApiService>(queries));
     }
 

@@ -235,7 +235,8 @@ public sealed class PinOperations
         return Find(scope, cid);
     }
 
-    private Pin? Find(PinScope scope, Cid cid)
+    /// <summary>Returns the pin of a CID as this peer has it now, without waiting for the changes of other peers.</summary>
+    internal Pin? Find(PinScope scope, Cid cid)
     {
         if (scope.Owner is not { } owner)
             return _consensus.State.Find(cid);

@@ -47,6 +47,8 @@ internal static class PinningRegistration
         services.AddSingleton<UnpinPlanner>();
         services.AddSingleton<IUploadPlacement, UploadPlacement>();
         services.AddSingleton<PinOperations>();
+        services.AddSingleton<LocalPinReads>();
+        services.AddSingleton<AllocationReader>();
         services.AddSingleton<PinEditor>();
         services.AddSingleton<RemovalGate>();
         services.AddSingleton<Reallocator>();

@@ -5,9 +5,9 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Search;
 
-/// <summary>Searches pins and reads their progress. Each method first waits until the pinset is current.</summary>
+/// <summary>Searches pins and reads their progress. Each method first waits until the pinset is current, if that is possible.</summary>
 internal sealed class PinQueries(
-    IConsensus consensus, TimedCensus timed, PinCounter counter, UnpinCheckerFactory unpins, TimeProvider timeProvider)
+    IConsensus consensus, TimedCensus timed, PinCounter counter, LocalPinReads reads, UnpinCheckerFactory unpins, TimeProvider timeProvider)
 {
     public async Task<V1.SearchPinsResponse> SearchAsync(PinScope scope, V1.SearchPinsRequest request, CancellationToken cancellationToken)
     {
@@ -28,7 +28,7 @@ internal sealed class PinQueries(
     {
         CopyLimits.ThrowIfTooMany(request.Cids.Count);
         Cid[] cids = [.. request.Cids.Select(cid => cid.ToCid())];
-        await consensus.SynchronizeAsync(cancellationToken);
+        await reads.SynchronizeAsync(cids, cancellationToken);
         return new V1.CountPinsResponse { Counts = { await counter.CountAsync(scope, cids, cancellationToken) } };
     }
 

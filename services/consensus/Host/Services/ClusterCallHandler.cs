@@ -15,7 +15,8 @@ namespace Cluster.Consensus.Services;
 /// Handles batches of calls. The writes of a batch are one commit, and commits of all streams that are waiting share an fsync.
 /// </summary>
 internal sealed class ClusterCallHandler(
-    PinOperations operations, GlobalStatus statuses, BlockAllocator blocks, V1.Caller? streamCaller, ILogger logger)
+    PinOperations operations, AllocationReader allocations, GlobalStatus statuses, BlockAllocator blocks, V1.Caller? streamCaller,
+    ILogger logger)
 {
     /// <summary>
     /// Number of calls of a stream without a result from which on no further batch is read. Results count until they are sent, so that
@@ -62,9 +63,7 @@ internal sealed class ClusterCallHandler(
                             (uploads ??= []).Add(written[^1]);
                         break;
                     case V1.Call.CallOneofCase.Allocation:
-                        var finding = call.Allocation.OwnClaim
-                            ? operations.FindClaimAsync(scope, call.Allocation.Cid.ToCid(), cancellationToken)
-                            : operations.FindAsync(scope, call.Allocation.Cid.ToCid(), cancellationToken);
+                        var finding = allocations.FindAsync(scope, call.Allocation, cancellationToken);
                         if (finding.IsCompletedSuccessfully)
                             results.Add(CreateAllocation(call.Id, finding.Result));
                         else

@@ -22,6 +22,7 @@ namespace Cluster.Consensus.Services;
 public class ClusterService(
     IConsensus consensus,
     PinOperations operations,
+    AllocationReader allocations,
     PinPlanner planner,
     PinEditor editor,
     GlobalStatus statuses,
@@ -145,16 +146,13 @@ public class ClusterService(
         IAsyncStreamReader<V1.CallBatch> requestStream, IServerStreamWriter<V1.CallResultBatch> responseStream, ServerCallContext context) =>
         BatchServer.ServeBatchesAsync(
             BatchAdapters.Cluster, requestStream, responseStream,
-            new ClusterCallHandler(operations, statuses, _blocks, context.GetCaller(), _logger).HandleAsync,
+            new ClusterCallHandler(operations, allocations, statuses, _blocks, context.GetCaller(), _logger).HandleAsync,
             ClusterCallHandler.MaxPendingCalls, lifetime.ApplicationStopping, context.CancellationToken);
 
     /// <summary>See the contract.</summary>
     public override async Task<V1.Pin> Allocation(V1.AllocationRequest request, ServerCallContext context)
     {
-        var finding = request.OwnClaim
-            ? operations.FindClaimAsync(context.GetScope(), request.Cid.ToCid(), context.CancellationToken)
-            : operations.FindAsync(context.GetScope(), request.Cid.ToCid(), context.CancellationToken);
-        var pin = await finding
+        var pin = await allocations.FindAsync(context.GetScope(), request, context.CancellationToken)
             ?? throw ClusterException.NotPinned();
         return pin.ToMessage();
     }

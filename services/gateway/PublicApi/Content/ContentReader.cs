@@ -143,7 +143,8 @@ internal sealed class ContentReader(ServiceClients peer)
     {
         try
         {
-            return (await peer.CallAsync(new() { Allocation = new() { Cid = cid.ToByteString() } }, cancellationToken)).Pin;
+            var request = new V1.AllocationRequest { Cid = cid.ToByteString(), WithoutMajority = true };
+            return (await peer.CallAsync(new() { Allocation = request }, cancellationToken)).Pin;
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.NotFound)
         {
