@@ -241,6 +241,18 @@ public class ClientTests
     }
 
     [Fact]
+    public async Task Waiting_outlasts_a_peer_that_does_not_answer()
+    {
+        var pin = "{\"cid\":\"" + Cid + "\",\"type\":\"pin\",\"replication_factor_min\":-1,\"replication_factor_max\":-1}";
+        await using var peer = new StubPeer(StubPeer.Json(pin), StubPeer.Json(Status("cluster_error")), StubPeer.Json(Status("pinned")));
+
+        var run = await CtlResult.OfAsync("--host", peer.Host, "pin", "add", "--wait", Cid);
+
+        Assert.Equal((0, ""), (run.Exit, run.Error));
+        Assert.Contains("PINNED", run.Output);
+    }
+
+    [Fact]
     public async Task Folders_are_sent_before_their_children_by_name_and_hidden_files_left_out()
     {
         var folder = Directory.CreateTempSubdirectory("ctl-add-");

@@ -11,7 +11,10 @@ internal static class PinStatusWaiter
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    private const TrackerStatus Failed = TrackerStatus.ClusterError | TrackerStatus.PinError | TrackerStatus.UnpinError;
+    /// <summary>A peer that restarts or changes its address is back by then. Without a limit, a dead one would block a script.</summary>
+    private static readonly TimeSpan SilenceTimeout = TimeSpan.FromMinutes(5);
+
+    private const TrackerStatus Failed = TrackerStatus.PinError | TrackerStatus.UnpinError;
 
     /// <summary>Requests the status every second until enough peers have reached it, and returns the last response.</summary>
     /// <param name="session">The client.</param>
@@ -20,7 +23,7 @@ internal static class PinStatusWaiter
     /// <param name="limit">Required number of peers; 0 and less for all.</param>
     /// <param name="timeout">Null for no timeout.</param>
     /// <param name="cancel">Cancels waiting.</param>
-    /// <exception cref="CommandException">A peer failed, or the timeout expired.</exception>
+    /// <exception cref="CommandException">A peer failed, the remaining peers stay silent, or the timeout expired.</exception>
     public static async Task<GlobalPinInfo> ForAsync(
         CtlContext session, Cid cid, TrackerStatus target, int limit, TimeSpan? timeout, CancellationToken cancel)
     {
@@ -29,6 +32,7 @@ internal static class PinStatusWaiter
         if (timeout is { } length)
             limited.CancelAfter(length);
         GlobalPinInfo? status = null;
+        long? silentSince = null;
         using var timer = new PeriodicTimer(Interval, session.Clock);
         try
         {
@@ -40,6 +44,9 @@ internal static class PinStatusWaiter
                     && (status.PeerMap ?? []).Any(peer => peer.Value.Status == TrackerStatus.Sharded);
                 if (isSharded ? await HasAllShardsAsync(session, cid, limit, limited.Token) : HasReachedStatus(status, target, limit))
                     return status;
+                silentSince = AwaitsOnlySilentPeers(status, target) ? silentSince ?? session.Clock.GetTimestamp() : null;
+                if (timeout is null && silentSince is { } since && session.Clock.GetElapsedTime(since) >= SilenceTimeout)
+                    throw new CommandException(doing, DescribeSilence(status, target));
             }
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
@@ -59,6 +66,20 @@ internal static class PinStatusWaiter
     {
         var pin = await session.Client.CallAsync<Api.CountedPin>(new Api.GetCopiesRequest { Cid = root.ToString() }, cancel);
         return pin.Good > 0 && pin.Good >= (limit > 0 ? Math.Min(limit, pin.Needed) : pin.Needed);
+    }
+
+    /// <summary>The status <c>cluster_error</c> says only that a peer or its IPFS daemon has not answered. It may succeed later.</summary>
+    private static bool AwaitsOnlySilentPeers(GlobalPinInfo status, TrackerStatus target) =>
+        (status.PeerMap ?? []).Select(static peer => peer.Value.Status)
+            .Where(state => state != target && state is not (TrackerStatus.Remote or TrackerStatus.Sharded))
+            .Distinct().ToList() is [TrackerStatus.ClusterError];
+
+    private static string DescribeSilence(GlobalPinInfo status, TrackerStatus target)
+    {
+        var (peer, info) = (status.PeerMap ?? []).First(static peer => peer.Value.Status == TrackerStatus.ClusterError);
+        return $"{TextOutput.PeerLabel(info.PeerName, peer.ToString())} has not told its status for five minutes "
+            + $"({info.Error.ReplaceLineEndings(" ").Trim()}), so it is unknown whether the content is {target.ToText()} there. "
+            + $"The peer catches up when it is back; check with \"status {status.Cid}\".";
     }
 
     private static bool HasReachedStatus(GlobalPinInfo status, TrackerStatus target, int limit)
