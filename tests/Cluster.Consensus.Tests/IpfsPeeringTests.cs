@@ -15,7 +15,7 @@ public sealed class IpfsPeeringTests
         await using var peer = new TestPeer(
             wrap: inner => new FakePeersetConsensus(inner, self) { Trusted = { TestPeer.Id(2), TestPeer.Id(3) } });
         var connector = new RecordingConnector();
-        var worker = new IpfsPeeringWorker(self, peer.Consensus, peer.Metrics, connector, peer.Clock);
+        var worker = new IpfsPeeringWorker(self, peer.Consensus, peer.Metrics, peer.Remote, connector, peer.Clock);
         Ping(1, "own", "a");
         Ping(2, "second", "b");
         Ping(3, "own", "a");

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Configuration;
 using Cluster.Supervision;
@@ -138,7 +139,8 @@ internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector
             return Findings.Create("ipfs", $"the IPFS daemon of {name} does not respond: {peer.Ipfs.Error}", "run doctor on that machine");
 
         // IPFS daemons close idle connections, so only a failed dial counts.
-        var errors = await Task.WhenAll(peer.Ipfs.Addresses.Take(MaxAddresses).Select(address => DialAsync(address, cancellationToken)));
+        var addresses = peer.Ipfs.GetDialAddresses().Take(MaxAddresses);
+        var errors = await Task.WhenAll(addresses.Select(address => DialAsync(address, cancellationToken)));
         return errors.Any(static error => error is null) ? null : Findings.Create(
             "swarm",
             $"the IPFS daemon cannot reach that of {name}, so copies from there are delayed: {errors.FirstOrDefault("it has no address")}",

@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Workers;
 using KuboRpc;
@@ -23,14 +24,15 @@ internal sealed class SwarmReconnector(KuboClient kubo, TimeProvider timeProvide
     /// <summary>Returns whether there is a new connection. Callers share a running attempt, which goes on if they cancel.</summary>
     public Task<bool> TryReconnectAsync(IpfsId daemon, CancellationToken cancellationToken)
     {
-        if (daemon.Addresses.Count == 0 || !PeerId.TryParse(daemon.Id, out var node, out _))
+        string[] addresses = [.. daemon.GetDialAddresses().Take(MaxAddresses)];
+        if (addresses.Length == 0 || !PeerId.TryParse(daemon.Id, out var node, out _))
             return Task.FromResult(false);
         lock (_lock)
         {
             foreach (var (earlier, _) in _attempts.Where(each => timeProvider.GetElapsedTime(each.Value.At) >= MinInterval))
                 _attempts.Remove(earlier);
             if (!_attempts.TryGetValue(node, out var attempt))
-                _attempts[node] = attempt = (timeProvider.GetTimestamp(), ReconnectAsync(node, [.. daemon.Addresses.Take(MaxAddresses)]));
+                _attempts[node] = attempt = (timeProvider.GetTimestamp(), ReconnectAsync(node, addresses));
             else if (attempt.Result.IsCompleted)
                 return Task.FromResult(false);
             return attempt.Result.WaitAsync(cancellationToken);

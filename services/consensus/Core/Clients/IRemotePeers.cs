@@ -10,6 +10,9 @@ public interface IRemotePeers
     /// <summary>Addresses known of a peer, with <c>/p2p/</c>.</summary>
     IReadOnlyList<Multiaddr> AddressesOf(PeerId peer);
 
+    /// <summary>Returns the remote address of a direct connection to a peer; null if there is none.</summary>
+    Multiaddr? FindConnectedAddress(PeerId peer) => null;
+
     /// <summary>Returns the description of a peer.</summary>
     ValueTask<V1.PeerInfo> IdAsync(PeerId peer, CancellationToken cancellationToken);
 

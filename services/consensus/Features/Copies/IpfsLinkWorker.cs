@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.PeerCalls;
+using Cluster.Contracts;
 using Cluster.Hosting.Workers;
 using Grpc.Core;
 using Libp2p;
@@ -62,9 +63,9 @@ public sealed class IpfsLinkWorker(
     {
         try
         {
-            if ((await peers.IdAsync(peer, cancellationToken)).Ipfs is not { Addresses.Count: > 0 } daemon)
+            if ((await peers.IdAsync(peer, cancellationToken)).Ipfs is not { } daemon || !daemon.GetDialAddresses().Any())
                 return;
-            var request = new V1.SwarmConnectRequest { Addresses = { daemon.Addresses.Take(MaxAddresses) } };
+            var request = new V1.SwarmConnectRequest { Addresses = { daemon.GetDialAddresses().Take(MaxAddresses) } };
             using var deadline = new Deadline(ConnectTimeout, timeProvider, cancellationToken);
             await connector.SwarmConnectAsync(request, cancellationToken: deadline.Token);
         }

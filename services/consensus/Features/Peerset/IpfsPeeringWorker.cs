@@ -1,5 +1,7 @@
+using Cluster.Consensus.Clients;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
+using Cluster.Contracts;
 using Cluster.Hosting.Workers;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
@@ -11,7 +13,8 @@ namespace Cluster.Consensus.Peerset;
 /// blocks only if it is peered or has sent blocks before. Without this, members would not find each other's new content until the DHT does.
 /// </summary>
 public sealed class IpfsPeeringWorker(
-    PeerId self, IConsensus consensus, MetricCache metrics, V1.Connector.ConnectorClient connector, TimeProvider timeProvider) : IWorker
+    PeerId self, IConsensus consensus, MetricCache metrics, IRemotePeers peers, V1.Connector.ConnectorClient connector,
+    TimeProvider timeProvider) : IWorker
 {
     /// <summary>Kubo keeps a connection to each peered node, and a cluster that trusts all peers can have thousands of followers.</summary>
     private const int MaxPeers = 100;
@@ -50,13 +53,15 @@ public sealed class IpfsPeeringWorker(
             .OrderBy(static member => member.Peer).Take(MaxPeers);
         foreach (var (peer, ping) in members)
         {
-            if (_peered.TryGetValue(peer, out var known) && known.Addresses.SequenceEqual(ping.IpfsAddresses))
+            var guessed = IpfsAddresses.Guess(ping.IpfsId, ping.IpfsAddresses, peers.FindConnectedAddress(peer));
+            string[] addresses = [.. guessed.Concat(ping.IpfsAddresses).Take(MaxAddresses)];
+            if (_peered.TryGetValue(peer, out var known) && known.Addresses.SequenceEqual(addresses))
                 continue;
 
             // It is noted first, so that a member whose addresses Kubo rejects does not keep the later ones from their turn.
-            _peered[peer] = (ping.IpfsAddresses, timeProvider.GetTimestamp());
+            _peered[peer] = (addresses, timeProvider.GetTimestamp());
             using var deadline = new Deadline(CallTimeout, timeProvider, cancellationToken);
-            var request = new V1.SwarmConnectRequest { Addresses = { ping.IpfsAddresses.Take(MaxAddresses) } };
+            var request = new V1.SwarmConnectRequest { Addresses = { addresses } };
             await connector.AddPeeringAsync(request, cancellationToken: deadline.Token);
         }
 

@@ -39,6 +39,10 @@ public sealed class RemotePeers : IRemotePeers
     }
 
     /// <inheritdoc/>
+    public Multiaddr? FindConnectedAddress(PeerId peer) =>
+        _host.ConnectionsTo(peer).LastOrDefault(static connection => !connection.IsRelayed)?.RemoteAddress;
+
+    /// <inheritdoc/>
     public async ValueTask<V1.PeerInfo> IdAsync(PeerId peer, CancellationToken cancellationToken)
     {
         V1.PeerInfo? found = null;
@@ -48,6 +52,8 @@ public sealed class RemotePeers : IRemotePeers
             found ??= batch[0];
         }
 
+        if (found?.Ipfs is { } daemon)
+            daemon.GuessedAddresses.Add(IpfsAddresses.Guess(daemon.Id, daemon.Addresses, FindConnectedAddress(peer)));
         return found ?? throw new ClusterException(ClusterErrorKind.Internal, $"{peer} did not return its ID");
     }
 

@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Hosting;
 using Cluster.Hosting.Workers;
 using Grpc.Core;
@@ -51,7 +52,7 @@ public sealed class IpfsSwarmConnector(
 
     private Pace UntilDue => Repeats ? Pace.IdleFor(RepeatInterval) : Pace.Idle;
 
-    /// <summary>Connects the IPFS daemon to every address that other members publish for theirs. Errors are logged.</summary>
+    /// <summary>Connects the IPFS daemon to those of the other members, at all their known addresses. Errors are logged.</summary>
     public async Task ConnectAsync(CancellationToken cancellationToken)
     {
         try
@@ -60,7 +61,7 @@ public sealed class IpfsSwarmConnector(
             await foreach (var peer in members(cancellationToken))
             {
                 if (peer.Error.Length == 0 && !peer.Id.Span.SequenceEqual(self.Bytes) && peer.Ipfs is { Error.Length: 0 } daemon)
-                    request.Addresses.Add(daemon.Addresses.Take(MaxAddresses - request.Addresses.Count));
+                    request.Addresses.Add(daemon.GetDialAddresses().Take(MaxAddresses - request.Addresses.Count));
             }
 
             if (request.Addresses.Count > 0)
