@@ -58,6 +58,9 @@ internal static partial class ConnectorLog
     [LoggerMessage(EventId = 3016, Level = LogLevel.Warning, Message = "could not check the pin {Cid} of an upload: {Reason}, retrying")]
     public static partial void UploadNotSwept(ILogger logger, Cid cid, string reason);
 
+    [LoggerMessage(3040, LogLevel.Debug, "could not read the IPFS daemon's Import.BatchMaxSize, keeping the limit of imports: {Reason}")]
+    public static partial void ImportSettingsNotRead(ILogger logger, string reason);
+
     [LoggerMessage(3018, LogLevel.Warning, "could not update {File}, which protects recent uploads across a restart: {Reason}")]
     public static partial void SenderNotWritten(ILogger logger, string file, string reason);
 

@@ -8,6 +8,7 @@ using Cluster.Connector.Space;
 using Cluster.Connector.Stalls;
 using Cluster.Connector.Uploads;
 using Cluster.Hosting;
+using Cluster.Hosting.Lifetime;
 using KuboRpc;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -76,6 +77,11 @@ internal static class ConnectorRegistration
                 parts.GetRequiredService<TimeProvider>())
             {
                 PeerName = service.Configuration.Cluster.PeerName,
+                Slots = new(
+                    MemoryBudget.Current,
+                    token => parts.GetRequiredService<KuboClient>().ConfigKeyAsync("Import", token),
+                    parts.GetRequiredService<TimeProvider>(),
+                    logger),
                 MakesRoom = service.Configuration.Replicas.GcInterval.ToTimeSpan() > TimeSpan.Zero
                     && service.Context.Options.Variable(ServiceOptions.RepoGcClosedVariable) != "1",
             },

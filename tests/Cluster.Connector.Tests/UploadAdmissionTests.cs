@@ -78,6 +78,24 @@ public sealed class UploadAdmissionTests
     }
 
     [Fact]
+    public async Task An_idle_upload_yields_its_memory_without_waiting_for_a_collection()
+    {
+        var slots = new ImportSlots(new(0), _ => Task.FromResult("{}"), _timeProvider, NullLogger.Instance);
+        var admission = new UploadAdmission(_uploads, _room, _timeProvider) { Slots = slots };
+        using UploadAdmission.Upload idle = await admission.BeginAsync(default), late = await admission.BeginAsync(default);
+        using var other = await slots.EnterAsync(default);
+        await idle.BeginRequestAsync(default);
+        var waiting = late.BeginRequestAsync(default);
+        var collecting = _uploads.BeginCollectionAsync(default);
+
+        Assert.False(await idle.MustPauseAsync(isLast: false, default));
+        Assert.True(await idle.MustPauseWhileIdleAsync(default));
+        await Task.WhenAll(idle.PauseAsync(default), waiting).WaitAsync(Timeout);
+
+        Assert.Equal((false, false), (collecting.IsCompleted, idle.BeginRequestAsync(default).IsCompleted));
+    }
+
+    [Fact]
     public void A_flood_of_large_pins_does_not_hide_a_small_one()
     {
         var waiting = new WaitingPins(_timeProvider);

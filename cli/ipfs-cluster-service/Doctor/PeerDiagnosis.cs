@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Configuration;
+using Cluster.Hosting.Lifetime;
 using Cluster.Supervision;
 using Grpc.Core;
 using KuboRpc;
@@ -43,6 +44,7 @@ internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector
             ("swarm", CheckSwarmAsync(ipfs.Id, cancellationToken)),
             ("storage", CheckStorageAsync(repository, cancellationToken)),
             ("sync", CheckSyncAsync(repository, cancellationToken)),
+            ("memory", CheckMemoryAsync(repository, cancellationToken)),
         ];
         foreach (var (topic, check) in checks)
         {
@@ -87,14 +89,18 @@ internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector
     {
         var agent = (await _connector.AgentAsync(new(), Limit(cancellationToken))).Agent;
         var bootstrap = await _connector.ConfigKeyAsync(new() { Path = "Bootstrap" }, Limit(cancellationToken));
-        return VersionDiagnosis.Check(agent, KuboTraits.HasPublicBootstrap(bootstrap.Json), await ReadProvideAsync(cancellationToken));
+        var provide = await ReadSectionAsync("Provide", cancellationToken);
+        return VersionDiagnosis.Check(agent, KuboTraits.HasPublicBootstrap(bootstrap.Json), provide);
     }
 
-    private async Task<string> ReadProvideAsync(CancellationToken cancellationToken)
+    private async Task<Finding?[]> CheckMemoryAsync(KuboRepository? repository, CancellationToken cancellationToken) =>
+        [MemoryDiagnosis.Check(MemoryBudget.Current, await ReadSectionAsync("Import", cancellationToken), repository?.Root)];
+
+    private async Task<string> ReadSectionAsync(string name, CancellationToken cancellationToken)
     {
         try
         {
-            return (await _connector.ConfigKeyAsync(new() { Path = "Provide" }, Limit(cancellationToken))).Json;
+            return (await _connector.ConfigKeyAsync(new() { Path = name }, Limit(cancellationToken))).Json;
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.NotFound)
         {

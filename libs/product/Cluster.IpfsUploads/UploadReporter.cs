@@ -72,6 +72,13 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
         await TrySendAsync(new() { Check = new() { Last = isLast } }, cancellationToken).ConfigureAwait(false) is { MustPause: true };
 
     /// <inheritdoc/>
+    public async ValueTask<bool> MustPauseWhileIdleAsync(CancellationToken cancellationToken) =>
+        await TrySendAsync(new() { Check = new() { Idle = true } }, cancellationToken).ConfigureAwait(false) is { MustPause: true };
+
+    /// <inheritdoc/>
+    public Task BeginRequestAsync(CancellationToken cancellationToken) => TrySendAsync(new() { BeginRequest = new() }, cancellationToken);
+
+    /// <inheritdoc/>
     public Task PauseAsync(CancellationToken cancellationToken) => TrySendAsync(new() { Pause = new() }, cancellationToken);
 
     /// <summary>Reports the stored blocks, or with null that the upload has failed or was cancelled.</summary>

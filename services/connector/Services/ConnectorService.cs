@@ -154,6 +154,8 @@ public sealed class ConnectorService(
                     response.Pins.Add((await ClaimAsync(session, claim, upload.IsPaced, cancelled)).Select(pin => pin.ToByteString()));
                 else if (request.Check is not null || request.Pause is not null)
                     response.MustPause = await PaceAsync(upload, session, request, cancelled);
+                else if (request.BeginRequest is not null)
+                    await upload.BeginRequestAsync(cancelled);
                 else if (request.Stored is { } stored)
                     observer.BlocksWritten(stored.Blocks, (long)stored.Bytes);
                 else if (request.Failed is not null)
@@ -476,6 +478,8 @@ public sealed class ConnectorService(
     {
         try
         {
+            if (request.Check is { Idle: true })
+                return await upload.MustPauseWhileIdleAsync(cancellationToken);
             if (request.Check is { } check)
                 return await upload.MustPauseAsync(check.Last, cancellationToken);
             await upload.PauseAsync(cancellationToken);

@@ -28,6 +28,9 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
     /// <summary>Whether this peer collects garbage by itself. Otherwise no upload waits for room.</summary>
     public bool MakesRoom { get; init; }
 
+    /// <summary>The memory for imports, for which uploads take turns; null if it is not limited.</summary>
+    public ImportSlots? Slots { get; init; }
+
     /// <summary>The number of uploads that pause until the repository has room again.</summary>
     public int WaitingUploads => Volatile.Read(ref _waiting);
 
@@ -95,7 +98,9 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
     {
         private readonly UploadAdmission _admission;
         private UploadTracker.Upload _open;
+        private ImportSlots.Slot? _slot;
         private long? _pausedAt;
+        private bool _onlyYieldsSlot;
 
         internal Upload(UploadAdmission admission, UploadTracker.Upload open) => (_admission, _open) = (admission, open);
 
@@ -103,21 +108,45 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
         public bool IsPaced { get; private set; }
 
         /// <inheritdoc/>
-        public ValueTask<bool> MustPauseAsync(bool isLast, CancellationToken cancellationToken)
+        public ValueTask<bool> MustPauseAsync(bool isLast, CancellationToken cancellationToken) =>
+            CheckAsync(isLast, isIdle: false, cancellationToken);
+
+        /// <inheritdoc/>
+        public ValueTask<bool> MustPauseWhileIdleAsync(CancellationToken cancellationToken) =>
+            CheckAsync(isLast: false, isIdle: true, cancellationToken);
+
+        /// <inheritdoc/>
+        public async Task BeginRequestAsync(CancellationToken cancellationToken)
         {
-            IsPaced = true;
-            return _admission.MustPauseAsync(isLast, _pausedAt, cancellationToken);
+            if (_admission.Slots is { } slots)
+                _slot ??= await slots.EnterAsync(cancellationToken);
         }
 
         /// <inheritdoc/>
         public async Task PauseAsync(CancellationToken cancellationToken)
         {
+            _slot?.Dispose();
+            _slot = null;
+            if (_onlyYieldsSlot)
+                return;
             _open.Dispose();
             _open = await _admission.ResumeAsync(cancellationToken);
             _pausedAt = _admission.GetTimestamp();
         }
 
         /// <inheritdoc/>
-        public void Dispose() => _open.Dispose();
+        public void Dispose()
+        {
+            _slot?.Dispose();
+            _open.Dispose();
+        }
+
+        private async ValueTask<bool> CheckAsync(bool isLast, bool isIdle, CancellationToken cancellationToken)
+        {
+            IsPaced = true;
+            var pausesForRoom = await _admission.MustPauseAsync(isLast, _pausedAt, cancellationToken);
+            _onlyYieldsSlot = !pausesForRoom && !isLast && _slot?.MustYield(isIdle) == true;
+            return pausesForRoom || _onlyYieldsSlot;
+        }
     }
 }

@@ -11,6 +11,15 @@ public interface IImportPacer
     /// <param name="cancellationToken">Cancelled with the import.</param>
     ValueTask<bool> MustPauseAsync(bool isLast, CancellationToken cancellationToken);
 
+    /// <summary>Takes the place of <see cref="MustPauseAsync"/> when no block has arrived since the last call.</summary>
+    ValueTask<bool> MustPauseWhileIdleAsync(CancellationToken cancellationToken) => MustPauseAsync(isLast: false, cancellationToken);
+
+    /// <summary>
+    /// Waits until the IPFS daemon has memory for another request. It is called only when there is something to send, so an import that
+    /// has paused holds no memory while it waits for its source.
+    /// </summary>
+    Task BeginRequestAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
     /// <summary>Waits until the import may continue. No request is open meanwhile.</summary>
     Task PauseAsync(CancellationToken cancellationToken);
 }

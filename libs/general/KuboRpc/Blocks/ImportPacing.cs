@@ -36,6 +36,7 @@ internal sealed class ImportPacing(PeekableBlockSource source, IImportPacer? pac
             _isPauseDue = false;
         }
         while (!await source.PeekAsync(CheckInterval) && !source.HasEnded);
+        await pacer.BeginRequestAsync(cancellationToken);
     }
 
     /// <summary>Waits within a request for the next block. Returns false at the end, after the timeout, or if a pause is due.</summary>
@@ -69,7 +70,9 @@ internal sealed class ImportPacing(PeekableBlockSource source, IImportPacer? pac
         var isCheckDue = _uncheckedBytes >= CheckBytes || timeProvider.GetElapsedTime(_checkedAt) >= CheckInterval;
         if (_isPauseDue || !isCheckDue)
             return _isPauseDue;
-        _isPauseDue = await pacer!.MustPauseAsync(isLast: false, cancellationToken);
+        _isPauseDue = _uncheckedBytes == 0 && !source.IsReady && !source.HasEnded
+            ? await pacer!.MustPauseWhileIdleAsync(cancellationToken)
+            : await pacer!.MustPauseAsync(isLast: false, cancellationToken);
         (_checkedAt, _uncheckedBytes) = (timeProvider.GetTimestamp(), 0);
         return _isPauseDue;
     }

@@ -20,7 +20,8 @@ internal sealed class ServiceListener(
         // One connection carries all calls of another service, among them one for each watch of the gateway's clients.
         kestrel.Limits.Http2.MaxStreamsPerConnection = 10_000;
         kestrel.Limits.Http2.InitialStreamWindowSize = 1 << 20;
-        kestrel.Limits.Http2.InitialConnectionWindowSize = 4 << 20;
+        // Uploads that are held back leave their streams unread. If they could fill the connection's window, no other call would pass.
+        kestrel.Limits.Http2.InitialConnectionWindowSize = 1 << 30;
         kestrel.RequestHeaderEncodingSelector = AuthorityEncoding.Select;
         kestrel.ConfigureEndpointDefaults(static listen => listen.Protocols = HttpProtocols.Http2);
 

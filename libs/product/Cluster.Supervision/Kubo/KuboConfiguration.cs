@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Cluster.Hosting.Lifetime;
 using Cluster.Hosting.Stores;
 using Cluster.Model.Configuration;
 using Libp2p;
@@ -100,6 +101,10 @@ public sealed partial class KuboConfiguration(JsonNode? root)
 
         // A damaged block must never be served as if it were good.
         Set("Datastore.HashOnRead", true);
+
+        // With its default, Kubo keeps about 40 MB in memory for each running upload.
+        if (Get("Import.BatchMaxSize") is null)
+            Set("Import.BatchMaxSize", MemoryBudget.ImportBatchBytes);
 
         // Readers of the content gateway must cause no fetch.
         if (configuration.RunsContentApi)

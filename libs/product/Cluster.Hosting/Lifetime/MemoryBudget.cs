@@ -1,0 +1,51 @@
+namespace Cluster.Hosting.Lifetime;
+
+/// <summary>
+/// Divides the memory of a machine among the things that clients can make a peer hold (docs/reference/limits.md). Each kind of work has
+/// its own part, so that readers cannot keep uploads out. Every service computes the same parts and enforces those that it owns.
+/// </summary>
+/// <param name="MachineBytes">The memory that is divided.</param>
+public sealed record MemoryBudget(long MachineBytes)
+{
+    /// <summary>The most that one upload keeps in the queues on its way to the IPFS daemons.</summary>
+    public const long BytesPerUpload = 6 * MiB;
+
+    /// <summary>The most uploads that a peer accepts at once, however much memory it has.</summary>
+    public const int MaxUploads = 128;
+
+    /// <summary>The batch size that the peer's own Kubo gets. A larger one costs memory and makes an add no faster.</summary>
+    public const long ImportBatchBytes = 4 * MiB;
+
+    private const long KiB = 1 << 10;
+    private const long MiB = 1 << 20;
+
+    /// <summary>The budget of this machine. In a container, the runtime reports three quarters of the limit.</summary>
+    public static MemoryBudget Current { get; } = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+
+    /// <summary>The bytes of the uploads that clients send to this peer, and of their reads through the public API.</summary>
+    public long UploadBytes => Math.Clamp(MachineBytes / 8, 8 * BytesPerUpload, MaxUploads * BytesPerUpload);
+
+    /// <summary>The bytes of large requests and responses. The largest section of a CAR file must always fit.</summary>
+    public long MessageBytes => Math.Clamp(MachineBytes / 128, 32 * MiB, 128 * MiB);
+
+    /// <summary>The bytes that downloads keep about very wide folders. The widest allowed one must always fit.</summary>
+    public long FolderBytes => Math.Clamp(MachineBytes / 16, 64 * MiB, 128 * MiB);
+
+    /// <summary>The number of concurrent lists, which fill some megabytes of buffers in each service on their way.</summary>
+    public int Lists => (int)Math.Clamp(MachineBytes / 16 / (6 * MiB), 8, 16);
+
+    /// <summary>The number of running responses of the content gateway.</summary>
+    public int Downloads => (int)Math.Clamp(MachineBytes / 8 / (512 * KiB), 128, 1024);
+
+    /// <summary>The number of connections of one API. Most are idle, and only one whose client stalls fills its buffers.</summary>
+    public int Connections => (int)Math.Clamp(MachineBytes / 2 / (256 * KiB), 1024, 10_000);
+
+    /// <summary>Returns the number of imports that may run in the IPFS daemon at once, from this peer's clients and other peers.</summary>
+    /// <param name="batchBytes">The bytes that the IPFS daemon collects for one import before it writes them.</param>
+    public int GetImports(long batchBytes)
+    {
+        // Go frees a written batch only later, and the blocks also pass through buffers of this peer.
+        var cost = batchBytes + (batchBytes / 4) + BytesPerUpload;
+        return (int)Math.Clamp(MachineBytes / 4 / cost, 2, MaxUploads);
+    }
+}
