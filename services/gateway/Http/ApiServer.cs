@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Cluster.Contracts;
+using Cluster.Hosting.Lifetime;
 using Cluster.Hosting.Telemetry;
 using Cluster.Hosting.Workers;
 using Microsoft.AspNetCore.Connections;
@@ -28,8 +29,6 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
 
     // For request targets up to this length, the size of the head is not computed exactly.
     private const int ShortTarget = 256;
-
-    private const int MaxConnections = 10_000;
 
     private readonly ApiServerOptions options;
     private readonly Router router;
@@ -343,7 +342,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         limits.MaxRequestHeaderCount = int.MaxValue / 2;
         limits.MaxRequestLineSize = headLimit;
         limits.MaxRequestHeadersTotalSize = options.MaxHeaderBytes + HeaderSlack - ShortTarget;
-        limits.MaxConcurrentConnections = Math.Min(MaxConnections, options.MaxDescriptors);
+        limits.MaxConcurrentConnections = Math.Min(MemoryBudget.Current.Connections, options.MaxDescriptors);
         // As in Go, the read timeout stands in for these two.
         limits.KeepAliveTimeout = ToTimeout(options.IdleTimeout > TimeSpan.Zero ? options.IdleTimeout : options.ReadTimeout);
         limits.RequestHeadersTimeout = ToTimeout(options.ReadHeaderTimeout > TimeSpan.Zero ? options.ReadHeaderTimeout : options.ReadTimeout);

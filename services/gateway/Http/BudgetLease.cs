@@ -17,6 +17,7 @@ internal sealed class BudgetLease(RequestBudgets budgets, TimeProvider timeProvi
     private long _messageBytes;
     private long _progressTime;
     private int _waits;
+    private bool _hasFolder;
     private bool _isDisposed;
 
     /// <summary>Whether the request counts as a list or an upload, which covers its buffers.</summary>
@@ -58,7 +59,22 @@ internal sealed class BudgetLease(RequestBudgets budgets, TimeProvider timeProvi
     public ValueTask EnterAsync(SharedBudget slots, CancellationToken cancellationToken)
     {
         HasSlot = true;
-        return slots.EnterAsync(this, timeProvider, cancellationToken);
+        return slots.EnterAsync(this, 1, timeProvider, cancellationToken);
+    }
+
+    /// <summary>Waits for the slot of an upload and for the memory of its queues, and keeps both until the request ends.</summary>
+    public async ValueTask EnterUploadAsync(long bytes, CancellationToken cancellationToken)
+    {
+        await EnterAsync(budgets.Uploads, cancellationToken);
+        await budgets.UploadBytes.EnterAsync(this, bytes, timeProvider, cancellationToken);
+    }
+
+    /// <summary>Reserves memory for a large folder until the request ends.</summary>
+    /// <exception cref="LimitException">There was no room within the timeout.</exception>
+    public ValueTask ReserveFolderAsync(long bytes, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        _hasFolder = true;
+        return budgets.Folders.GrowAsync(this, bytes, timeout, timeProvider, cancellationToken);
     }
 
     /// <summary>Takes a slot without waiting, and keeps it until the request ends.</summary>
@@ -88,9 +104,12 @@ internal sealed class BudgetLease(RequestBudgets budgets, TimeProvider timeProvi
             _isDisposed = true;
         if (_bytes > FreeBytes)
             budgets.Bytes.Release(this);
+        if (_hasFolder)
+            budgets.Folders.Release(this);
         if (!HasSlot)
             return;
         budgets.Lists.Release(this);
+        budgets.UploadBytes.Release(this);
         budgets.Uploads.Release(this);
         budgets.Downloads.Release(this);
     }

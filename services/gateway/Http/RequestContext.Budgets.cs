@@ -1,9 +1,13 @@
 using Cluster.Gateway.Clients;
+using Cluster.Hosting.Lifetime;
 
 namespace Cluster.Gateway.Http;
 
 public sealed partial class RequestContext
 {
+    // Even a short upload needs the buffers of its parser and of one chunk.
+    private const long UploadBufferBytes = 512 << 10;
+
     private BudgetLease? _lease;
     private BudgetedOutput? _output;
 
@@ -26,9 +30,25 @@ public sealed partial class RequestContext
     /// <exception cref="LimitException">The peer stays busy.</exception>
     internal ValueTask BeginListAsync() => Lease.EnterAsync(Budgets.Lists, Aborted);
 
-    /// <summary>Waits until this request may run as one of the concurrent uploads.</summary>
+    /// <summary>Waits until this request may run as one of the concurrent uploads. A short one needs less memory.</summary>
     /// <exception cref="LimitException">The peer stays busy.</exception>
-    internal ValueTask BeginUploadAsync() => Lease.EnterAsync(Budgets.Uploads, Aborted);
+    internal ValueTask BeginUploadAsync()
+    {
+        long queued = Math.Min(RequestHeaders.ContentLength ?? long.MaxValue, MemoryBudget.BytesPerUpload - UploadBufferBytes);
+        return Lease.EnterUploadAsync(UploadBufferBytes + queued, Aborted);
+    }
+
+    /// <summary>Waits until this request may read content through the public API, which counts among the uploads.</summary>
+    /// <exception cref="LimitException">The peer stays busy.</exception>
+    internal ValueTask BeginReadAsync() => Lease.EnterUploadAsync(MemoryBudget.BytesPerRead, Aborted);
+
+    /// <summary>
+    /// Reserves memory for a large folder until the request ends. A response that has begun can no longer ask the client to come back
+    /// later, so it waits for room as long as that takes.
+    /// </summary>
+    /// <exception cref="LimitException">The peer is busy, and the response has not begun.</exception>
+    internal ValueTask ReserveFolderAsync(long bytes) =>
+        Lease.ReserveFolderAsync(bytes, HasStarted || BytesWritten > 0 ? TimeSpan.MaxValue : TimeSpan.Zero, Aborted);
 
     /// <summary>Counts this request as one of the concurrent downloads of the content gateway, unless it is counted already.</summary>
     /// <exception cref="LimitException">The peer is busy.</exception>

@@ -18,7 +18,7 @@ internal sealed class SharedBudget(long capacity, string unit)
 
     private readonly Dictionary<BudgetLease, long> _held = [];
     private readonly Dictionary<string, long> _owned = [];
-    private readonly LinkedList<(BudgetLease Lease, TaskCompletionSource Admitted)> _queue = [];
+    private readonly LinkedList<(BudgetLease Lease, long Amount, TaskCompletionSource Admitted)> _queue = [];
     private readonly Lock _lock = new();
     private long _used;
 
@@ -35,7 +35,7 @@ internal sealed class SharedBudget(long capacity, string unit)
         {
             lock (_lock)
             {
-                if (TryAdd(lease, amount))
+                if (TryAdd(lease, amount, needed: amount))
                     return;
             }
         }
@@ -43,19 +43,38 @@ internal sealed class SharedBudget(long capacity, string unit)
         throw CreateError(lease, amount);
     }
 
-    /// <summary>Takes one unit, in the order of arrival.</summary>
-    /// <exception cref="LimitException">The queue is full, or no unit became free in time.</exception>
-    public async ValueTask EnterAsync(BudgetLease lease, TimeProvider timeProvider, CancellationToken cancellationToken)
+    /// <summary>
+    /// Adds to the amount that a request holds, and waits while there is no room. The request that holds the most never waits, because
+    /// all others may be waiting for its part. The budget can therefore be exceeded by one request, which the caller must limit.
+    /// </summary>
+    /// <exception cref="LimitException">There was no room within the timeout.</exception>
+    public async ValueTask GrowAsync(
+        BudgetLease lease, long amount, TimeSpan timeout, TimeProvider timeProvider, CancellationToken cancellationToken)
     {
-        LinkedListNode<(BudgetLease Lease, TaskCompletionSource Admitted)> entry;
+        long started = timeProvider.GetTimestamp();
+        while (!TryGrow(lease, amount))
+        {
+            if (TryEvict(lease, amount))
+                continue;
+            if (timeProvider.GetElapsedTime(started) >= timeout)
+                throw CreateError(lease, amount);
+            await Task.Delay(EvictionInterval, timeProvider, cancellationToken);
+        }
+    }
+
+    /// <summary>Takes an amount in the order of arrival. One free unit suffices, so that small requests cannot starve large ones.</summary>
+    /// <exception cref="LimitException">The queue is full, or no unit became free in time.</exception>
+    public async ValueTask EnterAsync(BudgetLease lease, long amount, TimeProvider timeProvider, CancellationToken cancellationToken)
+    {
+        LinkedListNode<(BudgetLease Lease, long Amount, TaskCompletionSource Admitted)> entry;
         lock (_lock)
         {
-            if (_held.ContainsKey(lease) || TryAdd(lease, 1))
+            if (_held.ContainsKey(lease) || TryAdd(lease, amount, needed: 1))
                 return;
             int ofOwner = lease.Owner is null ? 0 : _queue.Count(queued => queued.Lease.Owner == lease.Owner);
             if (_queue.Count == MaxQueued || ofOwner == MaxQueued / Shares)
                 throw CreateError(lease, 1);
-            entry = _queue.AddLast((lease, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)));
+            entry = _queue.AddLast((lease, amount, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)));
         }
 
         try
@@ -89,7 +108,7 @@ internal sealed class SharedBudget(long capacity, string unit)
             for (var next = _queue.First; next is { } entry && _used < capacity;)
             {
                 next = entry.Next;
-                if (!TryAdd(entry.Value.Lease, 1))
+                if (!TryAdd(entry.Value.Lease, entry.Value.Amount, needed: 1))
                     continue;
                 _queue.Remove(entry);
                 entry.Value.Admitted.SetResult();
@@ -97,13 +116,31 @@ internal sealed class SharedBudget(long capacity, string unit)
         }
     }
 
-    private bool TryAdd(BudgetLease lease, long amount)
+    private bool TryAdd(BudgetLease lease, long amount, long needed)
     {
-        if (_used + amount > capacity || PassesShare(lease, amount))
+        if (_used + needed > capacity || PassesShare(lease, needed))
             return false;
+        Add(lease, amount);
+        return true;
+    }
+
+    private bool TryGrow(BudgetLease lease, long amount)
+    {
+        lock (_lock)
+        {
+            if (TryAdd(lease, amount, needed: amount))
+                return true;
+            if (_held.Values.DefaultIfEmpty().Max() > _held.GetValueOrDefault(lease))
+                return false;
+            Add(lease, amount);
+            return true;
+        }
+    }
+
+    private void Add(BudgetLease lease, long amount)
+    {
         Count(lease, amount);
         _held[lease] = _held.GetValueOrDefault(lease) + amount;
-        return true;
     }
 
     private void Count(BudgetLease lease, long amount)

@@ -6,6 +6,7 @@ using Cluster.Gateway.PublicApi;
 using Cluster.Gateway.Rest;
 using Cluster.Gateway.Tests.PublicApi;
 using Cluster.Gateway.Tests.Rest;
+using Cluster.Hosting.Lifetime;
 using Grpc.Core;
 
 namespace Cluster.Gateway.Tests.Http;
@@ -15,7 +16,14 @@ public sealed class BudgetTests
     private const int Capacity = 4 << 20;
 
     private readonly RecordingTimeProvider _timeProvider = new();
-    private readonly RequestBudgets _budgets = new(Capacity, maxLists: 1, maxUploads: 1);
+    private readonly RequestBudgets _budgets = new(new(0))
+    {
+        Bytes = new(Capacity, "bytes"),
+        Lists = new(1, "concurrent lists"),
+        Uploads = new(1, "concurrent uploads"),
+        Folders = new(100, "bytes"),
+    };
+
     private int _aborts;
 
     [Fact]
@@ -55,6 +63,42 @@ public sealed class BudgetTests
         Assert.Equal(503, Assert.Throws<LimitException>(() => ofAnn[1].Reserve(Capacity / 4)).Status);
         ben.Reserve(Capacity / 4);
         Assert.Equal(413, Assert.Throws<LimitException>(() => cleo.Reserve(Capacity / 2)).Status);
+    }
+
+    [Theory]
+    [InlineData(1, MemoryBudget.BytesPerUpload, 22)]
+    [InlineData(1, 600_000, 128)]
+    [InlineData(16, MemoryBudget.BytesPerUpload, 128)]
+    public async Task The_memory_of_the_machine_decides_how_many_uploads_run(long gibibytes, long bytes, int expected)
+    {
+        var budgets = new RequestBudgets(new(gibibytes << 30));
+        BudgetLease[] leases = [.. Enumerable.Range(0, expected + 2).Select(_ => new BudgetLease(budgets, _timeProvider, () => { }))];
+        Task[] entering = [.. leases.Select(lease => lease.EnterUploadAsync(bytes, default).AsTask())];
+        Assert.Equal(expected, entering.Count(static task => task.IsCompletedSuccessfully));
+
+        leases[0].Dispose();
+        await entering[^2].WaitAsync(TimeSpan.FromMinutes(1));
+        await _timeProvider.PassUntilAsync(entering[^1], SharedBudget.QueueTimeout);
+
+        Assert.Equal(503, (await Assert.ThrowsAsync<LimitException>(() => entering[^1])).Status);
+    }
+
+    [Fact]
+    public async Task Downloads_of_wide_folders_wait_for_the_one_that_has_come_furthest()
+    {
+        using BudgetLease ahead = CreateLease(), behind = CreateLease(), late = CreateLease();
+        await ahead.ReserveFolderAsync(60, TimeSpan.Zero, default);
+        await behind.ReserveFolderAsync(40, TimeSpan.Zero, default);
+
+        Task waiting = behind.ReserveFolderAsync(30, TimeSpan.MaxValue, default).AsTask();
+        await ahead.ReserveFolderAsync(500, TimeSpan.Zero, default);
+        await Assert.ThrowsAsync<LimitException>(() => late.ReserveFolderAsync(1, TimeSpan.Zero, default).AsTask());
+        Assert.False(waiting.IsCompleted);
+        ahead.Dispose();
+        _timeProvider.Advance(TimeSpan.FromSeconds(1));
+
+        await waiting.WaitAsync(TimeSpan.FromMinutes(1));
+        await late.ReserveFolderAsync(30, TimeSpan.Zero, default);
     }
 
     [Fact]

@@ -24,7 +24,7 @@ internal sealed class TestApiServer : IAsyncDisposable
 
     public static async Task<TestApiServer> StartAsync(TimeProvider time, Func<ApiServerOptions, ApiServerOptions>? change, AccessLog? log, params Route[] more)
     {
-        var options = new ApiServerOptions { Name = "restapi", Endpoints = [new IPEndPoint(IPAddress.Loopback, 0)], Cors = DefaultCors, Errors = new RestErrors(), Budgets = new() };
+        var options = new ApiServerOptions { Name = "restapi", Endpoints = [new IPEndPoint(IPAddress.Loopback, 0)], Cors = DefaultCors, Errors = new RestErrors(), Budgets = new(new(long.MaxValue)) };
         if (change is not null) options = change(options);
         Route[] routes =
         [

@@ -41,6 +41,8 @@ internal sealed class ContentFixture : IAsyncDisposable
 
     public FakeHolder Second { get; }
 
+    public RequestBudgets Budgets { get; private set; } = null!;
+
     public HolderFinder Holders { get; private set; } = null!;
 
     public TestApiServer Server { get; private set; } = null!;
@@ -69,6 +71,7 @@ internal sealed class ContentFixture : IAsyncDisposable
             PeerGateways = fixture.Serving.Holders.ToDictionary(holder => holder.Description.Peer.ToPeerId(), holder => holder.Url),
         };
         fixture.Keys = new(time);
+        fixture.Budgets = new(new(long.MaxValue)) { Downloads = new(maxDownloads, "concurrent downloads") };
         fixture._gateway = new(section, serve, fixture.Holders, time, NullLogger.Instance)
         {
             Readers = new(channel.Intercept(fixture.Readers), fixture.Keys, time),
@@ -79,7 +82,7 @@ internal sealed class ContentFixture : IAsyncDisposable
             {
                 Handler = fixture._gateway.HandleAsync,
                 Errors = new ContentErrors(),
-                Budgets = new(maxDownloads: maxDownloads),
+                Budgets = fixture.Budgets,
             },
             null);
         return fixture;

@@ -141,6 +141,7 @@ public sealed class SetupTests : IDisposable
         Assert.Equal(network == "public", kubo["Bootstrap"]!.AsArray().Count > 0);
         Assert.Equal(network == "public", kubo["Swarm"]!["AddrFilters"] is JsonArray { Count: > 0 });
         Assert.Equal(("true", "true"), (kubo["Gateway"]!["NoFetch"]!.ToString(), kubo["Datastore"]!["HashOnRead"]!.ToString()));
+        Assert.Equal(4 << 20, (long)kubo["Import"]!["BatchMaxSize"]!);
         Assert.DoesNotContain("CLUSTER_RESTAPI_CONSOLE_GATEWAYS", _services.Keys);
         Assert.Contains($"is {network}, not {other}", await RejectAsync(Options() with { Network = other }));
     }
@@ -382,6 +383,13 @@ public sealed class SetupTests : IDisposable
         var finding = StorageDiagnosis.Check((ulong)(used * Giga), (ulong)(max * Giga), free * Giga);
         Assert.Contains(expected ?? "none", finding?.Description ?? "none");
     }
+
+    [Theory]
+    [InlineData(1, "null", "keeps 32 MiB in memory for each upload, so only 5 are stored at a time")]
+    [InlineData(1, """{"BatchMaxSize": 4194304}""", "none")]
+    [InlineData(8, "null", "none")]
+    public void Doctor_notes_large_import_batches_on_a_small_machine(long gibibytes, string settings, string expected) =>
+        Assert.Contains(expected, MemoryDiagnosis.Check(new(gibibytes << 30), settings, null)?.Description ?? "none");
 
     [Theory]
     [InlineData("RESTAPI_HTTP", "RESTAPI")]

@@ -10,6 +10,12 @@ public sealed record MemoryBudget(long MachineBytes)
     /// <summary>The most that one upload keeps in the queues on its way to the IPFS daemons.</summary>
     public const long BytesPerUpload = 6 * MiB;
 
+    /// <summary>The most that one read through the public API keeps in the queues on its way to the client.</summary>
+    public const long BytesPerRead = 1536 * KiB;
+
+    /// <summary>The bytes of large requests and responses. They decide which requests are too large, so all peers have the same.</summary>
+    public const long MessageBytes = 32 * MiB;
+
     /// <summary>The most uploads that a peer accepts at once, however much memory it has.</summary>
     public const int MaxUploads = 128;
 
@@ -25,11 +31,8 @@ public sealed record MemoryBudget(long MachineBytes)
     /// <summary>The bytes of the uploads that clients send to this peer, and of their reads through the public API.</summary>
     public long UploadBytes => Math.Clamp(MachineBytes / 8, 8 * BytesPerUpload, MaxUploads * BytesPerUpload);
 
-    /// <summary>The bytes of large requests and responses. The largest section of a CAR file must always fit.</summary>
-    public long MessageBytes => Math.Clamp(MachineBytes / 128, 32 * MiB, 128 * MiB);
-
-    /// <summary>The bytes that downloads keep about very wide folders. The widest allowed one must always fit.</summary>
-    public long FolderBytes => Math.Clamp(MachineBytes / 16, 64 * MiB, 128 * MiB);
+    /// <summary>The bytes that downloads keep about very wide folders. One download at a time may take more.</summary>
+    public long FolderBytes => Math.Clamp(MachineBytes / 32, 16 * MiB, 64 * MiB);
 
     /// <summary>The number of concurrent lists, which fill some megabytes of buffers in each service on their way.</summary>
     public int Lists => (int)Math.Clamp(MachineBytes / 16 / (6 * MiB), 8, 16);

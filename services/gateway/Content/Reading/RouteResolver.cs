@@ -22,6 +22,9 @@ internal sealed class RouteResolver(
     /// <summary>The most memory that the blocks of one path may take.</summary>
     private const int MaxPathBytes = 64 << 20;
 
+    // Ordinary paths need no budget. Their blocks are mostly shared with other readers through the cache.
+    private const int FreePathBytes = 4 << 20;
+
     // Parsed links and rules take more memory than their bytes do.
     private const int NodeBytes = 256;
     private const int LinkBytes = 160;
@@ -52,6 +55,8 @@ internal sealed class RouteResolver(
             var (value, bytes) = await read;
             known.Add(key, value);
             total += bytes;
+            if (total > FreePathBytes)
+                await download.Context.ReserveFolderAsync(Math.Min(bytes, total - FreePathBytes));
         }
 
         throw new ContentException(400, $"the directories of this path take more than {MaxPathBytes >> 20} MiB: pin one further down");

@@ -46,7 +46,7 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
     {
         ContentReader.Validate(request);
         var target = await _reader.FindAsync(request.Cid, request.Path, context.CancellationToken);
-        await context.GetRequest().BeginUploadAsync();
+        await context.GetRequest().BeginReadAsync();
         await foreach (var part in _reader.ReadAsync(target, request, context.CancellationToken))
             await responseStream.WriteAsync(new() { Data = part.Data }, context.CancellationToken);
     }
@@ -55,7 +55,7 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
         ListDirectoryRequest request, IServerStreamWriter<ContentEntry> responseStream, ServerCallContext context)
     {
         var target = await _reader.FindAsync(request.Cid, request.Path, context.CancellationToken);
-        await context.GetRequest().BeginUploadAsync();
+        await context.GetRequest().BeginReadAsync();
         await foreach (var entry in _reader.ListAsync(target, context.CancellationToken))
             await responseStream.WriteAsync(entry, context.CancellationToken);
     }
