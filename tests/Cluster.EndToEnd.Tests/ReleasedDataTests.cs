@@ -10,7 +10,6 @@ namespace Cluster.EndToEnd.Tests;
 public sealed class ReleasedDataTests
 {
     private const int RecordedContentPort = 19401;
-    private const string LinkedFile = "QmVp6Xbrkc5QCLhsxPV8J12LKAEVmdMakvr6pPKP1fRFhL/1";
 
     private static readonly Dictionary<string, string> Released = new[] { "../shared/released", "tests/data/released" }
         .Select(static path => Path.GetFullPath(path, RepositoryPaths.Root)).Where(Directory.Exists).SelectMany(Directory.GetDirectories)
@@ -59,6 +58,8 @@ public sealed class ReleasedDataTests
     [InlineData("ee916624-crdt", false)]
     [InlineData("bfee8140-crdt", false)]
     [InlineData("bfee8140-crdt", true)]
+    [InlineData("c9efda62-crdt", false)]
+    [InlineData("c9efda62-crdt", true)]
     public async Task The_backup_of_a_released_version_restores_whole(string version, bool isEncrypted)
     {
         var folder = Released[version];
@@ -99,10 +100,13 @@ public sealed class ReleasedDataTests
         Task<string> RunAsync(string program, params string[] arguments) => RunInAsync(peer.Folder, program, arguments);
     }
 
-    [KuboFact]
-    public async Task A_link_that_a_released_version_has_signed_serves_its_file()
+    [KuboTheory]
+    [InlineData("bfee8140-crdt", "link.txt", "QmVp6Xbrkc5QCLhsxPV8J12LKAEVmdMakvr6pPKP1fRFhL/1")]
+    [InlineData("c9efda62-crdt", "link.txt", "QmdUb21iXUXPdvpdMb64AZEbcqxxRAjELeh8WBHMd5SKmt/1")]
+    [InlineData("c9efda62-crdt", "admin-link.txt", "QmZz1wVvp6EgVBeyDyW2yrPTw1LmRtxxrKxipCvKj1WMxq")]
+    public async Task A_link_that_a_released_version_has_signed_serves_its_file(string version, string file, string cid)
     {
-        var folder = Released["bfee8140-crdt"];
+        var folder = Released[version];
         var unpacked = Directory.CreateTempSubdirectory("released-").FullName;
         await RunInAsync(unpacked, "tar", "-xf", Path.Combine(folder, "peer.tar.xz"));
         await RunInAsync(unpacked, "tar", "-xf", Path.Combine(folder, "backup.tar.xz"));
@@ -126,8 +130,8 @@ public sealed class ReleasedDataTests
             await RunInAsync(
                 unpacked, "env", key, PublishedPrograms.Ctl, "--host", $"{peer.Rest}", "backup", "restore", "--merge", "backup");
 
-            var link = new UriBuilder((await File.ReadAllTextAsync(Path.Combine(folder, "link.txt"))).Trim()) { Port = ContentPort(peer) };
-            using var stored = await peer.Http.PostAsync(new Uri(ipfs.ApiUri, $"cat?arg={LinkedFile}&offline=true"), null);
+            var link = new UriBuilder((await File.ReadAllTextAsync(Path.Combine(folder, file))).Trim()) { Port = ContentPort(peer) };
+            using var stored = await peer.Http.PostAsync(new Uri(ipfs.ApiUri, $"cat?arg={cid}&offline=true"), null);
             using var served = await peer.Http.GetAsync(link.Uri);
             Assert.True(served.IsSuccessStatusCode, await served.Content.ReadAsStringAsync());
             Assert.Equal(
