@@ -296,6 +296,24 @@ public sealed class CopyCensusTests : IAsyncLifetime
         Assert.All(items, item => Assert.True(item.Peers is [{ Status: V1.TrackerStatus.ClusterError, Error.Length: > 0 }]));
     }
 
+    [Theory]
+    [InlineData(2, new[] { 0 }, new int[0], "Degraded 1/2")]
+    [InlineData(2, new[] { 0, 1 }, new int[0], "Healthy 2/2")]
+    [InlineData(5, new[] { 0, 1 }, new int[0], "Degraded 2/3")]
+    [InlineData(2, new[] { 0 }, new[] { 1, 2 }, "Healthy 1/1")]
+    [InlineData(2, new[] { 0, 7 }, new[] { 1, 2 }, "Degraded 1/2")]
+    public async Task A_request_with_the_minimum_1_needs_its_maximum_if_there_are_peers(
+        int maximum, int[] holders, int[] gone, string expected)
+    {
+        var pin = TestPeer.Request(1, TestPeer.Factors(1, maximum)) with { Allocations = [.. holders.Select(TestPeer.Id)] };
+        var id = new Cluster.Consensus.Pinning.RequestPlanner(_peer.State, _peer.Planner).CreateId();
+        var request = new Model.PinningService.PinningRequest { Id = id, Cid = pin.Cid, Owner = "ann", Replication = new(1, maximum) };
+        await _peer.ForceAsync(request.ToPin(), pin);
+        Consensus.Trusted.Add(TestPeer.Id(7));
+        Consensus.Members.ExceptWith(gone.Select(TestPeer.Id));
+        Assert.Equal([expected], await ListAsync());
+    }
+
     private static Pin CreatePin(int number, int minimum, params int[] peers) =>
         TestPeer.Request(number, TestPeer.Factors(minimum, minimum < 0 ? -1 : 3)) with { Allocations = [.. peers.Select(TestPeer.Id)] };
 

@@ -12,7 +12,7 @@ namespace Cluster.Consensus.Census;
 /// not reached it yet, counts its copies, and visits it if the query selects it.
 /// </summary>
 internal sealed class CensusWalk(
-    CopyCounter counter, RuleAudit rules, ReportStreams streams, CensusQuery query, Standing standing,
+    PinStore state, CopyCounter counter, RuleAudit rules, ReportStreams streams, CensusQuery query, Standing standing,
     Func<PinCensus, ValueTask<bool>>? visit)
 {
     private static readonly Func<PeerId, bool> NoPeer = static _ => false;
@@ -81,7 +81,8 @@ internal sealed class CensusWalk(
         var pin = new PinRecordView(record);
         if (pin.Type == PinType.Meta)
             return _faultyRoots.Count > 0 ? CountAndSelectRoot(PinRecord.Read(record)) : null;
-        var count = counter.Count(pin, knewAllocation, PlacementKeys.MayBeIn(record) ? rules.Judge(PinRecord.Read(record)) : null);
+        var rule = PlacementKeys.MayBeIn(record) ? rules.Judge(PinRecord.Read(record)) : null;
+        var count = counter.Count(pin, knewAllocation, rule, GetRequestedCopies(pin));
         var isSelected = visit is not null
             && (query.Filter is null || query.Filter(count))
             && (query.States is null || counter.HasCopy(query.States));
@@ -90,6 +91,15 @@ internal sealed class CensusWalk(
         var neverHadCopy = count.Health == PinHealth.Pending || counter.HasFailedFromStart(pin);
         return new PinCensus(PinRecord.Read(record), count, counter.GetCopies()) { Standing = standing, NeverHadCopy = neverHadCopy };
     }
+
+    /// <summary>
+    /// Returns the copies that the requests for a pin with the minimum 1 ask for at most. A user's highest replication factor turns "all
+    /// peers" into such a range. Its minimum only lets an upload succeed while peers are down, and does not mean that one copy is enough.
+    /// </summary>
+    private int GetRequestedCopies(in PinRecordView pin) =>
+        pin.Replication is { Minimum: 1, Maximum: > 1 and var maximum }
+            ? Math.Min(maximum, state.Requests.GetTally(Cid.FromBytes(pin.Cid)).Factors.Maximum)
+            : 0;
 
     private PinCensus? CountAndSelectRoot(Pin root)
     {

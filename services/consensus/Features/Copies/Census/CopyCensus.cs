@@ -56,7 +56,10 @@ public sealed class CopyCensus(
         var reports = CreateReports(members, members, query);
         var rules = new RuleAudit(consensus, metrics, timeProvider);
         if (query.StartsWithHolders && cids is not null && await TryAskHoldersAsync(cids, reports, AskAsync) is { } pins)
-            return await new CensusWalk(new CopyCounter(reports), rules, streams, query, Standing.Minority, visit).CountAsync(pins);
+        {
+            return await new CensusWalk(consensus.State, new CopyCounter(reports), rules, streams, query, Standing.Minority, visit)
+                .CountAsync(pins);
+        }
 
         var quorum = await knownMembers.GetQuorumAsync(cancellationToken);
         var others = CreateReports(before.GetAllocatedPeers().Union(query.Leaving).Except(members), members, query);
@@ -73,7 +76,7 @@ public sealed class CopyCensus(
             UnknownUntil = GetUnknownUntil(reports, quorum),
         };
         var answered = reports.Where(static report => report.HasAnswered).Select(static report => report.Peer);
-        var walk = new CensusWalk(counter, rules, streams, query, knownMembers.GetStanding(quorum, answered), visit);
+        var walk = new CensusWalk(consensus.State, counter, rules, streams, query, knownMembers.GetStanding(quorum, answered), visit);
         var checksRoots = cids is null && (visit is null || query.VisitsRoots);
         var faultyRoots = checksRoots ? await roots.FindFaultsAsync(after, cancellationToken) : [];
         var summary = cids is null
@@ -211,6 +214,7 @@ public sealed class CopyCensus(
                 IsClosed = consensus.State.Jobs.IsClosed(peer, timeProvider),
                 IsTrusted = _trust.CountsCopiesOf(peer),
                 HasNewSample = misses.IsSuspect(peer) ? pin => passed.Contains(peer, pin, TimeSpan.MaxValue) : null,
+                MayReceive = _trust.MayReceive(peer),
                 IsCandidate = memberSet.Contains(peer) && latest.Has(peer) && _trust.MayReceive(peer),
                 Region = latest.GetRegion(peer),
             }),

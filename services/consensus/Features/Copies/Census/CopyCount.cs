@@ -3,7 +3,10 @@ namespace Cluster.Consensus.Census;
 /// <summary>The counted copies of one pin. Peers that share an IPFS daemon have one copy.</summary>
 /// <param name="Health">The resulting state.</param>
 /// <param name="Good">Good copies, retained ones included.</param>
-/// <param name="Needed">The minimum; for replication factor -1, the number of members.</param>
+/// <param name="Needed">
+/// The minimum; for replication factor -1, the number of members. With the minimum 1 it is the maximum of the pin's requests, as far as
+/// there are peers for that.
+/// </param>
 /// <param name="GoodElsewhere">Copies that can be relied on if the peers in <see cref="CensusQuery.Leaving"/> go.</param>
 /// <param name="IsOnLeaving">Whether a leaving peer is allocated or retains a copy.</param>
 /// <param name="HasFault">Whether a copy is failed, damaged or absent, which a healthy pin above its minimum may have.</param>

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Cluster.Contracts;
 using Cluster.Pinset.Records;
 using Ipld;
@@ -72,13 +73,16 @@ public sealed class CopyCounter
     /// <param name="pin">Its record.</param>
     /// <param name="isCovered">Returns whether a peer that does not list the pin has a good copy; null if that holds for all.</param>
     /// <param name="rule">The state of its placement rule; null if it has none.</param>
-    public CopyCount Count(in PinRecordView pin, Func<PeerId, bool>? isCovered, RuleVerdict? rule)
+    /// <param name="requestedCopies">The copies that its requests get if there are peers for them; 0 if it has no such request.</param>
+    public CopyCount Count(in PinRecordView pin, Func<PeerId, bool>? isCovered, RuleVerdict? rule, int requestedCopies)
     {
         MarkAllocations(pin);
         var mayBeRetained = ReadCopies(pin, isCovered);
         var good = CountDaemons(static holder => holder.State.IsReportedWhole() && !holder.IsChosen);
         var reliable = CountDaemons(static holder => holder.IsReliable);
         var needed = Math.Max(1, pin.Replication.IsAllPeers ? _memberDaemons : pin.Replication.Minimum);
+        if (requestedCopies > needed)
+            needed = Math.Clamp(Math.Min(CountPossibleDaemons(), rule?.Possible.Count ?? int.MaxValue), needed, requestedCopies);
         var health = GetHealth(pin, good, needed, rule);
         var breaksRule = rule is { Misplaced.Count: > 0 };
         var isOnLeaving = _involved.Exists(static holder => holder.Report.IsLeaving);
@@ -240,12 +244,12 @@ public sealed class CopyCounter
     }
 
     /// <summary>Counts the IPFS daemons of the selected holders, because peers that share one have only one copy.</summary>
-    private int CountDaemons(Predicate<Holder> isSelected)
+    private static int CountDaemons(ReadOnlySpan<Holder> holders, Predicate<Holder> isSelected)
     {
-        foreach (var holder in _involved)
+        foreach (var holder in holders)
             holder.Daemon.IsCounted = false;
         var count = 0;
-        foreach (var holder in _involved)
+        foreach (var holder in holders)
         {
             if (holder.Daemon.IsCounted || !isSelected(holder))
                 continue;
@@ -255,6 +259,12 @@ public sealed class CopyCounter
 
         return count;
     }
+
+    private int CountDaemons(Predicate<Holder> isSelected) => CountDaemons(CollectionsMarshal.AsSpan(_involved), isSelected);
+
+    /// <summary>Counts the IPFS daemons that could have a reliable copy. A dead holder counts until it is replaced or drained.</summary>
+    private int CountPossibleDaemons() => CountDaemons(_holders, static holder => (holder.IsAllocated || holder.Report.IsMember)
+        && holder.Report is { IsTrusted: true, MayReceive: true, IsLeaving: false, IsClosed: false });
 
     private PinHealth GetHealth(in PinRecordView pin, int good, int needed, RuleVerdict? rule)
     {

@@ -34,6 +34,9 @@ public sealed class PeerReport(PeerId peer)
     /// <summary>Whether the peer holds only those of the pins on all peers that it chooses.</summary>
     public bool IsVolunteer { get; init; }
 
+    /// <summary>Whether the settings permit allocations to the peer.</summary>
+    public bool MayReceive { get; init; } = true;
+
     /// <summary>Whether new copies can be allocated to the peer.</summary>
     public bool IsCandidate { get; init; }
 

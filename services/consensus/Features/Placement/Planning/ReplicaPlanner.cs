@@ -51,7 +51,7 @@ public static class ReplicaPlanner
     private static Move? PlanReplacement(PinCensus census, PlacementView view)
     {
         var pin = census.Pin;
-        var minimum = pin.Options.Replication.Minimum;
+        var minimum = census.Count.Needed;
         var holders = pin.GetStayingPeers();
         var lost = LostHolderRule.FindLost(census, holders, view);
         var usable = holders.Except(lost).Except(view.Draining).ToArray();
@@ -61,7 +61,7 @@ public static class ReplicaPlanner
         if (!needsMove)
             return null;
 
-        var wanted = CountWantedHolders(pin, usable, view);
+        var wanted = CountWantedHolders(census, usable, view);
         var lacksHolders = lost.Length > 0 || misplaced.Length > 0 || holders.Length < minimum;
         var reason = lacksHolders ? MoveReason.Repair : MoveReason.Drain;
         var receivers = ChooseReceivers(pin, sound, wanted - sound.Length, view, reason);
@@ -87,16 +87,17 @@ public static class ReplicaPlanner
         var pin = census.Pin;
         var allocated = pin.GetAllocatedPeers();
         PeerId[] sound = [.. allocated.Except(LostHolderRule.FindLost(census, allocated, view))];
-        var missingCopies = pin.Options.Replication.Minimum - sound.Length;
+        var missingCopies = census.Count.Needed - sound.Length;
         var receivers = ChooseReceivers(pin, sound, missingCopies, view, MoveReason.Repair);
         return CreateMove(census, view, [.. allocated, .. receivers], leaving: [.. pin.LeavingPeers, .. receivers], MoveReason.Repair);
     }
 
     /// <summary>Returns the number of holders that the pin is to have after the move.</summary>
-    private static int CountWantedHolders(Pin pin, PeerId[] sound, PlacementView view)
+    private static int CountWantedHolders(PinCensus census, PeerId[] sound, PlacementView view)
     {
         // A move keeps the number of holders.
-        var (minimum, maximum) = pin.Options.Replication;
+        var (pin, minimum) = (census.Pin, census.Count.Needed);
+        var maximum = pin.Options.Replication.Maximum;
         if (IsMoving(pin, view))
             return Math.Clamp(pin.GetStayingPeers().Length, minimum, maximum);
 
@@ -132,7 +133,7 @@ public static class ReplicaPlanner
         var lastResort = view.HasGoodCopy(census) ? members : allocated;
         var bestFirst = lastResort.OrderBy(peer => rule.FindViolation(peer, staying) is not null)
             .ThenBy(peer => pin.LeavingPeers.Contains(peer)).ThenBy(peer => lost.Contains(peer));
-        return FillUp(staying, pin.Options.Replication.Minimum, bestFirst);
+        return FillUp(staying, census.Count.Needed, bestFirst);
     }
 
     private static PeerId[] FillUp(PeerId[] peers, int count, IEnumerable<PeerId> candidates) =>
