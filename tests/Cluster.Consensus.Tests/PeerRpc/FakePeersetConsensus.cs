@@ -28,6 +28,9 @@ internal sealed class FakePeersetConsensus(IConsensus inner, PeerId self) : ICon
     /// <summary>Completes when no merge of states is due.</summary>
     public Task StateMerged { get; set; } = Task.CompletedTask;
 
+    /// <summary>Whether the history lacks older changes.</summary>
+    public bool HasGap { get; set; }
+
     public string Kind => "crdt";
 
     public PinStore State => inner.State;
@@ -35,6 +38,8 @@ internal sealed class FakePeersetConsensus(IConsensus inner, PeerId self) : ICon
     public Task ReadyAsync(CancellationToken cancellationToken) => inner.ReadyAsync(cancellationToken);
 
     public Task<PeerContact> CatchUpWithPeersAsync(CancellationToken cancellationToken) => inner.CatchUpWithPeersAsync(cancellationToken);
+
+    public bool AwaitsOlderChanges() => HasGap;
 
     public Task StateMergedAsync(CancellationToken cancellationToken) => StateMerged.WaitAsync(cancellationToken);
 

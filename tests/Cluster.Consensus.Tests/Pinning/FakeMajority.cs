@@ -2,6 +2,7 @@ using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Tests.Placement;
 using Cluster.Model;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Consensus.Tests.Pinning;
 
@@ -15,7 +16,7 @@ internal sealed class FakeMajority(TimeProvider timeProvider) : IExpiryClock
 
     /// <summary>Creates a gate whose majority always responds, for a peer that has only the replication.</summary>
     public static RemovalGate CreateGate(IConsensus consensus) =>
-        new(consensus, new FakeMajority(TimeProvider.System), new FakeCopies(consensus.State), TimeProvider.System);
+        new(consensus, new FakeMajority(TimeProvider.System), new FakeCopies(consensus.State), TimeProvider.System, NullLogger.Instance);
 
     public Task<GoTime?> GetAgreedTimeAsync(CancellationToken cancellationToken)
     {

@@ -153,6 +153,25 @@ public sealed class RemovalGateTests : IAsyncLifetime
         }
     }
 
+    [Fact]
+    public async Task While_older_changes_are_awaited_only_a_move_takes_something_away()
+    {
+        await Alice.PinAsync(_peer, 1, Factors(1, 1));
+        await Bob.PinAsync(_peer, 1, Factors(3, 3));
+        await Bob.UnpinAsync(_peer, 1);
+        Peerset.HasGap = true;
+
+        Assert.Null(await Gate.TryGetPermitAsync(default));
+        await _peer.Create<PinSettlingWorker>().RunOnceAsync(default);
+        Assert.Equal(3, _peer.State.Find(Cid(1))!.Options.Replication.Minimum);
+        Reallocation repair = new(_peer.State.Find(Held.Cid)!, [Id(0), Id(1)]);
+        Assert.Equal([repair], await _peer.Get<Reallocator>().CommitAsync([repair], default));
+
+        Peerset.HasGap = false;
+        await _peer.Create<PinSettlingWorker>().RunOnceAsync(default);
+        Assert.Equal(1, _peer.State.Find(Cid(1))!.Options.Replication.Minimum);
+    }
+
     private async Task<string> AuditAsync()
     {
         await _peer.Get<RequestAuditor>().MeasureAsync(SizeQueue.Fetching, _peer.Clock.GetUtcNow(), default);

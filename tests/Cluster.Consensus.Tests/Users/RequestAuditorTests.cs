@@ -21,7 +21,7 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
     private bool _mayBeLost;
     private RequestAuditor _auditor = null!;
 
-    private RemovalGate Gate => new(_peer.Consensus, _peer.ExpiryClock, this, _peer.Clock);
+    private RemovalGate Gate => new(_peer.Consensus, _peer.ExpiryClock, this, _peer.Clock, NullLogger.Instance);
 
     private RequestExpirer Expirer => new(_peer.Consensus, Gate, this, _peer.Settings, _peer.Clock);
 

@@ -52,7 +52,7 @@ internal sealed class ClaimPeer : TimeProvider, IPeerCalls, ICopyCensus, IPinTra
         Members = new KnownMembers(Replica, this);
         Majority = new MajorityClock(Replica, this, Members, metrics, network: null!, this);
         Requests = new PinningRequestOperations(Replica, Pins, planner);
-        var gate = new RemovalGate(Replica, this, this, this);
+        var gate = new RemovalGate(Replica, this, this, this, NullLogger.Instance);
         Reallocator = new Reallocator(Replica, gate);
         Settler = new PinSettlingWorker(Replica, settling, gate, Settings, new Random(number));
         RequestExpirer = new RequestExpirer(Replica, gate, this, Settings, this);

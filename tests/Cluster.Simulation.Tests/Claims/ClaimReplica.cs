@@ -34,7 +34,7 @@ internal sealed class ClaimReplica : IConsensus
         _reader = new CrdtStoreReader(State);
         _writer = new CrdtWriter(State, _inbox, NullLogger.Instance, static () => static _ => true)
         {
-            MissingNodes = new(clock),
+            MissingNodes = new(_database, clock),
             ReplacesAdditions = world.LimitsHistory ? static () => true : null,
         };
     }

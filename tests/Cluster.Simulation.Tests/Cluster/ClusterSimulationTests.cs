@@ -8,6 +8,7 @@ namespace Cluster.Simulation.Tests.Clusters;
 public sealed class ClusterSimulationTests
 {
     private const int UsualSeeds = 300;
+    private const int FewSeeds = 20;
     private const int SeedsPerProcess = 500;
     private const int MaxShownLines = 150;
 
@@ -32,18 +33,22 @@ public sealed class ClusterSimulationTests
         "overlapping calls", "wishes after an uncertain call", "uploads swept", "unpins of old versions", "lost announcements",
     ];
 
+    [Fact, Trait("Category", "Slow")]
+    public async Task The_cluster_keeps_its_promises_for_the_usual_seeds()
+    {
+        var lines = await RunAsync(1, UsualSeeds);
+        Assert.All(ExpectedKinds, kind => Assert.Contains(lines, line => line.StartsWith($"counted {kind}:")));
+    }
+
     [Fact]
     public async Task The_cluster_keeps_its_promises_and_a_seed_repeats_its_run()
     {
-        var seeds = int.TryParse(Environment.GetEnvironmentVariable("SIMULATION_SEEDS"), out var given) ? Math.Max(given, 5) : UsualSeeds;
-        var lines = await RunAsync(1, seeds);
-
-        // The rarest kinds need all the usual seeds.
-        if (seeds >= UsualSeeds)
-            Assert.All(ExpectedKinds, kind => Assert.Contains(lines, line => line.StartsWith($"counted {kind}:")));
+        var seeds = int.TryParse(Environment.GetEnvironmentVariable("SIMULATION_SEEDS"), out var given) ? Math.Max(given, 5) : FewSeeds;
+        var lines = await RunAsync(UsualSeeds + 1, seeds);
 
         // In another process, and without the seeds before them.
-        var repeated = (await RunAsync(seeds - 4, 5)).Where(line => line.StartsWith("ran ", StringComparison.Ordinal)).ToHashSet();
+        var repeated = (await RunAsync(UsualSeeds + seeds - 4, 5))
+            .Where(line => line.StartsWith("ran ", StringComparison.Ordinal)).ToHashSet();
         Assert.Equal(5, repeated.Count);
         Assert.Subset(lines.ToHashSet(), repeated);
     }

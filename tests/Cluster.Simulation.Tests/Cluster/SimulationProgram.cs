@@ -20,7 +20,15 @@ internal static class SimulationProgram
         if (args is ["scripts"] or ["scripts", "trace"] || (args is ["scripts", var name] && Enum.TryParse(name, out broken)))
         {
             Scheduler.UseOneThread();
-            return Task.Run(() => PlayScriptsAsync(args is [_, "trace"] ? Console.Out : null, broken)).GetAwaiter().GetResult();
+            return Task.Run(() => PlayScriptsAsync(Enum.GetValues<Script>(), args is [_, "trace"] ? Console.Out : null, broken))
+                .GetAwaiter().GetResult();
+        }
+
+        if (args is ["script", var names, .. var flags] && flags is [] or ["trace"])
+        {
+            Scheduler.UseOneThread();
+            var scripts = Array.ConvertAll(names.Split(','), Enum.Parse<Script>);
+            return Task.Run(() => PlayScriptsAsync(scripts, flags is [] ? null : Console.Out, broken)).GetAwaiter().GetResult();
         }
 
         if (args is ["traffic", var size, .. var rest] && rest is [] or ["mesh"] && byte.TryParse(size, out var peers) && peers > 3)
@@ -34,7 +42,8 @@ internal static class SimulationProgram
         if (runs is null)
         {
             Console.Error.WriteLine(
-                $"usage: dotnet Cluster.Simulation.Tests.dll {SeedOptions.Usage} | traffic PEERS [mesh] | scripts [trace|FEATURE]");
+                $"usage: dotnet Cluster.Simulation.Tests.dll {SeedOptions.Usage} | traffic PEERS [mesh] | scripts [trace|FEATURE]"
+                + " | script NAME[,NAME] [trace]");
             return 2;
         }
 
@@ -95,10 +104,10 @@ internal static class SimulationProgram
         },
         cluster => new ClusterScenario(cluster).RunAsync());
 
-    private static async Task<int> PlayScriptsAsync(TextWriter? trace, BrokenFeature broken)
+    private static async Task<int> PlayScriptsAsync(Script[] scripts, TextWriter? trace, BrokenFeature broken)
     {
         var exitCode = 0;
-        foreach (var script in Enum.GetValues<Script>())
+        foreach (var script in scripts)
         {
             var (settings, features) = (ScriptedScenario.CreateSettings(script), ScriptedScenario.ListFeatures(script));
             var played = await RunAsync(

@@ -44,6 +44,16 @@ public sealed class KnownMembers
         consensus.State.Jobs.Removed += OnJobRemoved;
     }
 
+    /// <summary>Returns the members that a peer has stored in the database of its pinset.</summary>
+    public static List<PeerId> ListStored(Database database)
+    {
+        var peers = new List<PeerId>();
+        using var rows = database.CreateCursor(CursorRange.Prefix([KeyPrefix]));
+        while (rows.MoveNext())
+            peers.Add(PeerId.FromBytes(rows.Key[1..]));
+        return peers;
+    }
+
     /// <summary>Returns the known members, after remembering those that are in the peerset now.</summary>
     public async ValueTask<Quorum> GetQuorumAsync(CancellationToken cancellationToken)
     {
@@ -103,14 +113,8 @@ public sealed class KnownMembers
         return Array.ConvertAll(drains, static drain => drain.Key);
     }
 
-    private Dictionary<PeerId, long> Load()
-    {
-        var peers = new Dictionary<PeerId, long>();
-        using var rows = _consensus.State.Database.CreateCursor(CursorRange.Prefix([KeyPrefix]));
-        while (rows.MoveNext())
-            peers[PeerId.FromBytes(rows.Key[1..])] = _timeProvider.GetTimestamp();
-        return peers;
-    }
+    private Dictionary<PeerId, long> Load() =>
+        ListStored(_consensus.State.Database).ToDictionary(static peer => peer, _ => _timeProvider.GetTimestamp());
 
     /// <summary>Stores the peers that are new, and measures the silence of all given peers from now.</summary>
     private void Remember(Dictionary<PeerId, long> remembered, IEnumerable<PeerId> peers)

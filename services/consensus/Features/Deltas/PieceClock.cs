@@ -18,7 +18,7 @@ internal sealed class PieceClock(RemovalGate gate, TimeProvider timeProvider)
         using var deadline = new Deadline(MajorityTimeout, timeProvider, cancellationToken);
         try
         {
-            return (await gate.TryGetPermitAsync(deadline.Token))?.Time.ToDateTimeOffset() is { } agreed && agreed > local ? agreed : local;
+            return (await gate.GetAgreedTimeAsync(deadline.Token))?.ToDateTimeOffset() is { } agreed && agreed > local ? agreed : local;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

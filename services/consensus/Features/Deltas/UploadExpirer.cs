@@ -24,7 +24,7 @@ internal sealed class UploadExpirer(PinStore state, UploadStore uploads, PieceCl
         var candidates = ListExpired(timeProvider.GetUtcNow(), static _ => true).Select(static piece => piece.Id).ToHashSet();
         if (candidates.Count == 0 || await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
             return Pace.After(Interval);
-        var expired = ListExpired(permit.Time.ToDateTimeOffset(), piece => permit.ProvesAbsence && candidates.Contains(piece.Id));
+        var expired = ListExpired(permit.Time.ToDateTimeOffset(), piece => candidates.Contains(piece.Id));
         return expired.Length > 0 && await permit.TryCommitAsync(RequestPlanner.PlanRemoval(expired), cancellationToken)
             ? Pace.Busy
             : Pace.After(Interval);

@@ -18,7 +18,7 @@ internal sealed class NameWriter(IConsensus consensus, RemovalGate gate, TimePro
     public async Task RemoveUnusedAsync(CancellationToken cancellationToken)
     {
         var candidates = ListUnused();
-        if (await gate.TryGetPermitAsync(cancellationToken) is { ProvesAbsence: true } permit)
+        if (await gate.TryGetPermitAsync(cancellationToken) is { } permit)
             await permit.TryCommitAsync([.. ListUnused().Intersect(candidates).Select(StateOperation.Remove)], cancellationToken);
 
         Cid[] ListUnused()

@@ -27,6 +27,11 @@ internal static partial class PinningLog
     [LoggerMessage(2825, LogLevel.Information, "unpinned {Count} parts that the removal of the sharded file {Root} had left")]
     internal static partial void LeftoversRemoved(ILogger logger, int count, Cid root);
 
+    [LoggerMessage(2826, LogLevel.Warning,
+        "expiry and other automatic removals wait for up to a day, because an older change of the pinset is missing; "
+        + "start the peers that are down, since one of them may have it")]
+    internal static partial void RemovalsAwaitChanges(ILogger logger);
+
     [LoggerMessage(2822, LogLevel.Warning, "rebuilt the lost list of the shards of {Root} from their pins")]
     internal static partial void ListRebuilt(ILogger logger, Cid root);
 

@@ -36,7 +36,7 @@ public sealed class Reallocator(IConsensus consensus, RemovalGate gate)
     // Beside an older Raft member only plain pins can be written. Reading just before them leaves a race of one commit.
     private async Task<List<Reallocation>> CommitPinsAsync(IEnumerable<Reallocation> reallocations, CancellationToken cancellationToken)
     {
-        if (await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
+        if (await gate.TryGetRepairPermitAsync(cancellationToken) is not { } permit)
             return [];
         await consensus.SynchronizeAsync(cancellationToken);
         var current = reallocations.Where(each => IsStored(each.Stored)).ToList();

@@ -80,15 +80,14 @@ public sealed class RequestExpirer(
         {
             var successors = page.Select(before.Requests.FindSuccessor).OfType<PinningRequest>();
             var copies = await census.CountAsync(successors.Select(static request => request.Cid), cancellationToken);
-            var hasGap = consensus.AwaitsOlderChanges();
-            if (!page.Any(request => HasEnded(before, request, copies, absenceCounts: !hasGap)))
+            if (!page.Any(request => HasEnded(before, request, copies, absenceCounts: true)))
                 continue;
             if (await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
                 return false;
 
             // The changes of the majority may have given a request another successor.
             var ended = Read(after => Array.FindAll(page, request => after.Requests.FindRequest(request.Id) is { IsHidden: true } present
-                && HasEnded(after, present, copies, absenceCounts: permit.ProvesAbsence && present.Parent == request.Parent)));
+                && HasEnded(after, present, copies, absenceCounts: present.Parent == request.Parent)));
             if (!await permit.TryCommitAsync(RequestPlanner.PlanRemoval(ended), cancellationToken))
                 return false;
         }

@@ -46,17 +46,13 @@ internal sealed class PruningWorker(SiteStore sites, RemovalGate gate, MoveCoord
 
         var grace = await coordinator.IsLocalAsync(cancellationToken) ? Grace : BystanderGrace;
         var timedOut = FindTimedOut(catalog, surplus.Select(static each => each.Version));
-        var orphans = surplus.Where(each => catalog.FindById(each.Version.SiteId) is null).Select(each => each.Version.Id).ToHashSet();
         var due = surplus.Where(each => each.Index >= MaxInGrace || timeProvider.GetElapsedTime(_surplusSince[each.Version.Id]) >= grace)
-            .Select(static each => each.Version.Id).OrderBy(id => timedOut.ContainsKey(id) || orphans.Contains(id))
-            .Take(PageSize).ToHashSet();
+            .Select(static each => each.Version.Id).OrderBy(timedOut.ContainsKey).Take(PageSize).ToHashSet();
         if (due.Count == 0)
             return Pace.IdleFor(RetryDelay).NotBefore(MinDelay);
 
         if (await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
             return Pace.After(RetryDelay);
-        if (!permit.ProvesAbsence)
-            due.ExceptWith(orphans);
 
         // A silent peer may be the only one to know that such a version became live. One count shows whether all peers have reported.
         if (due.Any(timedOut.ContainsKey) && await permit.CountEverywhereAsync([timedOut.First().Value.Cid], cancellationToken) is null)

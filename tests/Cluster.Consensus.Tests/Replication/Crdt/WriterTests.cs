@@ -24,7 +24,7 @@ public sealed class WriterTests : IDisposable
         var store = PinStore.Open(database);
         var log = new CapturingLogger();
         var inbox = new CrdtInputQueue(static () => { });
-        var writer = new CrdtWriter(store, inbox, log) { MissingNodes = new(TimeProvider.System) };
+        var writer = new CrdtWriter(store, inbox, log) { MissingNodes = new(database, TimeProvider.System) };
         var network = new InMemoryCrdtNetwork().Of(TestPeer.Id(1));
         await using var fetcher = new BlockFetcher(network, Unreadable(), TimeProvider.System, log, static _ => { });
         writer.Connect(new CrdtNetworking(network, fetcher));
@@ -44,7 +44,7 @@ public sealed class WriterTests : IDisposable
         var store = PinStore.Open(database);
         var log = new CapturingLogger();
         var inbox = new CrdtInputQueue(static () => { });
-        var writer = new CrdtWriter(store, inbox, log) { MissingNodes = new(TimeProvider.System) };
+        var writer = new CrdtWriter(store, inbox, log) { MissingNodes = new(database, TimeProvider.System) };
         var network = new RecordingCrdtNetwork();
         await using var fetcher = new BlockFetcher(network, new CrdtStoreReader(store), new FakeTimeProvider(), log, static _ => { });
         writer.Connect(new CrdtNetworking(network, fetcher));

@@ -1,3 +1,4 @@
+using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Crdt;
 
@@ -12,11 +13,18 @@ internal sealed class ClaimOracle(SimCluster cluster)
     /// <summary>A replica includes this position unless it is in the middle of a merge.</summary>
     public static readonly byte[] Beginning = ReplicaPosition.FromHeads([]);
 
+    /// <summary>The peers that knew too few members at the last check.</summary>
+    private readonly HashSet<Machine> _lackingMembers = [];
+
+    /// <summary>The contents that such a peer did not list, and has not listed since.</summary>
+    private readonly HashSet<(Machine Machine, Content Content)> _missedAlone = [];
+
     /// <summary>Checks that no peer shows less than a wish that it knows, and that no expiry has overlooked a newer wish.</summary>
     public void CheckKept()
     {
         cluster.Oracle.ExcuseLoneClock();
         cluster.Fetches.CheckFailures();
+        ExcusePeersWithoutMembers();
         foreach (var (content, ledger) in ListIdle().Where(each => each.Ledger.IsWanted))
         {
             foreach (var machine in cluster.Machines.Where(machine => machine.Replica is not null))
@@ -31,9 +39,11 @@ internal sealed class ClaimOracle(SimCluster cluster)
                     }
                 }
 
-                // A peer that has started with a blank disk during a partition takes its own side for a majority.
-                if (pin is null && ledger.IsRenewedFor(machine) && machine.Replica!.Includes(Beginning) && !machine.HasLostPinset)
+                if (pin is null && ledger.IsRenewedFor(machine) && machine.Replica!.Includes(Beginning)
+                    && !_missedAlone.Contains((machine, content)))
+                {
                     cluster.Fail($"check 6: {content} has expired on {machine}, although a majority knew a newer wish", content);
+                }
             }
         }
     }
@@ -76,6 +86,24 @@ internal sealed class ClaimOracle(SimCluster cluster)
         return pin.Options.HasExpiry && expiry < wish.WantedUntil ? $"lets it expire at {expiry.TotalSeconds}" : null;
     }
 
+    /// <summary>
+    /// A peer that has started with a blank disk during a partition takes its own side for a majority. That excuses only what it has
+    /// removed before it met the other members.
+    /// </summary>
+    private void ExcusePeersWithoutMembers()
+    {
+        _missedAlone.RemoveWhere(each => each.Machine.Replica is not null && Find(each.Machine, each.Content) is not null);
+        foreach (var machine in cluster.Machines.Where(static machine => machine is { HasLostPinset: true, Replica: not null }))
+        {
+            var lacksMembers = KnownMembers.ListStored(machine.Replica!.State.Database).Count < cluster.Settings.Peers;
+            if (lacksMembers)
+                _lackingMembers.Add(machine);
+            else if (!_lackingMembers.Remove(machine))
+                continue;
+            _missedAlone.UnionWith(ListContents().Where(content => Find(machine, content) is null).Select(content => (machine, content)));
+        }
+    }
+
     private string? FindDifference(Machine machine, Content content, Ledger ledger)
     {
         if (Find(machine, content) is not { } pin)
@@ -112,7 +140,9 @@ internal sealed class ClaimOracle(SimCluster cluster)
     private bool MustStayOnAllPeers(Pin pin, Ledger ledger) => cluster.Settings.Cluster.PinOnlyOnUntrustedPeers
         && pin.IsOnAllPeers && ledger.WasOnAllPeers && cluster.Oracle.CountPossibleCopies(ledger.MaxCopies) < ledger.MaxCopies;
 
-    private IEnumerable<(Content Content, Ledger Ledger)> ListIdle() => cluster.Contents.Concat(cluster.Files.Select(file => file.Root))
+    private IEnumerable<Content> ListContents() => cluster.Contents.Concat(cluster.Files.Select(file => file.Root));
+
+    private IEnumerable<(Content Content, Ledger Ledger)> ListIdle() => ListContents()
         .Select(content => (Content: content, Ledger: cluster.Oracle.GetLedger(content)))
         .Where(each => !each.Ledger.IsBusy);
 }

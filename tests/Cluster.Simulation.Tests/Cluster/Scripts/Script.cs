@@ -44,4 +44,6 @@ public enum Script
     RequestIsInSharedGap,
     ExpiryMeetsSharedGap,
     SharedGapLasts,
+    RenewalIsInSharedGap,
+    LimitedUserLosesHolder,
 }

@@ -82,18 +82,43 @@ internal sealed partial class ScriptedScenario
         await CloseGapAsync(writer);
     }
 
-    /// <summary>The writer never returns. Other pins expire meanwhile, and the doubtful one goes after a day.</summary>
+    /// <summary>The writer never returns. No pin expires meanwhile, and the wait ends after a day of running time.</summary>
     private async Task OutwaitGapAsync()
     {
         await RemoveNewerRequestAsync();
         await PutExpiringAsync(cluster.Contents[1], seconds: 5);
-        await UntilAsync(() => !Peer.Consensus.State.Contains(cluster.Contents[1].Root.Cid));
+        await PassAsync(60);
 
         cluster.Leap(TimeSpan.FromHours(23));
         await PassAsync(60);
+        foreach (var machine in cluster.Machines.FindAll(machine => machine.Process is not null))
+        {
+            machine.KillPeer();
+            await PassAsync(1);
+            machine.StartPeer();
+        }
+
+        await PassAsync(60);
         Assert.NotNull(Recorded);
+        Assert.True(Peer.Consensus.State.Contains(cluster.Contents[1].Root.Cid));
         cluster.Leap(TimeSpan.FromHours(2));
-        await UntilAsync(() => Recorded is null);
+        await UntilAsync(() => Recorded is null && !Peer.Consensus.State.Contains(cluster.Contents[1].Root.Cid));
+    }
+
+    /// <summary>A user renews a request, and a majority lacks that change when the former expiry passes.</summary>
+    private async Task KeepRenewedRequestAsync()
+    {
+        var expiring = Copies(3) with { ExpireAt = GoTime.FromDateTimeOffset(Peer.Clock.GetUtcNow().AddSeconds(200)) };
+        await new SimGateway(Peer, Bob).AddAsync(new() { Options = expiring }, Subject, Subject.Blocks);
+        var writer = await ShareGapAsync(async process =>
+        {
+            using var snapshot = process.Consensus.State.CreateSnapshot();
+            var renewed = snapshot.Owned.ListExpiring().Single() with { ExpireAt = GoTime.Zero };
+            await process.Consensus.CommitAsync([StateOperation.Put(renewed.ToPin())], default);
+            await process.Consensus.CommitAsync([StateOperation.Put(CreatePin(cluster.Contents[1], process.Machine))], default);
+        });
+        Assert.Equal(1, Peer.Consensus.State.Requests.GetTally(Subject.Root.Cid).Count);
+        await CloseGapAsync(writer);
     }
 
     /// <summary>A majority has only the second of two requests, whose hold has replaced the first one's. That request is removed.</summary>

@@ -2,6 +2,7 @@ using Cluster.Consensus.Census;
 using Cluster.Consensus.Copies;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Model;
+using Api = Cluster.Contracts.Api.V1;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Simulation.Tests.Clusters;
@@ -107,5 +108,25 @@ internal sealed partial class ScriptedScenario
             holder.SetIpfs(true);
             holder.StartPeer();
         }
+    }
+
+    /// <summary>A user with at most two copies uploads while two peers of three are down, and later loses a holder.</summary>
+    private async Task ReplaceCopyOfLimitedUserAsync()
+    {
+        var limited = new V1.Caller { User = "ann", Role = V1.Role.Pin };
+        await new Api.UserService.UserServiceClient(Peer.Channel)
+            .CreateUserAsync(new() { Name = limited.User, Limits = new() { MaxReplication = 2 } });
+        var others = cluster.Machines[1..];
+        others.ForEach(machine => machine.KillPeer());
+        await PassAsync(60);
+        await new SimGateway(Peer, limited).AddAsync(new() { Options = PinOptions.Default }, Subject, Subject.Blocks);
+
+        others.ForEach(machine => machine.StartPeer());
+        await UntilAsync(() => others.Exists(machine => machine.Repo.Keeps(Subject)));
+        await PassAsync(120);
+        var holder = Assert.Single(others, machine => machine.Repo.Keeps(Subject));
+
+        holder.KillPeer();
+        await UntilAsync(() => others.TrueForAll(machine => machine.Repo.Keeps(Subject)));
     }
 }

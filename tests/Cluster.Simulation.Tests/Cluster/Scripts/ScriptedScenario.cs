@@ -57,7 +57,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
 
     private static ClusterOptions CreateOptions(Script script) => new()
     {
-        DisableRepinning = true,
+        DisableRepinning = script != Script.LimitedUserLosesHolder,
         StateSyncInterval = TimeSpan.FromSeconds(15),
         PinOnlyOnUntrustedPeers = script is Script.LastPublisherIsDrained or Script.FollowerHasGapOfLostPeer,
     };
@@ -111,6 +111,8 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.RequestIsInSharedGap => KeepPinWithoutRequestAsync(),
             Script.ExpiryMeetsSharedGap => ExpireBesideMissingRequestAsync(),
             Script.SharedGapLasts => OutwaitGapAsync(),
+            Script.RenewalIsInSharedGap => KeepRenewedRequestAsync(),
+            Script.LimitedUserLosesHolder => ReplaceCopyOfLimitedUserAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         });
     }

@@ -46,7 +46,7 @@ public sealed class LeftoverShardRemover(PinStore state, ShardPlanner planner, R
             return true;
         sighting.MissedAt ??= timeProvider.GetTimestamp();
         if (timeProvider.GetElapsedTime(sighting.MissedAt.Value) < Delay
-            || await gate.TryGetPermitAsync(cancellationToken) is not { ProvesAbsence: true } permit)
+            || await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
         {
             return false;
         }

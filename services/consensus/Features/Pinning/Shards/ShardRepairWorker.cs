@@ -128,7 +128,7 @@ public sealed class ShardRepairWorker(
     private async Task RaiseAsync(Pin root, ShardList list, CancellationToken cancellationToken)
     {
         if (!list.Parts.Select(consensus.State.Find).Any(part => part is not null && IsFaulty(part, root))
-            || await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
+            || await gate.TryGetRepairPermitAsync(cancellationToken) is not { } permit)
         {
             return;
         }

@@ -68,7 +68,7 @@ public sealed partial class CrdtConsensus : IConsensus, ICrdtReplica
         _writer = new CrdtWriter(state, _inbox, logger, settings.IsFollower ? null : GetResponsibility)
         {
             ClockJumps = new ClockJumpDetector(clock),
-            MissingNodes = new MissingNodeTimer(clock),
+            MissingNodes = new MissingNodeTimer(state.Database, clock),
             CreateWriterId = settings.CreateWriterId,
             ReplacesAdditions = settings.MaxHistoryBytes > 0 ? () => _legacyPeers is { AreAllCurrent: true } : null,
         };
