@@ -7,7 +7,7 @@ using Cluster.Testing.LocalIpfs;
 namespace Cluster.EndToEnd.Tests;
 
 /// <summary>Tests of the main functions with five processes, a real IPFS daemon and HTTP.</summary>
-[Trait("Category", "EndToEnd")]
+[Trait("Category", "EndToEnd"), Trait("Category", "Main")]
 public sealed class SmokeTests : IAsyncLifetime
 {
     private IpfsDaemon ipfs = null!;

@@ -30,7 +30,7 @@ public sealed class DisasterTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [KuboFact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Slow"), Trait("Category", "Main")]
     public Task A_destroyed_cluster_returns_on_other_peers() => WalkAsync(isRaft: false);
 
     [KuboFact]

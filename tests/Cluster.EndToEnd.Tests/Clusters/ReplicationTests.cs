@@ -6,7 +6,7 @@ namespace Cluster.EndToEnd.Tests.Clusters;
 
 /// <summary>Three peers share one pinset: pins with every replication setting, and adds, through any of them.</summary>
 [Collection(ThreePeersCollection.Name)]
-[Trait("Category", "Slow")]
+[Trait("Category", "Slow"), Trait("Category", "Main")]
 public sealed class ReplicationTests(ThreePeerFixture three)
 {
     private static readonly TimeSpan soon = TimeSpan.FromMinutes(3);

@@ -7,7 +7,7 @@ public sealed class SafeStopTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
-    [KuboFact, Trait("Category", "Slow")]
+    [KuboFact, Trait("Category", "Slow"), Trait("Category", "Main")]
     public Task A_drained_peer_leaves_a_whole_copy_of_a_pin_on_all_peers() => DrainBesideRotAsync("crdt", string.Empty);
 
     [KuboTheory, Trait("Category", "Long")]

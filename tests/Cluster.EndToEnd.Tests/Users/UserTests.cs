@@ -5,7 +5,7 @@ using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.EndToEnd.Tests.Users;
 
-[Trait("Category", "Slow")]
+[Trait("Category", "Slow"), Trait("Category", "Main")]
 public sealed partial class UserTests(UsersFixture fixture) : IClassFixture<UsersFixture>
 {
     private const string Unavailable = "bafkreicz44ewevuc3ds2k4ncwep2is2uyojynhz2jg5wppvbqax4ne3zoi";
