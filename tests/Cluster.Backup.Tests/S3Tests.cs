@@ -94,6 +94,21 @@ public sealed class S3Tests : IDisposable
         Assert.Contains("407", (await Assert.ThrowsAsync<IOException>(() => Catalog.ReadAsync(store, default))).Message);
     }
 
+    [Theory]
+    [InlineData(400, "XMinioAdminBucketQuotaExceeded", "Bucket quota exceeded", true)]
+    [InlineData(403, "AccessDenied", "Forbidden: Bucket size quota is reached", true)]
+    [InlineData(403, "AccessDenied", "Forbidden: Object quota is reached", true)]
+    [InlineData(403, "AccessDenied", "Cannot upload files, storage cap exceeded.", true)]
+    [InlineData(403, "AccessDenied", "Transaction cap exceeded", false)]
+    [InlineData(403, "AccessDenied", "User is not authorized to perform s3:PutObject on arn:aws:s3:::quota", false)]
+    public async Task A_full_bucket_is_told_from_a_key_that_may_not_write(int status, string code, string message, bool isFull)
+    {
+        var refusal = new AmazonS3Exception(message) { StatusCode = (HttpStatusCode)status, ErrorCode = code };
+        using var store = S3Store.Open("backups", new RefusingClient(refusal), Retry);
+
+        Assert.Equal(isFull, BackupStores.IsFull(await Assert.ThrowsAsync<IOException>(() => store.WriteAsync("a", new byte[1], default))));
+    }
+
     private AmazonS3Client CreateClient(string secret)
     {
         var configuration = new AwsSettings(name => name == "AWS_ENDPOINT_URL" ? _server.Url : null).ConfigureS3();
@@ -108,5 +123,12 @@ public sealed class S3Tests : IDisposable
         public override Task<ListObjectsV2Response> ListObjectsV2Async(
             ListObjectsV2Request request, CancellationToken cancellationToken = default) =>
             throw new HttpRequestException("the proxy has answered 407", null, HttpStatusCode.ProxyAuthenticationRequired);
+    }
+
+    private sealed class RefusingClient(AmazonS3Exception refusal)
+        : AmazonS3Client(new AnonymousAWSCredentials(), new AmazonS3Config { ServiceURL = "http://127.0.0.1:1" })
+    {
+        public override Task<PutObjectResponse> PutObjectAsync(PutObjectRequest request, CancellationToken cancellationToken = default) =>
+            throw refusal;
     }
 }

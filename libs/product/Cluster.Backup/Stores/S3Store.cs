@@ -112,6 +112,18 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
         _ => error is HttpRequestException or IOException or SocketException or TimeoutException,
     };
 
+    /// <summary>
+    /// Garage and Backblaze B2 use the same status and code for a full bucket as for a key that may not write, so only their text tells.
+    /// The two must not be confused, because a prune deletes without its lock if it knows that no other writer can get one either.
+    /// </summary>
+    private static bool IsOverQuota(AmazonServiceException error) => error switch
+    {
+        { StatusCode: HttpStatusCode.InsufficientStorage } or { ErrorCode: "QuotaExceeded" or "XMinioAdminBucketQuotaExceeded" } => true,
+        { StatusCode: HttpStatusCode.Forbidden } => error.Message.Contains("quota is reached", StringComparison.OrdinalIgnoreCase)
+            || error.Message.Contains("storage cap exceeded", StringComparison.OrdinalIgnoreCase),
+        _ => false,
+    };
+
     private static string Describe(Exception error) => error.GetBaseException() is AuthenticationException rejected
         ? $"{rejected.Message.TrimEnd('.')}. Check the endpoint, and name a private authority in AWS_CA_BUNDLE or the profile's ca_bundle"
         : error.Message;
@@ -177,9 +189,7 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
                 {
                     { StatusCode: HttpStatusCode.NotFound } when verb == "read" => new FileNotFoundException(text, error),
                     { ErrorCode: "InvalidObjectState" } => new ArchivedFileException(path, error),
-                    { StatusCode: HttpStatusCode.InsufficientStorage }
-                        or { ErrorCode: "QuotaExceeded" or "XMinioAdminBucketQuotaExceeded" } =>
-                        new IOException(text, BackupStores.NoSpace),
+                    { } refusal when IsOverQuota(refusal) => new IOException(text, BackupStores.NoSpace),
                     _ => IsTransient(error) ? new TransientStoreException(text, error) : new IOException(text, error),
                 };
             }
