@@ -73,17 +73,13 @@ internal sealed class CtlContext(ClusterClient client, bool json, EndpointOption
             {
                 return await FailAsync(invocation, string.Empty, e.Message, ExitCodes.Failure);
             }
-            catch (CommandException e) when (e.ExitCode == ExitCodes.BrokenPipe)
-            {
-                return e.ExitCode;
-            }
             catch (CommandException e)
             {
                 return await FailAsync(invocation, e.Operation, e.Message, e.ExitCode);
             }
             catch (OperationCanceledException) when (cancel.IsCancellationRequested)
             {
-                return ExitCodes.Cancelled;
+                return CommandLineRunner.Cancelled;
             }
         };
 

@@ -15,9 +15,4 @@ internal static class ExitCodes
     public const int Incomplete = 3;
 
     public const int WaitTimeout = 62;
-
-    public const int Cancelled = 125;
-
-    /// <summary>The reader of the output has gone. A shell shows this code for a program that SIGPIPE has ended.</summary>
-    public const int BrokenPipe = 141;
 }

@@ -9,7 +9,7 @@ public static class Program
     public static Task<int> Main(string[] args)
     {
         InterruptSignal.ListenToInterrupt();
-        var streams = StandardStreams.FromConsole().HideInOutput(args);
-        return CommandLineRunner.RunAsync(FollowApplication.Create(), args, streams, CancellationToken.None);
+        return ConsoleProgram.RunAsync(
+            streams => CommandLineRunner.RunAsync(FollowApplication.Create(), args, streams.HideInOutput(args), CancellationToken.None));
     }
 }

@@ -10,6 +10,6 @@ public static class Program
     public static Task<int> Main(string[] args)
     {
         InterruptSignal.ListenToInterrupt();
-        return CommandLineRunner.RunAsync(ServiceProgram.Create(), args, StandardStreams.FromConsole(), CancellationToken.None);
+        return ConsoleProgram.RunAsync(streams => CommandLineRunner.RunAsync(ServiceProgram.Create(), args, streams, CancellationToken.None));
     }
 }

@@ -140,6 +140,7 @@ public sealed class DownloadTests : IDisposable
     }
 
     [Theory]
+    [InlineData("INT", 130)]
     [InlineData("TERM", 143)]
     [InlineData("HUP", 129)]
     public async Task A_signal_ends_a_download_after_it_has_cleaned_up(string signal, int exit)

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Formats.Tar;
 using System.Text;
 using Cluster.Ctl.Downloads;
+using Cluster.Web;
 
 namespace Cluster.Ctl.Tests;
 

@@ -131,7 +131,8 @@ public sealed class WindowsClientTests : IAsyncLifetime
         await File.WriteAllTextAsync($"{_folder}/watch", $"trap : INT; wine '{_client}' events --cursor oldest >events; echo $? >code");
         await RunAsync(@"until [ -s events ]; do sleep 0.2; done | { cat; printf '\3'; } | script -qec '. ./watch' /dev/null");
 
-        Assert.Equal("125", await RunAsync("cat code"));
+        // Wine passes on the lowest byte of STATUS_CONTROL_C_EXIT.
+        Assert.Equal($"{0x3A}", await RunAsync("cat code"));
     }
 
     /// <summary>Runs commands of each other group, because trimming the client can remove code that only one of them needs.</summary>

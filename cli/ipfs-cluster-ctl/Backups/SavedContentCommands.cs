@@ -4,6 +4,7 @@ using Cluster.Contracts.Api.V1;
 using Cluster.Ctl.Commands;
 using Cluster.Ctl.Downloads;
 using Cluster.Ctl.Output;
+using Cluster.Web;
 using Ipld;
 
 namespace Cluster.Ctl.Backups;

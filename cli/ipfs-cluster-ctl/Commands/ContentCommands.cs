@@ -2,6 +2,7 @@ using Cluster.CommandLine;
 using Cluster.Ctl.Downloads;
 using Cluster.Ctl.Output;
 using Cluster.Model;
+using Cluster.Web;
 
 namespace Cluster.Ctl.Commands;
 
@@ -56,15 +57,7 @@ internal static class ContentCommands
             }
         }
 
-        async Task CopyAsync(Stream content, CancellationToken token)
-        {
-            var buffer = new byte[64 << 10];
-            while (await content.ReadAsync(buffer, token) is > 0 and var read)
-            {
-                if (!await OutputPipe.TryWriteAsync(output, buffer.AsMemory(0, read), token))
-                    throw new CommandException("printing the file", "broken pipe", ExitCodes.BrokenPipe);
-            }
-        }
+        Task CopyAsync(Stream content, CancellationToken token) => content.CopyToAsync(output, token);
     }
 
     private static async Task GetAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)

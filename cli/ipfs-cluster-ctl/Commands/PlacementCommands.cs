@@ -140,7 +140,7 @@ internal static class PlacementCommands
     {
         var peer = (await PeerNames.ResolveArgumentsAsync(context, [invocation.Argument(0)], cancellationToken))[0];
         var removal = context.Client.RemovePeerAsync(peer, cancellationToken, invocation.Boolean("force"));
-        var isTerminal = !context.Json && !Console.IsErrorRedirected;
+        var isTerminal = !context.Json && invocation.Channels.IsErrorTerminal;
         var drain = new GetDrainRequest { Peer = peer.ToString() };
         if (isTerminal)
             await new JobRunner(invocation, context).ShowProgressAsync(drain, removal, cancellationToken);

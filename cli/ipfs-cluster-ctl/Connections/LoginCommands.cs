@@ -1,5 +1,6 @@
 using System.Text;
 using Cluster.CommandLine;
+using Cluster.CommandLine.Platform;
 using Cluster.Contracts.Api.V1;
 using Cluster.Ctl.Commands;
 
@@ -101,12 +102,13 @@ internal static class LoginCommands
     private static async Task<string> AskForKeyAsync(Invocation invocation, string url, CancellationToken cancellationToken)
     {
         var isTyped = invocation.Channels.IsInputTerminal;
+        using var hidden = isTyped ? new HiddenTyping(invocation.Channels.Input) : null;
         if (isTyped)
             await invocation.Error.WriteAsync($"Key for {url} (it is not shown): ");
 
         // Neither read can be cancelled, so Ctrl-C leaves the thread behind.
         using var piped = new StreamReader(invocation.Channels.InputBytes, leaveOpen: true);
-        Func<int> read = isTyped ? static () => Console.ReadKey(intercept: true).KeyChar : piped.Read;
+        Func<int> read = hidden is null ? piped.Read : hidden.Read;
         var key = await Task.Run(() => ReadLine(read), cancellationToken).WaitAsync(cancellationToken);
         if (isTyped)
             await invocation.Error.WriteAsync("\n");

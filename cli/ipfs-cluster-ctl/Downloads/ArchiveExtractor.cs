@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using Cluster.Ctl.Commands;
 using Cluster.Ctl.Platform;
 using Cluster.Model;
+using Cluster.Web;
 using Ipld;
 
 namespace Cluster.Ctl.Downloads;

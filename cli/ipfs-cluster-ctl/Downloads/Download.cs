@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using Cluster.Contracts.Api.V1;
 using Cluster.Ctl.Output;
 using Cluster.RestClient;
+using Cluster.Web;
 using Ipld;
 
 namespace Cluster.Ctl.Downloads;

@@ -15,7 +15,7 @@ internal sealed class ProgressBar(TextWriter terminal, TimeProvider timeProvider
 
     /// <summary>Creates a bar on standard error. It shows nothing if that is no terminal, or beside JSON.</summary>
     public static ProgressBar Create(Invocation invocation, CtlContext context) =>
-        new(context.Json || Console.IsErrorRedirected ? TextWriter.Null : invocation.Error, context.Clock);
+        new(context.Json || !invocation.Channels.IsErrorTerminal ? TextWriter.Null : invocation.Error, context.Clock);
 
     /// <summary>Updates the line. Share and time left follow the bytes, or the pins while the total of bytes is unknown (0).</summary>
     public void Report(double pins, long totalPins, long bytes = -1, long totalBytes = 0, string? stage = null)

@@ -11,10 +11,6 @@ internal static partial class CLibrary
     private const int CurrentFolder = -100;
     private const int NoFollow = 0x100;
     private const uint TypeOwnerAndSize = 0x1 | 0x8 | 0x200;
-    private const short PollWritable = 0x4;
-
-    // A pipe without a reader is an error on Linux, and a hang-up on macOS.
-    private const short PollErrorOrHangUp = 0x8 | 0x10;
 
     /// <summary>Returns the mode, the size and the owner of a file; null if the call has failed.</summary>
     public static (int Mode, long Size, uint Owner)? ReadStatus(string path, bool followLinks)
@@ -32,13 +28,6 @@ internal static partial class CLibrary
             ? followLinks ? StatOnIntel(path, out status) : LinkStatOnIntel(path, out status)
             : followLinks ? Stat(path, out status) : LinkStat(path, out status);
         return result == 0 ? (status.Mode, status.Size, status.Owner) : null;
-    }
-
-    /// <summary>Returns whether the reader of a file descriptor has gone.</summary>
-    public static bool IsClosed(int descriptor)
-    {
-        var request = new PollRequest { Descriptor = descriptor, Events = PollWritable };
-        return Poll(ref request, 1, 0) == 1 && (request.ReturnedEvents & PollErrorOrHangUp) != 0;
     }
 
     /// <summary>Renames a file to a path that need not be UTF-8.</summary>
@@ -65,9 +54,6 @@ internal static partial class CLibrary
 
     [LibraryImport(Library, EntryPoint = "symlink", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Symlink([In] byte[] target, string path);
-
-    [LibraryImport(Library, EntryPoint = "poll")]
-    private static partial int Poll(ref PollRequest request, nuint count, int timeout);
 
     [LibraryImport(Library, EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Statx(int folder, string path, int flags, uint mask, out LinuxStatus status);
@@ -108,18 +94,5 @@ internal static partial class CLibrary
 
         [FieldOffset(96)]
         public long Size;
-    }
-
-    [StructLayout(LayoutKind.Explicit, Size = 8)]
-    private struct PollRequest
-    {
-        [FieldOffset(0)]
-        public int Descriptor;
-
-        [FieldOffset(4)]
-        public short Events;
-
-        [FieldOffset(6)]
-        public short ReturnedEvents;
     }
 }

@@ -8,9 +8,10 @@ public static class CommandLineRunner
     /// <summary>Exit code for an unknown command.</summary>
     public const int UnknownCommand = 3;
 
-    private const int Failure = 1;
+    /// <summary>Result of a cancelled command. The process then dies by the signal, for which shells show this code after Ctrl-C.</summary>
+    public const int Cancelled = 130;
 
-    private const int Cancelled = 125;
+    private const int Failure = 1;
 
     /// <summary>Runs it; the result is the exit code. The output is flushed, and what <see cref="CommandLineApplication.Before"/> made is disposed.</summary>
     public static async Task<int> RunAsync(CommandLineApplication program, IReadOnlyList<string> arguments, StandardStreams channels, CancellationToken cancel)

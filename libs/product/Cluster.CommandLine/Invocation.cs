@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cluster.CommandLine.Platform;
 using Cluster.Model;
 
 namespace Cluster.CommandLine;
@@ -15,6 +16,9 @@ public sealed record StandardStreams(TextWriter Output, TextWriter Error, TextRe
     /// <summary>Whether both outputs are a terminal.</summary>
     public bool IsTerminal { get; init; }
 
+    /// <summary>Whether standard error is a terminal, wherever the output goes.</summary>
+    public bool IsErrorTerminal { get; init; }
+
     /// <summary>Whether the input is typed.</summary>
     public bool IsInputTerminal { get; init; }
 
@@ -24,17 +28,16 @@ public sealed record StandardStreams(TextWriter Output, TextWriter Error, TextRe
     /// <summary>Hides the secrets among the arguments in the output too. Use it where the output has messages rather than data.</summary>
     public StandardStreams HideInOutput(IEnumerable<string> arguments) => this with { Output = SecretHidingWriter.Wrap(Output, arguments) };
 
-    /// <summary>The process's own.</summary>
-    public static StandardStreams FromConsole()
+    /// <summary>The process's own. Without <paramref name="onBrokenPipe"/>, output that has no reader is only dropped.</summary>
+    public static StandardStreams FromConsole(Action? onBrokenPipe = null)
     {
         var environment = new Dictionary<string, string>(
             OperatingSystem.IsWindows() ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal);
         foreach (System.Collections.DictionaryEntry variable in System.Environment.GetEnvironmentVariables())
             environment[(string)variable.Key] = (string?)variable.Value ?? string.Empty;
-        var utf8 = new System.Text.UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
-        var (input, output) = (Console.OpenStandardInput(), Console.OpenStandardOutput());
-        TextWriter outputWriter = new StreamWriter(output, utf8, 16 * 1024);
-        TextWriter errorWriter = new StreamWriter(Console.OpenStandardError(), utf8, 4096) { AutoFlush = true };
+        var (input, output) = (StandardFile.OpenInput(), StandardFile.OpenOutput(onBrokenPipe));
+        TextWriter outputWriter = new StreamWriter(output, StandardFile.Utf8, 16 * 1024);
+        TextWriter errorWriter = new StreamWriter(StandardFile.OpenError(onBrokenPipe), StandardFile.Utf8, 4096) { AutoFlush = true };
         return new(
             Console.IsOutputRedirected ? outputWriter : new EscapingWriter(outputWriter),
             Console.IsErrorRedirected ? errorWriter : new EscapingWriter(errorWriter),
@@ -44,9 +47,12 @@ public sealed record StandardStreams(TextWriter Output, TextWriter Error, TextRe
             InputBytes = input,
             OutputBytes = output,
             IsTerminal = !Console.IsOutputRedirected && !Console.IsErrorRedirected,
+            IsErrorTerminal = !Console.IsErrorRedirected,
             IsInputTerminal = !Console.IsInputRedirected,
-            OutputWidth = Console.IsOutputRedirected ? null : Console.WindowWidth is > 0 and var width ? width : HelpWrapper.MaxWidth,
+            OutputWidth = Console.IsOutputRedirected ? null : GetColumns() is > 0 and var width ? width : HelpWrapper.MaxWidth,
         };
+
+        static int GetColumns() => OperatingSystem.IsWindows() ? Console.WindowWidth : UnixCalls.GetColumns(StandardFile.OutputDescriptor);
     }
 }
 

@@ -11,4 +11,8 @@ internal sealed class UnbufferedReader(Stream input) : TextReader
         Span<byte> one = stackalloc byte[1];
         return input.Read(one) == 1 ? one[0] : -1;
     }
+
+    /// <summary>The read cannot be cancelled, so Ctrl-C at a question leaves the thread behind.</summary>
+    public override ValueTask<string?> ReadLineAsync(CancellationToken cancellationToken) =>
+        new(Task.Run(ReadLine, cancellationToken).WaitAsync(cancellationToken));
 }

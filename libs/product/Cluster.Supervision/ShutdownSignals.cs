@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Cluster.CommandLine;
 
 namespace Cluster.Supervision;
 
@@ -17,6 +18,7 @@ internal sealed class ShutdownSignals : IDisposable
     {
         this.say = say;
         this.kill = kill;
+        ConsoleProgram.OutliveReaders();
         registrations =
         [
             PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal),

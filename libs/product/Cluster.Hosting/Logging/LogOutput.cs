@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Cluster.CommandLine.Platform;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Hosting.Logging;
@@ -55,7 +56,7 @@ public sealed class LogOutput : IDisposable
         var terminal = false;
         foreach (var kind in standard)
         {
-            streams.Add(kind == "stderr" ? Console.OpenStandardError() : Console.OpenStandardOutput());
+            streams.Add(kind == "stderr" ? StandardFile.OpenError() : StandardFile.OpenOutput());
             terminal |= kind == "stderr" ? !Console.IsErrorRedirected : !Console.IsOutputRedirected;
         }
 

@@ -2,10 +2,10 @@ using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace Cluster.Ctl.Downloads;
+namespace Cluster.Web;
 
 /// <summary>Turns the name of an entry into one that a file system accepts, by writing what it forbids as in a URL: <c>a%3Ab</c>.</summary>
-internal static partial class LocalNames
+public static partial class LocalNames
 {
     // File systems allow 255 bytes. The rest is left for the number that tells equal names apart.
     private const int MaxEscapedBytes = 240;

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Cluster.Ctl.Platform;
+namespace Cluster.CommandLine.Platform;
 
 /// <summary>Makes a Windows console show UTF-8 while the program runs. The code page belongs to the window, so it is put back.</summary>
 internal sealed partial class WindowsConsole : IDisposable
@@ -26,6 +26,9 @@ internal sealed partial class WindowsConsole : IDisposable
         // In a file this stream would keep a position of its own, and overwrite what ">>" or standard error has put there.
         return output.CanSeek ? null : output;
     }
+
+    /// <summary>Returns whether an error is ERROR_BROKEN_PIPE, ERROR_NO_DATA or ERROR_PIPE_NOT_CONNECTED.</summary>
+    public static bool IsBrokenPipe(IOException error) => (uint)error.HResult is 0x8007006D or 0x800700E8 or 0x800700E9;
 
     public void Dispose() => _ = SetConsoleOutputCP(_codePage);
 
