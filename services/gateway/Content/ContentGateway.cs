@@ -21,10 +21,11 @@ internal sealed class ContentGateway : IDisposable
     private readonly HolderConnections _connections;
     private readonly ContentCache _cache;
     private readonly ContentResponder _responder;
+    private readonly ILogger _logger;
 
     public ContentGateway(ContentApiSection section, ServedContent serve, HolderFinder holders, TimeProvider timeProvider, ILogger logger)
     {
-        (_section, _serve, _holders) = (section, serve, holders);
+        (_section, _serve, _holders, _logger) = (section, serve, holders, logger);
         _connections = new(holders.Tunnels, section.PeerGateways, timeProvider, logger);
         _cache = new(section.CacheBytes, timeProvider);
         _responder = new(holders, new(holders, _connections, timeProvider), _cache, timeProvider, logger);
@@ -65,11 +66,13 @@ internal sealed class ContentGateway : IDisposable
         _cache.Dispose();
     }
 
-    private static async ValueTask FailAsync(RequestContext context, Download? download, int status, string message)
+    private async ValueTask FailAsync(RequestContext context, Download? download, int status, string message)
     {
         // Only a reset tells a reader that a body which has begun is incomplete.
         if (context.HasStarted || context.BytesWritten > 0)
         {
+            if (download is not null)
+                ContentLog.ResponseReset(_logger, download.Root, context.BytesWritten, message);
             context.Abort();
             return;
         }

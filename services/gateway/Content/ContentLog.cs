@@ -25,4 +25,7 @@ internal static partial class ContentLog
 
     [LoggerMessage(5504, LogLevel.Debug, "a CAR lacks the block {Cid}, so the rest is read block by block: {Reason}")]
     public static partial void CarHasGap(ILogger logger, Cid cid, string reason);
+
+    [LoggerMessage(5505, LogLevel.Warning, "could not complete a response for {Cid}, so it was reset after {Bytes} bytes: {Reason}")]
+    public static partial void ResponseReset(ILogger logger, Cid cid, long bytes, string reason);
 }

@@ -197,6 +197,18 @@ public sealed class PrivateReadingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_zip_file_past_its_limit_breaks_off_once_and_is_then_refused_with_the_reason()
+    {
+        _pin = _content.AddSite($"a/{new string('b', 20_000)}=1");
+        AddLink("all", "", "alice");
+
+        var error = await Record.ExceptionAsync(() => _content.ReadAsync("/link/all/?format=zip"));
+
+        Assert.True(error is HttpRequestException or IOException, $"{error}");
+        Assert.Matches("^501 .*too many or too long names", await _content.ReadAsync("/link/all/?format=zip"));
+    }
+
+    [Fact]
     public async Task A_zip_file_breaks_off_at_a_denied_file()
     {
         _content.Serving.Denied.Add(_content.Stored.Paths["out/a.html"]);

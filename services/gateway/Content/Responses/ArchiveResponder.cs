@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using Cluster.Gateway.Content.Holders;
 using Cluster.Gateway.Content.Reading;
@@ -8,9 +9,14 @@ using Ipld;
 namespace Cluster.Gateway.Content.Responses;
 
 /// <summary>Sends archives and CARs. Each block is hashed and checked for takedowns before any of it is sent. Thread-safe.</summary>
-internal sealed class ArchiveResponder(HolderClient client, DagWalks walks, Takedowns takedowns, TimeProvider timeProvider)
+internal sealed class ArchiveResponder(
+    HolderClient client, BlockReader blocks, DagWalks walks, Takedowns takedowns, TimeProvider timeProvider)
 {
     private const int TarBlockBytes = 512;
+    private const int MaxRememberedFolders = 256;
+
+    // A response that has begun cannot say why it breaks off, so the reader's next attempt does.
+    private readonly ConcurrentQueue<(Cid Top, string Name)> _tooLargeForZip = new();
 
     public async Task SendTarAsync(Download download, Cid top, string roots)
     {
@@ -45,9 +51,23 @@ internal sealed class ArchiveResponder(HolderClient client, DagWalks walks, Take
         ResponseHead.SetAttachment(download, name + ".zip");
         if (context.Status == 304 || context.Method == "HEAD")
             return;
+        if (_tooLargeForZip.Contains((top, name)) || !await MayFitZipAsync(download, top, name))
+            throw new ContentException(501, ZipLimitException.Reason);
         await using var body = new ResponseBody(context);
         var checkAsync = takedowns.CreateArchiveCheck(download);
-        await walks.RunAsync(download, top, true, checkAsync, reader => ZipWriter.WriteAsync(reader, top, name, body, context.Aborted));
+        try
+        {
+            await walks.RunAsync(
+                download, top, true, checkAsync, reader => ZipWriter.WriteAsync(reader, top, name, body, context.Aborted));
+        }
+        catch (ZipLimitException error)
+        {
+            _tooLargeForZip.Enqueue((top, name));
+            if (_tooLargeForZip.Count > MaxRememberedFolders)
+                _tooLargeForZip.TryDequeue(out _);
+            throw new ContentException(501, error.Message);
+        }
+
         await body.FlushAsync(context.Aborted);
     }
 
@@ -91,6 +111,19 @@ internal sealed class ArchiveResponder(HolderClient client, DagWalks walks, Take
         Multicodec.DagCbor => DagCbor.Links(block),
         _ => throw new ContentException(501, $"the links of {cid} cannot be read: request its blocks with ?format=raw"),
     });
+
+    private async Task<bool> MayFitZipAsync(Download download, Cid top, string name)
+    {
+        var (fits, aborted) = (true, download.Context.Aborted);
+        if (top.Codec == Multicodec.DagPb
+            && FileNode.Parse(top, await blocks.ReadBytesAsync(download, top, aborted)) is { IsDirectory: true } directory)
+        {
+            await walks.RunAsync(
+                download, top, false, null, async reader => fits = await ZipWriter.MayFitAsync(reader, directory, name, aborted));
+        }
+
+        return fits;
+    }
 
     /// <summary>Returns the CAR of a holder's Kubo; null if the content has no such holder.</summary>
     private async Task<HttpResponseMessage?> OpenCarAsync(Download download, bool mayBeAbsent)

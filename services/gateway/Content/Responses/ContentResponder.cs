@@ -33,7 +33,7 @@ internal sealed class ContentResponder
         _files = new(new(client, bodies, cache, timeProvider), bodies, relay);
         _listings = new(walks, _routes, _takedowns, timeProvider);
         _blocks = new(reader, relay, timeProvider);
-        _archives = new(client, walks, _takedowns, timeProvider);
+        _archives = new(client, reader, walks, _takedowns, timeProvider);
         _kubo = new(client, reader, relay, _takedowns, timeProvider);
         _earlier = new(holders, _routes, _takedowns);
         Links = new(_routes, _takedowns);
