@@ -8,7 +8,7 @@ public sealed record TrackerOptions
     /// <summary>The settings of a volunteer; null on any other peer.</summary>
     public Share.ShareOptions? Share { get; init; }
 
-    /// <summary>Pins at a time, and as many unpins.</summary>
+    /// <summary>Pins at a time, and as many pins of uploads and as many unpins.</summary>
     public int ConcurrentPins { get; init; } = 10;
 
     /// <summary>Maximum number of items in each queue of pins.</summary>
@@ -46,7 +46,7 @@ public sealed record TrackerOptions
     /// <summary>Interval of attempts while the IPFS daemon is away.</summary>
     public TimeSpan ProbeInterval { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Time without progress after which a pin no longer keeps others waiting.</summary>
+    /// <summary>Time without progress after which a pin gives up its slot, unless it only waits for its share of a busy link.</summary>
     public TimeSpan StallDelay { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Maximum number of pins without progress beside <see cref="ConcurrentPins"/>; while others wait, further ones end the oldest.</summary>

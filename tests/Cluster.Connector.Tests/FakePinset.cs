@@ -19,6 +19,10 @@ internal sealed class FakePinset : IPinsetReader
 
     public bool IsDown { get; set; }
 
+    public IReadOnlyList<Cid> Expedited { get; private set; } = [];
+
+    public Task ExpediteAsync(IReadOnlyList<Cid> roots, CancellationToken cancellationToken) => Task.FromResult(Expedited = roots);
+
     public Task<PinRecord?> GetAsync(Cid cid, CancellationToken cancellationToken) =>
         IsDown ? throw new RpcException(new Status(StatusCode.Unavailable, "down")) : Task.FromResult(Records.GetValueOrDefault(cid));
 

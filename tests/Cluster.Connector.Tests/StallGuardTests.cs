@@ -55,8 +55,42 @@ public sealed class StallGuardTests
         _time.Advance(TimeSpan.FromMinutes(minutes));
         _fetch.End = new();
         _ = _guard.PinAsync(Request);
-        await PassAsync(2);
+        await PassAsync(1);
         Assert.Equal(calls.Split(' '), _fetch.Calls);
+    }
+
+    [Fact]
+    public async Task A_pin_that_does_not_notice_the_supplied_blocks_is_requested_again()
+    {
+        await TimeOutAsync();
+        _fetch.Calls.Clear();
+        _fetch.End = new();
+        var pin = _guard.PinAsync(Request);
+        await PassAsync(1);
+
+        _fetch.End = new();
+        _fetch.End.SetResult(KuboPinOutcome.Added);
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(KuboPinOutcome.Added, await pin);
+        Assert.Equal(["pin", "copy", "pin"], _fetch.Calls);
+    }
+
+    [Fact]
+    public async Task Nothing_is_reconnected_while_another_fetch_receives_blocks()
+    {
+        _ = _guard.PinAsync(Request);
+        var other = _fetch.Progress!;
+        _ = _guard.PinAsync(Request);
+        for (var blocks = 2; blocks < 30; blocks++)
+        {
+            other.Report(new(blocks, 0));
+            await PassAsync(1);
+        }
+
+        Assert.DoesNotContain("reconnect", _fetch.Calls);
+        await PassAsync(15);
+        Assert.Contains("reconnect", _fetch.Calls);
     }
 
     [Fact]
@@ -81,7 +115,8 @@ public sealed class StallGuardTests
             Assert.DoesNotContain("copy", _fetch.Calls);
             using var evicted = new CancellationTokenSource();
             var pin = _guard.PinAsync(Request, null, evicted.Token);
-            await PassAsync(30);
+            for (var second = 0; second < 30 && !_fetch.Calls.Contains("copy"); second++)
+                await PassAsync(1);
             await evicted.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => pin);
         }

@@ -61,6 +61,17 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
         Assert.Empty(UploadJournalTests.ReadStored(_folder));
     }
 
+    [KuboTheory]
+    [InlineData(UploadPinning.Roots, 1)]
+    [InlineData(UploadPinning.Blocks, 0)]
+    public async Task A_pinned_root_that_the_tracker_has_not_taken_over_is_expedited(UploadPinning pinning, int expedited)
+    {
+        await UploadAsync(pinning, pinning == UploadPinning.Roots ? _blocks : _blocks[..2]);
+        Commit();
+        await _pins.Sweeper.SweepAsync(default);
+        Assert.Equal(Enumerable.Repeat(Root, expedited), _pinset.Expedited);
+    }
+
     [KuboFact]
     public async Task The_status_of_a_root_tells_of_its_parts_until_it_is_unpinned()
     {

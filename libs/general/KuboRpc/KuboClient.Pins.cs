@@ -16,6 +16,8 @@ public sealed partial class KuboClient
     /// <summary>Time that a cancelled <c>pin/add</c> gets to end. Kubo may complete an aborted one after the unpin that follows it.</summary>
     private static readonly TimeSpan MinPinAddTime = TimeSpan.FromMilliseconds(500);
 
+    private SharedLink? _link;
+
     /// <summary>Whether the configuration forbids unpinning.</summary>
     public bool IsUnpinDisabled => _options.UnpinDisabled;
 
@@ -79,7 +81,8 @@ public sealed partial class KuboClient
 
     /// <summary>
     /// Pins a CID if it is not pinned: connects to the origins, then calls <c>pin/update</c> or <c>pin/add</c>. Fails after
-    /// <see cref="KuboOptions.PinTimeout"/> without progress; the total time is not limited. Waits for the end of a garbage collection.
+    /// <see cref="KuboOptions.PinTimeout"/> without progress, or up to five times that on a full link. The total time is not
+    /// limited. Waits for the end of a garbage collection.
     /// </summary>
     public async Task<KuboPinOutcome> PinAsync(
         KuboPinRequest request, IProgress<KuboPinProgress>? progress = null, CancellationToken cancellationToken = default)
@@ -230,22 +233,28 @@ public sealed partial class KuboClient
         _observer.PinAddSent();
         using var abort = new DelayedCancellation(MinPinAddTime, cancellationToken);
         using var limit = _transport.PinLimit(_options.PinTimeout, abort.Token);
+        var link = LazyInitializer.EnsureInitialized(ref _link, () => new SharedLink(_options.PinTimeout, _collection, _time));
         _collection.Add(limit);
+        link.Add(limit);
         try
         {
             using var answer = await _transport.PostAsync($"pin/add?arg={cid}&{depth}&progress=true{named}", limit);
-            long best = 0;
+            KuboPinProgress best = default;
             // A stream that ends without an error is a success, with or without a line "Pins".
             await foreach (var value in answer.ReadValuesAsync())
             {
                 using var line = JsonFields.Parse(value);
-                var nodes = JsonFields.Integer(line.RootElement, "Progress");
-                if (nodes <= best)
+                var (nodes, bytes) = (JsonFields.Integer(line.RootElement, "Progress"), JsonFields.Integer(line.RootElement, "Bytes"));
+                if (nodes < best.Nodes || (nodes == best.Nodes && bytes <= best.Bytes))
                     continue;
-                best = nodes;
+                best = new KuboPinProgress(nodes, bytes);
                 _collection.Restart(limit);
-                progress?.Report(new KuboPinProgress(nodes, JsonFields.Integer(line.RootElement, "Bytes")));
+                if (best.HasBlocks)
+                    link.OnArrival(limit);
+                progress?.Report(best);
             }
+
+            link.OnArrival(limit);
         }
         catch (Exception)
         {
@@ -254,6 +263,7 @@ public sealed partial class KuboClient
         }
         finally
         {
+            link.Remove(limit);
             _collection.Remove(limit);
         }
     }

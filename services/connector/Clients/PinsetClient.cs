@@ -35,6 +35,17 @@ internal sealed class PinsetClient(CallInvoker consensus, CallInvoker tracker, T
         await _settling.SettleUploadsAsync(request, CreateOptions(cancellationToken));
 
     /// <inheritdoc/>
+    public async Task ExpediteAsync(IReadOnlyList<Cid> roots, CancellationToken cancellationToken)
+    {
+        foreach (var chunk in roots.Order().Chunk(CopyLimits.MaxCids))
+        {
+            var request = new ReportCopiesRequest { Cids = { chunk.Select(static root => root.ToByteString()) }, Expedite = true };
+            using var call = new CopyReportService.CopyReportServiceClient(tracker).ReportCopies(request, CreateOptions(cancellationToken));
+            await call.ResponseStream.ReadAllAsync(cancellationToken).CountAsync(cancellationToken);
+        }
+    }
+
+    /// <inheritdoc/>
     public async Task<IReadOnlyList<Cid>> JudgeAsync(JudgeUploadsRequest request, CancellationToken cancellationToken) =>
         [.. (await _spares.JudgeUploadsAsync(request, CreateOptions(cancellationToken))).Deletable.Select(static root => root.ToCid())];
 

@@ -19,6 +19,12 @@ public sealed class StallGuard(IKuboRepository kubo, IStallRemedies remedies, Ti
     private readonly SwarmOutage _outage = new(pinTimeout, timeProvider);
     private readonly TimeSpan _reconnectDelay = pinTimeout / 4 < MaxReconnectDelay ? pinTimeout / 4 : MaxReconnectDelay;
 
+    /// <summary>The timestamp at which any fetch last received blocks.</summary>
+    private long _arrivalAt = timeProvider.GetTimestamp();
+
+    /// <summary>Whether no fetch makes progress. Otherwise a stalled one may only wait for its share of the link.</summary>
+    private bool IsLinkIdle => timeProvider.GetElapsedTime(Volatile.Read(ref _arrivalAt)) >= _reconnectDelay;
+
     /// <inheritdoc/>
     public Task<KuboPinOutcome> PinAsync(
         KuboPinRequest request, IProgress<KuboPinProgress>? progress = null, CancellationToken cancellationToken = default) =>
@@ -44,11 +50,12 @@ public sealed class StallGuard(IKuboRepository kubo, IStallRemedies remedies, Ti
     private async Task<KuboPinOutcome> FetchAsync(
         KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
     {
-        var fetch = new WatchedFetch(progress, timeProvider);
+        var fetch = new WatchedFetch(progress, () => Volatile.Write(ref _arrivalAt, timeProvider.GetTimestamp()), timeProvider);
         KuboPinOutcome outcome;
         try
         {
-            outcome = await PinAndWatchAsync(request, fetch, cancellationToken);
+            // The second request finds all supplied blocks stored, and needs no watcher, because no remedy is left.
+            outcome = await PinAndWatchAsync(request, fetch, cancellationToken) ?? await kubo.PinAsync(request, fetch, cancellationToken);
         }
         catch (KuboException error) when (error.Cause == KuboErrorCause.NoProgress)
         {
@@ -61,7 +68,8 @@ public sealed class StallGuard(IKuboRepository kubo, IStallRemedies remedies, Ti
         return outcome;
     }
 
-    private async Task<KuboPinOutcome> PinAndWatchAsync(KuboPinRequest request, WatchedFetch fetch, CancellationToken cancellationToken)
+    /// <returns>Null if the request was ended, because it has not noticed the supplied blocks.</returns>
+    private async Task<KuboPinOutcome?> PinAndWatchAsync(KuboPinRequest request, WatchedFetch fetch, CancellationToken cancellationToken)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var pinning = kubo.PinAsync(request, fetch, ended.Token);
@@ -70,13 +78,18 @@ public sealed class StallGuard(IKuboRepository kubo, IStallRemedies remedies, Ti
         await ended.CancelAsync();
         await Task.WhenAll(pinning, watching).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var hadHolder = await watching;
+        if (pinning.IsCanceled && !cancellationToken.IsCancellationRequested)
+            return null;
         var outcome = await pinning;
         if (hadHolder && fetch.Help != KuboFetchHelp.BlocksSupplied)
             _outage.End();
         return outcome;
     }
 
-    /// <summary>Runs until it is cancelled, and tries each remedy at most once, because both read all stored blocks of the pin.</summary>
+    /// <summary>
+    /// Runs until it is cancelled or the request must be repeated. It tries each remedy at most once, because both read all stored blocks
+    /// of the pin.
+    /// </summary>
     /// <returns>Whether the fetch has stalled at a block that another peer had.</returns>
     private async Task<bool> WatchAsync(KuboPinRequest request, WatchedFetch fetch, CancellationToken cancellationToken)
     {
@@ -89,13 +102,16 @@ public sealed class StallGuard(IKuboRepository kubo, IStallRemedies remedies, Ti
         {
             while (await TryWaitAsync(cancellationToken))
             {
+                // A running pin takes a block up only if it is stored under the very CID that the pin waits for. Kubo stores all
+                // supplied blocks as version 1.
+                if (fetch.Help == KuboFetchHelp.BlocksSupplied && fetch.IdleTime >= MinStallTime)
+                    break;
                 if (!hasCopied && fetch.IdleTime >= MinStallTime && _outage.IsEstablished)
                 {
-                    // The running pin takes up each block as soon as it is stored.
                     hasCopied = true;
                     await CopyAsync(request, fetch, cancellationToken);
                 }
-                else if (reconnection is null && fetch.IdleTime >= _reconnectDelay
+                else if (reconnection is null && fetch.IdleTime >= _reconnectDelay && IsLinkIdle
                     && timeProvider.GetElapsedTime(start) - silentTime >= _reconnectDelay)
                 {
                     reconnection = await remedies.ReconnectAsync(request, cancellationToken);

@@ -3,7 +3,11 @@ using KuboRpc;
 namespace Cluster.Connector.Stalls;
 
 /// <summary>Joins the progress of the IPFS daemon with that of the blocks which other peers supply. Thread-safe.</summary>
-internal sealed class WatchedFetch(IProgress<KuboPinProgress>? next, TimeProvider timeProvider) : IProgress<KuboPinProgress>
+/// <param name="next">Receives the joined progress.</param>
+/// <param name="onArrival">Called when the IPFS daemon has fetched blocks.</param>
+/// <param name="timeProvider">The clock.</param>
+internal sealed class WatchedFetch(IProgress<KuboPinProgress>? next, Action onArrival, TimeProvider timeProvider)
+    : IProgress<KuboPinProgress>
 {
     private readonly Lock _lock = new();
     private long _progressAt = timeProvider.GetTimestamp();
@@ -18,6 +22,9 @@ internal sealed class WatchedFetch(IProgress<KuboPinProgress>? next, TimeProvide
 
     public void Report(KuboPinProgress value)
     {
+        // A pin also counts the blocks that were supplied, which say nothing about the link of the IPFS daemon.
+        if (value.HasBlocks && _help != KuboFetchHelp.BlocksSupplied)
+            onArrival();
         lock (_lock)
         {
             _fetched = value;

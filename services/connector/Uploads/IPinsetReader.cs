@@ -15,6 +15,9 @@ public interface IPinsetReader
     /// <summary>Merges the changes of a peer, and returns the uploads that it may still commit.</summary>
     Task<OpenUploads> SettleAsync(SettleUploadsRequest request, CancellationToken cancellationToken);
 
+    /// <summary>Has the tracker take the pins of uploaded roots over, although other pins fill its queue.</summary>
+    Task ExpediteAsync(IReadOnlyList<Cid> roots, CancellationToken cancellationToken);
+
     /// <summary>Returns the roots whose uploads the deletion rule lets go.</summary>
     Task<IReadOnlyList<Cid>> JudgeAsync(JudgeUploadsRequest request, CancellationToken cancellationToken);
 }

@@ -82,13 +82,16 @@ internal sealed class UploadPinSweeper(
         try
         {
             List<UploadPin> spare = [];
+            List<Cid> queued = [];
             await ForEachAsync(entries, async entry =>
             {
-                if (await FindSpareAsync(entry, cancellationToken) is { } found)
+                if (await FindSpareAsync(entry, queued, cancellationToken) is { } found)
                     spare.Add(found);
             });
             foreach (var roots in spare.GroupBy(static entry => entry.Root).Chunk(RootsPerCheck))
                 await CheckAsync(roots, cancellationToken);
+            if (queued.Count > 0)
+                await pinset.ExpediteAsync(queued, cancellationToken);
         }
         catch (RpcException error)
         {
@@ -98,7 +101,10 @@ internal sealed class UploadPinSweeper(
     }
 
     /// <summary>Takes the steps that give up no content, and returns the entry if it is spare after them.</summary>
-    private async Task<UploadPin?> FindSpareAsync(UploadPin entry, CancellationToken cancellationToken)
+    /// <param name="entry">The entry.</param>
+    /// <param name="queued">Receives its root if that is pinned, and only waits for the tracker to take it over.</param>
+    /// <param name="cancellationToken">Cancels the steps.</param>
+    private async Task<UploadPin?> FindSpareAsync(UploadPin entry, List<Cid> queued, CancellationToken cancellationToken)
     {
         var isOrphan = entry.IsAbandoned || GetAge(entry) >= OrphanTtl;
         if (!entry.Root.IsDefined)
@@ -109,6 +115,8 @@ internal sealed class UploadPinSweeper(
         }
 
         var record = await pinset.GetAsync(entry.Root, cancellationToken);
+        if (record is { IsLocal: true } && entry is { IsAnchor: false, IsAbandoned: false })
+            queued.Add(entry.Root);
         if (record is null && !entry.IsAnchor && (isOrphan || GetAge(entry) >= RecordDelay))
             entry = await deleter.ReplaceByAnchorAsync(entry, cancellationToken);
         if (uploads.Unsettled.Get(entry.Root).Length > 0)

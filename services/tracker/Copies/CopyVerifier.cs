@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Lifetime;
 using Cluster.Tracker.Evidence;
 using Cluster.Tracker.Operations;
 using Grpc.Core;
@@ -17,12 +18,16 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
     // More than one, so that a large copy does not delay all small ones.
     private const int MaxConcurrent = 2;
 
+    // Uploads have slots of their own, because the checks of a move can take hours.
+    private const int MaxConcurrentForUploads = 4;
+
     private static readonly TimeSpan ErrorDelay = TimeSpan.FromSeconds(5);
 
     // Enough for terabytes at the rate of a scrub. The connector ends a request that makes no progress.
     private static readonly TimeSpan CallTimeout = TimeSpan.FromDays(20);
 
-    private readonly Channel<Cid> _queue = Channel.CreateBounded<Cid>(MaxQueued);
+    private readonly Channel<QueuedCheck> _queue = Channel.CreateBounded<QueuedCheck>(MaxQueued);
+    private readonly Channel<QueuedCheck> _uploadQueue = Channel.CreateBounded<QueuedCheck>(MaxQueued);
     private readonly ConcurrentDictionary<Cid, QueuedCheck> _queued = new();
     private readonly ContentService.ContentServiceClient _content = new(connector);
     private readonly HealingService.HealingServiceClient _healing = new(connector);
@@ -32,11 +37,11 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
     public HealingHistory Healings { get; } = new(timeProvider);
 
     /// <summary>Checks a copy for a user, at once and without the throttle. The request outlasts a restart.</summary>
-    public void CheckNow(Cid cid)
+    public void CheckNow(Cid cid, bool isForUpload = false)
     {
         ClearError();
         if (tracker.RequestCheck(cid))
-            Enqueue(cid);
+            _ = HashAsync(cid, sharesList: false, isForUpload);
     }
 
     /// <summary>Returns the last error of an urgent check that is still to be done: of one CID, or of any. Null if there is none.</summary>
@@ -49,21 +54,26 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
     public void ClearError() => _lastError = null;
 
     /// <summary>Queues a copy. If the queue is full, the next request for its confirmation does so.</summary>
-    public void Enqueue(Cid cid) => _ = HashAsync(cid, sharesList: false);
+    public void Enqueue(Cid cid) => _ = HashAsync(cid, sharesList: false, isForUpload: false);
 
     /// <summary>Runs until it is cancelled.</summary>
-    public Task RunAsync(CancellationToken cancellationToken) => Parallel.ForEachAsync(
-        _queue.Reader.ReadAllAsync(CancellationToken.None),
-        new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrent, CancellationToken = cancellationToken },
-        VerifyQueuedAsync);
+    public Task RunAsync(CancellationToken cancellationToken) => TaskGroup.RunAsync(
+        [token => VerifyAllAsync(_queue, MaxConcurrent, token), token => VerifyAllAsync(_uploadQueue, MaxConcurrentForUploads, token)],
+        cancellationToken);
 
     /// <summary>Queues a copy unless it is queued already, and waits until that check has ended, with or without a result.</summary>
-    internal Task HashAsync(Cid cid, bool sharesList)
+    internal Task HashAsync(Cid cid, bool sharesList, bool isForUpload)
     {
-        var created = new QueuedCheck(sharesList, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        var created = new QueuedCheck(cid, sharesList);
         var check = _queued.GetOrAdd(cid, created);
-        if (check == created && !_queue.Writer.TryWrite(cid))
-            EndQueued(cid);
+
+        // A check that waits in both queues runs from the one that reaches it first.
+        if ((check == created || isForUpload) && !(isForUpload ? _uploadQueue : _queue).Writer.TryWrite(check)
+            && check == created && check.TryBegin())
+        {
+            End(check);
+        }
+
         return check.Ended.Task;
     }
 
@@ -90,17 +100,24 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
             await CheckAsync(pin, throttled: !pin.IsDamaged, cancellationToken);
     }
 
-    private async ValueTask VerifyQueuedAsync(Cid cid, CancellationToken cancellationToken)
+    private Task VerifyAllAsync(Channel<QueuedCheck> queue, int slots, CancellationToken cancellationToken) => Parallel.ForEachAsync(
+        queue.Reader.ReadAllAsync(CancellationToken.None),
+        new ParallelOptions { MaxDegreeOfParallelism = slots, CancellationToken = cancellationToken },
+        VerifyQueuedAsync);
+
+    private async ValueTask VerifyQueuedAsync(QueuedCheck check, CancellationToken cancellationToken)
     {
-        if (tracker.View(cid).Pin is { HasCopy: true, IsDamaged: false } pin)
+        if (!check.TryBegin())
+            return;
+        if (tracker.View(check.Cid).Pin is { HasCopy: true, IsDamaged: false } pin)
             await CheckAsync(pin, throttled: false, cancellationToken);
-        EndQueued(cid);
+        End(check);
     }
 
-    private void EndQueued(Cid cid)
+    private void End(QueuedCheck check)
     {
-        if (_queued.TryRemove(cid, out var check))
-            check.Ended.SetResult();
+        _queued.TryRemove(check.Cid, out _);
+        check.Ended.SetResult();
     }
 
     private async Task CheckAsync(TrackedPin pin, bool throttled, CancellationToken cancellationToken)
@@ -152,5 +169,16 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
             || (damage.Length > 0 && !response.Unpinned && tracker.KeepDamage(pin, hash, result));
     }
 
-    private sealed record QueuedCheck(bool SharesList, TaskCompletionSource Ended);
+    private sealed class QueuedCheck(Cid cid, bool sharesList)
+    {
+        private bool _hasBegun;
+
+        public Cid Cid => cid;
+
+        public bool SharesList => sharesList;
+
+        public TaskCompletionSource Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public bool TryBegin() => !Interlocked.Exchange(ref _hasBegun, true);
+    }
 }

@@ -70,7 +70,7 @@ internal sealed class RunProver(
             await Task.Delay(PollInterval, timeProvider, cancellationToken);
         await turn;
         for (var attempts = 0; attempts < MaxHashAttempts && FindHash(source) is null; attempts++)
-            await verifier.HashAsync(source, sharesList: isBase).WaitAsync(cancellationToken);
+            await verifier.HashAsync(source, sharesList: isBase, isForUpload: true).WaitAsync(cancellationToken);
     }
 
     private async Task<bool> ProveAsync(Cid root, RunSources sources, CancellationToken cancellationToken)
@@ -83,7 +83,7 @@ internal sealed class RunProver(
             return true;
         }
 
-        verifier.CheckNow(root);
+        verifier.CheckNow(root, isForUpload: true);
         return false;
     }
 

@@ -16,6 +16,17 @@ public enum OperationType : byte
     Lookup,
 }
 
+/// <summary>The groups of operations that have <c>concurrent_pins</c> slots each, so that none waits for another.</summary>
+internal enum SlotGroup : byte
+{
+    Pins = OperationType.Pin,
+    Unpins = OperationType.Unpin,
+    Lookups = OperationType.Lookup,
+
+    /// <summary>The pins of uploads. Most of their blocks are stored already, and a person waits for them.</summary>
+    Uploads,
+}
+
 /// <summary>An operation that waits or runs. There is at most one for each CID that is not cancelled.</summary>
 internal sealed class Operation(ulong id, OperationType kind, Cid cid, ulong source)
 {
@@ -32,6 +43,8 @@ internal sealed class Operation(ulong id, OperationType kind, Cid cid, ulong sou
 
     /// <summary>Whether an upload waits for this pin.</summary>
     public bool IsExpedited { get; init; }
+
+    public SlotGroup Group => IsExpedited ? SlotGroup.Uploads : (SlotGroup)Kind;
 
     public bool Running { get; set; }
 
@@ -54,6 +67,12 @@ internal sealed class Operation(ulong id, OperationType kind, Cid cid, ulong sou
 
     /// <summary>Whether it made no progress for some time and does not count as active.</summary>
     public bool Stalled { get; set; }
+
+    /// <summary>Whether the running request has found its root, so that it takes a share of the link.</summary>
+    public bool HasBlocks { get; set; }
+
+    /// <summary>Whether it has received blocks since it stalled, and needs a slot again.</summary>
+    public bool HasResumed { get; set; }
 
     /// <summary>Whether it was started although the IPFS daemon was known to be away.</summary>
     public bool StartedWhileAway { get; set; }

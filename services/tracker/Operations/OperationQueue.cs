@@ -13,7 +13,7 @@ internal sealed class OperationQueue
     /// <summary>One of this many operations of a long queue is the newest.</summary>
     internal const int NewestShare = 4;
 
-    private readonly Dictionary<LaneKey, Lane> _lanes = [];
+    private readonly Dictionary<ulong, Lane> _lanes = [];
     private readonly Queue<Lane> _turns = new();
     private readonly Stack<Operation> _first = new();
     private int _queued;
@@ -25,10 +25,9 @@ internal sealed class OperationQueue
 
     public void Enqueue(Operation operation)
     {
-        var key = new LaneKey(operation.Source, operation.IsExpedited);
-        if (!_lanes.TryGetValue(key, out var lane))
+        if (!_lanes.TryGetValue(operation.Source, out var lane))
         {
-            _lanes[key] = lane = new Lane(key);
+            _lanes[operation.Source] = lane = new Lane(operation.Source);
             _turns.Enqueue(lane);
         }
 
@@ -72,7 +71,7 @@ internal sealed class OperationQueue
         if (lane.Count > 0)
             _turns.Enqueue(lane);
         else
-            _lanes.Remove(lane.Key);
+            _lanes.Remove(lane.Source);
         return true;
     }
 
@@ -87,16 +86,13 @@ internal sealed class OperationQueue
             Enqueue(operation);
     }
 
-    /// <summary>The expedited pins of a source have their own lane, so they pass its other pins but starve none.</summary>
-    private readonly record struct LaneKey(ulong Source, bool IsExpedited);
-
-    /// <summary>The operations of one key, in a ring buffer that is taken from at both ends.</summary>
-    private sealed class Lane(LaneKey key)
+    /// <summary>The operations of one source, in a ring buffer that is taken from at both ends.</summary>
+    private sealed class Lane(ulong source)
     {
         private Operation?[] _items = new Operation?[4];
         private int _head;
 
-        public LaneKey Key => key;
+        public ulong Source => source;
 
         public int Count { get; private set; }
 

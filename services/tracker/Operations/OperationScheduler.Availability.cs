@@ -3,7 +3,7 @@ namespace Cluster.Tracker.Operations;
 // Operations while the IPFS daemon is away or collects garbage.
 public sealed partial class OperationScheduler
 {
-    private readonly DateTimeOffset[] _nextProbe = new DateTimeOffset[3];
+    private readonly DateTimeOffset[] _nextProbe = new DateTimeOffset[AllGroups.Length];
     private DateTimeOffset? _pausedUntil;
     private DateTimeOffset _retriesFrom;
     private bool _collectingGarbage;
@@ -74,55 +74,56 @@ public sealed partial class OperationScheduler
             if (!IsDaemonAway)
             {
                 if (_pausedUntil is not null)
-                    return _priority.Count + _normal.Count + _unpins.Count + _lookups.Count > 0 ? _pausedUntil : null;
+                    return QueuedOf(SlotGroup.Pins) + _uploads.Count + _unpins.Count + _lookups.Count > 0 ? _pausedUntil : null;
                 // Without a pause only a burst leaves places free.
-                return QueuedOf(OperationType.Pin) > 0 && _runningOf[(int)OperationType.Pin] < settings.ConcurrentPins
-                    ? Earlier(_nextBurstStart, _burstEnd)
-                    : null;
+                return QueuedOf(SlotGroup.Pins) > 0 && HasFreeSlot(SlotGroup.Pins) ? Earlier(_nextBurstStart, _burstEnd) : null;
             }
 
             DateTimeOffset? next = null;
-            foreach (var type in AllTypes)
+            foreach (var group in AllGroups)
             {
-                if (!IsHeld(type) && QueuedOf(type) > 0 && _runningOf[(int)type] < settings.ConcurrentPins && !(next <= _nextProbe[(int)type]))
-                    next = _nextProbe[(int)type];
+                if (!IsHeld(group) && QueuedOf(group) > 0 && HasFreeSlot(group) && !(next <= _nextProbe[(int)group]))
+                    next = _nextProbe[(int)group];
             }
 
             return next;
         }
     }
 
-    private static ReadOnlySpan<OperationType> AllTypes => [OperationType.Pin, OperationType.Unpin, OperationType.Lookup];
+    private static ReadOnlySpan<SlotGroup> AllGroups => [SlotGroup.Pins, SlotGroup.Unpins, SlotGroup.Lookups, SlotGroup.Uploads];
 
-    private bool IsHeld(OperationType type) => UnpinsHeld && type != OperationType.Pin;
+    private bool IsHeld(SlotGroup group) => UnpinsHeld && group is SlotGroup.Unpins or SlotGroup.Lookups;
 
-    private int QueuedOf(OperationType type) => type switch
+    private int QueuedOf(SlotGroup group) => group switch
     {
-        OperationType.Pin => _priority.Count + _normal.Count,
-        OperationType.Unpin => _unpins.Count,
+        SlotGroup.Pins => _priority.Count + _normal.Count,
+        SlotGroup.Uploads => _uploads.Count,
+        SlotGroup.Unpins => _unpins.Count,
         _ => _lookups.Count,
     };
 
-    /// <summary>Starts one operation of each type whose time has come.</summary>
+    /// <summary>Starts one operation of each group whose time has come.</summary>
     private void StartProbes(DateTimeOffset now)
     {
-        foreach (var type in AllTypes)
+        foreach (var group in AllGroups)
         {
             // An unpin whose permit has expired does not start, and must not use up the probe.
-            while (!IsHeld(type) && now >= _nextProbe[(int)type] && _runningOf[(int)type] < settings.ConcurrentPins
-                && TryNext(type, out var operation))
+            while (!IsHeld(group) && now >= _nextProbe[(int)group] && HasFreeSlot(group) && TryNext(group, out var operation))
             {
                 Start(operation, now);
                 if (operation.Running)
-                    _nextProbe[(int)type] = now + settings.ProbeInterval;
+                    _nextProbe[(int)group] = now + settings.ProbeInterval;
             }
         }
     }
 
+    /// <summary>Ends a running request, and queues its operation at the front. The try does not count.</summary>
     private void SendAgain(Operation operation, DateTimeOffset now)
     {
         Cancel(operation, now);
-        var again = Add(operation.Kind, operation.Cid, operation.Since, operation.Attempts - 1, operation.Priority, operation.Source);
-        again.Permit = operation.Permit;
+        var again = Add(
+            operation.Kind, operation.Cid, operation.Since, operation.Attempts - 1, operation.Priority, operation.Source,
+            operation.IsExpedited);
+        (again.Permit, again.Route) = (operation.Permit, operation.Route);
     }
 }

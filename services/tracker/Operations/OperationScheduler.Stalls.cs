@@ -3,7 +3,8 @@ using FetchRoute = Cluster.Contracts.V1.FetchRoute;
 
 namespace Cluster.Tracker.Operations;
 
-// Pins without progress: content that cannot be found must not keep other content waiting.
+// Pins without progress. Content that cannot be found must not keep other content waiting, but a pin that only waits for its share of a
+// full link must not make room for further fetches.
 public sealed partial class OperationScheduler
 {
     /// <summary>Error of a pin that was ended in favour of others.</summary>
@@ -11,6 +12,9 @@ public sealed partial class OperationScheduler
 
     private readonly List<Operation> _stalled = [];
     private DateTimeOffset? _nextStallCheck;
+
+    /// <summary>The time until which the link counts as busy, because blocks have arrived.</summary>
+    private DateTimeOffset _fetchingUntil;
 
     /// <summary>Returns the progress of the running pins.</summary>
     public Dictionary<Cid, RunningPin> GetRunningPins() => _running.Values
@@ -28,15 +32,17 @@ public sealed partial class OperationScheduler
         // The pins of uploads cost the IPFS daemon nothing if they are taken over at once, so a burst of them is not held back.
         if (isTakenOver)
             _nextBurstStart = now;
+
+        // Some versions of Kubo count the root before they have it. A report without blocks gives the size of stored content.
+        if (blocks > 1 || (blocks > 0 && bytes > 0))
+        {
+            NoteArrival(operation, now);
+            (operation.HasBlocks, operation.HasResumed) = (true, operation.Stalled);
+        }
+
         operation.ProgressAt = now;
         operation.Bytes = bytes;
         operation.Blocks = blocks;
-        if (!operation.Stalled)
-            return;
-        // Counts again, although there may be one too many for a moment.
-        operation.Stalled = false;
-        _stalled.Remove(operation);
-        _runningOf[(int)OperationType.Pin]++;
     }
 
     /// <summary>Notes the way by which the blocks of a running pin arrive.</summary>
@@ -48,13 +54,25 @@ public sealed partial class OperationScheduler
         _active.Add(operation);
     }
 
-    private void ScheduleStallCheck(DateTimeOffset now) =>
-        _nextStallCheck = QueuedOf(OperationType.Pin) > 0 && _runningOf[(int)OperationType.Pin] > 0 && !IsDaemonAway && !_collectingGarbage
+    /// <summary>A fetch that has had to wait for its blocks shows that the others may have to wait as long.</summary>
+    private void NoteArrival(Operation operation, DateTimeOffset now)
+    {
+        var waited = now - operation.ProgressAt;
+        var until = now + (waited > settings.StallDelay ? waited : settings.StallDelay);
+        _fetchingUntil = until > _fetchingUntil ? until : _fetchingUntil;
+    }
+
+    private bool KeepsOthersWaiting(SlotGroup group) => QueuedOf(group) > 0 && RunningOf(group) > 0;
+
+    private void ScheduleStallCheck(DateTimeOffset now) => _nextStallCheck =
+        (_stalled.Count > 0 || KeepsOthersWaiting(SlotGroup.Pins) || KeepsOthersWaiting(SlotGroup.Uploads))
+        && !IsDaemonAway && !_collectingGarbage
             ? _nextStallCheck ?? now + settings.StallDelay / 2
             : null;
 
     /// <summary>
-    /// Lets others take the place of pins without progress. Those go on searching for their content; when there are too many of them, the oldest is ended.
+    /// Lets others take the slots of pins without progress, which go on searching for their content. One that has found it needs a slot
+    /// again, and waits for that at the front of its queue. When too many pins search, the oldest is ended.
     /// </summary>
     private void CheckStalls(DateTimeOffset now)
     {
@@ -63,18 +81,35 @@ public sealed partial class OperationScheduler
         _nextStallCheck = null;
         foreach (var operation in _running.Values)
         {
-            if (operation is not { Kind: OperationType.Pin, Stalled: false, IsBatchOnly: false, Cancelled: false } || now - operation.ProgressAt < settings.StallDelay)
+            if (operation is not { Kind: OperationType.Pin, Stalled: false, IsBatchOnly: false, Cancelled: false }
+                || QueuedOf(operation.Group) == 0 || now - operation.ProgressAt < settings.StallDelay
+                || (operation.HasBlocks && now < _fetchingUntil))
+            {
                 continue;
+            }
+
             operation.Stalled = true;
             _stalled.Add(operation);
-            _runningOf[(int)OperationType.Pin]--;
+            RunningOf(operation.Group)--;
         }
 
-        for (var excess = _stalled.Count - settings.MaxStalledPins; excess > 0; excess--)
+        foreach (var resumed in _stalled.FindAll(static operation => operation is { HasResumed: true, Cancelled: false }))
         {
-            var oldest = _stalled.Where(o => !o.Cancelled).MinBy(o => o.ProgressAt);
-            if (oldest is null)
-                return;
+            if (HasFreeSlot(resumed.Group))
+            {
+                resumed.Stalled = resumed.HasResumed = false;
+                _stalled.Remove(resumed);
+                RunningOf(resumed.Group)++;
+            }
+            else
+            {
+                SendAgain(resumed, now);
+            }
+        }
+
+        for (var excess = _stalled.Count(static o => !o.Cancelled) - settings.MaxStalledPins; excess > 0; excess--)
+        {
+            var oldest = _stalled.Where(o => !o.Cancelled).MinBy(o => o.ProgressAt)!;
             Cancel(oldest, now);
             results.Fail(oldest, StalledError, RequestFailureKind.NoProgress, IsDaemonAway, now);
         }

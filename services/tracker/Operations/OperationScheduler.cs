@@ -23,11 +23,12 @@ public sealed partial class OperationScheduler(
     private readonly Queue<(DateTimeOffset At, Operation Operation)> _cancelled = new();
     private readonly OperationQueue _priority = new();
     private readonly OperationQueue _normal = new();
+    private readonly OperationQueue _uploads = new();
     private readonly OperationQueue _unpins = new();
     private readonly OperationQueue _lookups = new();
     private readonly List<TrackerCommand> _actions = [];
     private readonly ActiveOperations _active = new();
-    private readonly int[] _runningOf = new int[3];
+    private readonly int[] _runningOf = new int[AllGroups.Length];
     private readonly BatchWindow _batchWindow = new();
     private ulong _lastId;
     private int _priorityStartsSinceNormal;
@@ -43,8 +44,9 @@ public sealed partial class OperationScheduler(
 
     /// <summary>Numbers of queued and active operations; cancelled requests that have not ended count as active.</summary>
     public QueueCounts Counts => new(
-        _priority.Count, _normal.Count, (int)index.Count(TrackedPinState.UnpinQueued) - RunningRemovals,
-        _runningOf[0] + _stalled.Count, _runningOf[1], _runningOf[2]);
+        _priority.Count + _uploads.Count, _normal.Count, (int)index.Count(TrackedPinState.UnpinQueued) - RunningRemovals,
+        RunningOf(SlotGroup.Pins) + RunningOf(SlotGroup.Uploads) + _stalled.Count,
+        RunningOf(SlotGroup.Unpins), RunningOf(SlotGroup.Lookups));
 
     /// <summary>The CIDs of active requests, without cancelled ones.</summary>
     public IEnumerable<Cid> RunningCids => _running.Values
@@ -127,6 +129,8 @@ public sealed partial class OperationScheduler(
     {
         if (!_running.TryGetValue(id, out var operation))
             return;
+        if (operation.HasBlocks)
+            NoteArrival(operation, now);
         Release(operation);
         if (!operation.Cancelled && !TryRestart(operation))
         {
@@ -144,7 +148,7 @@ public sealed partial class OperationScheduler(
             return;
         Release(operation);
         if (operation.IsBatchOnly)
-            _batchWindow.Close(_runningOf[(int)OperationType.Pin]);
+            _batchWindow.Close(RunningOf(SlotGroup.Pins));
         if (kind == RequestFailureKind.DaemonAway && !IsDaemonAway)
             _pausedUntil = now + settings.ProbeInterval;
         if (operation.Cancelled)
@@ -177,7 +181,8 @@ public sealed partial class OperationScheduler(
     /// <summary>Returns whether a cancelled request for a CID is still running.</summary>
     internal bool IsEnding(Cid cid) => _ending.ContainsKey(cid);
 
-    internal bool HasRoomForPin(bool priority) => (priority ? _priority : _normal).Count < settings.MaxPinQueueSize;
+    internal bool HasRoomForPin(bool priority) =>
+        (priority ? _priority.Count + _uploads.Count : _normal.Count) < settings.MaxPinQueueSize;
 
     /// <summary>Stops waiting for overdue cancelled requests and stalled pins. Returns whether failed items may be retried now.</summary>
     internal bool Tick(DateTimeOffset now)
@@ -196,7 +201,7 @@ public sealed partial class OperationScheduler(
     /// <summary>Handles a clock that was set back, after which each pause would last longer by that step.</summary>
     internal void EndPauses(DateTimeOffset now)
     {
-        _burstEnd = _nextBurstStart = _retriesFrom = now;
+        _burstEnd = _nextBurstStart = _retriesFrom = _fetchingUntil = now;
         _pausedUntil = _pausedUntil is null ? null : now;
         _nextStallCheck = _nextStallCheck is null ? null : now;
         Array.Fill(_nextProbe, now);
@@ -206,9 +211,17 @@ public sealed partial class OperationScheduler(
             operation.ProgressAt = now;
     }
 
-    internal Operation Add(OperationType kind, Cid cid, DateTimeOffset since, int attempts = 0, bool priority = false, ulong source = 0)
+    internal Operation Add(
+        OperationType kind, Cid cid, DateTimeOffset since, int attempts = 0, bool priority = false, ulong source = 0,
+        bool isExpedited = false)
     {
-        var operation = new Operation(++_lastId, kind, cid, source) { Attempts = attempts, Priority = priority, Since = since };
+        var operation = new Operation(++_lastId, kind, cid, source)
+        {
+            Attempts = attempts,
+            Priority = priority,
+            Since = since,
+            IsExpedited = isExpedited,
+        };
         _byCid[operation.Cid] = operation;
         operation.Waiting = operation.WasBlocked = _ending.ContainsKey(operation.Cid);
         if (!operation.Waiting)
@@ -216,7 +229,7 @@ public sealed partial class OperationScheduler(
         return operation;
     }
 
-    /// <summary>Lets a queued pin pass the others of its source, because the upload that waits for it would otherwise time out.</summary>
+    /// <summary>Moves a queued pin to the slots of uploads, so that the upload that waits for it does not wait for long fetches.</summary>
     internal void Expedite(Cid cid, DateTimeOffset now)
     {
         if (Find(cid) is not { Kind: OperationType.Pin, Running: false, Waiting: false, IsExpedited: false } queued)
@@ -224,17 +237,9 @@ public sealed partial class OperationScheduler(
 
         // A queue drops only cancelled operations, so a new one takes over.
         Cancel(queued, now);
-        var expedited = new Operation(++_lastId, queued.Kind, cid, queued.Source)
-        {
-            IsExpedited = true,
-            Attempts = queued.Attempts,
-            Priority = queued.Priority,
-            Since = queued.Since,
-            WasBlocked = queued.WasBlocked,
-            Returned = queued.Returned,
-        };
-        _byCid[cid] = expedited;
-        QueueOf(expedited).Enqueue(expedited);
+        var expedited = Add(queued.Kind, cid, queued.Since, queued.Attempts, queued.Priority, queued.Source, isExpedited: true);
+        (expedited.WasBlocked, expedited.Returned, expedited.Route) = (queued.WasBlocked, queued.Returned, queued.Route);
+        StartNext(now);
     }
 
     /// <summary>
@@ -271,14 +276,14 @@ public sealed partial class OperationScheduler(
             return;
         }
 
-        foreach (var type in AllTypes)
+        foreach (var group in AllGroups)
         {
-            var limit = type == OperationType.Pin && now >= _burstEnd
+            var limit = group == SlotGroup.Pins && now >= _burstEnd
                 ? _batchWindow.GetLimit(settings.ConcurrentPins)
                 : settings.ConcurrentPins;
-            if (IsHeld(type) || _runningOf[(int)type] >= limit || !MayStart(type, now))
+            if (IsHeld(group) || RunningOf(group) >= limit || !MayStart(group, now))
                 continue;
-            while (_runningOf[(int)type] < limit && TryNext(type, out var operation))
+            while (RunningOf(group) < limit && TryNext(group, out var operation))
                 Start(operation, now);
         }
 
@@ -293,10 +298,15 @@ public sealed partial class OperationScheduler(
         _actions.Add(new CancelOperation(operation.Id));
     }
 
-    private OperationQueue QueueOf(Operation operation) => operation.Kind switch
+    private ref int RunningOf(SlotGroup group) => ref _runningOf[(int)group];
+
+    private bool HasFreeSlot(SlotGroup group) => RunningOf(group) < settings.ConcurrentPins;
+
+    private OperationQueue QueueOf(Operation operation) => operation.Group switch
     {
-        OperationType.Unpin => _unpins,
-        OperationType.Lookup => _lookups,
+        SlotGroup.Unpins => _unpins,
+        SlotGroup.Lookups => _lookups,
+        SlotGroup.Uploads => _uploads,
         _ => operation.Priority ? _priority : _normal,
     };
 
@@ -335,8 +345,8 @@ public sealed partial class OperationScheduler(
         if (operation.Stalled)
             _stalled.Remove(operation);
         else
-            _runningOf[(int)operation.Kind]--;
-        operation.Stalled = false;
+            RunningOf(operation.Group)--;
+        operation.Stalled = operation.HasBlocks = operation.HasResumed = false;
         if (!operation.Cancelled)
             return;
         _ending.Remove(operation.Cid);
@@ -348,9 +358,9 @@ public sealed partial class OperationScheduler(
     }
 
     /// <summary>During a burst the free places are filled at intervals, so that their pins share messages and requests.</summary>
-    private bool MayStart(OperationType type, DateTimeOffset now)
+    private bool MayStart(SlotGroup group, DateTimeOffset now)
     {
-        if (type != OperationType.Pin || now >= _burstEnd || QueuedOf(type) == 0)
+        if (group != SlotGroup.Pins || now >= _burstEnd || QueuedOf(group) == 0)
             return true;
         if (now < _nextBurstStart)
             return false;
@@ -358,10 +368,11 @@ public sealed partial class OperationScheduler(
         return true;
     }
 
-    private bool TryNext(OperationType type, out Operation operation) => type switch
+    private bool TryNext(SlotGroup group, out Operation operation) => group switch
     {
-        OperationType.Pin => TryNextPin(out operation),
-        OperationType.Unpin => _unpins.TryDequeue(out operation),
+        SlotGroup.Pins => TryNextPin(out operation),
+        SlotGroup.Uploads => _uploads.TryDequeue(out operation),
+        SlotGroup.Unpins => _unpins.TryDequeue(out operation),
         _ => _lookups.TryDequeue(out operation),
     };
 
@@ -393,10 +404,10 @@ public sealed partial class OperationScheduler(
         operation.Since = operation.ProgressAt = now;
         operation.StartedWhileAway = IsDaemonAway;
         operation.StartedDepth = pin.MaxDepth;
-        operation.IsBatchOnly = _runningOf[(int)operation.Kind] >= settings.ConcurrentPins;
+        operation.IsBatchOnly = !HasFreeSlot(operation.Group);
         _running.Add(operation.Id, operation);
         _active.Add(operation);
-        _runningOf[(int)operation.Kind]++;
+        RunningOf(operation.Group)++;
         _actions.Add(operation.Kind switch
         {
             OperationType.Pin => new StartPin(operation.Id, pin, operation.IsBatchOnly),

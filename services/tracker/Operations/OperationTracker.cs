@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Hosting;
 using Cluster.Tracker.Deletion;
 using Cluster.Tracker.Evidence;
@@ -340,7 +341,7 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
         }
 
         index.Replace(before, queued);
-        Scheduler.Add(OperationType.Pin, row.Cid, now, attempts, priority, source);
+        Scheduler.Add(OperationType.Pin, row.Cid, now, attempts, priority, source, PieceStatus.IsPiece(row.Details.Span));
     }
 
     private void QueueLookup(TrackedPin? before, TrackedPin row, DateTimeOffset now)

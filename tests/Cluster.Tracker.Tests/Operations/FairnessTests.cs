@@ -1,4 +1,6 @@
+using Cluster.Model.PinningService;
 using Cluster.Tracker.Operations;
+using Google.Protobuf;
 
 namespace Cluster.Tracker.Tests.Operations;
 
@@ -21,22 +23,74 @@ public class FairnessTests
     }
 
     [Fact]
-    public void Expedited_pins_take_turns_with_the_backlog_and_each_pin_runs_once()
+    public void Expedited_pins_have_slots_of_their_own_and_each_pin_runs_once()
     {
         var bench = new OperationTrackerFixture(new TrackerOptions { ConcurrentPins = 1 });
         for (var i = 0; i < 8; i++)
             bench.Track(i);
         foreach (var awaited in new[] { 5, 6, 5, 0, 99 })
             bench.Tracker.Scheduler.Expedite(OperationTrackerFixture.CidOf(awaited), bench.Now);
-        Assert.Equal(7, bench.Tracker.Scheduler.Counts.PriorityQueued);
+        bench.Take();
+        Assert.Equal((2, 6), (bench.Tracker.Scheduler.Counts.Pinning, bench.Tracker.Scheduler.Counts.PriorityQueued));
 
-        foreach (var next in new[] { 0, 1, 5, 2, 6, 3, 4, 7 })
+        foreach (var next in new[] { 5, 6, 0, 1, 2, 3, 4, 7 })
         {
             Assert.Equal((TrackedPinState.Pinning, 1), (bench.State(next), bench.View(next).Attempts));
             bench.Complete(next);
         }
 
         Assert.Equal(default, bench.Tracker.Scheduler.Counts);
+    }
+
+    [Fact]
+    public void The_piece_of_an_upload_does_not_wait_for_a_fetch()
+    {
+        var bench = new OperationTrackerFixture(new TrackerOptions { ConcurrentPins = 1 });
+        bench.Track(1);
+        var details = new Contracts.V1.PinInfo();
+        (details.Metadata[UploadPiece.Key], details.Metadata[RequestedContent.Key]) = ("100", $"{OperationTrackerFixture.CidOf(2)}");
+        bench.Tracker.Track(OperationTrackerFixture.Wanted(2) with { Details = details.ToByteArray() }, bench.Now);
+        Assert.Equal(TrackedPinState.Pinning, bench.State(2));
+    }
+
+    [Fact]
+    public void A_pin_with_blocks_keeps_its_slot_while_any_fetch_makes_progress()
+    {
+        var bench = new OperationTrackerFixture(new TrackerOptions { ConcurrentPins = 2 });
+        for (var i = 1; i <= 3; i++)
+            bench.Track(i);
+        bench.Tracker.Scheduler.Progressed(bench.RequestOf(1), bench.Now, blocks: 9);
+        for (var second = 0; second < 60; second++)
+        {
+            bench.Tracker.Scheduler.Progressed(bench.RequestOf(2), bench.Now, blocks: 2 + second);
+            bench.Tick(TimeSpan.FromSeconds(1));
+        }
+
+        Assert.Equal(TrackedPinState.PinQueued, bench.State(3));
+        bench.Tick(bench.Settings.StallDelay * 2);
+        Assert.Equal(TrackedPinState.Pinning, bench.State(3));
+    }
+
+    [Fact]
+    public void A_pin_that_finds_its_root_late_queues_again_at_the_front()
+    {
+        var bench = new OperationTrackerFixture(new TrackerOptions { ConcurrentPins = 1 });
+        for (var i = 1; i <= 3; i++)
+            bench.Track(i);
+        var search = bench.RequestOf(1);
+
+        // Kubo counts the root while it still searches for it.
+        bench.Tracker.Scheduler.Progressed(search, bench.Now, blocks: 1);
+        bench.Tick(bench.Settings.StallDelay);
+        bench.Tracker.Scheduler.Progressed(bench.RequestOf(2), bench.Now, blocks: 9);
+        bench.Tracker.Scheduler.Progressed(search, bench.Now, blocks: 9);
+        bench.Tick(bench.Settings.StallDelay / 2);
+        Assert.Equal([search], bench.Cancelled);
+        bench.Fail(search, "cancelled", RequestFailureKind.Returned);
+        Assert.Equal(TrackedPinState.PinQueued, bench.State(1));
+
+        bench.Complete(2);
+        Assert.Equal((TrackedPinState.Pinning, 1, TrackedPinState.PinQueued), (bench.State(1), bench.View(1).Attempts, bench.State(3)));
     }
 
     [Fact]

@@ -57,6 +57,7 @@ internal sealed class Simulation
         {
             case < 3:
                 _bench.Tracker.Scheduler.Expedite(OperationTrackerFixture.CidOf(_random.Next(Cids)), _bench.Now);
+                _bench.Take();
                 break;
             case < 30:
                 Change();

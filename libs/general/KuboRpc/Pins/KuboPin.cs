@@ -61,6 +61,9 @@ public readonly record struct KuboPinProgress(long Nodes, long Bytes, bool IsBat
 {
     /// <summary>The help that the caller has given to this fetch.</summary>
     public KuboFetchHelp Help { get; init; }
+
+    /// <summary>Whether the fetch has its root. Some versions of Kubo count a node before they have it.</summary>
+    public bool HasBlocks => Nodes > 1 || (Nodes > 0 && Bytes > 0);
 }
 
 /// <summary>The ways in which a caller can help a fetch that has stalled.</summary>
