@@ -310,6 +310,8 @@ export const text = {
       ipfsAddresses: 'IPFS addresses',
       ipfsConnections: 'IPFS connections',
       tags: 'Tags',
+      obstacle: 'New copies',
+      takesNone: (reason: string) => `None, because it ${reason}.`,
       version: 'Protocol version',
     },
   },

@@ -51,7 +51,7 @@ public sealed class PinRulesTests : IAsyncLifetime
         var allocator = new MetricAllocator(_peer.Metrics, _peer.Consensus, _peer.Settings, _peer.Clock, new Random(1), log);
         Assert.Throws<ClusterException>(() => allocator.Allocate(TestPeer.Request(1, TestPeer.Factors(2, 2)), null, []));
         var line = Assert.Single(log.Lines);
-        Assert.Contains($"\n    - {TestPeer.Self}: no valid metric freespace (the repository of its IPFS daemon is full, or ", line, StringComparison.Ordinal);
+        Assert.Contains($"\n    - {TestPeer.Self}: has no valid metric freespace (the repository of its IPFS daemon is full, or ", line, StringComparison.Ordinal);
         Assert.Contains($"\n    - {TestPeer.Id(1)}: available", line, StringComparison.Ordinal);
     }
 

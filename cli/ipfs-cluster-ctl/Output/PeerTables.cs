@@ -10,7 +10,7 @@ internal static class PeerTables
     private static readonly Table.Column[] PeerColumns =
     [
         new("PEER") { CanShorten = true }, new("STATE"), Number("COPIES"), Number("USED"), Number("FREE"),
-        new("WORK") { IsOptional = true }, new("ID") { IsOptional = true },
+        new("WORK") { IsOptional = true }, new("TAGS") { IsOptional = true, CanShorten = true }, new("ID") { IsOptional = true },
     ];
 
     public static bool IsOnline(Peer peer) => peer.State is PeerState.Present or PeerState.Legacy or PeerState.Lagging;
@@ -24,6 +24,7 @@ internal static class PeerTables
             FormatBytes(peer.Space?.UsedBytes),
             FormatBytes(peer.Space?.CapacityBytes - peer.Space?.UsedBytes),
             FormatWork(peer.Counts),
+            FormatTags(peer),
             withIds ? peer.Id : "",
         ]));
 
@@ -82,8 +83,20 @@ internal static class PeerTables
             PeerState.Unreachable => "offline" + seen,
             _ => "unknown",
         };
+
+        // The other obstacles show in the state, the jobs or the free space.
+        state += peer.Obstacle switch
+        {
+            PeerObstacle.MissingTag => ", lacks a tag of allocate_by",
+            PeerObstacle.FailedSample => ", failed a sample",
+            _ => "",
+        };
         return state + (peer.Draining ? ", draining" : "") + (peer.MaintenanceEndTime is null ? "" : ", in maintenance");
     }
+
+    /// <summary>Leaves out the tag that <c>init</c> gives to every peer.</summary>
+    private static string FormatTags(Peer peer) => string.Join(
+        ',', peer.Tags.Select(tag => $"{tag.Key}={tag.Value}").Where(tag => tag != "group=default").Order(StringComparer.Ordinal));
 
     private static string FormatWork(PeerCounts? counts)
     {

@@ -46,6 +46,11 @@ function Facts({ peer, details }: { peer: Peer; details: GetPeerResponse }) {
       <Fact title={words.tags}>
         <Tags entries={Object.entries(peer.tags)} />
       </Fact>
+      {peer.obstacleText && (
+        <Fact title={words.obstacle}>
+          <UserText>{words.takesNone(peer.obstacleText)}</UserText>
+        </Fact>
+      )}
       <Fact title={words.version}>
         <UserText>{details.version || text.unknown}</UserText>
       </Fact>

@@ -44,10 +44,10 @@ public sealed record DeletionFacts(SpareKind Kind)
     public bool IsUrgent { get; init; }
 }
 
-/// <summary>The facts that replace confirmations for a volunteer, because a peer of v1.1.6 cannot confirm its copies.</summary>
+/// <summary>The facts about a volunteer's copy of a pin on all peers, which has no allocations that could confirm it.</summary>
 /// <param name="IsSkipped">Whether the volunteer has decided against the pin.</param>
-/// <param name="HasPublisher">Whether a trusted peer is alive. The pin is on all peers, so that peer is allocated it.</param>
-public sealed record Displacement(bool IsSkipped, bool HasPublisher);
+/// <param name="Unconfirmed">The reason why no trusted peer has confirmed a copy; null if one has.</param>
+public sealed record Displacement(bool IsSkipped, string? Unconfirmed);
 
 /// <summary>The result of merging the changes of all known members.</summary>
 public sealed record Round(IReadOnlyList<MissingMember> Missing, bool HasMajority);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
@@ -13,6 +14,11 @@ namespace Cluster.Tracker.Services;
 public sealed class CopyApiService(PinTracker tracker, ConnectorConnection connector, CopyVerifier verifier, TimeProvider timeProvider)
     : CopyService.CopyServiceBase
 {
+    /// <summary>Any peer can pass for a volunteer, and must not queue the whole repository ahead of the hashes for a move.</summary>
+    private const int MaxHashesForVolunteers = 32;
+
+    private readonly ConcurrentDictionary<Cid, Task> _hashesForVolunteers = new();
+
     /// <inheritdoc/>
     public override async Task<ConfirmCopiesResponse> ConfirmCopies(ConfirmCopiesRequest request, ServerCallContext context)
     {
@@ -22,9 +28,10 @@ public sealed class CopyApiService(PinTracker tracker, ConnectorConnection conne
         var stop = request.Stop is { } terms
             ? new StopTerms(terms.AfterReleaseDelay, TimeSpan.FromSeconds(terms.WaitedSeconds)) { IsDrain = terms.Drain }
             : null;
+        Action<Cid> hash = request.ForVolunteer ? HashForVolunteer : verifier.Enqueue;
         var confirmations = await Task.WhenAll(copies.Select(copy => request.Probe
             ? ProbeAsync(copy.Cid, copy.Direct, context.CancellationToken)
-            : ConfirmAsync(copy.Cid, copy.Direct, stop, context.CancellationToken)));
+            : ConfirmAsync(copy.Cid, copy.Direct, stop, hash, context.CancellationToken)));
         return new ConfirmCopiesResponse { IpfsPeerId = connector.DaemonId, Confirmations = { confirmations } };
     }
 
@@ -53,15 +60,17 @@ public sealed class CopyApiService(PinTracker tracker, ConnectorConnection conne
         return isPinned || row is not null ? new Confirmation { Pinned = isPinned } : new Confirmation { Reason = "it cannot tell yet" };
     }
 
-    private async Task<Confirmation> ConfirmAsync(Cid cid, bool direct, StopTerms? stop, CancellationToken cancellationToken)
+    private async Task<Confirmation> ConfirmAsync(
+        Cid cid, bool direct, StopTerms? stop, Action<Cid> hash, CancellationToken cancellationToken)
     {
-        var obstacle = await FindObstacleAsync(cid, direct, stop, cancellationToken);
+        var obstacle = await FindObstacleAsync(cid, direct, stop, hash, cancellationToken);
         return new Confirmation { Confirmed = obstacle is null, Reason = obstacle ?? string.Empty };
     }
 
-    private async Task<string?> FindObstacleAsync(Cid cid, bool direct, StopTerms? stop, CancellationToken cancellationToken)
+    private async Task<string?> FindObstacleAsync(
+        Cid cid, bool direct, StopTerms? stop, Action<Cid> hash, CancellationToken cancellationToken)
     {
-        if (FindObstacle(cid, direct, stop) is { } reason)
+        if (FindObstacle(cid, direct, stop, hash) is { } reason)
             return reason;
 
         // The index does not know yet of a pin that was removed by hand.
@@ -70,10 +79,18 @@ public sealed class CopyApiService(PinTracker tracker, ConnectorConnection conne
         if (result.Error is not null)
             return result.Error;
         tracker.Observe([(cid, result.Kind)], asOf, recover: false);
-        return FindObstacle(cid, direct, stop);
+        return FindObstacle(cid, direct, stop, hash);
     }
 
-    private string? FindObstacle(Cid cid, bool direct, StopTerms? stop)
+    private void HashForVolunteer(Cid cid)
+    {
+        foreach (var ended in _hashesForVolunteers.Where(static each => each.Value.IsCompleted))
+            _hashesForVolunteers.TryRemove(ended);
+        if (_hashesForVolunteers.Count < MaxHashesForVolunteers)
+            _hashesForVolunteers[cid] = verifier.HashAsync(cid, sharesList: false, isForUpload: false);
+    }
+
+    private string? FindObstacle(Cid cid, bool direct, StopTerms? stop, Action<Cid> hash)
     {
         if (connector.Health is not { Up: true })
             return "its IPFS daemon is unavailable";
@@ -81,7 +98,7 @@ public sealed class CopyApiService(PinTracker tracker, ConnectorConnection conne
             return "it is a volunteer, which may give this copy up at any time";
         var status = tracker.ConfirmCopy(cid, direct, stop);
         if (status == CopyStatus.Unverified)
-            verifier.Enqueue(cid);
+            hash(cid);
         return status switch
         {
             CopyStatus.Confirmed => null,

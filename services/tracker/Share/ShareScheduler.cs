@@ -78,9 +78,18 @@ internal sealed class ShareScheduler(
     /// <summary>Tells the deletion rule about copies that the volunteer was free to choose. Thread-safe.</summary>
     public async Task<Dictionary<Cid, Displacement>> DescribeAsync(Cid[] cids, CancellationToken cancellationToken)
     {
-        var hasPublisher = cids.Length > 0 && await HasPublisherAsync(connects: false, cancellationToken);
-        return cids.ToDictionary(
-            static cid => cid, cid => new Displacement(_catalog.Find(cid) is { Choice: ShareChoice.Skipped }, hasPublisher));
+        var facts = cids.Distinct().ToDictionary(static cid => cid, static _ => new Displacement(IsSkipped: false, "no peer was asked"));
+        foreach (var skipped in facts.Keys.Where(IsSkipped).ToList().Chunk(CopyLimits.MaxCids))
+        {
+            var request = new ConfirmDisplacedRequest { Cids = { skipped.Select(static cid => cid.ToByteString()) } };
+            var response = await _publishers.ConfirmDisplacedAsync(request, cancellationToken: cancellationToken);
+            foreach (var (cid, answer) in skipped.Zip(response.Confirmations))
+                facts[cid] = new(IsSkipped(cid), answer.Confirmed ? null : answer.Reason);
+        }
+
+        return facts;
+
+        bool IsSkipped(Cid cid) => _catalog.Find(cid) is { Choice: ShareChoice.Skipped };
     }
 
     /// <summary>

@@ -19,7 +19,8 @@ public sealed class PublisherTests
         peer.Metrics.Update([new Metric { Name = "freespace", Peer = TestPeer.Id(1), Value = "1", Valid = true, Expire = 1 }], []);
         Assert.True(peer.Metrics.IsDaemonSilent(TestPeer.Id(1)));
 
-        var publishers = new PublisherApiService(peer.SelfPeer, peer.Consensus, peer.Metrics, remote, links: null!, peer.Clock);
+        var publishers = new PublisherApiService(
+            peer.SelfPeer, peer.Consensus, peer.Metrics, remote, calls: null!, links: null!, peer.Clock);
         Assert.Equal(isAlive, (await publishers.ListAliveAsync(default)).Count > 0);
     }
 }

@@ -22,11 +22,13 @@ namespace Cluster.Consensus.Tests.PeerCalls;
 public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests.Server>
 {
     private const string Cid = "0155000401000000";
+    private const string UnlistedCopy = "31 0a2f 122d'its pinset does not have the CID on all peers'";
 
     /// <summary>Each message is in hexadecimal with its length prefix. Text between quotes stands for its bytes.</summary>
     private static readonly Dictionary<string, (string Request, string Accepted, string Untrusted)> Exchanges = new()
     {
         ["copies"] = ($"0e 0a0c 0a08{Cid} 1001", "0a 0a020801 1204'ipfs'", "1f 0a1d 121b'it does not trust this peer'"),
+        ["share-copies"] = ($"0a 0a08{Cid}", UnlistedCopy, UnlistedCopy),
         ["census"] = ($"0a 0a08{Cid}", "0a 0a08 0801 1a04'ipfs' 02 1801", "2b 0a27 0804 1223'it does not trust the counting peer' 1801"),
         ["coordinator"] = ("00", "01 03", "01 ff"),
         ["scrub"] = ("02 1001", "02 0807", "26 3a24'it does not trust the contacted peer'"),
@@ -135,6 +137,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         var cid = ByteString.CopyFrom(Parse(Cid));
         var copy = new V1.ConfirmCopiesRequest.Types.Copy { Cid = cid, Direct = true };
         await CheckAsync("copies", ConfirmationHandler.Method, new() { Copies = { copy } }, PeerFailure.NotTrusted);
+        await CheckAsync("share-copies", DisplacementHandler.Method, new() { Cids = { cid } }, null);
         await CheckAsync("census", CopyReportHandler.Method, new() { Cids = { cid } }, PeerFailure.NotTrusted);
         await CheckAsync("coordinator", RankHandler.Method, [], null);
         await CheckAsync("scrub", ScrubHandler.Method, new() { Start = true }, PeerFailure.NotTrusted);

@@ -114,9 +114,10 @@ public sealed class ShareRuleTests
     [InlineData(true, true, true)]
     [InlineData(true, false, false)]
     [InlineData(false, true, false)]
-    public void A_copy_goes_only_if_it_is_skipped_and_a_publisher_is_alive(bool isSkipped, bool hasPublisher, bool goes)
+    public void A_copy_goes_only_if_it_is_skipped_and_a_publisher_has_confirmed(bool isSkipped, bool isConfirmed, bool goes)
     {
-        var facts = new DeletionFacts(SpareKind.Moved) { MatchesPinset = true, Displacement = new(isSkipped, hasPublisher) };
+        var displacement = new Displacement(isSkipped, isConfirmed ? null : "it has not pinned the CID yet");
+        var facts = new DeletionFacts(SpareKind.Moved) { MatchesPinset = true, Displacement = displacement };
         Assert.Equal(goes, DeletionRule.FindObstacle(facts) is null);
         Assert.NotNull(DeletionRule.FindObstacle(facts with { IsInRetention = true }));
     }

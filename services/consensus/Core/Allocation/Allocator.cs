@@ -55,10 +55,7 @@ public static class Allocator
         Fill(allocations, count, priority, metrics, seed, request.Rule);
         Fill(allocations, count, candidates, metrics, seed, request.Rule);
         if (allocations.Count < minimum)
-        {
-            var text = $"cannot store {(minimum == 1 ? "a copy" : $"{minimum} copies")} under the rule \"{request.Rule}\"";
-            throw new AllocationException(text) { Cause = ErrorCause.PlacementRule, Found = allocations };
-        }
+            throw new AllocationException("the rule admits too few peers") { Cause = ErrorCause.PlacementRule, Found = allocations };
 
         // A misplaced copy stays if no peer can replace it.
         allocations.AddRange(misplaced.Take(formerCount - allocations.Count));

@@ -1,4 +1,3 @@
-using Cluster.Consensus.Metrics;
 using Cluster.Contracts;
 using Libp2p;
 
@@ -21,17 +20,25 @@ public static class PlacementErrors
         }
     }
 
-    /// <summary>Names the peers that were found, and says for the others why they cannot take a copy.</summary>
-    public static string DescribeShortage(this PlacementRule rule, IReadOnlyList<PeerId> found, MetricCache metrics)
+    /// <summary>Returns the error of a write for which a rule admits fewer peers than its minimum.</summary>
+    public static ClusterException RejectShortage(this PlacementRule rule, int minimum, IReadOnlyList<PeerId> found, PeerDescriber peers)
     {
-        var others = metrics.GetLastSeen().Keys.Except(found)
-            .OrderBy(peer => rule.FindViolation(peer, found) is not null).ThenBy(metrics.GetDisplayName, StringComparer.Ordinal)
-            .Take(MaxNamedPeers).Select(peer => $"; {metrics.GetDisplayName(peer)} {Explain(peer)}");
-        var names = string.Join(", ", found.Select(metrics.GetDisplayName).Order(StringComparer.Ordinal));
+        var copies = minimum == 1 ? "a copy" : $"{minimum} copies";
+        var text = $"cannot store {copies} under the rule \"{rule}\": {rule.DescribeShortage(found, peers)}";
+        return new(ClusterErrorKind.ResourceExhausted, ErrorCause.PlacementRule, text);
+    }
+
+    /// <summary>Names the peers that were found, and says for the others why they cannot take a copy.</summary>
+    public static string DescribeShortage(this PlacementRule rule, IReadOnlyList<PeerId> found, PeerDescriber peers)
+    {
+        var others = peers.DescribeAll().Where(peer => !found.Contains(peer.Id))
+            .OrderBy(peer => rule.FindViolation(peer.Id, found) is not null).ThenBy(static peer => peer.Name, StringComparer.Ordinal)
+            .Take(MaxNamedPeers).Select(peer => $"; {peer.Name} {Explain(peer)}");
+        var names = string.Join(", ", found.Select(peer => peers.Describe(peer).Name).Order(StringComparer.Ordinal));
         return (found.Count == 0 ? "no peer can hold a copy" : $"only {names} can hold a copy") + string.Concat(others);
 
-        string Explain(PeerId peer) => !metrics.IsServing(peer)
-            ? rule.FindViolation(peer, found) ?? "is offline"
-            : rule.FindObstacle(peer, found) ?? "is full, draining or in maintenance";
+        // The tags of a peer that is down have expired, which is not the cause. An upload excludes a peer that has failed to store it.
+        string Explain(PeerDescription peer) => (peer.IsUp ? rule.FindObstacle(peer.Id, found) : rule.FindViolation(peer.Id, found))
+            ?? (peer.CanReceive ? "was left out of this attempt" : peer.Reason);
     }
 }

@@ -180,6 +180,20 @@ public sealed class MetricCache(TimeProvider clock)
             return _tags.Find(peer, name);
     }
 
+    /// <summary>Returns the last known tags of a peer, as it states them.</summary>
+    public Dictionary<string, string> ListTags(PeerId peer)
+    {
+        lock (_lock)
+            return _tags.List(peer);
+    }
+
+    /// <summary>Returns whether a peer has a valid metric of a name.</summary>
+    public bool Has(PeerId peer, string name)
+    {
+        lock (_lock)
+            return _latest.TryGetValue((name, peer), out var metric) && !metric.IsDiscarded(GoTime.Now(clock));
+    }
+
     /// <summary>Returns whether a peer says that it holds only a share of the pins that are on all peers.</summary>
     public bool IsVolunteer(PeerId peer) => Volunteers.ParseBudget(FindTag(peer, Volunteers.Tag).Value) is not null;
 

@@ -5,7 +5,8 @@ namespace Cluster.Consensus.Metrics;
 
 /// <summary>
 /// Remembers the tags of peers after their metrics have expired, because a holder that is offline still stands where it stood. It also
-/// tells a tag that a peer lacks from one that has not arrived yet. Not thread-safe.
+/// tells a tag that a peer lacks from one that has not arrived yet. Names and values are trimmed, as those in a placement rule are.
+/// Not thread-safe.
 /// </summary>
 internal sealed class TagMemory(TimeProvider timeProvider)
 {
@@ -33,9 +34,12 @@ internal sealed class TagMemory(TimeProvider timeProvider)
 
         if (!isTag)
             ObservePing(entry, metric);
-        else if (metric.Name[Prefix.Length..] is var name && (entry.Tags.Count < MaxTagsPerPeer || entry.Tags.ContainsKey(name)))
-            entry.Tags[name] = metric;
+        else if (metric.Name[Prefix.Length..].Trim() is var name && (entry.Tags.Count < MaxTagsPerPeer || entry.Tags.ContainsKey(name)))
+            entry.Tags[name] = metric with { Value = metric.Value.Trim() };
     }
+
+    public Dictionary<string, string> List(PeerId peer) =>
+        _peers.GetValueOrDefault(peer)?.Tags.ToDictionary(static tag => tag.Key, static tag => tag.Value.Value) ?? [];
 
     public PeerTag Find(PeerId peer, string name)
     {

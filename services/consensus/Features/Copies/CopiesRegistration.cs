@@ -1,5 +1,8 @@
+using Cluster.Consensus.Allocation;
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Metrics;
 using Cluster.Consensus.PeerCalls;
+using Cluster.Consensus.Replication;
 using Cluster.Hosting;
 using Cluster.Hosting.Workers;
 using V1 = Cluster.Contracts.V1;
@@ -41,6 +44,12 @@ internal static class CopiesRegistration
     private static void AddCensus(IServiceCollection services, ClusterOptions options)
     {
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.CopyReportService.CopyReportServiceClient(channel));
+        services.AddSingleton(static provider => new PeerDescriber(
+            provider.GetRequiredService<MetricCache>(),
+            provider.GetRequiredService<IConsensus>(),
+            provider.GetRequiredService<ClusterOptions>(),
+            provider.GetRequiredService<TimeProvider>(),
+            provider.GetRequiredService<SampleMisses>().IsFailing));
         services.AddSingleton<LocalCopyReporter>();
         services.AddSingleton<LegacyCopyReporter>();
         services.AddSingleton<ICopyReportSource, CopyReportClient>();
@@ -85,6 +94,9 @@ internal static class CopiesRegistration
         services.AddSingleton<ConfirmationHandler>();
         services.AddPeerHandler(
             ConfirmationHandler.Method, static provider => provider.GetRequiredService<ConfirmationHandler>().HandleAsync);
+        services.AddSingleton<DisplacementHandler>();
+        services.AddPeerHandler(
+            DisplacementHandler.Method, static provider => provider.GetRequiredService<DisplacementHandler>().HandleAsync);
         services.AddSingleton<UnreportedUploads>();
         services.AddSingleton<IUnreportedUploads>(static provider => provider.GetRequiredService<UnreportedUploads>());
         services.AddPeerHandler(UnreportedUploads.Method, static provider => provider.GetRequiredService<UnreportedUploads>().HandleAsync);

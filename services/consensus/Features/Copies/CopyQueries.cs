@@ -1,3 +1,4 @@
+using Cluster.Consensus.Allocation;
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Metrics;
@@ -15,7 +16,8 @@ namespace Cluster.Consensus.Copies;
 /// <summary>Counts and lists the copies of pins for clients.</summary>
 public sealed class CopyQueries(
     ICopyCensus census, ICopyConfirmer confirmer, IConsensus consensus, KnownMembers knownMembers, LocalPeer local, MetricCache metrics,
-    IClusterDagReader dags, FollowerSampler sampler, PassedSamples samples, IUnreportedUploads uploads, TimeProvider timeProvider)
+    IClusterDagReader dags, FollowerSampler sampler, PassedSamples samples, IUnreportedUploads uploads, PeerDescriber describer,
+    TimeProvider timeProvider)
 {
     private const int MaxPageBytes = 64 << 10;
 
@@ -41,7 +43,7 @@ public sealed class CopyQueries(
     /// <summary>Converts counted pins for the public API, and adds the state of their placement rules.</summary>
     public IEnumerable<Api.CountedPin> ToApi(params IEnumerable<V1.CountedPin> pins)
     {
-        var rules = new RuleAudit(consensus, metrics, timeProvider);
+        var rules = new RuleAudit(consensus, metrics, describer);
         foreach (var pin in pins)
         {
             var message = CopyMapper.ToMessage(pin);

@@ -1,3 +1,4 @@
+using Cluster.Consensus.Allocation;
 using Cluster.Consensus.Placement;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
@@ -8,7 +9,8 @@ namespace Cluster.Consensus.Figures;
 
 /// <summary>Joins the figures of the peers, which all callers share for a second, with the jobs in force. Thread-safe.</summary>
 internal sealed class PeerDirectory(
-    ClusterFigures cluster, JobRequests requests, ApiSteps steps, TimeProvider timeProvider, IHostApplicationLifetime lifetime)
+    ClusterFigures cluster, JobRequests requests, PeerDescriber describer, ApiSteps steps, TimeProvider timeProvider,
+    IHostApplicationLifetime lifetime)
 {
     private readonly SharedResult<V1.GetFiguresResponse> _figures =
         new(() => steps.RunSharedAsync("GetFigures", cluster.ReadAsync, lifetime.ApplicationStopping), 0, timeProvider);
@@ -19,12 +21,12 @@ internal sealed class PeerDirectory(
         var request = new V1.ListOrdersRequest { Local = true };
         var orders = await requests.ListAsync(request, cancellationToken);
         Job[] jobs = [.. orders.Entries.Select(JobMapper.ToMessage)];
-        var peers = figures.Peers.Select(peer => ToMessage(peer, jobs))
+        var peers = figures.Peers.Select(peer => ToMessage(peer, describer.Describe(peer.Peer.Id.ToPeerId()), jobs))
             .OrderBy(peer => peer.Name, StringComparer.Ordinal).ThenBy(peer => peer.Id, StringComparer.Ordinal);
         return ([.. peers], jobs, figures);
     }
 
-    private static Peer ToMessage(V1.PeerFigures peer, Job[] jobs)
+    private static Peer ToMessage(V1.PeerFigures peer, PeerDescription description, Job[] jobs)
     {
         var id = ApiFields.FormatPeer(peer.Peer.Id);
         return new Peer
@@ -38,6 +40,8 @@ internal sealed class PeerDirectory(
             LastSeenTime = peer.LastSeen.ToApi(),
             IpfsId = peer.IpfsPeerId,
             Tags = { peer.Tags },
+            Obstacle = description.Obstacle,
+            ObstacleText = description.Reason,
             Space = peer.Space is { } space ? new() { UsedBytes = space.RepoSize.ToApi(), CapacityBytes = space.StorageMax.ToApi() } : null,
             Counts = peer.Counts is null ? null : GetCounts(peer),
             GatewayAccess = GatewayAccessRule.GetAccess(peer),

@@ -1,3 +1,4 @@
+using Cluster.Consensus.Allocation;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.PeerCalls;
@@ -14,9 +15,8 @@ namespace Cluster.Consensus.Figures;
 /// <summary>Collects space and counts of all peers. Thread-safe.</summary>
 public sealed class PeerFiguresReader(
     IConsensus consensus, KnownMembers knownMembers, MetricCache metrics, PlacementReader placement, ClusterOptions options,
-    TimeProvider timeProvider, LocalPeer local, IPeerCalls calls, IIpfsConnector ipfs, IRemotePeers remote)
+    TimeProvider timeProvider, LocalPeer local, IPeerCalls calls, IIpfsConnector ipfs, IRemotePeers remote, PeerDescriber describer)
 {
-    private const string TagPrefix = "tag:";
     private const int MaxListedAddresses = 3;
     private const int MaxTextLength = 500;
 
@@ -34,8 +34,6 @@ public sealed class PeerFiguresReader(
     public async Task<V1.PeerFigures[]> ReadAsync(CancellationToken cancellationToken)
     {
         var (lastSeen, live) = (metrics.GetLastSeen(), placement.GetLivePeers());
-        var tags = options.AllocateBy.Where(name => name.StartsWith(TagPrefix, StringComparison.Ordinal))
-            .Append(TagPrefix + Hosting.Volunteers.Tag).SelectMany(metrics.Latest).ToLookup(metric => metric.Peer);
         var all = await Task.WhenAll((await GetPeersAsync(lastSeen, cancellationToken)).Select(async peer =>
         {
             var figures = new V1.PeerFigures
@@ -48,8 +46,8 @@ public sealed class PeerFiguresReader(
                 IpfsPeerId = Cut(metrics.PingOf(peer).IpfsId),
                 Space = _lastSpace.GetValueOrDefault(peer),
             };
-            foreach (var tag in tags[peer])
-                figures.Tags[tag.Name[TagPrefix.Length..]] = Cut(tag.Value);
+            foreach (var (name, value) in describer.Describe(peer).Tags.OrderBy(static tag => tag.Key, StringComparer.Ordinal))
+                figures.Tags[Cut(name)] = Cut(value);
             if (live.Contains(peer) || calls.IsConnected(peer))
                 await FillAsync(peer, figures, cancellationToken);
             return figures;

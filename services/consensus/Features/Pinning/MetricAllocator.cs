@@ -4,6 +4,7 @@ using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Libp2p;
 using Microsoft.Extensions.Logging;
+using PeerObstacle = Cluster.Contracts.Api.V1.PeerObstacle;
 
 namespace Cluster.Consensus.Pinning;
 
@@ -25,6 +26,8 @@ public sealed class MetricAllocator(
     /// <summary>Returns whether a peer is a follower that has failed a sample of its copies.</summary>
     public Func<PeerId, bool> HasFailedSample { get; init; } = static _ => false;
 
+    private PeerDescriber Peers => new(metrics, consensus, settings, clock, HasFailedSample);
+
     /// <inheritdoc/>
     public IReadOnlyList<PeerId> Allocate(Pin pin, Pin? existing, IReadOnlyCollection<PeerId> excluded, long size = 0)
     {
@@ -37,13 +40,14 @@ public sealed class MetricAllocator(
         }
         catch (AllocationException e) when (e.Cause == Contracts.ErrorCause.PlacementRule)
         {
-            var text = $"{e.Message}: {request.Rule.DescribeShortage(e.Found, metrics)}";
-            throw new ClusterException(ClusterErrorKind.ResourceExhausted, e.Cause, text, e);
+            throw request.Rule.RejectShortage(request.Replication.Minimum, e.Found, Peers);
         }
         catch (AllocationException e)
         {
-            ClusterLog.NotEnoughCandidates(logger, pin.Cid.IsDefined ? pin.Cid.ToString() : "b", e.Message + Describe(request));
-            throw new ClusterException(ClusterErrorKind.ResourceExhausted, e.Cause, e.Message + DescribeFullPeers(request), e);
+            var peers = Peers.DescribeAll().Where(static peer => peer.Obstacle != PeerObstacle.Offline).ToList();
+            ClusterLog.NotEnoughCandidates(logger, pin.Cid.IsDefined ? pin.Cid.ToString() : "b", e.Message + Describe(peers, request));
+            var advice = Advise([.. peers.Where(peer => !request.Current.Contains(peer.Id))]);
+            throw new ClusterException(ClusterErrorKind.ResourceExhausted, e.Cause, e.Message + advice, e);
         }
     }
 
@@ -91,51 +95,28 @@ public sealed class MetricAllocator(
         return allocated;
     }
 
-    /// <summary>Returns the sentences that follow v1.1.6's error if peers are full.</summary>
-    private string DescribeFullPeers(AllocationRequest request)
+    /// <summary>Returns the sentences that follow v1.1.6's error if peers are full or lack a tag.</summary>
+    private static string Advise(List<PeerDescription> peers)
     {
         const int MaxNames = 5;
-        List<string> names =
-        [
-            .. metrics.Latest("ping").Select(ping => ping.Peer).Except(request.Current)
-                .Where(peer => metrics.PingOf(peer).IsFull && IsEligible(peer))
-                .Select(metrics.GetDisplayName)
-                .Order(StringComparer.Ordinal),
-        ];
+        var tagAdvice = peers.Find(static peer => peer is { Obstacle: PeerObstacle.MissingTag, IsTrusted: true }) is { } untagged
+            ? $" Peer {untagged.Name} {untagged.Reason}."
+            : "";
+        var names = peers.Where(static peer => peer.Obstacle == PeerObstacle.Full).Select(static peer => peer.Name)
+            .Order(StringComparer.Ordinal).ToList();
         if (names.Count == 0)
-            return "";
+            return tagAdvice;
         var more = names.Count > MaxNames ? $" and {names.Count - MaxNames} more" : "";
         var subject = names.Count == 1 ? $"Peer {names[0]} is full" : $"Peers {string.Join(", ", names.Take(MaxNames))}{more} are full";
-        return $" {subject}. Free space with \"ipfs-cluster-ctl ipfs gc\", raise Datastore.StorageMax, or add a peer.";
+        return $" {subject}. Free space with \"ipfs-cluster-ctl ipfs gc\", raise Datastore.StorageMax, or add a peer.{tagAdvice}";
     }
 
-    /// <summary>Returns a line for each peer that is up: whether it can be allocated to, and otherwise why not.</summary>
-    private string Describe(AllocationRequest request)
-    {
-        var peers = metrics.Latest("ping").Select(ping => ping.Peer).OrderBy(peer => peer.ToString(), StringComparer.Ordinal);
-        return string.Concat(peers.Select(peer => $"\n    - {peer}: {Describe(peer, request)}"));
-    }
-
-    private string Describe(PeerId peer, AllocationRequest request)
-    {
-        if (request.Current.Contains(peer))
-            return "allocated already";
-        if (request.Excluded.Contains(peer))
-            return "excluded";
-        if (HasFailedSample(peer))
-            return "a follower that has failed a sample of its copies";
-        if (request.Eligible?.Invoke(peer) == false)
-            return "not a member, or excluded by pin_only_on_trusted_peers or pin_only_on_untrusted_peers";
-        if (IsClosed?.Invoke(peer) == true)
-            return "being drained, or in maintenance";
-        if (metrics.PingOf(peer).HasNoDaemon)
-            return "its IPFS daemon has not responded yet";
-        var missing = settings.AllocateBy.Where(name => !metrics.Latest(name).Any(metric => metric.Peer == peer)).ToList();
-        if (missing.Count == 0)
-            return "available";
-        var reason = missing.Contains("freespace") ? " (the repository of its IPFS daemon is full, or the IPFS daemon does not respond)" : "";
-        return $"no valid metric {string.Join(", ", missing)}{reason}";
-    }
+    /// <summary>Returns a line for each peer: whether it can be allocated to, and otherwise why not.</summary>
+    private static string Describe(List<PeerDescription> peers, AllocationRequest request) => string.Concat(peers.Select(peer =>
+        $"\n    - {peer.Id}: " + (request.Current.Contains(peer.Id) ? "allocated already"
+            : request.Excluded.Contains(peer.Id) ? "excluded"
+            : peer.CanReceive ? "available"
+            : peer.Reason)));
 
     /// <inheritdoc/>
     public bool IsEligible(PeerId peer) =>

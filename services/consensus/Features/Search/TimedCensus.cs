@@ -1,3 +1,4 @@
+using Cluster.Consensus.Allocation;
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Copies;
 using Cluster.Consensus.Metrics;
@@ -15,8 +16,10 @@ internal sealed class TimedCensus(
     ShardedRootCheck roots,
     SampleMisses misses,
     PassedSamples passed,
+    PeerDescriber describer,
     TimeProvider timeProvider)
 {
-    public CopyCensus Census { get; } =
-        new(consensus, new TimedReportSource(reports, timeProvider), knownMembers, metrics, options, roots, misses, passed, timeProvider);
+    public CopyCensus Census { get; } = new(
+        consensus, new TimedReportSource(reports, timeProvider), knownMembers, metrics, options, roots, misses, passed, describer,
+        timeProvider);
 }

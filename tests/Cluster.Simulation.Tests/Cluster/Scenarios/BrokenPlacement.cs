@@ -55,5 +55,11 @@ internal static class BrokenPlacement
     {
         public override Task<V1.FindPublisherResponse> FindPublisher(V1.FindPublisherRequest request, ServerCallContext context) =>
             Task.FromResult(new V1.FindPublisherResponse { Alive = true });
+
+        public override Task<V1.ConfirmDisplacedResponse> ConfirmDisplaced(V1.ConfirmDisplacedRequest request, ServerCallContext context) =>
+            Task.FromResult(new V1.ConfirmDisplacedResponse
+            {
+                Confirmations = { request.Cids.Select(_ => new V1.Confirmation { Confirmed = true }) },
+            });
     }
 }

@@ -18,7 +18,7 @@ namespace Cluster.Consensus.Census;
 /// </summary>
 public sealed class CopyCensus(
     IConsensus consensus, ICopyReportSource source, KnownMembers knownMembers, MetricCache metrics, ClusterOptions options,
-    ShardedRootCheck roots, SampleMisses misses, PassedSamples passed, TimeProvider timeProvider) : ICopyCensus
+    ShardedRootCheck roots, SampleMisses misses, PassedSamples passed, PeerDescriber describer, TimeProvider timeProvider) : ICopyCensus
 {
     /// <summary>A peer may have gone on accepting content for this long after its last ping.</summary>
     public static readonly TimeSpan SilenceMargin = TimeSpan.FromMinutes(1);
@@ -54,7 +54,7 @@ public sealed class CopyCensus(
             ListsGood = query.SizesFrom is not null && members.Any(metrics.IsVolunteer) ? query.SizesFrom : null,
         };
         var reports = CreateReports(members, members, query);
-        var rules = new RuleAudit(consensus, metrics, timeProvider);
+        var rules = new RuleAudit(consensus, metrics, describer);
         if (query.StartsWithHolders && cids is not null && await TryAskHoldersAsync(cids, reports, AskAsync) is { } pins)
         {
             return await new CensusWalk(consensus.State, new CopyCounter(reports), rules, streams, query, Standing.Minority, visit)

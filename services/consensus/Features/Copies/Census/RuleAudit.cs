@@ -13,14 +13,13 @@ namespace Cluster.Consensus.Census;
 public sealed record RuleVerdict(PlacementRule Rule, IReadOnlyList<PeerId> Misplaced, IReadOnlyList<PeerId> Possible);
 
 /// <summary>Compares the holders of pins with their placement rules. An instance serves one count or one list. Not thread-safe.</summary>
-public sealed class RuleAudit(IConsensus consensus, MetricCache metrics, TimeProvider timeProvider)
+public sealed class RuleAudit(IConsensus consensus, MetricCache metrics, PeerDescriber peers)
 {
     private readonly TagLookup _tags = metrics.GetTrustedTags(consensus.IsTrusted);
 
     private PeerId[] Serving => field ??= [.. metrics.Latest("ping").Select(static ping => ping.Peer).Where(metrics.IsServing).Order()];
 
-    private PeerId[] Receivers => field ??=
-        Array.FindAll(Serving, peer => !metrics.PingOf(peer).IsFull && !consensus.State.Jobs.IsClosed(peer, timeProvider));
+    private PeerId[] Receivers => field ??= Array.FindAll(Serving, peer => peers.Describe(peer).CanReceive);
 
     /// <summary>Returns the state of a pin's rule; null if it has none.</summary>
     public RuleVerdict? Judge(Pin? pin)
@@ -47,6 +46,6 @@ public sealed class RuleAudit(IConsensus consensus, MetricCache metrics, TimePro
         }
 
         if (verdict.Possible.Count < needed)
-            yield return $"The rule admits too few peers: {verdict.Rule.DescribeShortage(verdict.Possible, metrics)}.";
+            yield return $"The rule admits too few peers: {verdict.Rule.DescribeShortage(verdict.Possible, peers)}.";
     }
 }

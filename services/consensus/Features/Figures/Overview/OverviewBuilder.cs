@@ -1,3 +1,4 @@
+using Cluster.Consensus.Allocation;
 using Cluster.Consensus.Copies;
 using Cluster.Consensus.Placement;
 using Cluster.Contracts;
@@ -14,7 +15,7 @@ namespace Cluster.Consensus.Figures;
 /// </summary>
 internal sealed class OverviewBuilder(
     PeerDirectory directory, ClusterFigures cluster, CopyQueries copies, JobRequests requests, ClusterOptions settings, ApiSteps steps,
-    TimeProvider timeProvider, IHostApplicationLifetime lifetime)
+    PeerDescriber describer, TimeProvider timeProvider, IHostApplicationLifetime lifetime)
 {
     private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(2);
 
@@ -66,6 +67,7 @@ internal sealed class OverviewBuilder(
             overview.Problems.Add(BackupJudge.FindProblems(figures.Backup, timeProvider.GetUtcNow()));
         }
 
+        overview.Problems.Add(TagProblems.Find([.. figures.Peers.Select(peer => describer.Describe(peer.Peer.Id.ToPeerId()))], peers));
         overview.Problems.Add(GatewayAccessRule.FindProblems(figures.Peers));
         overview.Problems.Add(ProblemFinder.FindChangedMachines(figures.Peers));
         overview.Problems.Add(ProblemFinder.FindWaitingCollections(figures.Peers));

@@ -111,6 +111,14 @@ internal static class ProblemFinder
     {
         // The count may be older than the outage.
         var (name, held) = (GetName(peer), copies is null ? 0 : copies.Absent + copies.Good + copies.Retained);
+
+        // A volunteer comes and goes, and only the pins that are allocated to it count on its copies.
+        if (UsableSpace.IsVolunteer(peer) && copies is not { Absent: > 0 }
+            && (peer.State is PeerState.Unreachable or PeerState.IpfsDown || copies is { Error.Length: > 0 }))
+        {
+            yield break;
+        }
+
         if (peer.State == PeerState.Unreachable)
             yield return Create(ProblemType.PeerAway, peer, held, $"{name} does not answer. {PeerAdvice}");
         else if (peer.State == PeerState.IpfsDown)
@@ -125,6 +133,8 @@ internal static class ProblemFinder
             yield return Create(ProblemType.PeerFull, peer, percent, $"{name} uses {percent} % of its space (StorageMax or the disk).");
     }
 
+    private static bool MayBeAway(Peer? peer) => peer is not null && (peer.MaintenanceEndTime is not null || UsableSpace.IsVolunteer(peer));
+
     private static string GetName(Peer peer) => peer.Name.Length > 0 ? peer.Name : peer.Id;
 
     private static string Pins(long count) => count == 1 ? "1 pin" : FormattableString.Invariant($"{count:N0} pins");
@@ -132,7 +142,7 @@ internal static class ProblemFinder
     private static Problem Create(ProblemType type, Peer? peer, long count, FormattableString message) => new()
     {
         Type = type,
-        Severity = type is ProblemType.PinsUnavailable or ProblemType.PeerAway or ProblemType.IpfsDown && peer?.MaintenanceEndTime is null
+        Severity = type is ProblemType.PinsUnavailable or ProblemType.PeerAway or ProblemType.IpfsDown && !MayBeAway(peer)
             ? Verdict.Critical
             : Verdict.Warning,
         Peer = peer is null ? null : new() { Id = peer.Id, Name = peer.Name },

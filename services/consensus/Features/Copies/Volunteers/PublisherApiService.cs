@@ -1,6 +1,8 @@
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Metrics;
+using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
+using Cluster.Contracts;
 using Cluster.Hosting.Workers;
 using Grpc.Core;
 using Libp2p;
@@ -10,8 +12,8 @@ namespace Cluster.Consensus.Copies;
 
 /// <summary>The contract <c>PublisherService</c>.</summary>
 public sealed class PublisherApiService(
-    LocalPeer local, IConsensus consensus, MetricCache metrics, IRemotePeers peers, IpfsLinkWorker links, TimeProvider timeProvider)
-    : V1.PublisherService.PublisherServiceBase
+    LocalPeer local, IConsensus consensus, MetricCache metrics, IRemotePeers peers, IPeerCalls calls, IpfsLinkWorker links,
+    TimeProvider timeProvider) : V1.PublisherService.PublisherServiceBase
 {
     private const int MaxPublishers = 8;
 
@@ -25,6 +27,18 @@ public sealed class PublisherApiService(
         if (request.Connect)
             alive.ForEach(links.Enqueue);
         return new() { Alive = alive.Count > 0 };
+    }
+
+    public override async Task<V1.ConfirmDisplacedResponse> ConfirmDisplaced(V1.ConfirmDisplacedRequest request, ServerCallContext context)
+    {
+        CopyLimits.ThrowIfTooMany(request.Cids.Count);
+        var staying = (await ListAliveAsync(context.CancellationToken)).Where(peer => !consensus.State.Jobs.IsClosed(peer, timeProvider));
+        var results = await calls.CallAllAsync(staying, DisplacementHandler.Method, request, context.CancellationToken);
+
+        // A publisher that has lost its disk needs the volunteer's copies.
+        foreach (var (peer, _) in results.Where(static each => each.Result.Value?.Confirmations.Any(static one => !one.Confirmed) == true))
+            links.Enqueue(peer);
+        return new() { Confirmations = { PublisherRule.Judge(request.Cids.Count, results) } };
     }
 
     internal async Task<List<PeerId>> ListAliveAsync(CancellationToken cancellationToken)
