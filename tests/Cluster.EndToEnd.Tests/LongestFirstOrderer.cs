@@ -9,6 +9,7 @@ public sealed class LongestFirstOrderer : ITestCollectionOrderer
 {
     private static readonly string[] Longest =
     [
+        nameof(Modest.ModestWalkTests),
         nameof(Guides.GuideTests), nameof(ReleasedDataTests), nameof(IpfsFaultTests), nameof(Content.ShardedFileTests), nameof(KillTests),
         nameof(Serving.ContentGatewayTests), nameof(Recovery.DeletedHistoryTests), Clusters.ThreePeersCollection.Name,
         nameof(Recovery.RecoveryTests), nameof(Clusters.RaftTests), nameof(Histories.RaftHistoryTests),

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using System.Threading.Channels;
 using Cluster.EndToEnd.Tests.Clusters;
+using Cluster.EndToEnd.Tests.Modest;
 using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.EndToEnd.Tests;
@@ -21,6 +22,7 @@ public sealed class PeerProcess : IProxiedPeer, IAsyncDisposable
     private readonly StringBuilder log = new();
     private readonly Channel<string> lines = Channel.CreateUnbounded<string>();
     private readonly PortReservation ports;
+    private string[] launcher = [];
     private Process? daemon;
 
     private PeerProcess(string folder, PortReservation ports)
@@ -81,10 +83,12 @@ public sealed class PeerProcess : IProxiedPeer, IAsyncDisposable
     }
 
     /// <summary>Initialises a folder for a peer that does not run yet. Tests call <see cref="ClusterBuilder"/>.</summary>
-    internal static async Task<PeerProcess> InitialiseAsync(string ipfsApi, string? program, Action<JsonObject> configure)
+    internal static async Task<PeerProcess> InitialiseAsync(
+        string ipfsApi, string? program, ModestMachine? machine, Action<JsonObject> configure)
     {
-        var folder = Directory.CreateTempSubdirectory("cluster-peer-").FullName;
+        var folder = machine?.CreateFolder("peer-") ?? Directory.CreateTempSubdirectory("cluster-peer-").FullName;
         var peer = new PeerProcess(folder, PortReservation.Take()) { Program = program ?? PublishedPrograms.Service };
+        peer.launcher = machine?.Launcher ?? [];
         var init = await PublishedPrograms.RunAsync(peer.Program, ["--config", folder, "init", "--force"]);
         Assert.True(init.ExitCode == 0, $"init failed: {init.Output}");
         await peer.ConfigureAsync(json =>
@@ -118,7 +122,8 @@ public sealed class PeerProcess : IProxiedPeer, IAsyncDisposable
     public async Task StartDaemonAsync(params string[] options)
     {
         while (lines.Reader.TryRead(out _)) { } // output of the last run
-        daemon = PublishedPrograms.Start(Program, ["--config", Folder, "daemon", .. options], Take, Take, variables: Variables);
+        string[] command = [.. launcher, Program, "--config", Folder, "daemon", .. options];
+        daemon = PublishedPrograms.Start(command[0], command[1..], Take, Take, variables: Variables);
         using var deadline = new CancellationTokenSource(ReadyDeadline);
         try
         {

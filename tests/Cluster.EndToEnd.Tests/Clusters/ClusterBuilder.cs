@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
+using Cluster.EndToEnd.Tests.Modest;
 using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.EndToEnd.Tests.Clusters;
@@ -27,6 +28,8 @@ public sealed record ClusterBuilder
     internal IpfsDaemonOptions Ipfs { get; private init; } = new();
 
     internal Func<int, int>? GetIpfsGroup { get; private init; }
+
+    internal IReadOnlyList<MachineLimits> Machines { get; private init; } = [];
 
     private string? Program { get; init; }
 
@@ -77,6 +80,11 @@ public sealed record ClusterBuilder
     /// <summary>Runs the <c>ipfs-cluster-service</c> of an older release.</summary>
     public ClusterBuilder WithRelease(string program) => this with { Program = program };
 
+    /// <summary>Puts the first peers on modest machines, each with its Kubo. Further peers have no limits.</summary>
+    public ClusterBuilder WithMachines(params MachineLimits[] machines) => IsControlled
+        ? this with { Machines = machines }
+        : throw new InvalidOperationException("Only the connections of ClusterBuilder.Peers can be limited.");
+
     public ClusterBuilder WithIpfs(IpfsDaemonOptions options) => this with { Ipfs = options };
 
     /// <summary>Lets the peers of a group share an IPFS daemon, which is not connected to those of other groups.</summary>
@@ -105,10 +113,11 @@ public sealed record ClusterBuilder
     }
 
     /// <summary>Initialises such a peer without starting it.</summary>
-    public Task<PeerProcess> CreatePeerAsync(string ipfsApi, int number = 1) => PeerProcess.InitialiseAsync(ipfsApi, Program, json =>
-    {
-        json["cluster"]!["secret"] = _secret;
-        json["cluster"]!["peername"] = $"peer{number}";
-        Settings?.Invoke(json);
-    });
+    public Task<PeerProcess> CreatePeerAsync(string ipfsApi, int number = 1, ModestMachine? machine = null) =>
+        PeerProcess.InitialiseAsync(ipfsApi, Program, machine, json =>
+        {
+            json["cluster"]!["secret"] = _secret;
+            json["cluster"]!["peername"] = $"peer{number}";
+            Settings?.Invoke(json);
+        });
 }

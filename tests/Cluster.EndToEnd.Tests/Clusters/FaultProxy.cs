@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Cluster.EndToEnd.Tests.Modest;
 
 namespace Cluster.EndToEnd.Tests.Clusters;
 
@@ -36,13 +37,23 @@ internal sealed class FaultProxy : IAsyncDisposable
 {
     private readonly ConcurrentDictionary<IProxiedPeer, ProxyListener> _doors = new();
     private readonly ConcurrentDictionary<ProxiedConnection, bool> _passings = new();
+    private readonly ConcurrentDictionary<IProxiedPeer, SlowLink> _links = new();
     private readonly CancellationTokenSource _end = new();
     private volatile PartitionRule _rule = new([], LinkState.Open);
 
+    /// <summary>Whether any peer will have a slow link.</summary>
+    public bool HasSlowLinks { get; init; }
+
     /// <summary>Opens a proxy port for a peer; returns the address to announce, without <c>/p2p</c>.</summary>
-    public string AddDoor(IProxiedPeer peer)
+    /// <param name="peer">The peer.</param>
+    /// <param name="link">The link of its machine; null if it is fast.</param>
+    public string AddDoor(IProxiedPeer peer, SlowLink? link = null)
     {
+        if (link is not null)
+            _links[peer] = link;
         var listener = new TcpListener(IPAddress.Loopback, 0);
+        if (HasSlowLinks)
+            SlowLink.UseSmallSegments(listener.Server);
         listener.Start();
         _doors[peer] = new ProxyListener(listener, AcceptAsync(peer, listener));
         return string.Create(CultureInfo.InvariantCulture, $"/ip4/127.0.0.1/tcp/{((IPEndPoint)listener.LocalEndpoint).Port}");
@@ -112,12 +123,21 @@ internal sealed class FaultProxy : IAsyncDisposable
         {
             passing.Dialer.NoDelay = true;
             passing.Target = target;
-            passing.From = Owner((IPEndPoint)passing.Dialer.RemoteEndPoint!);
+            passing.From = Owner(passing.Dialer);
             Interlocked.MemoryBarrier();
             if (passing.From is null || _rule.Between(passing.From, passing.To) == LinkState.Cut)
                 return;
+            var (near, far) = (_links.GetValueOrDefault(passing.From), _links.GetValueOrDefault(passing.To));
+            if ((near ?? far) is { } link)
+            {
+                SlowLink.UseSmallSegments(target);
+                passing.Dialer.ReceiveBufferSize = target.ReceiveBufferSize = link.QueueBytes;
+            }
+
             await target.ConnectAsync(IPAddress.Loopback, passing.To.SwarmPort, _end.Token);
-            await Task.WhenAll(PumpAsync(passing, passing.Dialer, target), PumpAsync(passing, target, passing.Dialer));
+            await Task.WhenAll(
+                PumpAsync(passing, passing.Dialer, target, [near?.Up, far?.Down]),
+                PumpAsync(passing, target, passing.Dialer, [far?.Up, near?.Down]));
         }
         catch (Exception e) when (e is OperationCanceledException or SocketException or InvalidOperationException)
         {
@@ -130,14 +150,15 @@ internal sealed class FaultProxy : IAsyncDisposable
         }
     }
 
-    private async Task PumpAsync(ProxiedConnection passing, Socket from, Socket to)
+    private async Task PumpAsync(ProxiedConnection passing, Socket from, Socket to, SlowLink.Direction?[] links)
     {
+        await using var slow = links.OfType<SlowLink.Direction>().ToArray() is [_, ..] path ? new SlowStream(from, path) : null;
         var buffer = new byte[64 << 10];
         try
         {
             while (true)
             {
-                var read = await from.ReceiveAsync(buffer, _end.Token);
+                var read = await (slow?.ReceiveAsync(buffer, _end.Token) ?? from.ReceiveAsync(buffer, _end.Token));
                 for (var rule = _rule; rule.Between(passing.From!, passing.To) == LinkState.Silent; rule = _rule)
                     await rule.Changed.WaitAsync(_end.Token);
                 if (read == 0)
@@ -157,10 +178,11 @@ internal sealed class FaultProxy : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns the peer whose consensus process owns the socket with this local address, or null.</summary>
-    private IProxiedPeer? Owner(IPEndPoint local)
+    /// <summary>Returns the peer whose process owns the other end of an accepted connection, or null.</summary>
+    private IProxiedPeer? Owner(Socket accepted)
     {
-        if (SocketTable.InodeOf(local) is not { } inode)
+        // Kubo dials from the port on which it listens, so that port alone names no socket.
+        if (SocketTable.InodeOf((IPEndPoint)accepted.RemoteEndPoint!, ((IPEndPoint)accepted.LocalEndPoint!).Port) is not { } inode)
             return null;
         foreach (var peer in _doors.Keys)
         {

@@ -12,6 +12,7 @@ public sealed partial class LocalCluster
         var cluster = new LocalCluster(builder);
         try
         {
+            await cluster.CreateMachinesAsync();
             await Task.WhenAll(Enumerable.Range(1, builder.Count).Select(cluster.GetDaemonAsync));
             for (var i = 0; i < builder.Count; i++)
                 await cluster.AddAsync();
@@ -72,7 +73,7 @@ public sealed partial class LocalCluster
         var daemon = await GetDaemonAsync(number);
         if (_builder.GetIpfsGroup is null)
             await ConnectAsync(daemon, _members);
-        var peer = await _builder.CreatePeerAsync(daemon.ApiMultiaddress, number);
+        var peer = await _builder.CreatePeerAsync(daemon.ApiMultiaddress, number, GetMachine(number)?.Machine);
 
         // A lone peer keeps a user's environment, because tests measure its memory.
         if (_builder.Count > 1)
@@ -84,7 +85,7 @@ public sealed partial class LocalCluster
         var address = peer.Address;
         if (_builder.IsControlled)
         {
-            var door = _network.AddDoor(peer);
+            var door = _network.AddDoor(peer, GetMachine(number)?.Link);
             await peer.ConfigureAsync(json => json["cluster"]!["announce_multiaddress"] = new JsonArray(door));
             address = $"{door}/p2p/{peer.Id}";
         }
@@ -104,7 +105,7 @@ public sealed partial class LocalCluster
             options = options with { StorageMax = Math.Max(4 - number, 1) * options.StorageMax };
         if (_builder.HasKuboGateway)
             options = options with { ConfigureKubo = AddGateway + options.ConfigureKubo };
-        return _daemons[group] = IpfsDaemon.StartAsync(options);
+        return _daemons[group] = _machines.Count > 0 ? StartOnMachineAsync(number, options) : IpfsDaemon.StartAsync(options);
 
         void AddGateway(JsonNode json)
         {

@@ -21,7 +21,7 @@ public sealed partial class LocalCluster : IAsyncDisposable
     private static readonly TimeSpan completeLimit = TimeSpan.FromMinutes(3);
 
     private readonly List<ClusterMember> _members = [];
-    private readonly FaultProxy _network = new();
+    private readonly FaultProxy _network;
     private readonly Dictionary<int, Task<IpfsDaemon>> _daemons = [];
     private readonly ClusterBuilder _builder;
     private readonly PortReservation? _kuboPorts;
@@ -30,6 +30,7 @@ public sealed partial class LocalCluster : IAsyncDisposable
     private LocalCluster(ClusterBuilder builder)
     {
         _builder = builder;
+        _network = new() { HasSlowLinks = builder.Machines.Any(static machine => machine.Link is not null) };
         _kuboPorts = builder.HasKuboGateway ? PortReservation.Take() : null;
     }
 
@@ -139,6 +140,7 @@ public sealed partial class LocalCluster : IAsyncDisposable
         var started = _daemons.Values.Where(daemon => daemon.IsCompletedSuccessfully);
         await Task.WhenAll(started.Select(async daemon => await (await daemon).DisposeAsync()));
         _kuboPorts?.Dispose();
+        await RemoveMachinesAsync();
     }
 
     private static string Difference(string[] lists)
@@ -147,12 +149,12 @@ public sealed partial class LocalCluster : IAsyncDisposable
         return string.Join("\n", lists.Select((list, i) => $"only at {i + 1}: {list.Split('\n').FirstOrDefault(line => !common.Contains(line))}"));
     }
 
-    private static async Task ConnectAsync(IpfsDaemon daemon, IEnumerable<ClusterMember> members)
+    private async Task ConnectAsync(IpfsDaemon daemon, IEnumerable<ClusterMember> members)
     {
         foreach (var member in members)
         {
             using var answer = await member.Peer.Http.PostAsync(
-                new Uri(daemon.ApiUri, "swarm/connect?arg=" + Uri.EscapeDataString(member.Ipfs.SwarmAddresses[0])), null);
+                new Uri(daemon.ApiUri, "swarm/connect?arg=" + Uri.EscapeDataString(GetSwarmAddress(member.Ipfs))), null);
             Assert.True(answer.IsSuccessStatusCode, $"the daemon of {member} and the next do not connect: {await answer.Content.ReadAsStringAsync()}");
         }
     }

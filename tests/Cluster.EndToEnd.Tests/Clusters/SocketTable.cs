@@ -7,16 +7,18 @@ namespace Cluster.EndToEnd.Tests.Clusters;
 /// <summary>Reads the kernel's socket tables.</summary>
 internal static class SocketTable
 {
-    /// <summary>The inode of the IPv4 TCP socket with this local address; null when there is none.</summary>
-    public static long? InodeOf(IPEndPoint local)
+    /// <summary>The inode of the IPv4 TCP socket with this local address and remote port; null when there is none.</summary>
+    public static long? InodeOf(IPEndPoint local, int remotePort)
     {
         // "0100007F:1F90": the address as a number in the machine's byte order, then the port.
         var address = BinaryPrimitives.ReadUInt32LittleEndian(local.Address.MapToIPv4().GetAddressBytes());
         var wanted = string.Create(CultureInfo.InvariantCulture, $"{address:X8}:{local.Port:X4}");
+        var remote = string.Create(CultureInfo.InvariantCulture, $":{remotePort:X4}");
         foreach (var line in File.ReadLines("/proc/net/tcp").Skip(1))
         {
             var fields = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-            if (fields[1] == wanted && long.Parse(fields[9], CultureInfo.InvariantCulture) is var inode && inode != 0)
+            if (fields[1] == wanted && fields[2].EndsWith(remote, StringComparison.Ordinal)
+                && long.Parse(fields[9], CultureInfo.InvariantCulture) is var inode && inode != 0)
                 return inode;
         }
 

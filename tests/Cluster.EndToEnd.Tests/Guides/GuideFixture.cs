@@ -1,30 +1,44 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Cluster.EndToEnd.Tests.Modest;
 using Cluster.EndToEnd.Tests.Setup;
 using Libp2p.Tests.Networks;
 
 namespace Cluster.EndToEnd.Tests.Guides;
 
 /// <summary>Four empty machines on which a reader follows one guide.</summary>
-internal sealed partial class GuideFixture(Network network) : IAsyncDisposable
+internal sealed partial class GuideFixture(Network network, List<ModestMachine> limits, List<SlowCable> cables) : IAsyncDisposable
 {
     private const string Daemon = "ipfs-cluster-service daemon --init --with-ipfs";
     private static readonly string[] Names = ["one", "two", "three", "four"];
 
-    private readonly Dictionary<string, MachineFixture> _machines =
-        Names.ToDictionary(static name => name, name => new MachineFixture(network, name, PublishedPrograms.Out));
+    private readonly Dictionary<string, MachineFixture> _machines = Names.Index().ToDictionary(
+        static name => name.Item,
+        name => new MachineFixture(network, name.Item, PublishedPrograms.Out, limits.ElementAtOrDefault(name.Index)));
 
     private readonly HashSet<string> _running = [];
 
     public GuideTranscript Transcript { get; } = new();
 
-    public static async Task<GuideFixture> CreateAsync()
+    /// <summary>The number of processes that the kernel has killed for lack of memory.</summary>
+    public int MemoryKills => limits.Sum(static machine => machine.MemoryKills);
+
+    /// <param name="profile">The limits of the first machines.</param>
+    public static async Task<GuideFixture> CreateAsync(params MachineLimits[] profile)
     {
         var network = await MachineFixture.CreateNetworkAsync(Names);
 
         // Machines in different places do not find each other by multicast.
         await network.ChangeAsync($"for m in {string.Join(' ', Names)}; do ip -n $p$m link set eth0 multicast off; done");
-        return new GuideFixture(network);
+        var (machines, cables) = (new List<ModestMachine>(), new List<SlowCable>());
+        foreach (var (name, machine) in Names.Zip(profile))
+        {
+            machines.Add(await ModestMachine.CreateAsync(machine));
+            if (machine.Link is { } link && await SlowCable.TryInsertAsync(network, name, link) is { } cable)
+                cables.Add(cable);
+        }
+
+        return new GuideFixture(network, machines, cables);
     }
 
     public Task TakeAsync(Guide.Step step) => step switch
@@ -52,7 +66,11 @@ internal sealed partial class GuideFixture(Network network) : IAsyncDisposable
             await machine.DisposeAsync();
         foreach (var system in _systems.Values)
             await system.DisposeAsync();
+        foreach (var cable in cables)
+            await cable.DisposeAsync();
         await network.DisposeAsync();
+        foreach (var machine in limits)
+            await machine.DisposeAsync();
     }
 
     [GeneratedRegex(@"ipfs-cluster-service daemon|ipfs-cluster-follow \S+ run")]

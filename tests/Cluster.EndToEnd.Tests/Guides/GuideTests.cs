@@ -1,3 +1,4 @@
+using Cluster.EndToEnd.Tests.Modest;
 using Cluster.EndToEnd.Tests.Setup;
 
 namespace Cluster.EndToEnd.Tests.Guides;
@@ -28,10 +29,10 @@ public sealed class GuideTests
     public void Output_may_differ_only_in_ids_times_order_and_marked_places(string shown, string actual, bool matches) =>
         Assert.Equal(matches, Screen.Matches(shown, actual));
 
-    private static async Task FollowAsync(string page, GuidePart part)
+    private static async Task FollowAsync(string page, GuidePart part, params MachineLimits[] profile)
     {
         var guide = Guide.Read(page);
-        await using var reader = await GuideFixture.CreateAsync();
+        await using var reader = await GuideFixture.CreateAsync(profile);
         try
         {
             foreach (var step in guide.GetSteps(GuidePart.Quick, part))
@@ -43,6 +44,19 @@ public sealed class GuideTests
         }
 
         Assert.True(reader.Transcript.Differences.Count == 0, string.Join('\n', reader.Transcript.Differences));
+        Assert.Equal(0, reader.MemoryKills);
+    }
+
+    public sealed class OnModestMachines
+    {
+        public static TheoryData<string> Guides =>
+            [.. Guide.List(GuidePart.Quick).Concat(Guide.List(GuidePart.Slow)).Select(static guide => guide.Name).Distinct()];
+
+        [MachineTheory]
+        [Trait("Category", "Long")]
+        [MemberData(nameof(Guides))]
+        public Task The_commands_of_a_guide_print_what_it_shows(string page) =>
+            FollowAsync(page, GuidePart.Slow, MachineLimits.StandardProfile);
     }
 
     public sealed class FirstShare

@@ -19,7 +19,7 @@ internal sealed class HistoryCluster : IAsyncDisposable
         try
         {
             cluster._peers.AddRange(await Task.WhenAll(Enumerable.Range(0, size).Select(_ => ConsensusProcess.InitialiseAsync())));
-            var doors = cluster._peers.ToDictionary(peer => peer, cluster._network.AddDoor);
+            var doors = cluster._peers.ToDictionary(peer => peer, peer => cluster._network.AddDoor(peer));
             foreach (var peer in cluster._peers)
                 await peer.ConfigureAsync(json => Configure(json, peer, doors));
             foreach (var peer in cluster._peers)

@@ -1,19 +1,20 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Cluster.EndToEnd.Tests.Modest;
 using Cluster.Testing.LocalIpfs;
 using Libp2p.Tests.Networks;
 
 namespace Cluster.EndToEnd.Tests.Setup;
 
 /// <summary>A machine with its own name, network and empty home directory, on which a user types commands.</summary>
-internal sealed class MachineFixture(Network network, string name, string programs) : IAsyncDisposable
+internal sealed class MachineFixture(Network network, string name, string programs, ModestMachine? limits = null) : IAsyncDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
 
     private readonly ConcurrentQueue<string> _log = new();
     private Process? _daemon;
 
-    public string Home { get; } = Directory.CreateTempSubdirectory("machine-").FullName;
+    public string Home { get; } = limits?.CreateFolder("home-") ?? Directory.CreateTempSubdirectory("machine-").FullName;
 
     public string Log => string.Join('\n', _log);
 
@@ -89,6 +90,7 @@ internal sealed class MachineFixture(Network network, string name, string progra
 
     private string[] Wrap(params string[] command) =>
     [
+        .. limits?.Launcher ?? [],
         .. network.CommandOn(name), "unshare", "--uts", "env", "--default-signal=INT", "-i", $"HOME={Home}", "SHELL=/bin/bash",
         $"PATH={programs}:{Environment.GetEnvironmentVariable("PATH")}:/usr/sbin:{Path.GetDirectoryName(KuboCommand.Executable)}",
         "sh", "-c", "hostname \"$0\" && exec \"$@\"", name, .. command,

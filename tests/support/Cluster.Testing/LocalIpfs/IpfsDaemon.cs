@@ -123,6 +123,11 @@ public sealed class IpfsDaemon : IAsyncDisposable
     private async Task StartProcessAsync(CancellationToken cancellationToken)
     {
         var start = await _program.PrepareAsync(ApiPort, cancellationToken);
+        foreach (var word in _options.Launcher.Reverse())
+        {
+            start.ArgumentList.Insert(0, start.FileName);
+            start.FileName = word;
+        }
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
         var process = Process.Start(start) ?? throw new InvalidOperationException($"{start.FileName} did not start");
         _process = process;

@@ -45,6 +45,9 @@ public sealed record IpfsDaemonOptions
     /// <summary>Whether Kubo collects garbage by itself (<c>--enable-gc</c>).</summary>
     public bool CollectsGarbage { get; init; }
 
+    /// <summary>The beginning of the command line, for a program that sets limits and then becomes the IPFS daemon.</summary>
+    public IReadOnlyList<string> Launcher { get; init; } = [];
+
     /// <summary>Timeout of the start, which takes a second on an idle machine.</summary>
     public TimeSpan StartLimit { get; init; } = TimeSpan.FromMinutes(2);
 }

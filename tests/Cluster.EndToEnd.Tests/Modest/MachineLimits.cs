@@ -1,0 +1,17 @@
+namespace Cluster.EndToEnd.Tests.Modest;
+
+/// <summary>The link between a machine and all others.</summary>
+/// <param name="BitsPerSecond">The rate in each direction, which all connections of the machine share.</param>
+/// <param name="RoundTrip">The time that the link adds to a round trip.</param>
+public sealed record LinkLimits(long BitsPerSecond, TimeSpan RoundTrip);
+
+/// <summary>The ways in which a machine is modest. They apply to a peer and its IPFS daemon together, and null means no limit.</summary>
+public sealed record MachineLimits(LinkLimits? Link = null, long? MemoryBytes = null, int? WritesPerSecond = null)
+{
+    /// <summary>The three machines on which the product must work: a small one, one at home, and one with a hard disk.</summary>
+    public static MachineLimits[] StandardProfile => CreateProfile(20_000_000);
+
+    /// <summary>Returns the standard profile with another rate for the machine at home.</summary>
+    public static MachineLimits[] CreateProfile(long bitsPerSecond) =>
+        [new(MemoryBytes: 1 << 30), new(Link: new(bitsPerSecond, TimeSpan.FromMilliseconds(40))), new(WritesPerSecond: 100)];
+}

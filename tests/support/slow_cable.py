@@ -1,0 +1,78 @@
+"""Gives a port of the bridge br0 a rate and a delay, until the standard input ends. Run it as root in the bridge's network namespace.
+
+    python3 slow_cable.py PORT BITS_PER_SECOND ROUND_TRIP_MS
+
+It does the work of tc's netem, which some kernels lack. The packets pass through two TAP devices, so TCP meets a real bottleneck.
+"""
+
+import fcntl
+import os
+import select
+import struct
+import subprocess
+import sys
+import time
+from collections import deque
+
+TUNSETIFF = 0x400454CA
+TAP_WITHOUT_HEADER = 0x1002
+
+# A home router queues about this much, and drops what arrives beyond it.
+QUEUE_SECONDS = 0.1
+
+
+class Direction:
+    """The packets that are on their way from one device to the other."""
+
+    def __init__(self, source: int, target: int, bits_per_second: float, delay: float) -> None:
+        self.source, self.target = source, target
+        self.bits_per_second, self.delay = bits_per_second, delay
+        self.packets: deque[tuple[float, bytes]] = deque()
+        self.busy_until = 0.0
+
+    def receive(self) -> None:
+        while True:
+            try:
+                packet = os.read(self.source, 65536)
+            except BlockingIOError:
+                return
+            now = time.monotonic()
+            if self.busy_until - now < QUEUE_SECONDS:
+                self.busy_until = max(self.busy_until, now) + 8 * len(packet) / self.bits_per_second
+                self.packets.append((self.busy_until + self.delay, packet))
+
+    def deliver(self) -> None:
+        while self.packets and self.packets[0][0] <= time.monotonic():
+            os.write(self.target, self.packets.popleft()[1])
+
+
+def create_tap(name: str, bridge: str) -> int:
+    tap = os.open("/dev/net/tun", os.O_RDWR | os.O_NONBLOCK)
+    fcntl.ioctl(tap, TUNSETIFF, struct.pack("16sH22x", name.encode(), TAP_WITHOUT_HEADER))
+    subprocess.run(["ip", "link", "set", name, "master", bridge, "up"], check=True)
+    return tap
+
+
+def main(port: str, bits_per_second: float, delay: float) -> None:
+    subprocess.run(["ip", "link", "add", f"{port}b", "up", "type", "bridge"], check=True)
+    subprocess.run(["ip", "link", "set", port, "master", f"{port}b"], check=True)
+    near, far = create_tap(f"{port}n", f"{port}b"), create_tap(f"{port}f", "br0")
+    directions = [Direction(near, far, bits_per_second, delay), Direction(far, near, bits_per_second, delay)]
+
+    # The link must keep its pace while the peers keep all cores busy.
+    os.nice(-10)
+    print("ready", flush=True)
+    while True:
+        due = [direction.packets[0][0] for direction in directions if direction.packets]
+
+        # Waking for each packet would take more processor time than the peers do.
+        timeout = max(0.001, min(due) - time.monotonic()) if due else None
+        if 0 in select.select([0, near, far], [], [], timeout)[0]:
+            return
+        for direction in directions:
+            direction.receive()
+            direction.deliver()
+
+
+if __name__ == "__main__":
+    main(sys.argv[1], float(sys.argv[2]), float(sys.argv[3]) / 2000)
