@@ -113,7 +113,7 @@ public sealed class SupervisedPeer : IDisposable
             OnReady = start.OnReady,
             OnAnnounced = start.OnAnnounced,
         };
-        using var trimmer = new IdleMemoryTrimmer(TimeProvider.System);
+        using var trimmer = new IdleMemoryTrimmer();
         await trimmer.StartAsync(_signals.Stop);
         var code = await _supervisor.RunAsync(_signals.Stop);
         await trimmer.StopAsync(CancellationToken.None);

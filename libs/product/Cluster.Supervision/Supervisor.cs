@@ -117,12 +117,8 @@ internal sealed class Supervisor
     {
         try
         {
-            while (Stores is not null)
-            {
-                // A network file system may block indefinitely, and that must not hold up a stop.
-                await Task.Run(Stores.Require, stopping).WaitAsync(stopping);
-                await Task.Delay(StoreCheck.Interval, clock, stopping);
-            }
+            if (Stores is not null)
+                await PeriodicThread.RunAsync(Stores.Require, StoreCheck.Interval, stopping);
         }
         catch (StartupException error)
         {

@@ -39,7 +39,7 @@ internal static class ConsensusRegistration
         var peering = PeeringOptions.From(configuration, identity, service.Context.Options);
         settings = settings with { JoinAddresses = peering.GetJoinAddresses(identity.Id), LossAcceptance = recorder.LossAcceptance };
         settings = settings with { SupervisedNetwork = service.Context.Options.Variable(ServiceOptions.IpfsNetworkVariable) };
-        var workers = new WorkerRunner(Failures.IsExpected, TimeProvider.System, logger);
+        var workers = new WorkerRunner(Failures.IsExpected, AlignedTimeProvider.From(TimeProvider.System), logger);
         var network = new ClusterNetwork(peering, TimeProvider.System, service.Context.Loggers) { Workers = workers };
         var mode = PinsetDatabase.WithRecoveryAdvice(configuration, () => configuration.Consensus == "raft"
             ? new RaftMode(service, network, peering)

@@ -23,7 +23,11 @@ internal sealed class ServiceListener(
         // Uploads that are held back leave their streams unread. If they could fill the connection's window, no other call would pass.
         kestrel.Limits.Http2.InitialConnectionWindowSize = 1 << 30;
         kestrel.RequestHeaderEncodingSelector = AuthorityEncoding.Select;
-        kestrel.ConfigureEndpointDefaults(static listen => listen.Protocols = HttpProtocols.Http2);
+        kestrel.ConfigureEndpointDefaults(static listen =>
+        {
+            listen.Protocols = HttpProtocols.Http2;
+            listen.Use(SparseHeartbeat.Use);
+        });
 
         // TCP comes first: Consul is told the first address.
         if (endpoint is ServiceEndpoint.Tcp tcp)

@@ -1,3 +1,4 @@
+using Cluster.Hosting.Workers;
 using Libp2p;
 
 namespace Cluster.Consensus.Peering;
@@ -25,7 +26,7 @@ public sealed class BandwidthMeter : IDisposable
         _traffic = traffic;
         _time = time;
         _last = time.GetTimestamp();
-        _timer = time.CreateTimer(_ => Measure(), null, Interval, Interval);
+        _timer = AlignedTimeProvider.From(time).CreateTimer(_ => Measure(), null, Interval, Interval);
     }
 
     /// <summary>Totals and rates of this moment, of protocols that carried anything.</summary>
