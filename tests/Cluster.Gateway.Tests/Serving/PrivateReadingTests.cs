@@ -159,6 +159,36 @@ public sealed class PrivateReadingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_zip_file_is_refused_while_other_downloads_fill_the_memory_for_folders()
+    {
+        using (var other = new BudgetLease(_content.Budgets, _timeProvider, () => { }))
+        {
+            await other.ReserveFolderAsync(_content.Budgets.Folders.Capacity, TimeSpan.Zero, default);
+            using var refused = await _content.GetAsync("/link/folder/?format=zip");
+            Assert.Equal((503, true), ((int)refused.StatusCode, refused.Headers.RetryAfter is not null));
+            Assert.StartsWith("200", await _content.ReadAsync("/link/folder/a.html"), StringComparison.Ordinal);
+        }
+
+        Assert.StartsWith("200", await _content.ReadAsync("/link/folder/?format=zip"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_zip_file_waits_for_memory_for_its_index_and_then_is_whole()
+    {
+        using var other = new BudgetLease(_content.Budgets, _timeProvider, () => { });
+        await other.ReserveFolderAsync(_content.Budgets.Folders.Capacity - 1, TimeSpan.Zero, default);
+        using var response = await _content.GetAsync("/link/folder/?format=zip");
+        var reading = response.Content.ReadAsByteArrayAsync();
+        Assert.False(reading.IsCompleted);
+
+        other.Dispose();
+        _timeProvider.Advance(TimeSpan.FromSeconds(1));
+
+        await using var archive = new ZipArchive(new MemoryStream(await reading));
+        Assert.Equal(4, archive.Entries.Count);
+    }
+
+    [Fact]
     public async Task A_zip_file_has_all_files_under_names_that_stay_in_its_folder()
     {
         _pin = _content.AddSite("..\\up=1", "empty=", "sub/ü.txt=text");

@@ -51,6 +51,9 @@ internal sealed class ArchiveResponder(
         ResponseHead.SetAttachment(download, name + ".zip");
         if (context.Status == 304 || context.Method == "HEAD")
             return;
+
+        // Once the archive has begun, the reader can only be held back, and no longer be asked to come again.
+        await context.ReserveFolderAsync(1);
         if (_tooLargeForZip.Contains((top, name)) || !await MayFitZipAsync(download, top, name))
             throw new ContentException(501, ZipLimitException.Reason);
         await using var body = new ResponseBody(context);
@@ -58,7 +61,7 @@ internal sealed class ArchiveResponder(
         try
         {
             await walks.RunAsync(
-                download, top, true, checkAsync, reader => ZipWriter.WriteAsync(reader, top, name, body, context.Aborted));
+                download, top, true, checkAsync, reader => ZipWriter.WriteAsync(reader, top, name, body, ReserveAsync, context.Aborted));
         }
         catch (ZipLimitException error)
         {
@@ -69,6 +72,14 @@ internal sealed class ArchiveResponder(
         }
 
         await body.FlushAsync(context.Aborted);
+
+        async ValueTask ReserveAsync(long bytes)
+        {
+            var reserving = context.ReserveFolderAsync(bytes).AsTask();
+
+            // A reader that has to wait should at least have the head of the response.
+            await (reserving.IsCompleted ? reserving : Task.WhenAll(reserving, body.FlushAsync(context.Aborted)));
+        }
     }
 
     /// <summary>Relays Kubo's CAR for the reader's path, which also has the blocks that prove the path or its absence.</summary>

@@ -24,8 +24,14 @@ internal sealed class ZipEncoder(Stream output)
     // The format has no times before 1980.
     private const long MinUnixSeconds = 315_532_800;
 
+    // A place in a list that has just grown, and the header of a name.
+    private const int BytesPerEntry = 104;
+
     private readonly List<Entry> _entries = [];
     private long _position;
+
+    /// <summary>The memory of the index, which is kept until the archive ends.</summary>
+    public long HeldBytes { get; private set; }
 
     public Task AddDirectoryAsync(string path, long? unixSeconds, CancellationToken cancellationToken) =>
         AddEmptyAsync(new(Encoding.UTF8.GetBytes(path + "/"), ToDosTime(unixSeconds), _position, Size: 0), cancellationToken);
@@ -45,7 +51,7 @@ internal sealed class ZipEncoder(Stream output)
         await using var blocks = new UncompressedBlocks(output, size);
         await writeAsync(blocks);
         _position += entry.PackedSize;
-        _entries.Add(entry = entry with { Checksum = blocks.Complete() });
+        AddToIndex(entry = entry with { Checksum = blocks.Complete() });
         await WriteAsync(record => WriteDescriptor(record, entry), cancellationToken);
     }
 
@@ -160,8 +166,14 @@ internal sealed class ZipEncoder(Stream output)
 
     private Task AddEmptyAsync(Entry entry, CancellationToken cancellationToken)
     {
-        _entries.Add(entry);
+        AddToIndex(entry);
         return WriteAsync(record => WriteLocalHeader(record, entry), cancellationToken);
+    }
+
+    private void AddToIndex(Entry entry)
+    {
+        _entries.Add(entry);
+        HeldBytes += BytesPerEntry + entry.Name.Length;
     }
 
     private async Task WriteAsync(Action<BinaryWriter> write, CancellationToken cancellationToken)

@@ -9,29 +9,43 @@ namespace Cluster.Gateway.Content.Responses;
 /// </summary>
 internal sealed partial class ZipNames
 {
-    private readonly Dictionary<string, string> _folders = new(StringComparer.Ordinal);
+    // A place in a dictionary that has just grown, and the header of a string.
+    private const int BytesPerName = 80;
 
-    // The last number that each path has given to an equal one. Windows and macOS ignore letter case.
-    private readonly Dictionary<string, int> _taken = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Stack<Folder> _open = new([new Folder(Path: "", GivenPath: "")]);
+
+    /// <summary>The memory of the names that are kept. Those of a folder are forgotten when the walk leaves it.</summary>
+    public long HeldBytes { get; private set; }
 
     /// <summary>Returns the name of the top entry. It is often the title of a pin, which escapes would make hard to read.</summary>
     public static string CleanTitle(string title) => ForbiddenInTitle().Replace(title, "_");
 
-    /// <summary>Returns the path in the archive for the path of an entry, whose folder has been added before.</summary>
+    /// <summary>Returns the path in the archive for the path of an entry. Entries must come in the order of a depth-first walk.</summary>
     public string Add(string path, bool isDirectory)
     {
-        var slash = path.LastIndexOf('/');
-        var folder = slash < 0 ? string.Empty : _folders[path[..slash]] + "/";
-        var name = LocalNames.Escape(path[(slash + 1)..], forWindows: true);
-        var wanted = folder + name;
+        var nameStart = path.LastIndexOf('/') + 1;
+        while (!path.AsSpan(0, nameStart).SequenceEqual(_open.Peek().Path))
+            HeldBytes -= _open.Pop().Taken.Keys.Sum(GetBytes);
+        var folder = _open.Peek();
+        var wanted = LocalNames.Escape(path[nameStart..], forWindows: true);
         var given = wanted;
-        while (!_taken.TryAdd(given, 1))
-            given = folder + LocalNames.AddNumber(name, ++_taken[wanted]);
+        while (!folder.Taken.TryAdd(given, 1))
+            given = LocalNames.AddNumber(wanted, ++folder.Taken[wanted]);
+        HeldBytes += GetBytes(given);
         if (isDirectory)
-            _folders[path] = given;
-        return given;
+            _open.Push(new(path + "/", folder.GivenPath + given + "/"));
+        return folder.GivenPath + given;
     }
+
+    private static long GetBytes(string name) => BytesPerName + (sizeof(char) * name.Length);
 
     [GeneratedRegex("""[\x00-\x1f"*/:<>?\\|]|[. ]\z""")]
     private static partial Regex ForbiddenInTitle();
+
+    /// <summary>A folder that the walk is in. Both paths end with a slash, except those of the archive itself.</summary>
+    private sealed record Folder(string Path, string GivenPath)
+    {
+        /// <summary>The last number that each name has given to an equal one. Windows and macOS ignore letter case.</summary>
+        public Dictionary<string, int> Taken { get; } = new(StringComparer.OrdinalIgnoreCase);
+    }
 }

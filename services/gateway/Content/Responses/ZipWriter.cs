@@ -23,11 +23,13 @@ internal static class ZipWriter
         return true;
     }
 
+    /// <summary>Writes the archive, and waits for <paramref name="reserveAsync"/> whenever it has taken further bytes of memory.</summary>
     /// <exception cref="ContentException">A name is unsafe. The archive then has no end.</exception>
     /// <exception cref="ZipLimitException">There are too many entries, or a path is too long. The archive then has no end.</exception>
-    public static async Task WriteAsync(DagReader reader, Cid root, string name, Stream output, CancellationToken cancellationToken)
+    public static async Task WriteAsync(
+        DagReader reader, Cid root, string name, Stream output, Func<long, ValueTask> reserveAsync, CancellationToken cancellationToken)
     {
-        var (archive, names, indexBytes) = (new ZipEncoder(output), new ZipNames(), 0L);
+        var (archive, names, indexBytes, reservedBytes) = (new ZipEncoder(output), new ZipNames(), 0L, 0L);
         if (await reader.VisitAsync(root, ZipNames.CleanTitle(name), AddAsync, cancellationToken) is { } error)
             throw new ContentException(500, error);
         await archive.CompleteAsync(cancellationToken);
@@ -45,6 +47,11 @@ internal static class ZipWriter
             await (node.IsDirectory
                 ? archive.AddDirectoryAsync(safePath, seconds, cancellationToken)
                 : archive.AddFileAsync(safePath, seconds, node.Size, WriteContentAsync, cancellationToken));
+            if (archive.HeldBytes + names.HeldBytes - reservedBytes is > 0 and var growth)
+            {
+                reservedBytes += growth;
+                await reserveAsync(growth);
+            }
 
             Task WriteContentAsync(Stream content) => reader.WriteRangeAsync(node, 0, 0, content, cancellationToken);
         }
