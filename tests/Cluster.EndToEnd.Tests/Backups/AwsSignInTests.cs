@@ -87,6 +87,7 @@ public sealed class AwsSignInTests : IAsyncLifetime
 
     [Theory]
     [InlineData($"AWS_ROLE_ARN={Role} AWS_WEB_IDENTITY_TOKEN_FILE=~/bad-token", "signing in to AWS has failed.*not your role")]
+    [InlineData("AWS_REGION=us-east-1", "there are no credentials. Set AWS_ACCESS_KEY_ID")]
     [InlineData($"{PlainKey} AWS_CA_BUNDLE=other.pem", "certificate.*its authority is not trusted.*ca_bundle")]
     [InlineData($"{PlainKey} AWS_CA_BUNDLE=token", "AWS_CA_BUNDLE.*has no certificate")]
     public async Task A_refusal_names_its_cause_at_once(string variables, string pattern)

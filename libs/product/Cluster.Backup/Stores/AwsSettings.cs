@@ -6,27 +6,29 @@ using Cluster.Outgoing;
 namespace Cluster.Backup;
 
 /// <summary>
-/// Configures the AWS SDK from the variables and profiles of the AWS tools. The SDK finds the credentials and most settings itself. The
-/// endpoint, the region and the style of addressing depend on each other, and it does not read all of them, so they are set here.
+/// Configures the AWS SDK from the variables and profiles of the AWS tools. The SDK finds most settings itself. The endpoint, the
+/// region and the style of addressing depend on each other, and it does not read all of them, so they are set here.
 /// </summary>
 internal sealed class AwsSettings
 {
     private static readonly TimeSpan SignInTimeout = TimeSpan.FromSeconds(20);
-    private static readonly string[] CommentStarts = [" #", " ;", "\t"];
 
     private readonly Func<string, string?> _environment;
-    private readonly string[] _lines;
+    private readonly AwsProfiles _profiles;
     private readonly ClientFactory _clients;
 
     /// <exception cref="BackupException">The file of authorities cannot be used.</exception>
     public AwsSettings(Func<string, string?> environment, Action<string>? warn = null)
     {
         _environment = environment;
-        _lines = [.. ReadFile("AWS_CONFIG_FILE", "config"), .. ReadFile("AWS_SHARED_CREDENTIALS_FILE", "credentials")];
+        _profiles = ReadProfiles();
         _clients = new(new(environment, warn), ReadTrust());
     }
 
     public string? Region => Read("AWS_REGION") ?? Read("AWS_DEFAULT_REGION") ?? Find("region");
+
+    /// <summary>The profile that the user has named; null for the default one.</summary>
+    public string? ProfileName => Read("AWS_PROFILE") ?? Read("AWS_DEFAULT_PROFILE");
 
     private string? Home => Read("HOME") ?? Read("USERPROFILE");
 
@@ -56,25 +58,12 @@ internal sealed class AwsSettings
         return configuration;
     }
 
-    /// <summary>Returns the settings of a section without their comments. A nested key is <c>parent.key</c>.</summary>
-    internal static IEnumerable<(string Key, string Value)> ReadProfile(IEnumerable<string> lines, string name)
-    {
-        var (isInside, parent) = (false, string.Empty);
-        foreach (var line in lines)
-        {
-            if (line.Trim() is ['[', .. var header])
-            {
-                var section = header.Split(']')[0].Trim();
-                (isInside, parent) = (section == name || section == $"profile {name}", string.Empty);
-            }
-            else if (isInside && line.Split('=', 2, StringSplitOptions.TrimEntries) is [[not ('#' or ';'), ..] key, var value])
-            {
-                parent = value.Length == 0 ? key + "." : char.IsWhiteSpace(line[0]) ? parent : string.Empty;
-                if (value.Length > 0)
-                    yield return (parent + key, value.Split(CommentStarts, StringSplitOptions.TrimEntries)[0]);
-            }
-        }
-    }
+    public string? Read(string variable) => _environment(variable) is { Length: > 0 } value ? value : null;
+
+    /// <summary>Reads the two files as they are now.</summary>
+    public AwsProfiles ReadProfiles() => new(FindFile("AWS_CONFIG_FILE", "config"), FindFile("AWS_SHARED_CREDENTIALS_FILE", "credentials"));
+
+    public string ExpandHome(string path) => path is ['~', '/' or '\\', ..] ? Home + path[1..] : path;
 
     private string? FindEndpoint(string service)
     {
@@ -92,7 +81,7 @@ internal sealed class AwsSettings
             return ServerTrust.Default;
         try
         {
-            return new(AuthorityFile.Parse(File.ReadAllBytes(path is ['~', '/', ..] ? Home + path[1..] : path)), includesSystem: false);
+            return new(AuthorityFile.Parse(File.ReadAllBytes(ExpandHome(path))), includesSystem: false);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or FormatException)
         {
@@ -100,15 +89,10 @@ internal sealed class AwsSettings
         }
     }
 
-    private string? Read(string variable) => _environment(variable) is { Length: > 0 } value ? value : null;
+    private string? Find(string key, string? section = null) => _profiles.Find(section ?? ProfileName ?? AwsProfiles.Default, key);
 
-    private string? Find(string key, string? section = null) =>
-        ReadProfile(_lines, section ?? Read("AWS_PROFILE") ?? "default").LastOrDefault(setting => setting.Key == key).Value;
-
-    private string[] ReadFile(string variable, string file) =>
-        (Read(variable) ?? (Home is null ? null : Path.Combine(Home, ".aws", file))) is { } path && File.Exists(path)
-            ? File.ReadAllLines(path)
-            : [];
+    private string? FindFile(string variable, string file) =>
+        Read(variable) is { } path ? ExpandHome(path) : Home is null ? null : Path.Combine(Home, ".aws", file);
 
     private sealed class ClientFactory(ProxyVariables proxies, ServerTrust trust) : HttpClientFactory
     {
@@ -118,7 +102,8 @@ internal sealed class AwsSettings
             handler.AllowAutoRedirect = clientConfig.AllowAutoRedirect;
 
             // The store gives each of its requests a time limit that depends on the size.
-            return new(handler) { Timeout = clientConfig is AmazonS3Config ? Timeout.InfiniteTimeSpan : SignInTimeout };
+            var timeout = clientConfig is AmazonS3Config ? Timeout.InfiniteTimeSpan : SignInTimeout;
+            return new(new ProxyPasswordHandler(handler)) { Timeout = timeout };
         }
 
         public override bool UseSDKHttpClientCaching(IClientConfig clientConfig) => true;

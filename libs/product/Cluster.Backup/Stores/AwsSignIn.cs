@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Amazon.Runtime;
-using Amazon.Runtime.Credentials;
 using Amazon.Runtime.SharedInterfaces;
 using Amazon.RuntimeDependencies;
 using Amazon.SecurityToken;
@@ -10,13 +9,15 @@ using Amazon.SSOOIDC;
 namespace Cluster.Backup;
 
 /// <summary>
-/// The credentials that the AWS SDK finds. For roles and SSO it would create further clients by reflection, which fails in a native build
-/// and would ignore our proxy and authorities, so they are created here.
+/// The credentials that <see cref="AwsCredentialChain"/> finds. For roles and SSO the SDK would create further clients by reflection, which
+/// fails in a native build and would ignore our proxy and authorities, so they are created here. Thread-safe.
 /// </summary>
 internal sealed class AwsSignIn : AWSCredentials
 {
     private readonly AwsSettings _settings;
     private readonly ConditionalWeakTable<AssumeRoleAWSCredentials, AssumedRole> _roles = [];
+    private readonly Lock _lock = new();
+    private (AwsProfiles Profiles, AWSCredentials Credentials)? _found;
 
     public AwsSignIn(AwsSettings settings)
     {
@@ -37,14 +38,46 @@ internal sealed class AwsSignIn : AWSCredentials
     {
         try
         {
-            // The SDK caches the result, and searches again when a profile has changed during a long run.
-            return await Adapt(await DefaultAWSCredentialsIdentityResolver.GetCredentialsAsync()).GetCredentialsAsync();
+            return await Adapt(Find()).GetCredentialsAsync();
         }
         catch (Exception error) when (error is not OperationCanceledException)
         {
             // A status from the token service, or a missing token file, must not be taken for an answer of the bucket.
             var detail = error.InnerException is { Message: var cause } && !error.Message.Contains(cause) ? $" ({cause})" : string.Empty;
             throw new AmazonClientException($"signing in to AWS has failed: {error.Message}{detail}", error);
+        }
+    }
+
+    private static AWSCredentials RequireInstanceRole(AwsCredentialChain chain)
+    {
+        try
+        {
+            var role = chain.GetInstanceRole();
+            _ = role.GetCredentials();
+            return role;
+        }
+        catch (Exception error) when (error is AmazonClientException or AmazonServiceException or HttpRequestException)
+        {
+            // Most machines are no EC2 instance, so this has no inner error, which could count as a reason to try again.
+            throw new AmazonClientException(
+                "there are no credentials. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or name a profile in AWS_PROFILE. "
+                + $"No role of an EC2 instance was found either ({error.Message.TrimEnd('.')})");
+        }
+    }
+
+    /// <summary>Searches again when a profile has changed, because a tool may renew a key during a long run.</summary>
+    private AWSCredentials Find()
+    {
+        lock (_lock)
+        {
+            if (_found is not { Profiles.HasChanged: false })
+            {
+                var profiles = _settings.ReadProfiles();
+                var chain = new AwsCredentialChain(_settings, profiles);
+                _found = (profiles, chain.Find() ?? RequireInstanceRole(chain));
+            }
+
+            return _found.Value.Credentials;
         }
     }
 

@@ -12,7 +12,7 @@ public static class BackupStores
     {
         [{ Length: > 0 } path] => new DirectoryStore(path),
         ["s3", [not '/', ..] path] =>
-            S3Store.Open(path, new AwsSettings(Environment.GetEnvironmentVariable, warn), new StoreRetry(timeProvider, warn)),
+            S3Store.Open(path, new AwsSettings(ReadVariable, warn), new StoreRetry(timeProvider, warn)),
         _ => throw new BackupException($"\"{location}\" is not a location. Give a directory, or s3://BUCKET/PREFIX"),
     };
 
@@ -35,4 +35,8 @@ public static class BackupStores
         files.Sort(static (left, right) => string.CompareOrdinal(left.Name, right.Name));
         return files;
     }
+
+    /// <summary>A service may run without <c>HOME</c>, and the AWS tools still find the profiles of its user.</summary>
+    private static string? ReadVariable(string name) =>
+        name == "HOME" ? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile) : Environment.GetEnvironmentVariable(name);
 }

@@ -28,7 +28,7 @@ public static class SettingsTarget
     public static void Fuzz(ReadOnlySpan<byte> input)
     {
         var text = System.Text.Encoding.UTF8.GetString(input);
-        Check.That(AwsSettings.ReadProfile(text.Split('\n'), "a").All(static setting => setting.Value.Length > 0), "a setting is empty");
+        Check.That(AwsProfiles.ReadProfile(text.Split('\n'), "a").All(static setting => setting.Value.Length > 0), "a setting is empty");
         var subset = PackSubset.Parse(text, new(0));
         Check.That(subset is not PackSubset.Fixed(var part, var parts) || (part > 0 && part <= parts), "a part does not exist");
         Check.That(subset is not PackSubset.Sample { Percent: <= 0 or > 100 }, "a share does not exist");
