@@ -205,7 +205,7 @@ public sealed class SettingEffectsTests
         """;
 
     /// <summary>Words in the names of recorded rows with keys and variables that v1.1.6 does not read.</summary>
-    private static readonly string[] NotRead = ["unknown", "maptracker", "numpin", "RestAPI", "raft/datastore_namespace", "underscored env"];
+    private static readonly string[] NotRead = ["unknown", "maptracker", "numpin", "RestAPI", "raft/datastore_namespace", "underscored env", "cluster/PeerName", "duplicate by case"];
 
     [Fact]
     public void Every_key_has_an_effect_or_an_explanation()
@@ -252,7 +252,9 @@ public sealed class SettingEffectsTests
     [Theory]
     [InlineData("cluster", "peers", "[\"/ip4/192.0.2.1/tcp/9096\"]", "cluster.peers has no effect: peers are named in cluster.peer_addresses or in the file \"peerstore\"")]
     [InlineData("cluster", "replication_factor", "2", "cluster.replication_factor has no effect: use cluster.replication_factor_min and cluster.replication_factor_max")]
-    [InlineData("cluster", "replication_factor_mim", "2", "cluster.replication_factor_mim has no effect: there is no such key")]
+    [InlineData("cluster", "replication_factor_mim", "2", "cluster.replication_factor_mim has no effect: there is no such key. Did you mean replication_factor_min?")]
+    [InlineData("cluster", "min_retention", "\"720h\"", "cluster.min_retention has no effect: there is no such key here. Did you mean replicas.min_retention?")]
+    [InlineData("cluster", "colour", "1", "cluster.colour has no effect: there is no such key")]
     [InlineData("cluster", "Bootstrap", "[]", null)]
     [InlineData("api.restapi", "listen_multiaddress", "\"/ip4/127.0.0.1/tcp/9094\"", "api.restapi.listen_multiaddress has no effect: use api.restapi.http_listen_multiaddress")]
     [InlineData("pin_tracker", "maptracker", "{}", "pin_tracker.maptracker has no effect: use pin_tracker.stateless")]
@@ -271,6 +273,9 @@ public sealed class SettingEffectsTests
     [InlineData("CLUSTER_REPLICATION_FACTOR_MIN", "the variable is CLUSTER_REPLICATIONFACTORMIN")]
     [InlineData("CLUSTER_RESTAPI_LISTENMULTIADDRESS", "use api.restapi.http_listen_multiaddress")]
     [InlineData("CLUSTER_CRDT_TRUSTED", "there is no such variable")]
+    [InlineData("CLUSTER_SECRTE", "there is no such variable. Did you mean CLUSTER_SECRET?")]
+    [InlineData("CLUSTER_MIN_RETENTION", "there is no such variable. Did you mean CLUSTER_REPLICAS_MINRETENTION?")]
+    [InlineData("CLUSTER_IP", null)]
     [InlineData("CLUSTER_SERVICE_HOST", null)]
     [InlineData("CLUSTER_BOOTSTRAP", null)]
     public void A_variable_that_is_not_read_is_named(string variable, string? reason) => Assert.Equal(

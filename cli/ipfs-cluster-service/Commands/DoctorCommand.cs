@@ -4,6 +4,7 @@ using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Hosting.Stores;
 using Cluster.Model.Configuration;
+using Cluster.Service.Configuration;
 using Cluster.Service.Doctor;
 using Cluster.Supervision;
 using Grpc.Core;
@@ -66,6 +67,8 @@ internal static class DoctorCommand
             findings = CheckStopped(configuration, kubo, $"the peer does not respond ({PeerDiagnosis.GetReason(error)})");
         }
 
+        // A running peer has reported the input of its start, and the file may have been edited since.
+        findings.AddRange([.. IgnoredInput.Diagnose(configuration, invocation.Channels.Environment).Except(findings)]);
         foreach (var finding in findings)
         {
             // Names and errors of other peers must not control the terminal.

@@ -67,6 +67,9 @@ public sealed record ClusterConfiguration
     /// <summary>A line for each key and variable that no component reads.</summary>
     internal IReadOnlyList<string> UnreadSettings { get; init; } = [];
 
+    /// <summary>The keys of the file whose values a variable has replaced by others.</summary>
+    internal IReadOnlyList<(string Path, string Variable)> OverriddenSettings { get; init; } = [];
+
     /// <summary>Lines that v1.1.6 logs while it loads this file.</summary>
     public IReadOnlyList<ConfigurationLogLine> Log { get; init; } = [];
 

@@ -23,4 +23,7 @@ public sealed record ConfigurationContext
     /// the exceptions of <see cref="System.IO.File.ReadAllBytes(string)"/>.
     /// </summary>
     public Func<string, byte[]>? ReadFile { get; init; }
+
+    /// <summary>The local file that names the source of a fetched configuration. Its other keys are reported as having no effect.</summary>
+    public string? SourceFile { get; init; }
 }

@@ -94,10 +94,8 @@ public static class ConfigurationLoader
     internal static RawSettings? ReadComponent(string json, Schema schema)
     {
         using var document = Parse(json);
-        var parent = schema.IsTopLevel ? document.RootElement : Member(document.RootElement, schema.Section);
-        return parent is { ValueKind: JsonValueKind.Object } section && Member(section, schema.Name) is { } component
-            ? SettingsReader.Read(schema, component)
-            : null;
+        var root = document.RootElement;
+        return Find(schema, root, ReadComponents(root)) is { } component ? SettingsReader.Read(schema, component) : null;
     }
 
     internal static JsonDocument Parse(string json)
@@ -141,15 +139,26 @@ public static class ConfigurationLoader
     private static string? SourceOf(JsonElement root) =>
         Member(root, "source") is { ValueKind: JsonValueKind.String } source && GoJsonText.Of(source) is { Length: > 0 } url ? url : null;
 
-    private static ClusterConfiguration LoadRoot(JsonElement root, ConfigurationContext configurationContext, string? source)
+    /// <summary>
+    /// Returns the components of all sections. As in Go, a section that occurs twice has the components of both, the later one of two equal
+    /// names counts, and <c>null</c> removes what came before it.
+    /// </summary>
+    private static Dictionary<(string, string), JsonElement> ReadComponents(JsonElement root)
     {
-        var context = new LoadingContext(configurationContext) { IsFetched = source is not null };
         var components = new Dictionary<(string, string), JsonElement>();
-        var unknown = new List<(string, string, JsonElement)>();
-        foreach (var section in Sections)
+        if (root.ValueKind != JsonValueKind.Object)
+            return components;
+        foreach (var member in root.EnumerateObject())
         {
-            if (Member(root, section) is not { } json)
+            var (name, json) = (GoJsonText.NameOf(member), member.Value);
+            if (Array.Find(Sections, each => each.Equals(name, StringComparison.OrdinalIgnoreCase)) is not { } section)
                 continue;
+            if (json.ValueKind == JsonValueKind.Null)
+            {
+                components = components.Where(entry => entry.Key.Item1 != section).ToDictionary();
+                continue;
+            }
+
             if (json.ValueKind != JsonValueKind.Object)
             {
                 throw new ConfigurationException(
@@ -165,6 +174,17 @@ public static class ConfigurationLoader
             }
         }
 
+        return components;
+    }
+
+    private static JsonElement? Find(Schema schema, JsonElement root, Dictionary<(string, string), JsonElement> components) =>
+        schema.IsTopLevel ? Member(root, schema.Name) : components.TryGetValue((schema.Section, schema.Name), out var json) ? json : null;
+
+    private static ClusterConfiguration LoadRoot(JsonElement root, ConfigurationContext configurationContext, string? source)
+    {
+        var context = new LoadingContext(configurationContext) { IsFetched = source is not null };
+        var components = ReadComponents(root);
+        var unknown = new List<(string, string, JsonElement)>();
         if (Member(root, "cluster") is null)
         {
             throw new ConfigurationException(IsFlat(root)
@@ -180,13 +200,16 @@ public static class ConfigurationLoader
                 unknown.Add((section, component, json.Clone()));
         }
 
-        var configuration = Build(
-            context,
-            schema => schema.IsTopLevel ? Member(root, schema.Name) : components.TryGetValue((schema.Section, schema.Name), out var json) ? json : null,
-            unknown) with
+        var configuration = Build(context, schema => Find(schema, root, components), unknown) with
         {
             Source = source,
-            UnreadSettings = [.. UnreadSettings.FindKeys(root), .. UnreadSettings.FindVariables(configurationContext.Environment.Keys)],
+            UnreadSettings =
+            [
+                .. source is null ? [] : UnreadSettings.FindBesideSource(configurationContext.SourceFile),
+                .. UnreadSettings.FindKeys(root),
+                .. RepeatedKeys.Find(root),
+                .. UnreadSettings.FindVariables(configurationContext.Environment.Keys),
+            ],
             Present = components.Keys.Select(key => $"{key.Item1}.{key.Item2}").Where(known.Contains).ToHashSet(StringComparer.Ordinal),
         };
 
@@ -201,7 +224,13 @@ public static class ConfigurationLoader
             };
         }
 
-        return ApplyEnvironment(configuration, configurationContext);
+        var applied = ApplyEnvironment(configuration, configurationContext);
+        return applied with { OverriddenSettings = VariableEffects.FindOverridden(configuration, applied, ReadGiven) };
+
+        RawSettings? ReadGiven(Schema schema) =>
+            Find(schema, root, components) is { } json && !(context.IsFetched && configurationContext.IgnoredSections.Contains(schema.Section))
+                ? SettingsReader.Read(schema, json)
+                : null;
     }
 
     private static readonly HashSet<string> KnownComponents =

@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace Cluster.Model.Configuration;
 
 /// <summary>Tells which settings of the user have no effect, and why. A configuration of <c>init</c> has none.</summary>
@@ -36,6 +34,12 @@ public static class IneffectiveSettings
         return [.. configuration.UnreadSettings, .. DescribeListenAddresses(configuration.Cluster), .. changed];
     }
 
+    /// <summary>Returns a line for each key that one of these variables overrides, and for each of them that changes nothing.</summary>
+    /// <param name="configuration">The configuration, which was loaded with at least these variables.</param>
+    /// <param name="variables">The variables of the user, without those that a program has added.</param>
+    public static IEnumerable<string> DescribeVariables(ClusterConfiguration configuration, IReadOnlyDictionary<string, string> variables) =>
+        VariableEffects.Describe(configuration, variables);
+
     /// <summary>Returns why a setting has no effect; null if it has one.</summary>
     internal static string? GetReason(string path)
     {
@@ -69,16 +73,9 @@ public static class IneffectiveSettings
                 continue;
             foreach (var path in schema.GetPaths())
             {
-                if (!AreEqual(values[path], byDefault[path]))
+                if (!RawSettings.AreEqual(values[path], byDefault[path]))
                     yield return $"{component}.{path}";
             }
         }
     }
-
-    private static bool AreEqual(object? value, object? other) => (value, other) switch
-    {
-        (JsonElement json, JsonElement otherJson) => JsonElement.DeepEquals(json, otherJson),
-        (IEnumerable<string> list, IEnumerable<string> otherList) => list.SequenceEqual(otherList),
-        _ => Equals(value, other),
-    };
 }

@@ -47,8 +47,8 @@ internal static class UnreadSettings
             }
             else if (components.Length == 0)
             {
-                if (name is not ("source" or "state") && HasValue(section.Value))
-                    yield return Describe(name, NoSuchKey);
+                if (name != "source" && HasValue(section.Value))
+                    yield return Describe(name, ExplainUnknown(name, ComponentList.Schemas.Select(static schema => schema.Section)));
             }
             else if (section.Value.ValueKind == JsonValueKind.Object)
             {
@@ -74,6 +74,19 @@ internal static class UnreadSettings
                 yield return Describe(variable, $"the variable is {right}");
             else if (ComponentList.Schemas.Any(schema => schema.Section != "cluster" && variable.StartsWith(schema.EnvironmentPrefix + "_", StringComparison.Ordinal)))
                 yield return Describe(variable, "there is no such variable");
+            else if (FindMeantVariable(variable, known) is { } meant)
+                yield return Describe(variable, $"there is no such variable. Did you mean {meant}?");
+        }
+    }
+
+    /// <summary>Returns a line for each key that a file has beside <c>source</c>.</summary>
+    public static IEnumerable<string> FindBesideSource(string? file)
+    {
+        using var document = ConfigurationLoader.Parse(file ?? "{}");
+        foreach (var member in document.RootElement.EnumerateObject().Where(static member => HasValue(member.Value)))
+        {
+            if (GoJsonText.NameOf(member) is var name && !name.Equals("source", StringComparison.OrdinalIgnoreCase))
+                yield return Describe(name, "a file that has a source contributes nothing else, so use variables for local settings");
         }
     }
 
@@ -91,7 +104,7 @@ internal static class UnreadSettings
         [
             Describe(path, Removed.TryGetValue(path, out var reason) ? reason
                 : schemas.FirstOrDefault(s => s.Name.Equals(name, StringComparison.OrdinalIgnoreCase)) is { } right ? $"the component is written \"{right.Name}\""
-                : NoSuchKey),
+                : ExplainUnknown(name, schemas.Select(static s => s.Name))),
         ];
     }
 
@@ -106,7 +119,7 @@ internal static class UnreadSettings
             if (settings.FirstOrDefault(setting => setting.Key.Equals(name, StringComparison.OrdinalIgnoreCase)) is not { } known)
             {
                 if (HasValue(member.Value))
-                    yield return Describe(here, Removed.GetValueOrDefault(here, NoSuchKey));
+                    yield return Describe(here, Removed.GetValueOrDefault(here) ?? ExplainUnknown(name, settings.Select(static setting => setting.Key)));
             }
             else if (known.Hidden == OmitWhen.Always && IneffectiveSettings.GetReason(here) is { } reason)
             {
@@ -118,6 +131,39 @@ internal static class UnreadSettings
                     yield return line;
             }
         }
+    }
+
+    /// <summary>Names the key of the same place that differs by a slip, or else the places that have this very key.</summary>
+    private static string ExplainUnknown(string name, IEnumerable<string> siblings)
+    {
+        if (siblings.FirstOrDefault(sibling => DiffersBySlip(Squeeze(name), Squeeze(sibling))) is { } meant)
+            return $"{NoSuchKey}. Did you mean {meant}?";
+        var places = ComponentList.Schemas
+            .SelectMany(static schema => schema.GetPaths().Select(path => $"{schema.FullName}.{path}").Prepend(schema.FullName))
+            .Where(path => $".{path}".EndsWith($".{name}", StringComparison.OrdinalIgnoreCase)).ToArray();
+        return places.Length is > 0 and <= 3 ? $"{NoSuchKey} here. Did you mean {string.Join(" or ", places)}?" : NoSuchKey;
+    }
+
+    /// <summary>Other software has variables with our prefix too, so only a slip, or a long key without its component, counts.</summary>
+    private static string? FindMeantVariable(string variable, IEnumerable<string> known)
+    {
+        const int MinSlipLength = 5;
+        const int MinKeyLength = 10;
+        var key = Squeeze(variable[Prefix.Length..]);
+        return known.FirstOrDefault(each => key.Length >= MinSlipLength && DiffersBySlip(Squeeze(variable), Squeeze(each)))
+            ?? known.FirstOrDefault(each => key.Length >= MinKeyLength && each.EndsWith("_" + key, StringComparison.Ordinal));
+    }
+
+    /// <summary>Returns whether two words differ at most by one letter that is added, missing, wrong or swapped with the next.</summary>
+    private static bool DiffersBySlip(ReadOnlySpan<char> word, ReadOnlySpan<char> other)
+    {
+        var same = word.CommonPrefixLength(other);
+        word = word[same..];
+        other = other[same..];
+        return word.IsEmpty || other.IsEmpty
+            ? word.Length + other.Length <= 1
+            : word[1..].SequenceEqual(other) || word.SequenceEqual(other[1..]) || word[1..].SequenceEqual(other[1..])
+                || (word.Length > 1 && other.Length > 1 && word[0] == other[1] && word[1] == other[0] && word[2..].SequenceEqual(other[2..]));
     }
 
     private static bool HasValue(JsonElement json) => json.ValueKind switch

@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace Cluster.Model.Configuration;
 
 /// <summary>
@@ -13,6 +15,18 @@ internal sealed class RawSettings
         get => _values.GetValueOrDefault(path);
         set => _values[path] = value;
     }
+
+    /// <summary>Compares two values of one setting.</summary>
+    public static bool AreEqual(object? value, object? other) => (value, other) switch
+    {
+        (JsonElement json, JsonElement otherJson) => JsonElement.DeepEquals(json, otherJson),
+        (IEnumerable<string> list, IEnumerable<string> otherList) => list.SequenceEqual(otherList),
+        (IEnumerable<double> list, IEnumerable<double> otherList) => list.SequenceEqual(otherList),
+        (IReadOnlyDictionary<string, string> map, IReadOnlyDictionary<string, string> otherMap) => HaveEqualEntries(map, otherMap),
+        (IReadOnlyDictionary<string, IReadOnlyList<string>> map, IReadOnlyDictionary<string, IReadOnlyList<string>> otherMap) =>
+            HaveEqualEntries(map, otherMap),
+        _ => Equals(value, other),
+    };
 
     /// <summary>Whether the key or group exists.</summary>
     public bool Has(string path) => _values.ContainsKey(path);
@@ -57,4 +71,7 @@ internal sealed class RawSettings
 
     /// <summary>Returns the duration, or 0 if it is invalid.</summary>
     public GoDuration DurationOrZero(string path) => GoDuration.TryParse(Text(path), out var duration, out _) ? duration : GoDuration.Zero;
+
+    private static bool HaveEqualEntries<T>(IReadOnlyDictionary<string, T> map, IReadOnlyDictionary<string, T> other) =>
+        map.Count == other.Count && map.All(entry => other.TryGetValue(entry.Key, out var value) && AreEqual(entry.Value, value));
 }

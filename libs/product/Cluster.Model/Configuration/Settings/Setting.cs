@@ -79,6 +79,13 @@ internal sealed record Schema(string Section, string Name, string EnvironmentPre
     /// <summary>Whether the settings are members of the section itself, which has no components.</summary>
     public bool IsTopLevel => Section == Name;
 
+    /// <summary>The place of the component in the file, such as <c>api.restapi</c>.</summary>
+    public string FullName => IsTopLevel ? Name : $"{Section}.{Name}";
+
+    /// <summary>Returns the environment variable for one of the paths.</summary>
+    public string GetVariable(string path) =>
+        $"{EnvironmentPrefix}_{path.Replace("_", string.Empty, StringComparison.Ordinal).Replace('.', '_').ToUpperInvariant()}";
+
     /// <summary>Returns the keys of all settings; those of groups are joined with dots.</summary>
     public IEnumerable<string> GetPaths() => GetPaths(Settings, string.Empty);
 

@@ -4,8 +4,8 @@ using System.Text.Json;
 namespace Cluster.Model.Configuration;
 
 /// <summary>
-/// Reads the JSON of a component by the rules of Go: keys are case-insensitive, the last duplicate counts, and <c>null</c> is Go's zero
-/// value.
+/// Reads the JSON of a component by the rules of Go: keys are case-insensitive, the last duplicate counts except that objects are
+/// merged, and <c>null</c> is Go's zero value.
 /// </summary>
 internal static class SettingsReader
 {
@@ -86,13 +86,13 @@ internal static class SettingsReader
                 raw[path] = Texts(goType, path, value, ref error);
                 break;
             case SettingKind.Map when value.ValueKind == JsonValueKind.Object:
-                var map = new Dictionary<string, string>(StringComparer.Ordinal);
+                var map = raw[path] as Dictionary<string, string> ?? new(StringComparer.Ordinal);
                 foreach (var entry in value.EnumerateObject())
                     map[GoJsonText.NameOf(entry)] = OneText(goType, path, entry.Value, ref error);
                 raw[path] = map;
                 break;
             case SettingKind.ListMap when value.ValueKind == JsonValueKind.Object:
-                var lists = new Dictionary<string, IReadOnlyList<string>>(StringComparer.Ordinal);
+                var lists = raw[path] as Dictionary<string, IReadOnlyList<string>> ?? new(StringComparer.Ordinal);
                 foreach (var entry in value.EnumerateObject())
                 {
                     if (entry.Value.ValueKind is JsonValueKind.Array)
