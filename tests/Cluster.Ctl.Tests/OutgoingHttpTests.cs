@@ -57,6 +57,7 @@ public sealed class OutgoingHttpTests
     [InlineData("HTTP_PROXY=me:p#ss@a", "", "a p#ss")]
     [InlineData("HTTP_PROXY=a http_proxy=b", "a", "b")]
     [InlineData("ALL_PROXY=socks5://a:1", "", "a")]
+    [InlineData("ALL_PROXY=socks5h://a:1", "", "a")]
     [InlineData("HTTPS_PROXY=a", "", "")]
     [InlineData("HTTP_PROXY=a no_proxy=10.0.0.0/8", "", "")]
     public void Each_client_reads_the_proxy_variables_as_it_was_released(string assignments, string forPeers, string forOthers)
@@ -109,6 +110,54 @@ public sealed class OutgoingHttpTests
         Assert.Contains(Convert.ToBase64String("me:hidden@1"u8), proxy.Requests.Last());
         Assert.DoesNotContain("hidden", error.ToString());
         Assert.All(["localhost", "a.ipfs.localhost", "[::1]"], host => Assert.True(handler.Proxy!.IsBypassed(new($"{scheme}://{host}"))));
+    }
+
+    [Theory]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public async Task A_proxy_gets_its_password_before_it_asks_unless_a_redirect_could_leak_it(bool followsRedirects, bool isSent)
+    {
+        await using var proxy = new StubPeer(StubPeer.Json("{}"));
+        var handler = OutgoingHttp.CreateHandler(new(name => name == "http_proxy" ? $"me:pw@127.0.0.1:{proxy.Port}" : null), new([]));
+        handler.AllowAutoRedirect = followsRedirects;
+        using var client = new HttpClient(new ProxyPasswordHandler(handler));
+
+        await client.GetStringAsync("http://store.invalid");
+
+        Assert.Equal(isSent, Assert.Single(proxy.Requests).Contains(Convert.ToBase64String("me:pw"u8)));
+    }
+
+    [Theory]
+    [InlineData("http://secret@127.0.0.1:195o3")]
+    [InlineData("htp://127.0.0.1:3128")]
+    public void A_proxy_that_cannot_be_used_is_named_once(string value)
+    {
+        var warnings = new List<string>();
+        using var handler = OutgoingHttp.CreateHandler(new(name => name == "all_proxy" ? value : null, warnings.Add), ServerTrust.Default);
+
+        Assert.Matches("^ALL_PROXY(?!.*secret).*no proxy is used", Assert.Single(warnings));
+    }
+
+    [Theory]
+    [InlineData("issuing", null)]
+    [InlineData("old root", "has expired")]
+    [InlineData("namesake", "is rejected")]
+    public async Task An_expired_cross_certificate_counts_only_below_the_trusted_authority(string kind, string? problem)
+    {
+        var oldRoot = Issue("old root");
+        var cross = Issue("root", oldRoot, isExpired: true);
+        var issuing = Issue("issuing", cross);
+        var server = Issue("server", kind == "namesake" ? Issue("issuing", cross) : issuing, ForServers);
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var serving = Record.ExceptionAsync(() => ServeAsync(listener, server, [issuing, cross]));
+        using var client = new HttpClient(OutgoingHttp.CreateHandler(new(_ => null), new([kind == "old root" ? oldRoot : issuing])));
+
+        var error = await Record.ExceptionAsync(() => client.GetAsync($"https://{listener.LocalEndpoint}"));
+
+        Assert.Contains(problem ?? "accepted", error?.GetBaseException().Message ?? "accepted");
+        client.Dispose();
+        await serving;
     }
 
     private static async Task ServeAsync(TcpListener listener, X509Certificate2 certificate, X509Certificate2Collection chain)

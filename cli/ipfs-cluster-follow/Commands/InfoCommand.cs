@@ -18,7 +18,7 @@ internal static class InfoCommand
             return await NotInitializedAsync(invocation, follower);
         var volunteer = Volunteer.Find(follower);
         follower = follower.WithDefaults(volunteer?.Variables ?? []);
-        using var loggers = FollowerLog.Create(invocation, "error");
+        using var loggers = FollowerLog.Create(invocation, "error,config:warn");
         var (configuration, source) = await LoadAsync(invocation, follower, loggers, cancellationToken);
         await invocation.SayAsync(
             $"""

@@ -8,7 +8,9 @@ namespace Cluster.Outgoing;
 public static class OutgoingHttp
 {
     /// <summary>Creates a handler with the variables of this process and the authorities of the system.</summary>
-    public static SocketsHttpHandler CreateHandler() => CreateHandler(new(Environment.GetEnvironmentVariable), ServerTrust.Default);
+    /// <param name="warn">Receives a warning about each variable that names no usable proxy.</param>
+    public static SocketsHttpHandler CreateHandler(Action<string> warn) =>
+        CreateHandler(new(Environment.GetEnvironmentVariable, warn), ServerTrust.Default);
 
     public static SocketsHttpHandler CreateHandler(ProxyVariables proxies, ServerTrust trust)
     {

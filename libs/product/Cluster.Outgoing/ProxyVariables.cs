@@ -37,7 +37,8 @@ public sealed class ProxyVariables(Func<string, string?> environment, Action<str
         if (_reported.TryAdd(name, true))
         {
             warn?.Invoke($"{name} (or {name.ToLowerInvariant()}) is not a valid URL, so no proxy is used. "
-                + "Write it as http://HOST:PORT, and percent-encode special characters in a password.");
+                + $"Write it as http://HOST:PORT{(FollowsGo ? "" : " or socks5://HOST:PORT")}, "
+                + "and percent-encode special characters in a password.");
         }
 
         return null;
@@ -46,6 +47,10 @@ public sealed class ProxyVariables(Func<string, string?> environment, Action<str
     private ProxyServer? Parse(string value)
     {
         var (scheme, rest) = value.Split("://", 2) is [var first, var second] ? (first, second) : ("http", value);
+
+        // The h asks the proxy to resolve names, which .NET always lets it do.
+        if (scheme.Equals("socks5h", StringComparison.OrdinalIgnoreCase))
+            scheme = "socks5";
 
         // The host follows the last @, so a password may contain others.
         var at = rest.LastIndexOf('@');

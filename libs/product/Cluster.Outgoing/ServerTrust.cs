@@ -34,19 +34,28 @@ public sealed class ServerTrust(X509Certificate2Collection authorities, bool inc
                 return null;
         }
 
-        // OpenSSL does not check the dates of the last certificate in a chain that lacks its root.
-        var links = chain.ChainElements.Select(static element => element.Certificate).ToArray();
-        if (links.Any(link => policy.VerificationTime < link.NotBefore || policy.VerificationTime > link.NotAfter))
-            return "it has expired or is not valid yet";
-        var faults = chain.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, static (all, one) => all | one.Status) & ~NoTrustedRoot;
-        if (faults != X509ChainStatusFlags.NoError)
-            return $"its chain is invalid ({faults})";
-
+        // The chain ends at the first trusted certificate. Above it, a server may still send a cross-certificate that has expired.
         // The bytes are compared, because Equals looks only at the issuer and the serial number, which anyone can copy.
-        return links.Any(link => trusted.Any(authority => authority.RawDataMemory.Span.SequenceEqual(link.RawDataMemory.Span)))
-            ? null
-            : "its authority is not trusted";
+        var elements = chain.ChainElements.ToArray();
+        var anchor = Array.FindIndex(
+            elements, link => trusted.Any(authority => authority.RawDataMemory.Span.SequenceEqual(link.Certificate.RawDataMemory.Span)));
+        var links = anchor < 0 ? elements : elements[..(anchor + 1)];
+
+        // OpenSSL does not check the dates of the last certificate in a chain that lacks its root.
+        if (links.Any(link => policy.VerificationTime < link.Certificate.NotBefore || policy.VerificationTime > link.Certificate.NotAfter))
+            return "it has expired or is not valid yet";
+        var onlyAbove = GetFlags(elements[links.Length..]) & ~GetFlags(links);
+        var faults = Combine(chain.ChainStatus) & ~(NoTrustedRoot | (onlyAbove & X509ChainStatusFlags.NotTimeValid));
+        return faults != X509ChainStatusFlags.NoError ? $"its chain is invalid ({faults})"
+            : anchor < 0 ? "its authority is not trusted"
+            : null;
     }
+
+    private static X509ChainStatusFlags GetFlags(X509ChainElement[] links) =>
+        Combine(links.SelectMany(static link => link.ChainElementStatus));
+
+    private static X509ChainStatusFlags Combine(IEnumerable<X509ChainStatus> statuses) =>
+        statuses.Aggregate(X509ChainStatusFlags.NoError, static (all, one) => all | one.Status);
 
     private X509Certificate2Collection ListAuthorities()
     {

@@ -16,7 +16,8 @@ public sealed class WebhookTests : IAsyncLifetime
     private readonly TestPeer _peer = new();
 
     // Its clock stands still, so that no request times out on a busy machine.
-    private readonly WebhookSender _sender = new(PrivateKey.GenerateEd25519(), new FakeTimeProvider(DateTimeOffset.UtcNow));
+    private readonly WebhookSender _sender =
+        new(PrivateKey.GenerateEd25519(), new FakeTimeProvider(DateTimeOffset.UtcNow), NullLogger.Instance);
     private FakeWebhookReceiver _receiver = null!;
     private WebhookRegistry _webhooks = null!;
 

@@ -88,11 +88,11 @@ public static class ConfigurationFile
             log(new ConfigurationLogLine("INFO", "config", "loading configuration from " + url));
             var source = new ConfigurationSource(folder, url);
             var cache = await source.ReadCachedAsync(cancellationToken);
-            surroundings = surroundings with { InheritedConfiguration = inheritsPaths ? cache?.Inherited : null };
+            surroundings = surroundings with { InheritedConfiguration = inheritsPaths ? cache?.Inherited : null, SourceFile = text };
             string fetched;
             try
             {
-                fetched = await source.FetchAsync(cancellationToken);
+                fetched = await source.FetchAsync(warning => log(new ConfigurationLogLine("WARN", "config", warning)), cancellationToken);
             }
             catch (ConfigurationSourceException error) when (error.IsTemporary)
             {

@@ -27,9 +27,9 @@ internal sealed class ConfigurationSource(string folder, string url)
 
     /// <summary>Fetches the configuration.</summary>
     /// <exception cref="ConfigurationSourceException">The URL is unavailable or invalid.</exception>
-    public async Task<string> FetchAsync(CancellationToken cancellationToken)
+    public async Task<string> FetchAsync(Action<string> warn, CancellationToken cancellationToken)
     {
-        using var handler = OutgoingHttp.CreateHandler();
+        using var handler = OutgoingHttp.CreateHandler(warn);
         handler.ConnectCallback = ConnectAsync;
         using var client = new HttpClient(handler) { Timeout = FetchTimeout, MaxResponseContentBufferSize = MaxBytes };
         client.DefaultRequestHeaders.UserAgent.Add(new ProductInfoHeaderValue("ipfs-cluster", "1.1.6"));

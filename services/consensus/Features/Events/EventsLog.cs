@@ -17,4 +17,7 @@ internal static partial class EventsLog
 
     [LoggerMessage(3503, LogLevel.Error, "could not record an event of the type {Type}: {Reason}")]
     internal static partial void EventLost(ILogger logger, string type, string reason);
+
+    [LoggerMessage(3505, LogLevel.Warning, "webhooks are sent directly: {Reason}")]
+    internal static partial void ProxyNotUsed(ILogger logger, string reason);
 }

@@ -39,7 +39,7 @@ internal static class EventsRegistration
             provider.GetRequiredService<PinStore>().Jobs.Removed += jobs.OnJobRemoved;
             return jobs;
         });
-        services.AddSingleton(provider => new WebhookSender(identity.Key, provider.GetRequiredService<TimeProvider>()));
+        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<WebhookSender>(provider, identity.Key));
         services.AddSingleton<WebhookDependencies>();
         services.AddSingleton<WebhookRegistry>();
         services.AddHostedService(provider => provider.GetRequiredService<WebhookRegistry>());

@@ -14,18 +14,18 @@ namespace Cluster.Consensus.Events;
 /// Posts events, signed as Standard Webhooks describes. Secrets are derived from the peer's private key, so no database, backup or export
 /// holds one. Thread-safe.
 /// </summary>
-internal sealed class WebhookSender(PrivateKey identity, TimeProvider timeProvider) : IDisposable
+internal sealed class WebhookSender(PrivateKey identity, TimeProvider timeProvider, ILogger logger) : IDisposable
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(15);
 
     private readonly Lazy<HttpMessageInvoker> _http = new(() =>
     {
-        var handler = OutgoingHttp.CreateHandler();
+        var handler = OutgoingHttp.CreateHandler(warning => EventsLog.ProxyNotUsed(logger, warning));
         handler.AllowAutoRedirect = false;
         handler.UseCookies = false;
         handler.PooledConnectionLifetime = TimeSpan.FromMinutes(5);
         handler.ConnectTimeout = RequestTimeout;
-        return new(handler);
+        return new(new ProxyPasswordHandler(handler));
     });
 
     /// <summary>Returns the secret in the form for receivers.</summary>
