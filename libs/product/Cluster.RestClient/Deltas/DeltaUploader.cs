@@ -1,5 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Model;
+using Ipld;
 using Api = Cluster.Contracts.Api.V1;
 
 namespace Cluster.RestClient;
@@ -7,6 +8,9 @@ namespace Cluster.RestClient;
 /// <summary>Adds content without sending the blocks that an earlier version or an interrupted run has. For one upload only.</summary>
 public sealed class DeltaUploader(ClusterClient client, DeltaOptions options, TimeProvider timeProvider)
 {
+    /// <summary>Smaller content often changes as a whole, which needs no explanation.</summary>
+    private const int MinBytesForAdvice = 1 << 20;
+
     private readonly DeltaRequests _requests = new(client, options, timeProvider);
 
     /// <summary>The bytes of the content, once all of it has been read; until then 0.</summary>
@@ -102,14 +106,28 @@ public sealed class DeltaUploader(ClusterClient client, DeltaOptions options, Ti
 
     private async Task<DeltaResult> ImportAsync(KnownBlockSet known, Task listing, CancellationToken cancellationToken)
     {
-        var import = new LocalImport(options);
+        var probe = _requests.HasBase && options.Parameters.Get("format") != "car" ? new BaseProbe(known, options.Parameters) : null;
+        var import = new LocalImport(options, probe);
         await using var sink = new DeltaSink(known, listing, _requests, options);
         var root = await import.RunAsync(sink, cancellationToken);
         _totalBytes = sink.TotalBytes;
         var peers = await sink.FinishAsync(root, cancellationToken);
+
+        // A few blocks, such as an empty directory, match whatever the options are.
+        if (probe is not null && !known.IsEmpty && _requests.SentBytes >= _totalBytes - (_totalBytes / 100))
+            await ExplainMismatchAsync(probe, cancellationToken);
         var entries = import.Entries.Select(entry =>
             new AddedOutput { Name = entry.Name, Cid = entry.Cid, Bytes = entry.Bytes, Size = entry.Size, Allocations = peers });
         return new(entries, _requests.SentBytes, _totalBytes);
+    }
+
+    private async Task ExplainMismatchAsync(BaseProbe probe, CancellationToken cancellationToken)
+    {
+        const string Advice = "Only what has changed is sent if all versions are added with the same options.";
+        if (Cid.TryParse(_requests.Base, out var root, out _) && await probe.FindDifferenceAsync(root, cancellationToken) is { } difference)
+            await options.NoteAsync($"nothing matched the base, because that was added with {difference}. {Advice}");
+        else if (_totalBytes >= MinBytesForAdvice)
+            await options.NoteAsync($"nothing matched the base. Its content is different, or it was cut by another --chunker. {Advice}");
     }
 
     /// <summary>The peer rejects a delta by an estimate. Returns whether the true size of the content would not fit either.</summary>

@@ -6,7 +6,7 @@ using Ipld;
 namespace Cluster.RestClient;
 
 /// <summary>Builds on the client the DAG that a peer would build for the same request. For one import only.</summary>
-internal sealed class LocalImport(DeltaOptions options) : IImportOutput
+internal sealed class LocalImport(DeltaOptions options, BaseProbe? probe = null) : IImportOutput
 {
     private readonly List<ImportOutput> _entries = [];
 
@@ -63,7 +63,8 @@ internal sealed class LocalImport(DeltaOptions options) : IImportOutput
                 _ => ImportPartKind.File,
             };
             await using var content = await part.Open(cancellationToken);
-            yield return new(ImportPath.FromFileName(GoQuery.Escape(part.Name)), kind, content, part.AbsolutePath);
+            var observed = probe is not null && kind == ImportPartKind.File ? probe.Observe(content) : content;
+            yield return new(ImportPath.FromFileName(GoQuery.Escape(part.Name)), kind, observed, part.AbsolutePath);
         }
     }
 }
