@@ -73,8 +73,9 @@ internal static class UndoCommands
         async Task ShowAsync(RemovedPin removed)
         {
             var (pin, time) = (ApiPinMapper.ToModel(removed.Pin), GoTime.FromUnix(removed.RemoveTime.Seconds, 0));
+            var line = TextOutput.Pin(pin, namesZones: invocation.Channels.OutputWidth is not null).TrimEnd();
             if ((pin.Type & types) != 0)
-                await PrintAsync(invocation, context, removed, $"{TextOutput.Pin(pin).TrimEnd()} | Removed: {time}");
+                await PrintAsync(invocation, context, removed, $"{line} | Removed: {time}");
         }
     }
 

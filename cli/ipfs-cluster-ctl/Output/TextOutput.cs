@@ -50,7 +50,8 @@ internal static class TextOutput
         return text.ToString();
     }
 
-    public static string Pin(Pin pin)
+    /// <summary>Formats a pin. Scripts of v1.1.6 expect its times without their offsets, which only a terminal gets.</summary>
+    public static string Pin(Pin pin, bool namesZones = false)
     {
         var options = pin.Options;
         var everywhere = options.Replication.IsAllPeers;
@@ -64,8 +65,8 @@ internal static class TextOutput
         };
         return $"{pin.Cid} | {TerminalText.Escape(options.Name)} | {pin.Type.ToText().ToUpperInvariant()}{(options.Mode == PinMode.Direct ? "-DIRECT" : string.Empty)}"
             + $" | Repl. Factor: {factors} | Allocations: [{peers}] | {depth} | Metadata: {(options.Metadata is { Count: > 0 } ? "yes" : "no")}"
-            + $" | Exp: {(options.ExpireAt.IsZero ? "∞" : Date(options.ExpireAt))}"
-            + $" | Added: {(pin.Timestamp.IsZero ? "unknown" : Date(pin.Timestamp))}\n";
+            + $" | Exp: {(options.ExpireAt.IsZero ? "∞" : Date(options.ExpireAt, namesZones))}"
+            + $" | Added: {(pin.Timestamp.IsZero ? "unknown" : Date(pin.Timestamp, namesZones))}\n";
     }
 
     public static string Metric(Metric metric, GoTime now)
@@ -120,9 +121,10 @@ internal static class TextOutput
     }
 
     // In the offset that the value carries.
-    private static string Date(GoTime time)
+    private static string Date(GoTime time, bool namesZone)
     {
         var text = time.ToString();
-        return text[..10] + " " + text[11..19];
+        var zone = !namesZone ? string.Empty : time.OffsetMinutes == 0 ? " UTC" : " " + text[^6..];
+        return text[..10] + " " + text[11..19] + zone;
     }
 }

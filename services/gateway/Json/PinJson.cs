@@ -35,7 +35,8 @@ public static class PinJson
         json.Raw(",\"user_allocations\":"u8);
         json.PeerIds(asked?.UserAllocations);
         json.Raw(",\"expire_at\":"u8);
-        json.Time(asked is not null && options.ExpireAt is { } at && asked.ExpireAt.UnixSeconds == at.Seconds ? asked.ExpireAt : JsonFields.ToGoTime(options.ExpireAt));
+        if (asked is not null && options.ExpireAt is { } at && asked.ExpireAt.UnixSeconds == at.Seconds) json.Time(asked.ExpireAt);
+        else JsonFields.LocalTime(ref json, options.ExpireAt);
         json.Raw(",\"metadata\":"u8);
         JsonFields.Metadata(ref json, options.Metadata, nullWhenEmpty: asked is null);
         json.Raw(",\"pin_update\":"u8);

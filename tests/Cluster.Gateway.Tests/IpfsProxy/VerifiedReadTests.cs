@@ -55,11 +55,14 @@ public sealed class VerifiedReadTests
         Assert.Equal(("abc", $"could not read the block {_leaf}: it is gone"), (response.Body, Assert.Single(response.Trailers).Value));
     }
 
-    [Fact]
-    public async Task A_damaged_directory_on_the_path_fails_the_read()
+    [Theory]
+    [InlineData("")]
+    [InlineData("ipfs://")]
+    [InlineData("IPFS:")]
+    public async Task A_damaged_directory_on_the_path_fails_the_read(string prefix)
     {
         _blocks[_directory][^1]++;
-        AssertDamaged(await ReadAsync($"cat?arg={_directory}/f", "abcdef"));
+        AssertDamaged(await ReadAsync($"cat?arg={prefix}{_directory}/f", "abcdef"));
     }
 
     [Theory]

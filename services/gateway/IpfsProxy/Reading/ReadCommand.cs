@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Cluster.Gateway.Http;
 using Cluster.Model;
 using Ipld;
@@ -6,7 +7,7 @@ using Ipld;
 namespace Cluster.Gateway.IpfsProxy.Reading;
 
 /// <summary>A forwarded command whose output the proxy can verify.</summary>
-internal abstract record ReadCommand
+internal abstract partial record ReadCommand
 {
     /// <summary>Returns null for any other request, and for a spelling to which Kubo may give another meaning.</summary>
     public static ReadCommand? Parse(RequestContext exchange)
@@ -18,9 +19,11 @@ internal abstract record ReadCommand
             return null;
         }
 
-        var path = argument.StartsWith("/ipfs/", StringComparison.Ordinal) ? argument["/ipfs/".Length..] : argument;
+        var prefix = Prefix().Match(argument).Value;
+        var path = argument[prefix.Length..];
         if (path.Split('/', StringSplitOptions.RemoveEmptyEntries) is not [var first, .. var names]
-            || !Cid.TryParse(first, out var root, out _) || names.Any(static name => name is "." or ".."))
+            || !Cid.TryParse(first, out var root, out _) || names.Any(static name => name is "." or "..")
+            || (names.Length > 0 && prefix.Contains("ipld", StringComparison.OrdinalIgnoreCase)))
         {
             return null;
         }
@@ -37,6 +40,11 @@ internal abstract record ReadCommand
             _ => null,
         };
     }
+
+    // Since 0.43, Kubo also takes a URI, in which it ignores the case of the scheme and decodes nothing.
+    // Below a root in the namespace ipld, names are not those of files.
+    [GeneratedRegex("^(/(ipfs|ipld)/|(?i:ipfs|ipld):)", RegexOptions.CultureInvariant)]
+    private static partial Regex Prefix();
 
     private static string[] GetValues(GoQuery query, params string[] names) =>
         [.. query.Pairs.Where(pair => names.Contains(pair.Key)).Select(static pair => pair.Value)];
