@@ -65,6 +65,44 @@ public sealed class SignedLinkTests : IAsyncLifetime
         Assert.False(await IsValidAsync(token));
     }
 
+    [Fact]
+    public async Task An_administrators_links_outlast_repeated_pins_and_end_with_a_removal()
+    {
+        var administrator = Alice with { Role = UserRole.Admin };
+        await _peer.ForceAsync(administrator.ToPin());
+        var tokens = new List<string>();
+        for (var night = 0; night < 3; night++)
+        {
+            await RepeatAsync();
+            tokens.Add(await CreateAsync(_issuer, content: 3));
+        }
+
+        await RepeatAsync();
+        Assert.Equal(3, (await Task.WhenAll(tokens.Select(IsValidAsync))).Count(isValid => isValid));
+
+        await administrator.UnpinAsync(_peer, 3);
+        await RepeatAsync();
+        await RepeatAsync();
+        Assert.DoesNotContain(true, await Task.WhenAll(tokens.Select(IsValidAsync)));
+
+        async Task RepeatAsync()
+        {
+            _peer.Clock.Advance(TimeSpan.FromSeconds(1));
+            await administrator.PinAsync(_peer, 3);
+        }
+    }
+
+    [Fact]
+    public void The_first_timestamp_is_replicated_and_is_not_restored_with_a_removed_pin()
+    {
+        var (first, now) = (GoTime.FromUnix(100), GoTime.FromUnix(300));
+        var pin = Pin.WithOptions(TestPeer.Cid(3), PinOptions.Default) with { Timestamp = GoTime.FromUnix(200), FirstTimestamp = first };
+
+        Assert.Equal(first, PinProtobuf.Parse(PinProtobuf.ToBytes(pin)).KeptSince);
+        Assert.Equal(first, Pinset.Records.PinRecord.Read(Pinset.Records.PinRecord.ToBytes(pin)).KeptSince);
+        Assert.Equal(now, Consensus.Undo.RestoreRule.Plan(pin, [], isRequested: false, isNamed: true, now).Pin.KeptSince);
+    }
+
     [Theory]
     [InlineData(UserRole.Pin, UserRole.Pin)]
     [InlineData(UserRole.Admin, UserRole.Admin)]

@@ -44,6 +44,15 @@ public sealed record Pin
     /// <summary>Time at which the pin was submitted. The pinset stores whole seconds.</summary>
     public GoTime Timestamp { get; init; }
 
+    /// <summary>
+    /// Of a pin that an administrator has repeated, the <see cref="Timestamp"/> of the first one; otherwise zero. A removal ends the
+    /// series. Not part of the JSON form.
+    /// </summary>
+    public GoTime FirstTimestamp { get; init; }
+
+    /// <summary>Time since which the pin has existed without a break, as far as that is known.</summary>
+    public GoTime KeptSince => FirstTimestamp.IsZero ? Timestamp : FirstTimestamp;
+
     /// <summary>Creates a data pin of <paramref name="cid"/> without allocations. Its depth follows from the mode of the options.</summary>
     public static Pin WithOptions(Cid cid, PinOptions options)
     {

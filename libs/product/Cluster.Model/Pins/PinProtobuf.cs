@@ -17,6 +17,7 @@ public static class PinProtobuf
     private const int LeavingPeersField = 101;
     private const int HasUserAllocationsField = 102;
     private const int AuthorField = 103;
+    private const int FirstTimestampField = 105;
 
     /// <summary>Writes <paramref name="pin"/> to <paramref name="output"/>.</summary>
     public static void Write(IBufferWriter<byte> output, Pin pin)
@@ -74,7 +75,7 @@ public static class PinProtobuf
         pin = null;
         var allocations = new List<PeerId>();
         ReadOnlySpan<byte> cid = default, reference = default;
-        ulong type = 0, timestamp = 0;
+        ulong type = 0, timestamp = 0, firstTimestamp = 0;
         var depth = 0;
         var options = new OptionFields();
         string? badAllocation = null;
@@ -104,6 +105,7 @@ public static class PinProtobuf
                     break;
                 case (HasUserAllocationsField, 0): hasUserAllocations = reader.Number != 0; break;
                 case (AuthorField, 2): author = Encoding.UTF8.GetString(reader.Content); break;
+                case (FirstTimestampField, 0): firstTimestamp = reader.Number; break;
             }
         }
 
@@ -122,6 +124,7 @@ public static class PinProtobuf
             MaxDepth = depth,
             Reference = ReadCid(reference),
             Timestamp = ReadTime(timestamp),
+            FirstTimestamp = ReadTime(firstTimestamp),
             Options = options.ToOptions(PinDepth.ToMode(depth)),
         };
         return true;
@@ -154,6 +157,7 @@ public static class PinProtobuf
             fields.BytesAlways(LeavingPeersField, pin.LeavingPeers[i].Bytes);
         fields.Varint(HasUserAllocationsField, pin.HasUserAllocations ? 1UL : 0);
         fields.Text(AuthorField, pin.Author);
+        fields.Varint(FirstTimestampField, pin.FirstTimestamp.IsZero ? 0 : unchecked((ulong)pin.FirstTimestamp.UnixSeconds));
     }
 
     private static void OptionsOf(ref ProtobufWriter fields, PinOptions options)

@@ -150,7 +150,11 @@ public static class ClaimRule
 
     private static bool HaveSameTerms(Pin a, Pin b) => ReferenceEquals(a, b) || AreEqual(WithoutPlacement(a), WithoutPlacement(b));
 
-    private static bool AreEqual(Pin a, Pin b) => PinRecord.ToBytes(a).AsSpan().SequenceEqual(PinRecord.ToBytes(b));
+    private static bool AreEqual(Pin a, Pin b) => ToComparedBytes(a).AsSpan().SequenceEqual(ToComparedBytes(b));
+
+    // Peers of 2.3.0 drop the first timestamp, and must come to the same results.
+    private static byte[] ToComparedBytes(Pin pin) =>
+        PinRecord.ToBytes(pin.FirstTimestamp.IsZero ? pin : pin with { FirstTimestamp = default });
 
     private static Pin WithoutPlacement(Pin pin) =>
         pin with { Allocations = [], LeavingPeers = [], HasUserAllocations = false, Basis = null };

@@ -22,7 +22,7 @@ public static class PinRecord
         var basis = pin.Basis is null ? null : PinBasisCodec.ToBytes(pin.Basis);
         var size = SizeOfBytes(pin.Cid.Bytes.Length) + 2 + SizeOfPeers(pin.Allocations) + 6 + SizeOfBytes(pin.Reference.Bytes.Length)
             + TimeSize(pin.Timestamp) + SizeOfBytes(optionsSize, evenEmpty: true) + SizeOfPeers(pin.LeavingPeers) + 2 + SizeOfText(pin.Author)
-            + (basis is null ? 0 : SizeOfBytes(basis.Length, evenEmpty: true));
+            + TimeSize(pin.FirstTimestamp) + (basis is null ? 0 : SizeOfBytes(basis.Length, evenEmpty: true));
         var bytes = new byte[size];
         var writer = new ProtobufWriter(bytes);
         writer.Bytes(1, pin.Cid.Bytes);
@@ -44,6 +44,7 @@ public static class PinRecord
         writer.Text(10, pin.Author);
         if (basis is not null)
             writer.BytesAlways(12, basis);
+        WriteTime(ref writer, 13, pin.FirstTimestamp);
         return writer.Length == bytes.Length ? bytes : bytes[..writer.Length];
     }
 
@@ -57,7 +58,7 @@ public static class PinRecord
         Cid cid = default, reference = default;
         var type = PinType.Bad;
         var depth = 0;
-        GoTime timestamp = default;
+        GoTime timestamp = default, firstTimestamp = default;
         ReadOnlySpan<byte> options = default;
         List<PeerId>? allocations = null, leaving = null;
         var hasUserAllocations = false;
@@ -80,6 +81,7 @@ public static class PinRecord
                 case 10: author = Encoding.UTF8.GetString(reader.Content); break;
                 case 11: removedBy = Encoding.UTF8.GetString(reader.Content); break;
                 case 12 when hasBasis: basis = PinBasisCodec.Read(reader.Content); break;
+                case 13: firstTimestamp = ReadTime(reader.Content); break;
             }
         }
 
@@ -96,6 +98,7 @@ public static class PinRecord
             MaxDepth = depth,
             Reference = reference,
             Timestamp = timestamp,
+            FirstTimestamp = firstTimestamp,
             Options = ReadOptions(options, PinDepth.ToMode(depth)),
         };
     }

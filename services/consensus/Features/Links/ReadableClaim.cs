@@ -1,4 +1,5 @@
 using Cluster.Model;
+using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Links;
 
@@ -7,6 +8,13 @@ namespace Cluster.Consensus.Links;
 /// <param name="Time">When it was made, in microseconds since 1970. It is compared only for equality, so clocks need not agree.</param>
 internal sealed record ReadableClaim(Pin Pin, long Time)
 {
+    /// <summary>The <see cref="Time"/> of the first claim, if an administrator has repeated it since without a break.</summary>
+    public long FirstTime { get; init; } = Time;
+
     /// <summary>The expiry in seconds since 1970.</summary>
     public long Expires => Pin.Options.HasExpiry ? Pin.Options.ExpireAt.UnixSeconds : long.MaxValue;
+
+    /// <summary>Returns whether a link was made for this claim, or for one that it has continued.</summary>
+    public bool Matches(V1.LinkTerms link) =>
+        !link.HasClaimTime || link.ClaimTime == Time || (link.HasFirstClaimTime ? link.FirstClaimTime : link.ClaimTime) == FirstTime;
 }

@@ -3,6 +3,7 @@ using Cluster.Model;
 using Cluster.Pinset;
 using Cluster.Pinset.Claims;
 using Ipld;
+using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Links;
 
@@ -15,9 +16,9 @@ internal sealed class ReadablePins(PinStore state, SharedCatchUp catchUp)
     /// </summary>
     /// <param name="owner">The user if it reaches only its own pins; otherwise null.</param>
     /// <param name="cid">The root.</param>
-    /// <param name="time">The <see cref="ReadableClaim.Time"/> of the wanted claim; null for any claim.</param>
+    /// <param name="link">The link whose claim is wanted; null for any claim.</param>
     /// <param name="cancellationToken">Cancels the wait for the other peers.</param>
-    public async Task<ReadableClaim?> FindAsync(string? owner, Cid cid, long? time, CancellationToken cancellationToken)
+    public async Task<ReadableClaim?> FindAsync(string? owner, Cid cid, V1.LinkTerms? link, CancellationToken cancellationToken)
     {
         if (FindEither() is { } found)
             return found;
@@ -26,10 +27,12 @@ internal sealed class ReadablePins(PinStore state, SharedCatchUp catchUp)
 
         ReadableClaim? FindEither() => Find(cid) ?? (cid.TryGetOtherVersion(out var other) ? Find(other) : null);
 
-        ReadableClaim? Find(Cid version) => List(owner, version).FirstOrDefault(claim => time is null || claim.Time == time);
+        ReadableClaim? Find(Cid version) => List(owner, version).FirstOrDefault(claim => link is null || claim.Matches(link));
     }
 
-    private static ReadableClaim ToClaim(Pin pin) => new(pin, pin.Timestamp.UnixSeconds * TimeSpan.MicrosecondsPerSecond);
+    private static ReadableClaim ToClaim(Pin pin) => new(pin, ToMicroseconds(pin.Timestamp));
+
+    private static long ToMicroseconds(GoTime time) => time.UnixSeconds * TimeSpan.MicrosecondsPerSecond;
 
     /// <summary>Lists the claims in the order in which a new link prefers them: the administrator's, then the longest requests.</summary>
     private IEnumerable<ReadableClaim> List(string? owner, Cid cid)
@@ -38,7 +41,11 @@ internal sealed class ReadablePins(PinStore state, SharedCatchUp catchUp)
         if (snapshot.Find(cid) is not { } pin)
             yield break;
         if (owner is null && ClaimRule.GetOwn(pin) is { } own)
-            yield return ToClaim(own with { MaxDepth = pin.MaxDepth, Options = own.Options with { Mode = pin.Options.Mode } });
+        {
+            var claim = ToClaim(own with { MaxDepth = pin.MaxDepth, Options = own.Options with { Mode = pin.Options.Mode } });
+            yield return claim with { FirstTime = ToMicroseconds(own.KeptSince) };
+        }
+
         var requests = (owner is null ? snapshot.Requests.ListVisible(cid) : snapshot.Owned.ListRequests(owner, cid))
             .Where(static request => request.Failure.Length == 0)
             .Select(request => new ReadableClaim(request.ToOwnedPin(pin), request.Id.Microseconds));

@@ -38,7 +38,7 @@ internal sealed class SignedLinks(UrlSigner signer, ReadablePins pins, PinStore 
         var (key, owner) = FindKey(keyId) ?? throw new ClusterException(
             ClusterErrorKind.FailedPrecondition,
             "a link belongs to a key and ends with it, so request it with a key: see 'users add' and 'keys create'");
-        var claim = await pins.FindAsync(owner, cid, time: null, cancellationToken) ?? throw ClusterException.NotPinned();
+        var claim = await pins.FindAsync(owner, cid, link: null, cancellationToken) ?? throw ClusterException.NotPinned();
         if (state.Sites.Current.FindDenial(cid) is not null)
             throw new ClusterException(ClusterErrorKind.Denied, ErrorCause.CidDenied, $"{cid} is denied, so no gateway serves it");
         if (ContentLocator.Judge(claim.Pin) == V1.ServingVerdict.Direct)
@@ -55,6 +55,8 @@ internal sealed class SignedLinks(UrlSigner signer, ReadablePins pins, PinStore 
             PinName = path.Length > 0 || request.Name.Length > 0 ? request.Name : LinkNames.FromTitle(claim.Pin.Options.Name),
             ClaimTime = claim.Time,
         };
+        if (claim.FirstTime != claim.Time)
+            terms.FirstClaimTime = claim.FirstTime;
         return new()
         {
             Path = "/link/" + LinkToken.Format(signer.Sign(terms, key)),
@@ -74,7 +76,7 @@ internal sealed class SignedLinks(UrlSigner signer, ReadablePins pins, PinStore 
         if (FindKey(link.KeyId) is null)
             await catchUp.WaitAsync(cancellationToken);
         return FindKey(link.KeyId) is var (key, owner) && signer.VerifyLink(link, key, timeProvider.GetUtcNow()) is { } terms
-            && await pins.FindAsync(owner, terms.Cid.ToCid(), terms.HasClaimTime ? terms.ClaimTime : null, cancellationToken) is not null
+            && await pins.FindAsync(owner, terms.Cid.ToCid(), terms, cancellationToken) is not null
                 ? new() { Terms = terms, KeyHash = key.Hash, Name = GetName(terms) }
                 : new();
     }

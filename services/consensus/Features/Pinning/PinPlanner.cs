@@ -58,6 +58,7 @@ public sealed partial class PinPlanner(
         // The mark of requests is bookkeeping. Copied into a claim for the CID that it names, it would have the pin removed.
         if (RequestedContent.IsMarked(pin) || isUpdate)
             pin = RequestedContent.Unmark(pin);
+        pin = pin with { FirstTimestamp = FindFirstTimestamp(existing, pin.Timestamp) };
         LogPinning(pin);
         var isChosenHere = requests.Count > 0 ? !requests.Factors.IsAllPeers : !isUpdate && requested.Allocations is not { Count: > 0 };
         return new ClaimPlan(pin, requests, isChosenHere && existing is not null && HasFewerHolders(pin, existing) ? existing : null);
@@ -147,6 +148,12 @@ public sealed partial class PinPlanner(
         var chosen = existing is { HasUserAllocations: true } ? existing.Allocations : null;
         return IsAllocatedToAny(pin, pin.Options.UserAllocations) || IsAllocatedToAny(pin, chosen) ? pin with { HasUserAllocations = true } : pin;
     }
+
+    /// <summary>Returns the start of the administrator's claim that a new one continues; zero if the new one is the first.</summary>
+    private static GoTime FindFirstTimestamp(Pin? existing, GoTime now) =>
+        existing is not null && ClaimRule.GetOwn(existing) is { } own && !own.IsExpired(now) && own.KeptSince.UnixSeconds != now.UnixSeconds
+            ? own.KeptSince
+            : GoTime.Zero;
 
     private static bool IsAllocatedToAny(Pin pin, IReadOnlyList<PeerId>? peers) => peers is { Count: > 0 } && peers.Any(pin.IsAllocatedTo);
 

@@ -26,7 +26,7 @@ public static class RestoreRule
     public static RestorePlan Plan(Pin removed, IReadOnlyList<PinningRequest> requests, bool isRequested, bool isNamed, GoTime now)
     {
         // By the timestamp a tracker tells this pin from the one that a repeated removal names.
-        var own = ClaimRule.GetOwn(removed) is { } claim ? claim with { Timestamp = now } : null;
+        var own = ClaimRule.GetOwn(removed) is { } claim ? claim with { Timestamp = now, FirstTimestamp = default } : null;
         var live = Select(requests, now);
         var isKept = isRequested || live.Length > 0;
         if (own is not null && (isNamed || !HasExpired(own.Options.ExpireAt, now)))
@@ -34,7 +34,7 @@ public static class RestoreRule
         if (isKept)
             return new RestorePlan(ClaimRule.MarkAsRequested(removed) with { Timestamp = now }, IsClaim: false, live);
         if (isNamed)
-            return new RestorePlan(RequestedContent.Unmark(removed) with { Timestamp = now, Basis = null }, IsClaim: true, []);
+            return new(RequestedContent.Unmark(removed) with { Timestamp = now, FirstTimestamp = default, Basis = null }, IsClaim: true, []);
         return new RestorePlan(removed, IsClaim: false, []) { Skipped = own is null && requests.Count == 0 ? Unclaimed : Expired };
     }
 
