@@ -52,6 +52,9 @@ internal static partial class GatewayLog
     [LoggerMessage(5005, LogLevel.Warning, "stopped sending blocks to {Peer}: {Reason}", EventName = "DestinationFailed")]
     public static partial void DestinationFailed(ILogger logger, string peer, string reason);
 
+    [LoggerMessage(5031, LogLevel.Information, "did not wait for {Peer}, which is slow and fetches the rest of the upload by itself", EventName = "DestinationDropped")]
+    public static partial void DestinationDropped(ILogger logger, string peer);
+
     [LoggerMessage(5030, LogLevel.Warning, "could not abort an upload at {Peer}, which unpins it after an hour: {Reason}", EventName = "AbortFailed")]
     public static partial void AbortFailed(ILogger logger, string peer, string reason);
 

@@ -75,8 +75,8 @@ public sealed class ConnectorClientTests
         Assert.Equal(V1.UploadPinning.Candidates, end.Pinning);
         Assert.Equal([blocks[2].Cid, blocks[1].Cid, blocks[0].Cid], end.Roots);
         Assert.Equal(3u, connector.Reports[^1].Stored.Blocks);
-        // Before its claim, the upload only asks whether it must pause.
-        Assert.All(connector.Reports[..^2], static report => Assert.NotNull(report.Check));
+        // Before its claim, the upload only asks for its turn, and whether it must pause.
+        Assert.All(connector.Reports[..^2], static report => Assert.True(report.Check is not null || report.BeginRequest is not null));
     }
 
     [Fact]

@@ -7,12 +7,15 @@ namespace Cluster.Ctl.Commands;
 internal sealed class AddProgress
 {
     private const int Width = 24;
+    private const int LineWidth = 78;
 
     private readonly TextWriter _terminal;
     private readonly long _total;
     private readonly Lock _gate = new();
     private long _shownAt;
     private bool _shown;
+    private long _sent;
+    private string? _wait;
 
     private AddProgress(TextWriter terminal, long total) => (_terminal, _total) = (terminal, total);
 
@@ -25,13 +28,34 @@ internal sealed class AddProgress
         lock (_gate)
         {
             var now = Environment.TickCount64;
+            _sent = sent;
             if (_shown && now - _shownAt < 100)
                 return;
             (_shown, _shownAt) = (true, now);
+            if (_wait is not null)
+            {
+                var line = $" {HumanReadable.Bytes((ulong)sent)} sent, {_wait}";
+                _terminal.Write("\r" + (line.Length > LineWidth ? line[..LineWidth] : line.PadRight(LineWidth)));
+                return;
+            }
+
             var share = _total <= 0 ? 0 : Math.Clamp((double)sent / _total, 0, 1);
             var bar = new string('=', (int)(share * Width)).PadRight(Width);
             var ofTotal = _total > 0 ? $" / {HumanReadable.Bytes((ulong)Math.Max(_total, sent))} [{bar}] {share:P0}" : string.Empty;
             _terminal.Write($"\r {HumanReadable.Bytes((ulong)sent)}{ofTotal}   ");
+        }
+    }
+
+    /// <summary>Shows what the upload waits for in place of the bar, or with null the bar again.</summary>
+    public void ReportWait(string? wait)
+    {
+        lock (_gate)
+        {
+            if (wait == _wait && (_shown || wait is null))
+                return;
+            Clear();
+            _wait = wait;
+            Report(_sent);
         }
     }
 
@@ -41,7 +65,7 @@ internal sealed class AddProgress
         {
             if (!_shown)
                 return;
-            _terminal.Write("\r" + new string(' ', 78) + "\r");
+            _terminal.Write("\r" + new string(' ', LineWidth) + "\r");
             _shown = false;
         }
     }

@@ -39,6 +39,7 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
     /// <summary>Uploads the content, and returns its files and directories with the root at the end.</summary>
     public async IAsyncEnumerable<AddedOutput> SendAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        await using var waits = progress is null ? null : new UploadWaitReporter(context, parameters, progress);
         _delta = await TrySendDeltaAsync(cancellationToken);
         var entries = _delta?.Entries.ToAsyncEnumerable()
             ?? context.Client.AddAsync(parameters, new(sources.PartsAsync(cancellationToken)) { Progress = Report }, cancellationToken);

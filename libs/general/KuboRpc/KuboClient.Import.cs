@@ -21,6 +21,9 @@ public sealed partial class KuboClient
     /// <summary>Longest CAR section that Kubo accepts.</summary>
     private const int MaxImportedSectionSize = 8 * 1024 * 1024;
 
+    /// <summary>The buffers of a connection hold some megabytes, which can be this many small blocks.</summary>
+    private const int MaxBufferedBlocks = 20_000;
+
     // Kubo announces the roots if its Import.FastProvideRoot says so. Waiting for the DHT would make a stored copy count as failed.
     private const string ImportTarget = "dag/import?allow-big-block=true&fast-provide-wait=false&pin-roots=";
 
@@ -36,8 +39,12 @@ public sealed partial class KuboClient
     /// <summary>Whether <see cref="StoreBlocksAsync"/> has found an IPFS daemon that cannot import CAR files.</summary>
     public bool LacksImport => _lacksImport;
 
-    /// <summary>Returns the time that a slow IPFS daemon needs to pin an upload, for which it reads all blocks again without a response.</summary>
-    public static TimeSpan GetPinningTime(long bytes, int roots = 0) => TimeSpan.FromSeconds(bytes / 20_000_000 + roots / 20);
+    /// <summary>
+    /// Returns the time that an IPFS daemon on a hard disk needs to pin an upload, without a response. It first writes the blocks that
+    /// are still in the buffers of its connection, and then reads all blocks again.
+    /// </summary>
+    public static TimeSpan GetPinningTime(long bytes, long blocks, int roots = 0) =>
+        TimeSpan.FromSeconds((Math.Min(blocks, MaxBufferedBlocks) / 10) + (bytes / 20_000_000) + (blocks / 100) + (roots / 20));
 
     /// <summary>Whether a CID is pinned, recursively or directly.</summary>
     public async Task<bool> IsPinnedAsync(Cid cid, CancellationToken cancellationToken = default) =>
@@ -219,7 +226,7 @@ public sealed partial class KuboClient
             isLast = await pacing.MayFinishAsync(limit.Token);
             var anchor = builder.Build();
             var pins = await selectPins(anchor.Cid, isLast, limit.Token);
-            limit.Restart(GetPinningTime(total.Bytes, pins.Count));
+            limit.Restart(GetPinningTime(total.Bytes, total.Blocks, pins.Count));
             if (pins.Count > 0)
                 await writer.BeginFileAsync(pins);
             if (pins.Contains(anchor.Cid))

@@ -1,9 +1,11 @@
 using Cluster.Contracts.V1;
 using Cluster.Hosting;
 using Cluster.Hosting.Batching;
+using Cluster.Hosting.Clients;
 using Cluster.Hosting.Workers;
 using Grpc.Core;
 using KuboRpc;
+using Libp2p.Transfers;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.IpfsUploads;
@@ -29,6 +31,9 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
 
     private Verdict? _verdict;
 
+    /// <summary>The signs of life of the connector. By default it never counts as silent.</summary>
+    public ILiveness ConnectorLiveness { get; init; } = new ProbedLiveness(static _ => Task.FromResult(true), time);
+
     /// <summary>Creates a client with the address in the configuration; null if that is invalid. The connector does not start then, and says why.</summary>
     /// <param name="context">The service that sends blocks.</param>
     /// <param name="time">Source of the current time.</param>
@@ -45,7 +50,11 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
                 Credentials = KuboCredentials.Parse(section.ApiAuth),
                 RequestTimeout = section.IpfsRequestTimeout.ToTimeSpan(),
             };
-            return new LocalIpfsDaemon(new KuboClient(options, timeProvider: time), new Connector.ConnectorClient(context.Channels.For(ServiceName.Connector)), time, logger);
+            CallInvoker channel = context.Channels.For(ServiceName.Connector);
+            return new LocalIpfsDaemon(new KuboClient(options, timeProvider: time), new Connector.ConnectorClient(channel), time, logger)
+            {
+                ConnectorLiveness = ServiceLiveness.Create(channel, time),
+            };
         }
         catch (FormatException)
         {
@@ -63,11 +72,7 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
     {
         try
         {
-            await using var upload = new UploadBuffer(blocks, cancellationToken);
-            return await upload.TryReadWholeAsync(getEnd).ConfigureAwait(false) is { } whole
-                && await TryStoreAsync(whole, cancellationToken).ConfigureAwait(false)
-                ? whole.Blocks.Count
-                : await StreamAsync(upload.ReadAllAsync(CancellationToken.None), getEnd, cancellationToken).ConfigureAwait(false);
+            return await client.WatchAsync(token => StoreAsync(blocks, getEnd, token), time, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception error) when (error is KuboException or RpcException)
         {
@@ -100,18 +105,26 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
         await client.DisposeAsync().ConfigureAwait(false);
     }
 
+    private async Task<long> StoreAsync(IAsyncEnumerable<KuboBlock> blocks, Func<UploadEnd?> getEnd, CancellationToken cancellationToken)
+    {
+        await using var upload = new UploadBuffer(blocks, cancellationToken);
+        return await upload.TryReadWholeAsync(getEnd).ConfigureAwait(false) is { } whole
+            && await TryStoreAsync(whole, cancellationToken).ConfigureAwait(false)
+            ? whole.Blocks.Count
+            : await StreamAsync(upload.ReadAllAsync(CancellationToken.None), getEnd, cancellationToken).ConfigureAwait(false);
+    }
+
+    private Task<T> CallConnectorAsync<T>(Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken) =>
+        ConnectorLiveness.WatchAsync("connector", call, time, cancellationToken);
+
     /// <summary>Sends a small upload to the connector. Returns false if it must be streamed after all.</summary>
     private async Task<bool> TryStoreAsync(PutBlocksRequest upload, CancellationToken cancellationToken)
     {
-        using var deadline = new Deadline(UploadReporter.Deadline, time, cancellationToken);
+        var call = new ConnectorCall { StoreUpload = upload };
         try
         {
-            await _calls.CallAsync(new ConnectorCall { StoreUpload = upload }, deadline.Token).ConfigureAwait(false);
+            await CallConnectorAsync(async token => await _calls.CallAsync(call, token), cancellationToken).ConfigureAwait(false);
             return true;
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw new RpcException(new Status(StatusCode.DeadlineExceeded, "the connector did not store the upload in time"));
         }
         catch (RpcException error) when (error.StatusCode is StatusCode.InvalidArgument or StatusCode.Aborted or StatusCode.Unavailable)
         {
@@ -126,17 +139,17 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
         var comparison = new BlockComparison(client, time);
         var claims = new UploadClaims(() => comparison.LimitPinning(getEnd()));
         var compared = comparison.ObserveAsync(claims.ObserveAsync(blocks, cancellationToken), cancellationToken);
-        using var reporter = new UploadReporter(connector, time, logger);
+        using var reporter = new UploadReporter(connector, ConnectorLiveness, time, logger);
         long count = await SendAsync(compared, claims, reporter, cancellationToken).ConfigureAwait(false);
         if (comparison.CreateRequest(reporter.End, reporter.KnownRoots) is { } healing)
         {
-            DateTime deadline = time.GetUtcNow().UtcDateTime + UploadReporter.Deadline;
-            await connector.HealUploadAsync(healing, null, deadline, cancellationToken).ConfigureAwait(false);
+            await CallConnectorAsync(token => connector.HealUploadAsync(healing, null, null, token).ResponseAsync, cancellationToken)
+                .ConfigureAwait(false);
         }
 
         if (comparison.HasSpares)
         {
-            using var second = new UploadReporter(connector, time, logger);
+            using var second = new UploadReporter(connector, ConnectorLiveness, time, logger);
             var wanted = new UploadClaims(() => getEnd() ?? reporter.End);
             await SendAsync(comparison.ReadSparesAsync(cancellationToken), wanted, second, cancellationToken).ConfigureAwait(false);
         }

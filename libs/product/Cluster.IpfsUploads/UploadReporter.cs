@@ -4,6 +4,7 @@ using Cluster.Hosting.Workers;
 using Grpc.Core;
 using Ipld;
 using KuboRpc;
+using Libp2p.Transfers;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.IpfsUploads;
@@ -12,11 +13,9 @@ namespace Cluster.IpfsUploads;
 /// Tells the connector about an upload that goes past it: garbage is collected only while the upload pauses, its pins are
 /// journalled, and its blocks are counted.
 /// </summary>
-internal sealed class UploadReporter(Connector.ConnectorClient connector, TimeProvider time, ILogger logger) : IImportPacer, IDisposable
+internal sealed class UploadReporter(Connector.ConnectorClient connector, ILiveness liveness, TimeProvider time, ILogger logger)
+    : IImportPacer, IDisposable
 {
-    /// <summary>Deadline of the calls of an upload, which is longer than any upload takes.</summary>
-    public static readonly TimeSpan Deadline = TimeSpan.FromHours(6);
-
     private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(5);
 
     private AsyncDuplexStreamingCall<KeepUploadRequest, KeepUploadResponse>? _call;
@@ -39,7 +38,7 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
         {
             await OpenAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (RpcException error) when (!cancellationToken.IsCancellationRequested && error.GetCause() != ErrorCause.PeerFull)
+        catch (RpcException error) when (MayGoOn(error, cancellationToken))
         {
             // The connector may be restarting, and is not needed before the claim.
             UploadLog.NotReported(logger, error.Status.Detail);
@@ -55,7 +54,7 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
         {
             response = await SendAsync(request, cancellationToken).ConfigureAwait(false);
         }
-        catch (RpcException error) when (!cancellationToken.IsCancellationRequested && error.GetCause() != ErrorCause.PeerFull)
+        catch (RpcException error) when (MayGoOn(error, cancellationToken))
         {
             UploadLog.NotReported(logger, error.Status.Detail);
             await OpenAsync(cancellationToken).ConfigureAwait(false);
@@ -108,12 +107,17 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
     /// <inheritdoc/>
     public void Dispose() => _call?.Dispose();
 
+    /// <summary>Returns whether the connector may only be restarting. One that is frozen would hold up each further step as well.</summary>
+    private static bool MayGoOn(RpcException error, CancellationToken cancellationToken) =>
+        !cancellationToken.IsCancellationRequested && error.StatusCode != StatusCode.DeadlineExceeded
+        && error.GetCause() != ErrorCause.PeerFull;
+
     private async Task OpenAsync(CancellationToken cancellationToken)
     {
         _call?.Dispose();
         // The call outlives a cancelled upload, to report that.
-        _call = connector.KeepUpload(deadline: time.GetUtcNow().UtcDateTime + Deadline, cancellationToken: CancellationToken.None);
-        await ReadAsync(cancellationToken).ConfigureAwait(false);
+        _call = connector.KeepUpload(cancellationToken: CancellationToken.None);
+        await liveness.WatchAsync("connector", ReadAsync, time, cancellationToken).ConfigureAwait(false);
         _isOpen = true;
     }
 
@@ -124,7 +128,7 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
         {
             return _isOpen ? await SendAsync(request, cancellationToken).ConfigureAwait(false) : null;
         }
-        catch (RpcException error) when (!cancellationToken.IsCancellationRequested && error.GetCause() != ErrorCause.PeerFull)
+        catch (RpcException error) when (MayGoOn(error, cancellationToken))
         {
             UploadLog.NotReported(logger, error.Status.Detail);
             _isOpen = false;
@@ -138,10 +142,10 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
         cancellationToken.ThrowIfCancellationRequested();
         var exchange = ExchangeAsync(request);
         _exchange = exchange;
-        return exchange.WaitAsync(cancellationToken);
+        return liveness.WatchAsync("connector", exchange.WaitAsync, time, cancellationToken);
     }
 
-    /// <summary>Sends a request and reads its response. The deadline of the call bounds it, and disposing ends it.</summary>
+    /// <summary>Sends a request and reads its response. Disposing the call ends it.</summary>
     private async Task<KeepUploadResponse> ExchangeAsync(KeepUploadRequest request)
     {
         try

@@ -128,7 +128,7 @@ public sealed class ConnectorService(
     public override Task PutBlocks(
         IAsyncStreamReader<PutBlocksRequest> requestStream, IServerStreamWriter<PutBlocksResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
-        var end = await StoreAndHealAsync(requestStream, responseStream, cancelled);
+        var end = await client.WatchAsync(token => StoreAndHealAsync(requestStream, responseStream, token), TimeProvider.System, cancelled);
         if (end is not null)
             await responseStream.WriteAsync(new PutBlocksResponse { Pinned = true }, CancellationToken.None);
         return EmptyResponse;

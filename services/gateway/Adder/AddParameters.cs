@@ -51,6 +51,9 @@ public sealed record AddParameters
     /// <summary>Whether the response contains progress reports.</summary>
     public bool Progress { get; init; }
 
+    /// <summary>The ID by which the client asks for which peers the upload waits; empty if it does not.</summary>
+    public string ProgressId { get; init; } = "";
+
     /// <summary>Whether only the contacted peer receives the blocks.</summary>
     public bool Local { get; init; }
 
@@ -108,6 +111,7 @@ public sealed record AddParameters
             RawLeaves = flags["raw-leaves"],
             Wrap = flags["wrap-with-directory"],
             Progress = flags["progress"],
+            ProgressId = query.Get("progress-id"),
             Local = flags["local"],
             NoPin = flags["no-pin"],
             NoCopy = flags["nocopy"],

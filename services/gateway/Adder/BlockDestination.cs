@@ -12,6 +12,7 @@ internal abstract class BlockDestination(IReadOnlyList<ByteString> peers) : IAsy
     private readonly ConcurrentDictionary<ByteString, DestinationError> _failures = new();
     private readonly ConcurrentQueue<ByteString> _pinned = new();
     private readonly CancellationTokenSource _stopping = new();
+    private readonly ConcurrentQueue<Task> _drops = new();
     private Task _sendTask = Task.CompletedTask;
 
     /// <summary>Peers that have failed, with the reason.</summary>
@@ -23,7 +24,15 @@ internal abstract class BlockDestination(IReadOnlyList<ByteString> peers) : IAsy
     /// <summary>Whether at least one peer has not failed.</summary>
     public bool HasActivePeer => _failures.Count < peers.Count;
 
-    protected IReadOnlyList<ByteString> Peers => peers;
+    /// <summary>The peers of the stream.</summary>
+    public IReadOnlyList<ByteString> Peers => peers;
+
+    /// <summary>Returns the progress of the peers that have not failed, as far as it is known.</summary>
+    public IEnumerable<KeyValuePair<ByteString, DestinationProgress>> ReadProgress()
+    {
+        foreach (ByteString peer in peers)
+            if (!_failures.ContainsKey(peer) && GetProgress(peer) is { } progress) yield return new(peer, progress);
+    }
 
     /// <summary>Opens the stream.</summary>
     public void Start(CancellationToken cancellationToken) => _sendTask = RunAsync(cancellationToken);
@@ -40,11 +49,10 @@ internal abstract class BlockDestination(IReadOnlyList<ByteString> peers) : IAsy
         await _sendTask.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Gives up all peers that have not failed yet.</summary>
-    public async ValueTask AbandonAsync(string reason)
+    /// <summary>Stops sending to a peer that is too slow. Must not be called after the disposal has begun.</summary>
+    public void Drop(ByteString peer)
     {
-        FailAll(new(reason));
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        if (_failures.TryAdd(peer, DestinationError.Dropped)) _drops.Enqueue(HasActivePeer ? DropOneAsync(peer) : _stopping.CancelAsync());
     }
 
     /// <inheritdoc/>
@@ -52,8 +60,15 @@ internal abstract class BlockDestination(IReadOnlyList<ByteString> peers) : IAsy
     {
         if (!_sendTask.IsCompleted) await _stopping.CancelAsync().ConfigureAwait(false);
         await _sendTask.ConfigureAwait(false);
+        if (!_drops.IsEmpty) await Task.WhenAll(_drops).ConfigureAwait(false);
         _stopping.Dispose();
     }
+
+    /// <summary>Returns the progress of a peer; null if it is unknown.</summary>
+    protected abstract DestinationProgress? GetProgress(ByteString peer);
+
+    /// <summary>Stops sending to a peer while the stream goes on for others.</summary>
+    protected virtual Task DropOneAsync(ByteString peer) => throw new InvalidOperationException("the stream has only one peer");
 
     /// <summary>Sends the queued blocks until <see cref="CompleteAsync"/> was called.</summary>
     /// <returns>The error, or null.</returns>

@@ -1,10 +1,14 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
 using Cluster.Hosting.Clients;
+using Cluster.Hosting.Workers;
+using Cluster.IpfsUploads;
 using Google.Protobuf;
 using Grpc.Core;
+using Microsoft.Extensions.Logging;
 
 namespace Cluster.Gateway.Adder;
 
@@ -28,7 +32,8 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
 
     protected ServiceClients Client => client;
 
-    protected DateTime Deadline => client.Time.GetUtcNow().UtcDateTime + ServiceClients.ListDeadline;
+    /// <summary>Measures the service, which stands for the destination if there is only one.</summary>
+    protected DestinationMeter Meter { get; } = new(client.Time);
 
     /// <inheritdoc/>
     public override ValueTask PutAsync(SharedBlock block, CancellationToken cancellationToken)
@@ -55,6 +60,7 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
     /// <inheritdoc/>
     protected override void Close()
     {
+        Meter.End();
         _messages.Writer.TryComplete();
         while (_messages.Reader.TryRead(out Message message)) Release(message.Blocks);
     }
@@ -71,16 +77,18 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
     /// <summary>Sends all queued messages in a call.</summary>
     protected abstract Task CallAsync(CancellationTokenSource ending);
 
+    /// <summary>Runs the call for as long as its service answers. That service judges the progress of the IPFS daemons.</summary>
+    protected abstract Task WatchAsync(Func<CancellationToken, Task<bool>> call, CancellationToken cancellationToken);
+
     /// <summary>Records the number of blocks that a peer has stored.</summary>
     protected void AddStored(ByteString peer, uint count) => _stored.AddOrUpdate(peer, count, (_, before) => before + count);
 
     /// <inheritdoc/>
     protected override async Task<DestinationError?> SendAllAsync(CancellationToken cancellationToken)
     {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         try
         {
-            await CallAsync(ending).ConfigureAwait(false);
+            await WatchAsync(RunCallAsync, cancellationToken).ConfigureAwait(false);
             foreach (ByteString peer in Peers)
             {
                 long count = _stored.GetValueOrDefault(peer);
@@ -93,6 +101,13 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
         {
             return DestinationError.FromException(error);
         }
+
+        async Task<bool> RunCallAsync(CancellationToken watched)
+        {
+            using var ending = CancellationTokenSource.CreateLinkedTokenSource(watched);
+            await CallAsync(ending).ConfigureAwait(false);
+            return true;
+        }
     }
 
     protected async Task DuplexAsync<TRequest, TResponse>(
@@ -101,12 +116,15 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
         Task reading = ReadAsync();
         try
         {
+            Meter.Rest();
             await foreach ((List<SharedBlock> blocks, UploadEnd? end) in _messages.Reader.ReadAllAsync(ending.Token).ConfigureAwait(false))
             {
                 _sent += blocks.Count;
                 try
                 {
+                    Meter.Begin();
                     await call.RequestStream.WriteAsync(request(blocks.Select(ToMessage), end), ending.Token).ConfigureAwait(false);
+                    Meter.Rest(blocks.Sum(static block => block.Data.Length));
                 }
                 finally
                 {
@@ -114,6 +132,7 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
                 }
             }
 
+            Meter.Begin();
             await call.RequestStream.CompleteAsync().ConfigureAwait(false);
             await reading.ConfigureAwait(false);
         }
@@ -165,9 +184,14 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
 /// <summary>Sends blocks to the local IPFS daemon through the connector.</summary>
 internal sealed class LocalBlockStream(ServiceClients client, ByteString localPeer) : BlockStream(client, [localPeer])
 {
+    protected override DestinationProgress GetProgress(ByteString peer) => Meter.Read();
+
+    protected override Task WatchAsync(Func<CancellationToken, Task<bool>> call, CancellationToken cancellationToken) =>
+        Client.ConnectorLiveness.WatchAsync("connector", call, Client.Time, cancellationToken);
+
     protected override async Task CallAsync(CancellationTokenSource ending)
     {
-        using AsyncDuplexStreamingCall<PutBlocksRequest, PutBlocksResponse> call = Client.Connector.PutBlocks(deadline: Deadline, cancellationToken: ending.Token);
+        using AsyncDuplexStreamingCall<PutBlocksRequest, PutBlocksResponse> call = Client.Connector.PutBlocks(cancellationToken: ending.Token);
         await DuplexAsync(
             call,
             static (blocks, end) =>
@@ -186,12 +210,37 @@ internal sealed class LocalBlockStream(ServiceClients client, ByteString localPe
 }
 
 /// <summary>Sends blocks to the IPFS daemons of other peers through consensus, which distributes them.</summary>
-internal sealed class RemoteBlockStream(ServiceClients client, IReadOnlyList<ByteString> peers) : BlockStream(client, peers)
+internal sealed class RemoteBlockStream(ServiceClients client, IReadOnlyList<ByteString> peers, ByteString uploadId, ILogger logger)
+    : BlockStream(client, peers)
 {
+    private readonly ConcurrentDictionary<ByteString, DestinationProgress> _progress = new();
+
+    // An older consensus service reports no progress, and gives up slow peers by itself.
+    protected override DestinationProgress? GetProgress(ByteString peer) => _progress.GetValueOrDefault(peer);
+
+    protected override Task WatchAsync(Func<CancellationToken, Task<bool>> call, CancellationToken cancellationToken) =>
+        Client.ConsensusLiveness.WatchAsync("consensus", call, Client.Time, cancellationToken);
+
+    protected override async Task DropOneAsync(ByteString peer)
+    {
+        try
+        {
+            var request = new DropDestinationRequest { UploadId = uploadId, Peer = peer };
+            await Client.ConsensusLiveness.WatchAsync(
+                "consensus", token => Client.Network.DropDestinationAsync(request, null, null, token).ResponseAsync, Client.Time,
+                CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (RpcException error)
+        {
+            // The stream has the same service, so it fails as well.
+            GatewayLog.DestinationFailed(logger, peer.ToPeerId().ToString(), error.Status.Detail);
+        }
+    }
+
     protected override async Task CallAsync(CancellationTokenSource ending)
     {
         using AsyncDuplexStreamingCall<NetworkPutBlocksRequest, NetworkPutBlocksResponse> call =
-            Client.Network.PutBlocks(deadline: Deadline, cancellationToken: ending.Token);
+            Client.Network.PutBlocks(cancellationToken: ending.Token);
         bool first = true;
         await DuplexAsync(
             call,
@@ -199,6 +248,7 @@ internal sealed class RemoteBlockStream(ServiceClients client, IReadOnlyList<Byt
             {
                 var request = new NetworkPutBlocksRequest { End = end };
                 if (first) request.Peers.Add(Peers);
+                if (first) request.UploadId = uploadId;
                 first = false;
                 request.Blocks.Add(blocks);
                 return request;
@@ -210,6 +260,7 @@ internal sealed class RemoteBlockStream(ServiceClients client, IReadOnlyList<Byt
                     AddStored(destination.Peer, destination.Written);
                     if (destination.Pinned) MarkPinned(destination.Peer);
                     if (destination.Error is { } error) Failed(destination.Peer, DestinationError.FromMessage(error));
+                    if (destination.Progress is { } progress) _progress[destination.Peer] = progress;
                 }
             },
             ending).ConfigureAwait(false);

@@ -6,25 +6,29 @@ using Cluster.Model;
 using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
-using KuboRpc;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Gateway.Adder;
 
+/// <summary>The peers of an upload.</summary>
+/// <param name="LocalPeer">The ID of the local peer.</param>
+/// <param name="Pinset">The mark that came with the allocation; null if consensus is of an earlier release.</param>
+/// <param name="Peers">The peers that receive the blocks.</param>
+/// <param name="Required">The number of them that the upload waits for, however slow they are.</param>
+internal sealed record UploadRoute(ByteString LocalPeer, PinsetMark? Pinset, IReadOnlyList<ByteString> Peers, int Required)
+{
+    /// <summary>The ID by which the sender asks for the progress; empty if it does not.</summary>
+    public string ProgressId { get; init; } = "";
+}
+
 /// <summary>
 /// Sends the blocks of an add to the IPFS daemons of several peers: to the local one directly, to the others through consensus. The slowest peer
-/// limits the speed. Failed peers, and those that stop while others go on, are skipped. The add continues until all have failed.
+/// limits the speed. Peers that fail, or that <see cref="UploadPacer"/> drops, are skipped. The add continues until all have failed.
 /// </summary>
 internal sealed class BlockStreamer : IAsyncDisposable
 {
     /// <summary>Error text of v1.1.6 if all peers have failed.</summary>
     public const string AllFailed = "failed to put block on all destinations";
-
-    /// <summary>Time that a peer without progress can hold up the others. Consensus gives up single peers of its stream earlier.</summary>
-    public static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(30);
-
-    /// <summary>The same at the end, after another peer has stored everything. Consensus gives up single peers earlier here, too.</summary>
-    public static readonly TimeSpan LagTimeout = TimeSpan.FromSeconds(15);
 
     // A small add reports the failure of all peers at its end, a larger one immediately.
     private const long EarlyFailureBytes = 4 * 1024 * 1024;
@@ -33,23 +37,24 @@ internal sealed class BlockStreamer : IAsyncDisposable
 
     private static readonly TimeSpan AbortTimeout = TimeSpan.FromSeconds(15);
 
-    private readonly List<BlockDestination> _destinations = [];
-    private readonly ByteString _uploadId = ByteString.CopyFrom(Guid.NewGuid().ToByteArray());
+    private readonly List<BlockDestination> _destinations;
+    private readonly ByteString _uploadId;
     private readonly ServiceClients _client;
     private readonly ByteString _localPeer;
     private readonly PinsetMark? _pinset;
     private readonly ILogger _logger;
-    private long _sentBytes;
     private bool _isCommitted;
 
-    private BlockStreamer(ServiceClients client, ByteString localPeer, PinsetMark? pinset, IReadOnlyList<ByteString> peers, ILogger logger)
+    private BlockStreamer(ServiceClients client, UploadRoute route, ByteString uploadId, List<BlockDestination> destinations, ILogger logger)
     {
-        _client = client;
-        _localPeer = localPeer;
-        _pinset = pinset;
-        _logger = logger;
-        Peers = peers;
+        (_client, _localPeer, _pinset, _uploadId, _destinations, _logger) = (client, route.LocalPeer, route.Pinset, uploadId, destinations, logger);
+        Peers = [.. route.Peers.Distinct()];
+        Pacer = new UploadPacer(destinations, route.Required, client.RunningUploads, client.Time);
+        if (route.ProgressId.Length > 0) client.RunningUploads.Add(Pacer, CurrentCaller.Owner, route.ProgressId);
     }
+
+    /// <summary>Follows the progress of the peers.</summary>
+    public UploadPacer Pacer { get; }
 
     /// <summary>Peers to which the blocks are sent.</summary>
     public IReadOnlyList<ByteString> Peers { get; }
@@ -57,7 +62,7 @@ internal sealed class BlockStreamer : IAsyncDisposable
     /// <summary>Peers that have pinned the blocks.</summary>
     public IReadOnlyList<ByteString> PinnedPeers => [.. _destinations.SelectMany(stream => stream.PinnedPeers).Except(Failures.Select(failure => failure.Peer))];
 
-    /// <summary>Peers that have failed, with the reason.</summary>
+    /// <summary>Peers that have failed or were dropped, with the reason.</summary>
     public IReadOnlyList<(ByteString Peer, DestinationError Error)> Failures => [.. _destinations.SelectMany(stream => stream.Failures)];
 
     /// <summary>The cause of an add that fails for these failures.</summary>
@@ -65,27 +70,24 @@ internal sealed class BlockStreamer : IAsyncDisposable
 
     /// <summary>Opens one stream to the local IPFS daemon and one for all other peers.</summary>
     /// <param name="peer">Clients of the services.</param>
-    /// <param name="localPeer">ID of the local peer.</param>
-    /// <param name="pinset">The mark that came with the allocation; null if consensus is of an earlier release.</param>
-    /// <param name="peers">Peers that receive the blocks.</param>
+    /// <param name="route">The peers that receive the blocks.</param>
     /// <param name="logger">Logger of the facility <c>adder</c>.</param>
     /// <param name="cancellationToken">Cancels the streams when the client disconnects.</param>
-    public static async ValueTask<BlockStreamer> OpenAsync(
-        ServiceClients peer, ByteString localPeer, PinsetMark? pinset, IReadOnlyList<ByteString> peers, ILogger logger,
-        CancellationToken cancellationToken)
+    public static async ValueTask<BlockStreamer> OpenAsync(ServiceClients peer, UploadRoute route, ILogger logger, CancellationToken cancellationToken)
     {
-        var streamer = new BlockStreamer(peer, localPeer, pinset, [.. peers.Distinct()], logger);
-        if (peers.Contains(localPeer))
+        List<BlockDestination> destinations = [];
+        ByteString uploadId = ByteString.CopyFrom(Guid.NewGuid().ToByteArray());
+        if (route.Peers.Contains(route.LocalPeer))
         {
-            streamer._destinations.Add(peer.LocalIpfs is { } daemon && await daemon.CanImportAsync(cancellationToken).ConfigureAwait(false)
-                ? new ImportStream(daemon, localPeer)
-                : new LocalBlockStream(peer, localPeer));
+            destinations.Add(peer.LocalIpfs is { } daemon && await daemon.CanImportAsync(cancellationToken).ConfigureAwait(false)
+                ? new ImportStream(daemon, route.LocalPeer, peer.Time)
+                : new LocalBlockStream(peer, route.LocalPeer));
         }
 
-        ByteString[] others = [.. peers.Where(id => id != localPeer).Distinct()];
-        if (others.Length > 0) streamer._destinations.Add(new RemoteBlockStream(peer, others));
-        foreach (BlockDestination destination in streamer._destinations) destination.Start(cancellationToken);
-        return streamer;
+        ByteString[] others = [.. route.Peers.Where(id => id != route.LocalPeer).Distinct()];
+        if (others.Length > 0) destinations.Add(new RemoteBlockStream(peer, others, uploadId, logger));
+        foreach (BlockDestination destination in destinations) destination.Start(cancellationToken);
+        return new BlockStreamer(peer, route, uploadId, destinations, logger);
     }
 
     /// <summary>Queues a block, and releases it when it is sent. Waits while the peers are busy.</summary>
@@ -99,18 +101,19 @@ internal sealed class BlockStreamer : IAsyncDisposable
                 block.Retain();
                 ValueTask putting = destination.PutAsync(block, cancellationToken);
                 if (putting.IsCompletedSuccessfully) continue;
-                // A long upload pins its blocks every few minutes.
-                await WaitAsync(destination, putting.AsTask(), StallTimeout + KuboClient.GetPinningTime(_sentBytes), IsActive, cancellationToken).ConfigureAwait(false);
+                Pacer.Source.Rest();
+                await putting.ConfigureAwait(false);
+                Pacer.Source.Begin();
             }
 
-            _sentBytes += block.Data.Length;
+            Pacer.CountBlock(block.Data.Length);
         }
         finally
         {
             block.Release();
         }
 
-        if (_sentBytes > EarlyFailureBytes) ThrowIfAllFailed();
+        if (Pacer.Bytes > EarlyFailureBytes) ThrowIfAllFailed();
     }
 
     /// <summary>Waits until all blocks are stored and pinned. Failed peers are logged.</summary>
@@ -122,12 +125,15 @@ internal sealed class BlockStreamer : IAsyncDisposable
     {
         _client.OpenUploads.Add(_uploadId);
         var end = new UploadEnd { UploadId = _uploadId, Sender = _localPeer, SenderPinset = _pinset, Pinning = pinning, Roots = { roots.Select(root => root.ToByteString()) } };
-        (BlockDestination Destination, Task Task)[] finishing = [.. _destinations.Select(destination => (destination, destination.FinishAsync(end, cancellationToken)))];
-        TimeSpan limit = LagTimeout + KuboClient.GetPinningTime(_sentBytes, roots.Count);
-        foreach ((BlockDestination destination, Task task) in finishing)
-            await WaitAsync(destination, task, limit, other => finishing.Any(f => f.Destination == other && f.Task.IsCompletedSuccessfully) && other.HasActivePeer, cancellationToken).ConfigureAwait(false);
+        Pacer.Complete(roots.Count);
+        await Task.WhenAll(_destinations.Select(destination => destination.FinishAsync(end, cancellationToken))).ConfigureAwait(false);
         foreach ((ByteString failed, DestinationError error) in Failures)
-            GatewayLog.DestinationFailed(_logger, System.Text.Encoding.ASCII.GetString(PeerIdTextCache.GetText(failed.Span)), error.Reason);
+        {
+            string name = System.Text.Encoding.ASCII.GetString(PeerIdTextCache.GetText(failed.Span));
+            if (error == DestinationError.Dropped) GatewayLog.DestinationDropped(_logger, name);
+            else GatewayLog.DestinationFailed(_logger, name, error.Reason);
+        }
+
         ThrowIfAllFailed();
     }
 
@@ -138,6 +144,7 @@ internal sealed class BlockStreamer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _client.OpenUploads.Remove(_uploadId);
+        await Pacer.DisposeAsync().ConfigureAwait(false);
         foreach (BlockDestination destination in _destinations) await destination.DisposeAsync().ConfigureAwait(false);
         if (!_isCommitted) await Task.WhenAll(_destinations.SelectMany(stream => stream.PinnedPeers).Select(AbortAsync)).ConfigureAwait(false);
     }
@@ -156,28 +163,6 @@ internal sealed class BlockStreamer : IAsyncDisposable
         {
             GatewayLog.AbortFailed(_logger, destination.ToPeerId().ToString(), error.Status.Detail);
         }
-    }
-
-    private static bool IsActive(BlockDestination destination) => destination.HasActivePeer;
-
-    /// <summary>Waits for a destination. Gives it up after a time without progress, if there is another one that does not need it.</summary>
-    private async Task WaitAsync(BlockDestination destination, Task task, TimeSpan limit, Func<BlockDestination, bool> goesOn, CancellationToken cancellationToken)
-    {
-        while (!task.IsCompleted)
-        {
-            try
-            {
-                await task.WaitAsync(limit, _client.Time, cancellationToken).ConfigureAwait(false);
-            }
-            catch (TimeoutException)
-            {
-                // The task can complete between the timeout and this line.
-                if (!task.IsCompleted && _destinations.Exists(other => other != destination && goesOn(other)))
-                    await destination.AbandonAsync($"no progress for {limit.TotalSeconds:0} s").ConfigureAwait(false);
-            }
-        }
-
-        await task.ConfigureAwait(false);
     }
 
     private void ThrowIfAllFailed()

@@ -131,8 +131,13 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
     private Dictionary<Cid, long> GetSizes() =>
         Meter is { } meter ? Roots.Index().DistinctBy(root => root.Item).ToDictionary(root => root.Item, root => meter.GetSize(root.Index)) : [];
 
-    private ValueTask<BlockStreamer> OpenAsync(IReadOnlyList<ByteString> peers, CancellationToken cancellationToken) =>
-        BlockStreamer.OpenAsync(peer, _localPeer, _pinset, peers, logger, cancellationToken);
+    private ValueTask<BlockStreamer> OpenAsync(IReadOnlyList<ByteString> peers, CancellationToken cancellationToken)
+    {
+        // Without a pin, no peer would fetch what it has missed.
+        int required = parameters.NoPin ? peers.Count : CreateGoal(parameters.Local, isWhole: true).Required;
+        var route = new UploadRoute(_localPeer, _pinset, peers, required) { ProgressId = parameters.ProgressId };
+        return BlockStreamer.OpenAsync(peer, route, logger, cancellationToken);
+    }
 
     private async ValueTask GetLocalPeerIdAsync(CancellationToken cancellationToken)
     {

@@ -26,7 +26,7 @@ public enum AddStep
 /// <param name="CanWait">Whether peers can pin the root after the commit. They cannot if the upload is a part of a DAG.</param>
 public sealed record CopyGoal(int Required, bool CanWait)
 {
-    /// <summary>Time for which an add waits while no peer is pinning. <c>pin_timeout</c> ends a pin that makes no progress.</summary>
+    /// <summary>Time for which an add waits while no peer pins or has the pin queued. <c>pin_timeout</c> ends a stalled pin.</summary>
     public static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(2);
 
     /// <summary>Time for which the error of a peer may be older than the record.</summary>
@@ -67,7 +67,7 @@ public sealed record CopyGoal(int Required, bool CanWait)
     /// <summary>Decides after the commit.</summary>
     /// <param name="pinned">Peers that have pinned, during the upload or since.</param>
     /// <param name="pending">Other allocated peers that report no error.</param>
-    /// <param name="idle">Time since the commit in which none of these was pinning.</param>
+    /// <param name="idle">Time since the commit in which none of these was pinning or had the pin in its queue.</param>
     public AddStep DecideAfterStatus(int pinned, int pending, TimeSpan idle)
     {
         if (pinned >= Required)

@@ -43,7 +43,10 @@ internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyLi
                 firstAttempts.TryAdd(info.Peer, info.AttemptCount);
             PinInfo[] working = [.. missing.Where(info => !HasFailed(info, firstAttempts))];
             int failed = missing.Length - working.Length;
-            if (!working.Any(static info => info.Status == TrackerStatus.Pinning))
+
+            // A queued pin waits only for other pins, each of which makes progress or fails.
+            bool awaitsQueue = allocations.Count - failed >= goal.Required && working.Any(IsQueued);
+            if (!awaitsQueue && !working.Any(static info => info.Status == TrackerStatus.Pinning))
                 idle += peer.Time.GetElapsedTime(polled);
             polled = peer.Time.GetTimestamp();
 
@@ -59,7 +62,7 @@ internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyLi
                 };
             }
 
-            PinInfo[] queued = [.. working.Where(static info => info.Status == TrackerStatus.PinQueued)];
+            PinInfo[] queued = [.. working.Where(IsQueued)];
             if (queued.Length > 0 && peer.Time.GetElapsedTime(started) >= ExpediteDelay)
                 await ExpediteAsync(queued.Select(static info => info.Peer), cancellationToken);
             await Task.Delay(interval, peer.Time, cancellationToken);
@@ -78,6 +81,8 @@ internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyLi
             // An older consensus service cannot tell the holders, so the pin waits for its turn.
         }
     }
+
+    private static bool IsQueued(PinInfo info) => info.Status == TrackerStatus.PinQueued;
 
     /// <summary>A tracker can begin its next attempt before the error is polled, so the number of attempts counts too.</summary>
     private static bool HasFailed(PinInfo info, Dictionary<ByteString, int> firstAttempts) =>

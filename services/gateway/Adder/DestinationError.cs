@@ -8,6 +8,9 @@ namespace Cluster.Gateway.Adder;
 /// <summary>The reason why a peer has not stored the blocks of an add.</summary>
 internal sealed record DestinationError(string Reason, ErrorCause Cause = ErrorCause.Unspecified)
 {
+    /// <summary>The state of a peer that was only slow, and can still fetch the blocks.</summary>
+    public static DestinationError Dropped { get; } = new("it was too slow to wait for");
+
     /// <summary>Damage and a lack of space are the causes that the sender can do something about.</summary>
     private static readonly ErrorCause[] Reported = [ErrorCause.CopyNotHealed, ErrorCause.PeerFull, ErrorCause.DiskFull];
 

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Workers;
 using Cluster.IpfsUploads;
 using Google.Protobuf;
 using Grpc.Core;
@@ -11,7 +12,7 @@ namespace Cluster.Gateway.Adder;
 /// <summary>
 /// Sends blocks directly to the local IPFS daemon, as one CAR file. The connector is not between them: each byte would be copied and framed twice more.
 /// </summary>
-internal sealed class ImportStream(LocalIpfsDaemon daemon, ByteString localPeer) : BlockDestination([localPeer])
+internal sealed class ImportStream(LocalIpfsDaemon daemon, ByteString localPeer, TimeProvider timeProvider) : BlockDestination([localPeer])
 {
     // Enough to hash while others are sent, and few enough to stay in the processor's caches: a block has 256 KiB by default.
     private const int MaxQueuedBlocks = 4;
@@ -19,6 +20,7 @@ internal sealed class ImportStream(LocalIpfsDaemon daemon, ByteString localPeer)
     private readonly Channel<SharedBlock> _blocks = Channel.CreateBounded<SharedBlock>(
         new BoundedChannelOptions(MaxQueuedBlocks) { FullMode = BoundedChannelFullMode.Wait, SingleReader = false, SingleWriter = true });
 
+    private readonly DestinationMeter _meter = new(timeProvider);
     private UploadEnd? _end;
 
     /// <inheritdoc/>
@@ -64,24 +66,33 @@ internal sealed class ImportStream(LocalIpfsDaemon daemon, ByteString localPeer)
     }
 
     /// <inheritdoc/>
+    protected override DestinationProgress GetProgress(ByteString peer) => _meter.Read();
+
+    /// <inheritdoc/>
     protected override void Close()
     {
+        _meter.End();
         _blocks.Writer.TryComplete();
         while (_blocks.Reader.TryRead(out SharedBlock? block)) block.Release();
     }
 
     private async IAsyncEnumerable<KuboBlock> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        _meter.Rest();
         await foreach (SharedBlock block in _blocks.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
         {
             try
             {
+                _meter.Begin();
                 yield return new KuboBlock(block.Cid, block.Data);
+                _meter.Rest(block.Data.Length);
             }
             finally
             {
                 block.Release();
             }
         }
+
+        _meter.Begin();
     }
 }

@@ -1,6 +1,7 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
+using Cluster.IpfsUploads;
 using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
@@ -92,6 +93,7 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
         AcknowledgementTerms terms = AcknowledgementRule.Decide(sent, recorded);
         if (terms.AwaitsPins)
         {
+            upload.Pacer.CopyWait = new(pin.Cid, [.. terms.Holders.Except(terms.Counted)], AwaitsHashes: false);
             await new CopyWaiter(peer, goal with { Required = terms.Required }, terms.Counted, batch)
                 .WaitAsync(pin.Cid.ToCid(), terms.Holders, cancellationToken);
         }
@@ -102,6 +104,7 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
 
     private async Task ConfirmAsync(ByteString root, AcknowledgementTerms terms, CancellationToken cancellationToken)
     {
+        upload.Pacer.CopyWait = new(root, terms.Holders, AwaitsHashes: true);
         var request = new ConfirmUploadRequest(Sources ?? new())
         {
             Root = root,
@@ -111,8 +114,8 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
         };
         try
         {
-            await peer.UnaryAsync(
-                "ConfirmUpload", options => _deltas.ConfirmUploadAsync(request, options), ServiceClients.ListDeadline, cancellationToken);
+            // Consensus ends the call when the holders make no progress.
+            await peer.ConsensusLiveness.WatchAsync("consensus", SendAsync, peer.Time, cancellationToken);
         }
         catch (RpcException error) when (error.GetCause() is ErrorCause.CopyNotHealed or ErrorCause.TooFewCopies)
         {
@@ -124,6 +127,9 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
             if (IsAnchored)
                 throw DeltaSources.CreateOlderServiceError();
         }
+
+        Task<Empty> SendAsync(CancellationToken watched) =>
+            peer.UnaryAsync("ConfirmUpload", options => _deltas.ConfirmUploadAsync(request, options), Timeout.InfiniteTimeSpan, watched);
     }
 
     /// <returns>The record after the commit, if the response includes it.</returns>
@@ -174,7 +180,9 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
     private async Task SubstituteAsync(Pin pin, CancellationToken cancellationToken)
     {
         var request = new BlockAllocateRequest { Cid = pin.Cid, Options = pin.Options };
-        request.Excluded.Add(upload.Failures.Select(static failure => failure.Peer));
+
+        // A peer that was dropped is needed after all, and fetches the blocks that it lacks.
+        request.Excluded.Add(upload.Failures.Where(static each => each.Error != DestinationError.Dropped).Select(static each => each.Peer));
 
         // The substitutes must fit the peers that have the blocks, by region and by the placement rule.
         request.Preferred.Add(upload.Peers.Except(request.Excluded));

@@ -71,6 +71,7 @@ public sealed class ServiceClients
         ConsensusLiveness = ServiceLiveness.Create(channels(ServiceName.Consensus), timeProvider);
         ConnectorLiveness = ServiceLiveness.Create(channels(ServiceName.Connector), timeProvider);
         _holders = new(() => new(channels(ServiceName.Consensus), bulkChannels(ServiceName.Consensus), timeProvider, logger));
+        RunningUploads = new(timeProvider);
         _calls = calls;
         _timeProvider = timeProvider;
         _logger = logger;
@@ -78,6 +79,9 @@ public sealed class ServiceClients
 
     /// <summary>The uploads that may still be committed.</summary>
     internal Adder.OpenUploadList OpenUploads { get; init; } = new();
+
+    /// <summary>The uploads whose blocks are being sent.</summary>
+    internal Adder.RunningUploads RunningUploads { get; init; }
 
     /// <summary>Sends a call of any contract to the consensus service.</summary>
     public CallInvoker Consensus { get; }
@@ -195,11 +199,11 @@ public sealed class ServiceClients
         }
     }
 
-    /// <summary>Sends a call and retries it if the connection fails.</summary>
+    /// <summary>Sends a call and retries it if the connection fails. The deadline may be infinite if the caller has a watch.</summary>
     public async Task<T> UnaryAsync<T>(string name, Func<CallOptions, AsyncUnaryCall<T>> send, TimeSpan deadline, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(send);
-        DateTime expiry = _timeProvider.GetUtcNow().UtcDateTime + deadline;
+        DateTime? expiry = deadline == Timeout.InfiniteTimeSpan ? null : _timeProvider.GetUtcNow().UtcDateTime + deadline;
         long started = _timeProvider.GetTimestamp();
         TimeSpan delay = InitialRetryDelay;
         while (true)

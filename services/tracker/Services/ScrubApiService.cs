@@ -21,7 +21,7 @@ public sealed class ScrubApiService(
             return runs.HashSources(sources);
         if (request.Start)
             verifier.Healings.OnScrubStarted(cid);
-        var response = cid is null ? ScrubAll(request.Start) : await ScrubOneAsync(cid.Value, request.Start, sources);
+        var response = cid is null ? ScrubAll(request.Start) : await ScrubOneAsync(cid.Value, request, sources);
         response.Healed = verifier.Healings.Count(cid);
         if (request.HasHealingsAfter)
             response.Healings.Add(verifier.Healings.ListAfter(request.HealingsAfter));
@@ -41,11 +41,12 @@ public sealed class ScrubApiService(
         return tracker.GetScrubProgress();
     }
 
-    private async Task<ScrubResponse> ScrubOneAsync(Cid cid, bool start, RunSources? sources)
+    private async Task<ScrubResponse> ScrubOneAsync(Cid cid, ScrubRequest request, RunSources? sources)
     {
+        var start = request.Start;
         var queuedAt = start ? timeProvider.GetUtcNow().ToUnixTimeMilliseconds() : 0;
         if (start && sources is null)
-            verifier.CheckNow(cid);
+            verifier.CheckNow(cid, request.ForUpload);
         var proof = sources is null ? null : runs.GetProof(cid, sources, start);
         var isProving = proof is { IsCompleted: false };
         if (tracker.View(cid).Pin is not { HasCopy: true } pin)

@@ -60,6 +60,21 @@ public sealed class ProofTests
         Assert.Equal(Enum.Parse<ProofVerdict>(verdict), rule.Decide(proofs, ProofRule.ErrorDelay));
     }
 
+    [Theory]
+    [InlineData("Proven Waiting", false, false)]
+    [InlineData("Failed Waiting", false, true)]
+    [InlineData("Proven Waiting", true, true)]
+    public void A_queue_is_awaited_without_a_limit_if_the_upload_depends_on_it(string stages, bool hasAllBlocks, bool isIdle)
+    {
+        var rule = new ProofRule(2, hasAllBlocks, _ => true) { Receivers = [TestPeer.Id(0), TestPeer.Id(1)] };
+        var proofs = Parse(stages);
+        Assert.True(rule.IsIdle(proofs));
+
+        proofs[TestPeer.Id(1)] = proofs[TestPeer.Id(1)] with { IsQueued = true };
+
+        Assert.Equal(isIdle, rule.IsIdle(proofs));
+    }
+
     [Fact]
     public void A_whole_upload_whose_root_was_unpinned_does_not_fail() =>
         Assert.Equal(

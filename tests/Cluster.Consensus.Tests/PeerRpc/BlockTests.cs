@@ -1,7 +1,9 @@
+using System.Collections.Concurrent;
 using Cluster.Consensus.PeerRpc;
 using Google.Protobuf;
 using Ipld;
 using Libp2p;
+using Libp2p.Transfers;
 using Microsoft.Extensions.Logging.Abstractions;
 using V1 = Cluster.Contracts.V1;
 
@@ -95,7 +97,7 @@ public sealed class BlockTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_daemon_that_takes_nothing_more_has_failed()
+    public async Task A_peer_that_takes_nothing_more_and_sends_no_notices_has_failed()
     {
         var clock = new RecordingTimeProvider();
         await using var cluster = new TestCluster(await RpcTestPeer.ClusterAsync(2, clock: clock));
@@ -107,10 +109,34 @@ public sealed class BlockTests : IAsyncLifetime
         };
         var sending = cluster[0].Remote.DaemonOf(cluster[1].Id).PutBlocksAsync(EndlessAsync(), () => null, _ => { }, CancellationToken.None);
         await asked.Task.WaitAsync(Limit);
-        await clock.PassUntilAsync(sending, RpcTestPeer.Patient.BlockStall);
+        await clock.PassUntilAsync(sending, TransferWatch.DefaultStuckTimeout);
         var error = await Assert.ThrowsAsync<ClusterException>(() => sending);
-        Assert.Equal((ClusterErrorKind.Unavailable, "context deadline exceeded"), (error.Kind, error.Message));
+        Assert.Equal(ClusterErrorKind.Unavailable, error.Kind);
+        Assert.StartsWith("no progress for 12", error.Message, StringComparison.Ordinal);
         await cluster.IdleAsync();
+    }
+
+    [Fact]
+    public async Task A_peer_that_holds_an_upload_back_for_ten_minutes_keeps_it()
+    {
+        var (clock, serverClock) = (new RecordingTimeProvider(), new RecordingTimeProvider());
+        await using var cluster = new TestCluster(await RpcTestPeer.ClusterAsync(2, clock: clock, serverClock: serverClock));
+        var open = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        cluster[1].Core.Daemon.BeforeEachBlock = open.Task.WaitAsync;
+        var end = new V1.UploadEnd { Roots = { BlockOf(1, 9).Cid }, Pinning = V1.UploadPinning.Roots };
+        var sending = cluster[0].Remote.DaemonOf(cluster[1].Id).PutBlocksAsync(AsyncOf([BlockOf(1, 9)]), () => end, _ => { }, default);
+        for (var step = 0; step < 30; step++)
+        {
+            // The peer sets its timer again when it has sent the notice.
+            await serverClock.SleeperAsync();
+            await cluster[0].RoundTripsAsync(cluster[1]);
+            clock.Advance(TimeSpan.FromSeconds(20));
+            serverClock.Advance(TimeSpan.FromSeconds(20));
+        }
+
+        Assert.False(sending.IsCompleted);
+        open.SetResult();
+        Assert.True(await sending.WaitAsync(Limit));
     }
 
     [Fact]
@@ -170,58 +196,48 @@ public sealed class BlockTests : IAsyncLifetime
         Assert.Equal(100, _cluster[1].Core.Daemon.Stored.Count);
     }
 
-    [Fact]
-    public async Task A_frozen_IPFS_daemon_holds_up_the_others_only_for_a_time()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_destination_that_stands_still_is_reported_and_awaited_until_the_sender_drops_it(bool isDropped)
     {
-        var (time, healthy, errors) = (new RecordingTimeProvider(), new FakeIpfsConnector(), new List<string>());
-        await using var fan = FanOutBesideFrozen(healthy, time);
-        var reporting = ReportErrorsAsync(fan, errors);
-        for (var i = 0; i < 20; i++)
+        var (time, healthy, open) = (new RecordingTimeProvider(), new FakeIpfsConnector(), new TaskCompletionSource());
+        var slow = new FakeIpfsConnector { BeforeEachBlock = open.Task.WaitAsync };
+        var told = new ConcurrentQueue<V1.NetworkPutBlocksResponse.Types.Destination>();
+        await using var fan = new BlockFanOut([(_cluster[0].Id, slow), (_cluster[1].Id, healthy)], time, NullLogger.Instance, default)
         {
-            var putting = fan.PutAsync(new SharedBlocks([BlockOf(i, 100)]), CancellationToken.None).AsTask();
-            await time.PassUntilAsync(putting, BlockFanOut.StallTimeout);
-            await putting;
+            ReportsProgress = true,
+        };
+        var reporting = fan.ReportAsync(
+            response =>
+            {
+                response.Destinations.ToList().ForEach(told.Enqueue);
+                return Task.CompletedTask;
+            },
+            CancellationToken.None);
+        var putting = PutAllAsync();
+        await Eventually.HoldsAsync(() =>
+        {
+            time.Advance(TimeSpan.FromMinutes(1));
+            return told.Any(each => each.Peer.Span.SequenceEqual(_cluster[0].Id.Bytes) && each.Progress?.StandstillMillis > 600_000);
+        });
+        Assert.False(putting.IsCompleted);
 
-            // The queue of the healthy daemon never fills, so only the frozen one sets a timer.
-            await Eventually.HoldsAsync(() => healthy.Stored.Count > i);
+        if (isDropped)
+            await fan.DropAsync(_cluster[0].Id);
+        else
+            open.SetResult();
+        await Task.WhenAll(putting, reporting).WaitAsync(Limit);
+        Assert.Equal((isDropped ? 0 : 20, 20), (slow.Stored.Count, healthy.Stored.Count));
+        Assert.Equal(isDropped ? 1 : 0, told.Count(static each => each.Error is not null));
+
+        async Task PutAllAsync()
+        {
+            for (var i = 0; i < 20; i++)
+                await fan.PutAsync(new SharedBlocks([BlockOf(i, 100)]), CancellationToken.None);
+            fan.Complete();
         }
-
-        fan.Complete();
-        await reporting.WaitAsync(Limit);
-        Assert.Equal(["no progress for 15 s"], errors);
-        Assert.Equal(20, healthy.Stored.Count);
     }
-
-    [Fact]
-    public async Task An_IPFS_daemon_that_takes_all_blocks_and_never_answers_is_given_up_soon_after_the_others_are_done()
-    {
-        var (time, healthy, errors) = (new RecordingTimeProvider(), new FakeIpfsConnector(), new List<string>());
-        await using var fan = FanOutBesideFrozen(healthy, time);
-        var reporting = ReportErrorsAsync(fan, errors);
-        await fan.PutAsync(new SharedBlocks([BlockOf(1, 100)]), CancellationToken.None);
-        fan.Complete();
-        await time.SleeperAsync();
-        Assert.False(reporting.IsCompleted);
-        time.Advance(BlockFanOut.LagTimeout);
-        await reporting.WaitAsync(Limit);
-        Assert.Equal(["no answer for 10 s after another peer had stored all blocks"], errors);
-        Assert.Single(healthy.Stored);
-    }
-
-    /// <summary>Sends blocks to a daemon that accepts none, and to another one.</summary>
-    private BlockFanOut FanOutBesideFrozen(FakeIpfsConnector healthy, RecordingTimeProvider time)
-    {
-        var frozen = new FakeIpfsConnector { BeforeEachBlock = static token => Task.Delay(Timeout.Infinite, token) };
-        return new BlockFanOut([(_cluster[0].Id, frozen), (_cluster[1].Id, healthy)], time, NullLogger.Instance, CancellationToken.None);
-    }
-
-    private static Task ReportErrorsAsync(BlockFanOut fan, List<string> errors) => fan.ReportAsync(
-        response =>
-        {
-            errors.AddRange(response.Destinations.Where(static d => d.Error is not null).Select(static d => d.Error.Message));
-            return Task.CompletedTask;
-        },
-        CancellationToken.None);
 
     [Fact]
     public async Task A_failure_during_a_report_is_reported_too()

@@ -13,13 +13,14 @@ internal sealed class RpcTestPeer : IAsyncDisposable
 {
     private readonly PeerRpcServer _endpoint;
 
-    private RpcTestPeer(Libp2pHost host, string name, PeerRpcClientOptions? calls, PeerRpcServerOptions? served, IPinTracker? tracker, TimeProvider? clock)
+    private RpcTestPeer(Libp2pHost host, string name, PeerRpcClientOptions? calls, PeerRpcServerOptions? served, IPinTracker? tracker, TimeProvider? clock,
+        TimeProvider? serverClock)
     {
         Host = host;
         Remote = new RemotePeers(host, clock ?? TimeProvider.System, calls ?? Patient);
         var settings = new ClusterOptions { PeerName = name, AllocateBy = ["freespace"] };
         Core = new TestPeer(settings, id: host.Id, remote: Remote, wrap: inner => new FakePeersetConsensus(inner, host.Id), replace: Add);
-        _endpoint = new PeerRpcServer(host, Parts, served);
+        _endpoint = new PeerRpcServer(host, Parts with { Time = serverClock ?? TimeProvider.System }, served);
 
         void Add(IServiceCollection services)
         {
@@ -53,10 +54,11 @@ internal sealed class RpcTestPeer : IAsyncDisposable
     public int ServedNow => _endpoint.ActiveCalls;
 
     public static async Task<RpcTestPeer> StartAsync(
-        string name, PeerRpcClientOptions? calls = null, PeerRpcServerOptions? served = null, IPinTracker? tracker = null, TimeProvider? clock = null)
+        string name, PeerRpcClientOptions? calls = null, PeerRpcServerOptions? served = null, IPinTracker? tracker = null, TimeProvider? clock = null,
+        TimeProvider? serverClock = null)
     {
         var host = new Libp2pHost(new HostOptions { Key = PrivateKey.GenerateEd25519(), Listen = [Multiaddr.Parse("/ip4/127.0.0.1/tcp/0")] });
-        var peer = new RpcTestPeer(host, name, calls, served, tracker, clock);
+        var peer = new RpcTestPeer(host, name, calls, served, tracker, clock, serverClock);
         await host.StartAsync();
         return peer;
     }
@@ -67,10 +69,12 @@ internal sealed class RpcTestPeer : IAsyncDisposable
     /// <param name="served">Server options; the defaults if null.</param>
     /// <param name="tracker">Creates each peer's tracker.</param>
     /// <param name="clock">Clock for timeouts; the system's by default.</param>
+    /// <param name="serverClock">Clock for the notices of the receiver of an upload; the system's by default.</param>
     public static async Task<RpcTestPeer[]> ClusterAsync(
-        int count, PeerRpcClientOptions? calls = null, PeerRpcServerOptions? served = null, Func<int, IPinTracker>? tracker = null, TimeProvider? clock = null)
+        int count, PeerRpcClientOptions? calls = null, PeerRpcServerOptions? served = null, Func<int, IPinTracker>? tracker = null, TimeProvider? clock = null,
+        TimeProvider? serverClock = null)
     {
-        var peers = await Task.WhenAll(Enumerable.Range(0, count).Select(n => StartAsync($"peer{n}", calls, served, tracker?.Invoke(n), clock)));
+        var peers = await Task.WhenAll(Enumerable.Range(0, count).Select(n => StartAsync($"peer{n}", calls, served, tracker?.Invoke(n), clock, serverClock)));
         foreach (var peer in peers)
         {
             foreach (var other in peers.Where(p => p != peer))

@@ -351,8 +351,20 @@ internal sealed class FakeNetwork : PeerNetwork.PeerNetworkBase
     /// <summary>Whether the peers pin what they receive, unlike those of v1.1.6.</summary>
     public bool Pins { get; set; } = true;
 
+    /// <summary>A peer that has taken a minute already, and stores the last blocks only when <see cref="Released"/> completes.</summary>
+    public ByteString? Slow { get; set; }
+
+    /// <summary>Has the result true if the slow peer was dropped.</summary>
+    public TaskCompletionSource<bool> Released { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     /// <summary>Streams opened.</summary>
     public int Streams;
+
+    public override Task<Empty> DropDestination(DropDestinationRequest request, ServerCallContext context)
+    {
+        if (request.Peer == Slow) Released.TrySetResult(true);
+        return Task.FromResult(new Empty());
+    }
 
     public override Task<PeerRepoStatResponse> RepoStat(PeerRequest request, ServerCallContext context) => Failing.TryGetValue(request.Peer, out string? why)
         ? throw new RpcException(new Status(StatusCode.Unknown, why))
@@ -378,6 +390,21 @@ internal sealed class FakeNetwork : PeerNetwork.PeerNetworkBase
             {
                 foreach (Block block in requestStream.Current.Blocks) Blocks[peer][block.Cid] = block.Data;
                 response.Destinations.Add(new NetworkPutBlocksResponse.Types.Destination { Peer = peer, Pinned = Pins && requestStream.Current.End is not null, Written = (uint)requestStream.Current.Blocks.Count });
+            }
+
+            if (requestStream.Current.End is not null && response.Destinations.FirstOrDefault(each => each.Peer == Slow) is { } last)
+            {
+                response.Destinations.Remove(last);
+                await responseStream.WriteAsync(response);
+                for (long busy = 60_000; !Released.Task.IsCompleted; busy += 1000)
+                {
+                    var progress = new DestinationProgress { BusyMillis = busy, Bytes = 1 };
+                    await responseStream.WriteAsync(new() { Destinations = { new NetworkPutBlocksResponse.Types.Destination { Peer = Slow, Progress = progress } } });
+                    await Task.Delay(50, context.CancellationToken);
+                }
+
+                if (await Released.Task) return;
+                response = new() { Destinations = { last } };
             }
 
             await responseStream.WriteAsync(response);

@@ -31,6 +31,7 @@ public sealed class ClusterSimulationTests
         "unpins of needed bases", "versions that share their charge", "restores of sharded backups",
         "marks of the saboteur", "faults of hours", "faults of days", "lost pin lists", "collections beside a lost pin",
         "overlapping calls", "wishes after an uncertain call", "uploads swept", "unpins of old versions", "lost announcements",
+        "machines with rates", "destinations dropped beside others",
     ];
 
     [Fact, Trait("Category", "Slow")]
@@ -91,6 +92,7 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.IgnoresGrace, "check 13")]
     [InlineData(BrokenFeature.IgnoresRetention, "check 13")]
     [InlineData(BrokenFeature.IgnoresUpdates, "check 30")]
+    [InlineData(BrokenFeature.TakesSlowForDead, "check 31")]
     public async Task A_broken_feature_fails_within_the_usual_seeds(BrokenFeature feature, string check)
     {
         var (_, lines) = await RunProgramAsync("1", $"{UsualSeeds}", $"{feature}", $"until={check}", "unshrunk");

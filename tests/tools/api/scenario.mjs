@@ -36,6 +36,7 @@ async function callPins(call, each) {
   await call('ListPins', { metadata: options.metadata, pageSize: 5 });
   await call('ListKnownBlocks', { base: cid });
   await each('ListUploads DiscardPieces');
+  await call('GetUploadProgress', { id: 'unknown' });
   await call('DiscardUpload', { id: 'unknown' }, FAILS);
   await each('ListDirectory GetPin RetryPin DeletePin GetRemovedPin RestorePin', { cid });
   await each('BatchGetPinStatuses BatchRetryPins BatchWaitPins BatchDeletePins BatchRestorePins BatchDeletePins', { cids: [cid] });

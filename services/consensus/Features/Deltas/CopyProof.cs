@@ -35,6 +35,9 @@ internal sealed record CopyProof(ProofStage Stage, string Reason = "")
     /// <summary>The time of that request by the holder's clock. Release 2.1 does not tell it, and then it is the start of 1970.</summary>
     public DateTimeOffset RequestedAt { get; init; }
 
+    /// <summary>Whether the holder waits only for the pins of other uploads, each of which makes progress or gives up its slot.</summary>
+    public bool IsQueued { get; init; }
+
     /// <summary>Whether the holder has said that it has no check left to do.</summary>
     public bool HasEnded { get; init; }
 

@@ -25,7 +25,7 @@ internal sealed class CopyProver(IPeerCalls calls) : ICopyProver
 
         // A check ends without a result if the tracker has restarted, or has pinned the root again meanwhile.
         var starts = !isAnswered && (proof.Requested is null || proof.HasEnded || proof.Requested.Since != copy.Since);
-        var request = new V1.ScrubRequest { Cid = root.ToByteString(), Start = starts, Sources = sources };
+        var request = new V1.ScrubRequest { Cid = root.ToByteString(), Start = starts, Sources = sources, ForUpload = true };
         var result = await calls.CallAsync(copy.Peer, ScrubHandler.Method, request, cancellationToken);
         proof = proof with { CannotHash = result.Error?.Kind == PeerFailure.Unsupported };
         if (result.Value is not { Error.Length: 0 } scrub)

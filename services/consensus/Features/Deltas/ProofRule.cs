@@ -30,9 +30,18 @@ internal sealed record ProofRule(int Required, bool HasAllBlocks, Func<PeerId, b
     /// <summary>The recorded holders that have stored the sent blocks.</summary>
     public IReadOnlyList<PeerId> Receivers { get; init; } = [];
 
+    /// <summary>Returns whether time that passes now counts as idle, because no holder works or has the pin in its queue.</summary>
+    public bool IsIdle(IReadOnlyDictionary<PeerId, CopyProof> proofs)
+    {
+        // A queue can be long, so it is worth waiting for only if the upload depends on it.
+        var awaitsQueue = proofs.Values.Any(static proof => proof.IsQueued) && !IsStored(proofs)
+            && proofs.Values.Count(static proof => proof.Stage is not (ProofStage.Failed or ProofStage.Damaged)) >= Required;
+        return !awaitsQueue && !proofs.Values.Any(static proof => proof.Stage is ProofStage.Working or ProofStage.Healing);
+    }
+
     /// <summary>Returns the next step.</summary>
     /// <param name="proofs">The progress of each holder.</param>
-    /// <param name="idle">The time since the commit in which no holder was working or healing.</param>
+    /// <param name="idle">The time since the commit in which <see cref="IsIdle"/> held.</param>
     public ProofVerdict Decide(IReadOnlyDictionary<PeerId, CopyProof> proofs, TimeSpan idle)
     {
         if (AreEnough(static stage => stage == ProofStage.Proven))
@@ -42,11 +51,7 @@ internal sealed record ProofRule(int Required, bool HasAllBlocks, Func<PeerId, b
         var canHeal = proofs.Values.Any(static proof => proof.Stage is ProofStage.Proven or ProofStage.Working or ProofStage.Waiting);
         var isPossible = AreEnough(stage => stage != ProofStage.Failed && !IsLost(stage));
         var hasDamage = proofs.Values.Any(proof => IsLost(proof.Stage));
-
-        // A holder that has received nothing may have an old, damaged copy. It needs a proof, unless it is too old to give one.
-        var others = proofs.Where(static proof => proof.Value.Stage == ProofStage.Proven || proof.Value.CannotHash);
-        var isUnpinned = proofs.Count == 0;
-        var isStored = HasAllBlocks && (isUnpinned || Receivers.Union(others.Select(static proof => proof.Key)).Count() >= Required);
+        var isStored = IsStored(proofs);
         if (idle < (isPossible && !isStored ? IdleTimeout : ErrorDelay) && (isPossible || !hasDamage))
             return ProofVerdict.Wait;
         return hasDamage ? ProofVerdict.Damaged : isStored ? ProofVerdict.Acknowledge : ProofVerdict.TooFewCopies;
@@ -55,5 +60,13 @@ internal sealed record ProofRule(int Required, bool HasAllBlocks, Func<PeerId, b
 
         bool AreEnough(Func<ProofStage, bool> counts) => proofs.Values.Count(proof => counts(proof.Stage)) >= Required
             && proofs.Any(proof => counts(proof.Value.Stage) && (HasAllBlocks || IsBelieved(proof.Key)));
+    }
+
+    private bool IsStored(IReadOnlyDictionary<PeerId, CopyProof> proofs)
+    {
+        // A holder that has received nothing may have an old, damaged copy. It needs a proof, unless it is too old to give one.
+        var others = proofs.Where(static proof => proof.Value.Stage == ProofStage.Proven || proof.Value.CannotHash);
+        var isUnpinned = proofs.Count == 0;
+        return HasAllBlocks && (isUnpinned || Receivers.Union(others.Select(static proof => proof.Key)).Count() >= Required);
     }
 }

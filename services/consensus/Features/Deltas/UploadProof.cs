@@ -31,7 +31,7 @@ internal sealed class UploadProof(Cid root, ProofRule rule, ICopyCensus census, 
         for (var interval = MinPollInterval; ; interval = interval < MaxPollInterval ? interval * 1.25 : interval)
         {
             await PollAsync(cancellationToken);
-            if (!_proofs.Values.Any(IsBusy))
+            if (rule.IsIdle(_proofs))
                 idle += timeProvider.GetElapsedTime(polledAt);
             polledAt = timeProvider.GetTimestamp();
 
@@ -85,7 +85,9 @@ internal sealed class UploadProof(Cid root, ProofRule rule, ICopyCensus census, 
         // A tracker can begin its next attempt before its error is polled. A pin that has failed once probably lacks a block.
         if (_firstAttempts.TryGetValue(copy.Peer, out var first) && copy.Attempts > first)
             return new(ProofStage.Failed, $"it is at attempt {copy.Attempts} of its pin");
-        return copy.Fetch is null ? new(ProofStage.Waiting, "it has not started to pin") : new(ProofStage.Working, "it is pinning");
+        return copy.Fetch is null
+            ? new(ProofStage.Waiting, "it has not started to pin") { IsQueued = copy.IsQueued }
+            : new(ProofStage.Working, "it is pinning");
     }
 
     private ClusterException CreateError(ProofVerdict verdict)

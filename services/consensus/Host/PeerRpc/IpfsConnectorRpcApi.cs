@@ -16,11 +16,13 @@ internal static class IpfsConnectorRpcApi
 {
     private static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(60);
 
+    /// <summary>Well below the time after which a sender gives up a stream that does not move.</summary>
+    private static readonly TimeSpan NoticeInterval = TimeSpan.FromSeconds(20);
+
     internal static IEnumerable<RpcMethod> Of(PeerRpcDependencies parts) =>
     [
-        new DuplexStreamingMethod<NodeWithMeta, bool>(
-            Id("BlockStream"), RpcPolicy.Trusted, ReadBlock, static (output, _) => EmptyCodec.Write(output),
-            (_, blocks, token) => StoreAsync(parts, blocks, token))
+        new DuplexStreamingMethod<NodeWithMeta, UploadReply>(
+            Id("BlockStream"), RpcPolicy.Trusted, ReadBlock, UploadReplyCodec.Write, (_, blocks, token) => StoreAsync(parts, blocks, token))
         {
             GetCause = static error => error.GetCause().ToName(),
         },
@@ -80,16 +82,43 @@ internal static class IpfsConnectorRpcApi
         return [.. peers];
     }
 
-    /// <summary>Stores blocks as they arrive; reads the next when the IPFS daemon accepts it. Responds only at the end, with a reply if it has pinned them.</summary>
-    private static async IAsyncEnumerable<bool> StoreAsync(
+    /// <summary>
+    /// Stores blocks as they arrive, and reads the next when the IPFS daemon accepts it. The last reply says that it has pinned them. The
+    /// notices before that keep a sender waiting while the upload is held back for memory or a collection, or is pinned or healed.
+    /// </summary>
+    private static async IAsyncEnumerable<UploadReply> StoreAsync(
         PeerRpcDependencies parts, IAsyncEnumerable<NodeWithMeta> blocks, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await using var source = blocks.GetAsyncEnumerator(cancellationToken);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        await using var source = blocks.GetAsyncEnumerator(ending.Token);
         if (!await source.MoveNextAsync())
             throw new ClusterException(ClusterErrorKind.InvalidArgument, "BlockStream: no blocks to peek in blocks channel");
+        var interval = source.Current.WantsNotices ? NoticeInterval : Timeout.InfiniteTimeSpan;
         V1.UploadEnd? end = null;
-        if (await parts.Daemon.PutBlocksAsync(OneByOneAsync(source, received => end = received), () => end, static _ => { }, cancellationToken))
-            yield return true;
+        var storing = parts.Daemon.PutBlocksAsync(OneByOneAsync(source, received => end = received), () => end, static _ => { }, ending.Token);
+        try
+        {
+            while (!await HasEndedAsync(storing, interval, parts.Time))
+                yield return UploadReply.Notice;
+        }
+        finally
+        {
+            // A notice could not be sent, so the stream is broken and its error counts.
+            if (!storing.IsCompleted)
+            {
+                await ending.CancelAsync();
+                await HasEndedAsync(storing, Timeout.InfiniteTimeSpan, parts.Time);
+            }
+        }
+
+        if (await storing)
+            yield return UploadReply.Pinned;
+    }
+
+    private static async Task<bool> HasEndedAsync(Task task, TimeSpan timeout, TimeProvider timeProvider)
+    {
+        await task.WaitAsync(timeout, timeProvider).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return task.IsCompleted;
     }
 
     private static async IAsyncEnumerable<IReadOnlyList<V1.Block>> OneByOneAsync(IAsyncEnumerator<NodeWithMeta> source, Action<V1.UploadEnd> ended)

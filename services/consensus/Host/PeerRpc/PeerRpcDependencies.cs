@@ -9,4 +9,8 @@ namespace Cluster.Consensus.PeerRpc;
 /// <summary>Dependencies of the served methods.</summary>
 public sealed record PeerRpcDependencies(
     IConsensus Consensus, PinOperations Operations, IPinTracker Tracker, IIpfsConnector Daemon, LocalPeer Self, PeersetService Membership,
-    GlobalStatus Status, PinInfoBuilder Reports, ClusterOptions Options);
+    GlobalStatus Status, PinInfoBuilder Reports, ClusterOptions Options)
+{
+    /// <summary>The clock.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+}

@@ -1,6 +1,7 @@
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Peering;
 using Cluster.Consensus.PeerRpc;
+using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Google.Protobuf;
 using Grpc.Core;
@@ -13,10 +14,14 @@ namespace Cluster.Consensus.Services;
 
 /// <summary>Implements <c>ipfscluster.v1.PeerNetwork</c>: metric gossip, calls to other peers, connections to them.</summary>
 [BindServiceMethod(typeof(PeerNetworkBinding), nameof(PeerNetworkBinding.BindService))]
-public class PeerNetworkService(LocalPeer self, PeeringManager peering, IPinTracker tracker, IIpfsConnector daemon, IRemotePeers remote, IHostApplicationLifetime lifetime, ILoggerFactory loggers)
+public class PeerNetworkService(
+    LocalPeer self, PeeringManager peering, IPinTracker tracker, IIpfsConnector daemon, IRemotePeers remote, IConsensus consensus,
+    ClusterOptions options, IHostApplicationLifetime lifetime, ILoggerFactory loggers)
     : V1.PeerNetwork.PeerNetworkBase
 {
-    private readonly ILogger _logger = loggers.CreateLogger("cluster");
+    private readonly UploadRelay _uploads = new(
+        peer => peer == self.Id ? daemon : remote.DaemonOf(peer), new TrustPolicy(consensus, options).CountsCopiesOf, TimeProvider.System,
+        loggers.CreateLogger("cluster"));
 
     /// <summary>See the contract.</summary>
     public override Task<V1.Empty> PublishMetrics(V1.NetworkMetrics request, ServerCallContext context)
@@ -88,29 +93,15 @@ public class PeerNetworkService(LocalPeer self, PeeringManager peering, IPinTrac
     }
 
     /// <summary>See the contract, and <see cref="PeerNetworkBinding"/>.</summary>
-    public async Task PutBlocks(
+    public Task PutBlocks(
         IAsyncStreamReader<PutBlocksMessage> requestStream, IServerStreamWriter<V1.NetworkPutBlocksResponse> responseStream,
-        ServerCallContext context)
+        ServerCallContext context) => _uploads.RelayAsync(requestStream, responseStream, context.CancellationToken);
+
+    /// <summary>See the contract.</summary>
+    public override async Task<V1.Empty> DropDestination(V1.DropDestinationRequest request, ServerCallContext context)
     {
-        if (!await requestStream.MoveNext(context.CancellationToken) || requestStream.Current.Peers.Count == 0)
-            throw new ClusterException(ClusterErrorKind.InvalidArgument, "the first message must contain at least one peer");
-        var peers = requestStream.Current.Peers.Select(peer => (peer.ToPeerId(), DaemonOf(peer))).Distinct().ToList();
-        await using var fan = new BlockFanOut(peers, TimeProvider.System, _logger, context.CancellationToken);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
-        var reporting = fan.ReportAsync(response => responseStream.WriteAsync(response, context.CancellationToken), ending.Token);
-        var forwarding = ForwardAsync(requestStream, fan, ending.Token);
-        try
-        {
-            // The reports end first if all destinations have failed.
-            await await Task.WhenAny(forwarding, reporting);
-            await reporting;
-        }
-        finally
-        {
-            // The server gives the HTTP/2 stream to the next call, whose request a read that is still waiting would take.
-            await ending.CancelAsync();
-            await Task.WhenAll(forwarding, reporting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        await _uploads.DropAsync(request);
+        return new V1.Empty();
     }
 
     /// <summary>See the contract.</summary>
@@ -139,18 +130,6 @@ public class PeerNetworkService(LocalPeer self, PeeringManager peering, IPinTrac
         {
             throw new ClusterException(ClusterErrorKind.Unavailable, DialErrorMessages.GetMessage(e), e);
         }
-    }
-
-    private static async Task ForwardAsync(IAsyncStreamReader<PutBlocksMessage> requests, BlockFanOut fan, CancellationToken cancellationToken)
-    {
-        V1.UploadEnd? end;
-        do
-        {
-            end = requests.Current.End;
-            await fan.PutAsync(requests.Current.Blocks, cancellationToken);
-        }
-        while (await requests.MoveNext(cancellationToken));
-        fan.Complete(end);
     }
 
     private static V1.ConnectedResponse Describe(Libp2pHost host)

@@ -4,7 +4,6 @@ using Cluster.Consensus.Clients;
 using Cluster.Contracts;
 using Cluster.Hosting.Workers;
 using Grpc.Core;
-using KuboRpc;
 using Libp2p;
 using Microsoft.Extensions.Logging;
 using V1 = Cluster.Contracts.V1;
@@ -12,27 +11,24 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.PeerRpc;
 
 /// <summary>
-/// Sends blocks to the IPFS daemons of several peers in parallel. Each has a short queue: the slowest determines the speed. One that fails, or makes no
-/// progress while others do, is skipped.
+/// Sends blocks to the IPFS daemons of several peers in parallel. Each has a short queue, so the slowest determines the speed. One that
+/// fails is skipped. Only the sender knows which peers it needs, so it decides from the reported progress whether to drop a slow one.
 /// </summary>
 internal sealed class BlockFanOut : IAsyncDisposable
 {
     /// <summary>Bunches of blocks that wait for a destination; a full queue holds the sender back.</summary>
     private const int MaxQueuedBatches = 4;
 
-    /// <summary>Time that a destination can hold up the others.</summary>
-    internal static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(15);
+    /// <summary>A bunch is passed on in parts of about this size, so that a slow destination shows its progress often.</summary>
+    private const int PartBytes = 128 * 1024;
 
-    /// <summary>Time that a destination gets at the end, after another one has stored everything.</summary>
-    internal static readonly TimeSpan LagTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly CancellationTokenSource _stopping;
     private readonly List<Destination> _destinations;
     private readonly Signal _news = new();
     private readonly TimeProvider _time;
-    private long _bytes;
     private V1.UploadEnd? _end;
-    private Task _waitingForLast = Task.CompletedTask;
 
     /// <param name="peers">The peers and clients of their IPFS daemons.</param>
     /// <param name="time">Source of the time.</param>
@@ -42,10 +38,16 @@ internal sealed class BlockFanOut : IAsyncDisposable
     {
         _time = time;
         _stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        _destinations = [.. peers.Select(peer => new Destination(peer.Peer))];
+        _destinations = [.. peers.Select(peer => new Destination(peer.Peer, new(time)))];
         foreach (var (destination, (_, daemon)) in _destinations.Zip(peers))
             destination.Sending = destination.RunAsync(daemon, () => _end, logger, _news.Set, _stopping.Token);
     }
+
+    /// <summary>Whether the reports include the progress of the destinations.</summary>
+    internal bool ReportsProgress { get; init; }
+
+    /// <summary>Returns whether the word of a peer on its copy counts.</summary>
+    internal Func<PeerId, bool> IsBelieved { get; init; } = static _ => true;
 
     /// <summary>Gives blocks to all destinations that have not failed, and releases them; waits while one of them is busy.</summary>
     internal async ValueTask PutAsync(SharedBlocks bunch, CancellationToken cancellationToken)
@@ -54,7 +56,6 @@ internal sealed class BlockFanOut : IAsyncDisposable
         {
             if (bunch.Blocks.Count == 0)
                 return;
-            _bytes += bunch.Blocks.Sum(static block => (long)block.Data.Length);
             foreach (var destination in _destinations)
             {
                 if (destination.Failure is null)
@@ -67,15 +68,13 @@ internal sealed class BlockFanOut : IAsyncDisposable
         }
     }
 
-    private async ValueTask PutAsync(Destination destination, SharedBlocks bunch, CancellationToken cancellationToken)
+    private static async ValueTask PutAsync(Destination destination, SharedBlocks bunch, CancellationToken cancellationToken)
     {
         bunch.Retain();
         var queued = false;
         try
         {
-            var writing = destination.Batches.Writer.WriteAsync(bunch, cancellationToken);
-            if (!writing.IsCompletedSuccessfully)
-                await WaitAsync(destination, writing.AsTask(), cancellationToken);
+            await destination.Batches.Writer.WriteAsync(bunch, cancellationToken);
             queued = true;
         }
         catch (ChannelClosedException)
@@ -89,70 +88,23 @@ internal sealed class BlockFanOut : IAsyncDisposable
         }
     }
 
-    private async Task WaitAsync(Destination destination, Task writing, CancellationToken cancellationToken)
-    {
-        // A long upload pins its blocks every few minutes.
-        var limit = StallTimeout + KuboClient.GetPinningTime(_bytes);
-        while (!writing.IsCompleted)
-        {
-            try
-            {
-                await writing.WaitAsync(limit, _time, cancellationToken);
-            }
-            catch (TimeoutException)
-            {
-                // The write can complete between the timeout and this line.
-                if (!writing.IsCompleted && _destinations.Exists(other => other != destination && other.Failure is null))
-                    await destination.AbandonAsync($"no progress for {limit.TotalSeconds:0} s");
-            }
-        }
-
-        await writing;
-    }
-
     /// <summary>Marks the end of the blocks.</summary>
     internal void Complete(V1.UploadEnd? end = null)
     {
         _end = end;
         foreach (var destination in _destinations)
             destination.Batches.Writer.TryComplete();
-        _waitingForLast = AbandonLastAsync();
     }
 
-    /// <summary>Gives up those that are not done long after another one: an IPFS daemon that is frozen takes blocks and never answers.</summary>
-    private async Task AbandonLastAsync()
-    {
-        try
-        {
-            // The list loses only the task that has been awaited, so that a success between two looks at it cannot be missed.
-            var open = _destinations.Select(static d => d.Sending).ToList();
-            while (!_destinations.Exists(static d => d.HasSucceeded))
-            {
-                if (open.Count == 0)
-                    return;
-                open.Remove(await Task.WhenAny(open).WaitAsync(_stopping.Token));
-            }
-
-            var limit = LagTimeout + KuboClient.GetPinningTime(_bytes, _end?.Roots.Count ?? 0);
-            try
-            {
-                await Task.WhenAll(_destinations.Select(static d => d.Sending)).WaitAsync(limit, _time, _stopping.Token);
-            }
-            catch (TimeoutException)
-            {
-                foreach (var last in _destinations.Where(static d => !d.Sending.IsCompleted))
-                    await last.AbandonAsync($"no answer for {limit.TotalSeconds:0} s after another peer had stored all blocks");
-            }
-        }
-        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
-        {
-            // All are given up.
-        }
-    }
+    /// <summary>Stops sending to a peer. It may be called at any time, also after the disposal.</summary>
+    internal Task DropAsync(PeerId peer) =>
+        _destinations.Find(destination => destination.Peer == peer && !destination.Sending.IsCompleted)?.DropAsync() ?? Task.CompletedTask;
 
     /// <summary>Reports stored blocks and errors as they occur, until all destinations have ended.</summary>
     internal async Task ReportAsync(Func<V1.NetworkPutBlocksResponse, Task> report, CancellationToken cancellationToken)
     {
+        using var timer = ReportsProgress ? _time.CreateTimer(_ => _news.Set(), null, ProgressInterval, ProgressInterval) : null;
+        var started = _time.GetTimestamp();
         while (true)
         {
             _news.Reset();
@@ -160,10 +112,15 @@ internal sealed class BlockFanOut : IAsyncDisposable
             // Read before the news, so that a destination that ends after this line causes another iteration.
             var running = _destinations.Where(d => !d.Sending.IsCompleted).Select(d => d.Sending).ToList();
             var response = new V1.NetworkPutBlocksResponse();
+            
+            // Most uploads end before their progress matters.
+            var withProgress = ReportsProgress && _time.GetElapsedTime(started) >= ProgressInterval / 2;
             foreach (var destination in _destinations)
             {
-                if (destination.TakeUpdate() is { } told)
-                    response.Destinations.Add(told);
+                if (destination.TakeUpdate(withProgress) is not { } told)
+                    continue;
+                told.Progress?.Untrusted = !IsBelieved(destination.Peer);
+                response.Destinations.Add(told);
             }
 
             if (response.Destinations.Count > 0)
@@ -179,19 +136,21 @@ internal sealed class BlockFanOut : IAsyncDisposable
         await _stopping.CancelAsync();
         foreach (var destination in _destinations)
             destination.Batches.Writer.TryComplete();
-        await Task.WhenAll(_destinations.Select(d => d.Sending).Append(_waitingForLast));
-        foreach (var destination in _destinations)
-            destination.Dispose();
+        await Task.WhenAll(_destinations.Select(d => d.Sending));
         _stopping.Dispose();
     }
 
-    private sealed class Destination(PeerId peer) : IDisposable
+    private sealed class Destination(PeerId peer, DestinationMeter meter)
     {
         private readonly Lock _lock = new();
-        private readonly CancellationTokenSource _abandoned = new();
         private long _written;
         private bool _failureTold;
         private bool _pinnedUntold;
+
+        internal PeerId Peer => peer;
+
+        // It is not disposed, because it has no timer and may be cancelled after the end of the upload.
+        private CancellationTokenSource Dropped { get; } = new();
 
         internal Channel<SharedBlocks> Batches { get; } = Channel.CreateBounded<SharedBlocks>(
             new BoundedChannelOptions(MaxQueuedBatches) { FullMode = BoundedChannelFullMode.Wait, SingleReader = true, SingleWriter = true });
@@ -200,13 +159,11 @@ internal sealed class BlockFanOut : IAsyncDisposable
 
         internal V1.ItemError? Failure { get; private set; }
 
-        internal bool HasSucceeded => Sending.IsCompleted && Failure is null;
-
         /// <summary>Sends blocks to one destination. Never throws: an error is recorded and reported.</summary>
         internal async Task RunAsync(IIpfsConnector daemon, Func<V1.UploadEnd?> getEnd, ILogger logger, Action tell, CancellationToken cancellationToken)
         {
             await Task.Yield();
-            using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _abandoned.Token);
+            using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, Dropped.Token);
             try
             {
                 var pinned = await daemon.PutBlocksAsync(
@@ -228,6 +185,7 @@ internal sealed class BlockFanOut : IAsyncDisposable
             }
             finally
             {
+                meter.End();
                 Batches.Writer.TryComplete();
 
                 // The producer must not be blocked.
@@ -238,37 +196,45 @@ internal sealed class BlockFanOut : IAsyncDisposable
 
         private async IAsyncEnumerable<IReadOnlyList<V1.Block>> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
         {
+            meter.Rest();
             await foreach (var bunch in Batches.Reader.ReadAllAsync(cancellationToken))
             {
                 try
                 {
-                    yield return bunch.Blocks;
+                    for (var next = 0; next < bunch.Blocks.Count;)
+                    {
+                        var (first, bytes) = (next, 0L);
+                        while (next < bunch.Blocks.Count && bytes < PartBytes)
+                            bytes += bunch.Blocks[next++].Data.Length;
+                        meter.Begin();
+                        yield return [.. bunch.Blocks.Take(first..next)];
+                        meter.Rest(bytes);
+                    }
                 }
                 finally
                 {
                     bunch.Release();
                 }
             }
+
+            meter.Begin();
         }
 
-        /// <summary>Stops sending, for a reason that the peer has not reported.</summary>
-        internal Task AbandonAsync(string reason)
+        internal Task DropAsync()
         {
             lock (_lock)
-                Failure ??= new V1.ItemError { Code = (int)StatusCode.DeadlineExceeded, Message = reason };
-            return _abandoned.CancelAsync();
+                Failure ??= new V1.ItemError { Code = (int)StatusCode.Cancelled, Message = "the sender has dropped it" };
+            return Dropped.CancelAsync();
         }
 
-        public void Dispose() => _abandoned.Dispose();
-
-        internal V1.NetworkPutBlocksResponse.Types.Destination? TakeUpdate()
+        internal V1.NetworkPutBlocksResponse.Types.Destination? TakeUpdate(bool withProgress)
         {
             lock (_lock)
             {
                 var written = Interlocked.Exchange(ref _written, 0);
                 var failed = Failure is not null && !_failureTold;
                 var pinned = Interlocked.Exchange(ref _pinnedUntold, false);
-                if (written == 0 && !failed && !pinned)
+                if (written == 0 && !failed && !pinned && !withProgress)
                     return null;
                 _failureTold |= failed;
                 return new V1.NetworkPutBlocksResponse.Types.Destination
@@ -277,6 +243,7 @@ internal sealed class BlockFanOut : IAsyncDisposable
                     Written = (uint)written,
                     Pinned = pinned,
                     Error = failed ? Failure : null,
+                    Progress = withProgress ? meter.Read() : null,
                 };
             }
         }

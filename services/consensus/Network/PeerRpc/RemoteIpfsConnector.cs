@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.PeerRpc.Codecs;
 using Cluster.Contracts;
-using Cluster.Hosting.Workers;
 using Cluster.Model;
 using Google.Protobuf;
 using GoRpc;
@@ -10,6 +9,7 @@ using GoRpc.Msgpack;
 using Ipld;
 using KuboRpc;
 using Libp2p;
+using Libp2p.Transfers;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.PeerRpc;
@@ -71,15 +71,18 @@ internal sealed class RemoteIpfsConnector(PeerId peer, PeerRpcClient calls, Time
         long sent = 0, bytes = 0;
         var takesEnd = place.Stream.Protocol == PeerRpcClient.UploadProtocol;
         var pinned = false;
-        using var deadline = new Deadline(Timeout.InfiniteTimeSpan, clock, cancellationToken);
+
+        // The notices of the peer count as progress. It judges its own IPFS daemon, and ends the stream with the reason.
+        using var watch = new TransferWatch(null, clock, cancellationToken);
+        watch.Follow(place.Stream.Connection.Liveness, () => place.Stream.Progress);
         var ended = false;
         try
         {
-            var replies = RpcClient.StreamAsync(place.Stream, BlockStream, ArgumentsAsync(deadline.Token), ReadEmpty, deadline.Token);
-            await foreach (var _ in replies)
+            var replies = RpcClient.StreamAsync(place.Stream, BlockStream, ArgumentsAsync(watch.Token), UploadReplyCodec.Read, watch.Token);
+            await foreach (var reply in replies)
             {
-                // A reply confirms the pins. In v1.1.6 the method has none; some peer may send empty ones all the same.
-                pinned = takesEnd;
+                // In v1.1.6 the method has no replies; some peer may send empty ones all the same.
+                pinned |= takesEnd && reply == UploadReply.Pinned;
             }
 
             ended = true;
@@ -87,7 +90,7 @@ internal sealed class RemoteIpfsConnector(PeerId peer, PeerRpcClient calls, Time
         catch (Exception e)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            throw PeerRpcErrors.ToClusterException(e);
+            throw PeerRpcErrors.ToClusterException(watch.HasFailed ? watch.ToException() : e);
         }
         finally
         {
@@ -100,28 +103,36 @@ internal sealed class RemoteIpfsConnector(PeerId peer, PeerRpcClient calls, Time
 
         async IAsyncEnumerable<Action<MsgpackWriter>> ArgumentsAsync([EnumeratorCancellation] CancellationToken token)
         {
+            watch.Suspend();
             await foreach (var bunch in blocks.WithCancellation(token))
             {
                 foreach (var block in bunch)
                 {
                     if (!Cid.TryFromBytes(block.Cid.Span, out var cid, out var error))
                         throw new ClusterException(ClusterErrorKind.InvalidArgument, $"invalid CID of a block: {error}");
-                    var value = new NodeWithMeta(cid, block.Data.Memory, (ulong)block.Data.Length);
+                    var value = new NodeWithMeta(cid, block.Data.Memory, (ulong)block.Data.Length) { WantsNotices = takesEnd && sent == 0 };
                     sent++;
                     bytes += block.Data.Length;
 
-                    // Requesting the next argument means that this one is sent: restart the timeout for the IPFS daemon.
-                    deadline.Restart(calls.Limits.BlockStall + KuboClient.GetPinningTime(bytes));
+                    // The request for the next argument means that this one is sent.
+                    WaitForPeer(roots: 0);
                     yield return writer => IpfsCodec.Write(writer, value);
-                    deadline.Suspend();
+                    watch.Suspend();
                 }
             }
 
             // The remaining blocks are being stored; the peer responds when that is done.
             var end = getEnd();
-            deadline.Restart(calls.Limits.BlockStall + KuboClient.GetPinningTime(bytes, end?.Roots.Count ?? 0));
+            WaitForPeer(end?.Roots.Count ?? 0);
             if (takesEnd && end is not null)
                 yield return writer => IpfsCodec.WriteEnd(writer, end.ToByteArray());
+        }
+
+        // An older peer sends no notices while it pins, which a long upload does every few minutes.
+        void WaitForPeer(int roots)
+        {
+            watch.StuckTimeout = TransferWatch.DefaultStuckTimeout + KuboClient.GetPinningTime(bytes, sent, roots);
+            watch.Resume();
         }
     }
 

@@ -105,12 +105,18 @@ internal sealed class PinUpload(
                 throw new AddException("the root of a sharded file has no blocks of its own");
             _completeness.Add(block);
             _sentBytes += block.Data.Length;
-            _destinations ??= await BlockStreamer.OpenAsync(
-                peer, await peer.GetLocalPeerIdAsync(cancellationToken), _pinset, _plan.Peers, logger, cancellationToken);
+            _destinations ??= await OpenAsync(cancellationToken);
             await _destinations.PutAsync(new SharedBlock(block.Cid, block.Data, null), cancellationToken);
         }
 
         _queued.Clear();
+    }
+
+    private async Task<BlockStreamer> OpenAsync(CancellationToken cancellationToken)
+    {
+        var goal = CopyGoal.Create(_plan!.Pin.Options.ReplicationFactorMin, isLocal: false, isWhole: true, peer.AddRequiresMinimum);
+        var route = new UploadRoute(await peer.GetLocalPeerIdAsync(cancellationToken), _pinset, _plan.Peers, goal.Required);
+        return await BlockStreamer.OpenAsync(peer, route, logger, cancellationToken);
     }
 
     private async Task CommitAsync(CancellationToken cancellationToken)

@@ -43,6 +43,9 @@ internal sealed class UploadApi(ServiceClients peer, KeyRing keys) : UploadServi
         return new UploadUrl { Url = GetOrigin(context.GetRequest()) + path, Path = path, ExpireTime = expires.ToTimestamp() };
     }
 
+    public override Task<UploadProgress> GetUploadProgress(GetUploadProgressRequest request, ServerCallContext context) =>
+        new UploadProgressReader(peer).ReadAsync(request.Id, context.CancellationToken);
+
     private static bool IsAdd(ApiMethod method) => method.Descriptor.FullName == $"{ContentService.Descriptor.FullName}.Add";
 
     /// <summary>Returns the origin that the client has used. Only this client gets the result, so its headers can be believed.</summary>

@@ -192,7 +192,8 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         services.AddSingleton<PeeringManager>(static _ => null!);
         services.AddSingleton<ClusterService>().AddSingleton<StateService>();
 
-        Server.Add(new SimUploadRelay(links));
+        Server.Add(new SimUploadRelay(this, links));
+        Server.Add(new SimHealth());
         var provider = services.BuildServiceProvider();
         foreach (var type in services.Select(service => service.ServiceType).Where(InProcessServer.IsService))
             Server.Add(type, () => provider.GetRequiredService(type));

@@ -56,17 +56,24 @@ internal enum RunFeature
     /// seldom has the last good copy of a content.
     /// </summary>
     OnlyRot,
+
+    /// <summary>The only actions are uploads, and the only faults are slow links, disks and peers. Of the rest, it allows queues.</summary>
+    OnlySlowness,
 }
 
 /// <summary>Draws the features of a seed.</summary>
 internal static class RunFeatures
 {
-    public static HashSet<RunFeature> Draw(int seed) =>
-        [.. Enum.GetValues<RunFeature>().Where(feature => StepRandom.Derive(seed, $"{feature}").OneIn(GetRarity(feature)))];
+    public static HashSet<RunFeature> Draw(int seed)
+    {
+        var drawn = Enum.GetValues<RunFeature>().Where(feature => StepRandom.Derive(seed, $"{feature}").OneIn(GetRarity(feature)));
+        return [.. drawn.Contains(RunFeature.OnlySlowness) ? drawn.Intersect([RunFeature.OnlySlowness, RunFeature.Queues]) : drawn];
+    }
 
     /// <summary>Returns the number of seeds among which one has a feature.</summary>
     private static int GetRarity(RunFeature feature) => feature switch
     {
+        RunFeature.OnlySlowness => 25,
         RunFeature.OnlyPartitions or RunFeature.OnlyRot => 20,
         RunFeature.Followers or RunFeature.Retention => 15,
         RunFeature.Limits or RunFeature.ReturningDisk or RunFeature.Volunteers or RunFeature.Queues => 10,

@@ -68,6 +68,7 @@ internal sealed class SimCluster : IDisposable
         Sites = new SiteOracle(this);
         Fetches = new FetchOracle(this);
         Rules = new RuleOracle(this);
+        Slowness = new Slowness(this);
     }
 
     public int Seed { get; }
@@ -148,6 +149,8 @@ internal sealed class SimCluster : IDisposable
     public FetchOracle Fetches { get; }
 
     public RuleOracle Rules { get; }
+
+    public Slowness Slowness { get; }
 
     /// <summary>How often each kind of event has happened.</summary>
     public Dictionary<string, int> Tally { get; } = [];

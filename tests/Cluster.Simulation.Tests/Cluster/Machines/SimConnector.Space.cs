@@ -40,6 +40,7 @@ internal sealed partial class SimConnector : IKuboRepository
                 await PauseIfDueAsync(upload, isLast: false);
             }
 
+            await _cluster.Slowness.UseDiskAsync(process, block.Size, process.Killed);
             Store(block);
         }
 
@@ -120,6 +121,12 @@ internal sealed partial class SimConnector : IKuboRepository
                 throw new NotBatchedException();
             if (process.Clock.GetElapsedTime(start) > PinTimeout)
                 throw new KuboTimeoutException("context canceled", KuboErrorCause.NoProgress);
+            if (_cluster.Slowness.IsActive && IsOffered(content, missing))
+            {
+                await _cluster.Slowness.FetchAsync(process, missing, progress, cancellationToken);
+                start = process.Clock.GetTimestamp();
+            }
+
             await SearchAsync(content, missing, cancellationToken);
 
             // The bytes of an unfinished fetch count against a quota.

@@ -116,6 +116,7 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
     private async Task<VerifyContentResponse> VerifyAsync(Content content, bool isDirect, CancellationToken cancellationToken)
     {
         await Task.Delay(_cluster.Random.Seconds(0.01, 0.5), process.Clock, cancellationToken);
+        await _cluster.Slowness.UseDiskAsync(process, isDirect ? content.Root.Size : content.Bytes, cancellationToken);
         var repo = OpenRepo();
         if (_machine.IsLying)
             return new() { Bytes = (ulong)content.Bytes, Unpinned = GetPin(content) == DaemonPin.Unpinned };

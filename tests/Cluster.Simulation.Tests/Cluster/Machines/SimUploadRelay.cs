@@ -1,22 +1,33 @@
-using Cluster.Consensus;
+using Cluster.Consensus.Clients;
+using Cluster.Consensus.Replication;
+using Cluster.Consensus.Services;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Google.Protobuf;
 using Grpc.Core;
-using Destination = Cluster.Contracts.V1.NetworkPutBlocksResponse.Types.Destination;
+using Ipld;
+using Libp2p;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
-/// <summary>Carries the blocks of an upload from the gateway to the connectors of other peers. Every upload fits in one message.</summary>
-internal sealed class SimUploadRelay(SimPeerLinks links) : PeerNetwork.PeerNetworkBase
+/// <summary>Runs the product's relay and fan-out of uploads over the simulated links.</summary>
+internal sealed class SimUploadRelay(PeerProcess process, SimPeerLinks links) : PeerNetwork.PeerNetworkBase
 {
-    public override async Task PutBlocks(
+    private UploadRelay Relay => field ??= new(
+        peer => new RemoteDaemon(process, links, peer),
+        new TrustPolicy(process.Consensus, process.Machine.Cluster.Settings.Cluster).CountsCopiesOf,
+        process.Clock,
+        new SimLogger(process));
+
+    public override Task PutBlocks(
         IAsyncStreamReader<NetworkPutBlocksRequest> requestStream, IServerStreamWriter<NetworkPutBlocksResponse> responseStream,
-        ServerCallContext context)
+        ServerCallContext context) => Relay.RelayAsync(new MessageReader(requestStream), responseStream, context.CancellationToken);
+
+    public override async Task<Empty> DropDestination(DropDestinationRequest request, ServerCallContext context)
     {
-        var request = await requestStream.ReadAllAsync(context.CancellationToken).SingleAsync();
-        await Task.WhenAll(request.Peers.Select(async peer =>
-            await responseStream.WriteAsync(new() { Destinations = { await SendAsync(peer, request, context.CancellationToken) } })));
+        process.Machine.Cluster.Count("destinations dropped beside others");
+        await Relay.DropAsync(request);
+        return new();
     }
 
     public override async Task<Empty> AbortUpload(PeerAbortUploadRequest request, ServerCallContext context)
@@ -26,18 +37,52 @@ internal sealed class SimUploadRelay(SimPeerLinks links) : PeerNetwork.PeerNetwo
         return new();
     }
 
-    private async Task<Destination> SendAsync(ByteString peer, NetworkPutBlocksRequest request, CancellationToken cancellationToken)
+    private sealed class MessageReader(IAsyncStreamReader<NetworkPutBlocksRequest> requests) : IAsyncStreamReader<PutBlocksMessage>
     {
-        try
+        public PutBlocksMessage Current { get; private set; } = null!;
+
+        public async Task<bool> MoveNext(CancellationToken cancellationToken)
         {
-            await links.CallAsync(peer.ToPeerId(), ReceiveAsync, cancellationToken);
-            return new() { Peer = peer, Written = (uint)request.Blocks.Count, Pinned = true };
+            if (!await requests.MoveNext(cancellationToken))
+                return false;
+            Current = PutBlocksMessage.Read(new(requests.Current.ToByteArray()));
+            return true;
         }
-        catch (ClusterException error)
+    }
+
+    /// <summary>Takes the place of the libp2p stream. The other peer stores the blocks when all have arrived.</summary>
+    private sealed class RemoteDaemon(PeerProcess process, SimPeerLinks links, PeerId peer) : IIpfsConnector
+    {
+        public async Task<bool> PutBlocksAsync(
+            IAsyncEnumerable<IReadOnlyList<Block>> blocks, Func<UploadEnd?> getEnd, Action<long> written,
+            CancellationToken cancellationToken)
         {
-            return new() { Peer = peer, Error = new() { Code = (int)StatusCode.Unavailable, Message = error.Message } };
+            List<Block> sent = [];
+            await foreach (var part in blocks.WithCancellation(cancellationToken))
+            {
+                // The data is valid only until the next part is requested.
+                sent.AddRange(part.Select(static block => new Block { Cid = block.Cid, Data = ByteString.CopyFrom(block.Data.Span) }));
+                await process.Machine.Cluster.Slowness.SendAsync(process, peer, part, cancellationToken);
+            }
+
+            await links.CallAsync(peer, server => server.Connector.ReceiveAsync(sent, getEnd()!, cancellationToken), cancellationToken);
+            written(sent.Count);
+            return true;
         }
 
-        Task ReceiveAsync(PeerProcess server) => server.Connector.ReceiveAsync(request.Blocks, request.End, cancellationToken);
+        public ValueTask<IpfsId> IdAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
+
+        public ValueTask<Cid> ResolveAsync(string path, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+        public ValueTask<ReadOnlyMemory<byte>> GetBlockAsync(Cid cid, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
+
+        public ValueTask<IReadOnlyList<RepoGcKey>> RepoGcAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
+
+        public ValueTask<IReadOnlyList<string>> SwarmPeersAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
+
+        public ValueTask<RepoStatResponse> RepoStatAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
+
+        public Task AbortUploadAsync(ByteString uploadId, CancellationToken cancellationToken) => throw new NotSupportedException();
     }
 }

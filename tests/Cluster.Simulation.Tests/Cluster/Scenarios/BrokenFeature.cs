@@ -132,6 +132,9 @@ public enum BrokenFeature
 
     /// <summary>Clause 6: a check ignores an unfinished update.</summary>
     IgnoresUpdates,
+
+    /// <summary>An upload gives up a peer that takes longer than 15 seconds.</summary>
+    TakesSlowForDead,
 }
 
 /// <summary>Breaks a feature by replacing one of its dependencies in the container, so that the product needs no switch for it.</summary>

@@ -153,6 +153,12 @@ internal sealed class ClusterScenario
         if (_cluster.HasOnlyRot)
             (calls, commands, faults) = ([_users.AddAsync], [_operators.StopIfSafeAsync, _operators.DrainAsync], [_faults.RotAsync]);
 
+        if (_cluster.Has(RunFeature.OnlySlowness))
+        {
+            (calls, commands, faults) = ([_users.AddAsync, _users.AddDeltaAsync], [_operators.CheckHealthAsync], [_faults.SlowDownAsync]);
+            _cluster.Slowness.Begin();
+        }
+
         // A version shares its charge only with one that is stored, so such a site begins with two uploads.
         if (_cluster is { HasSite: true, HasVersions: true })
             _steps.Add((_scheduler.Now, PublishTwiceAsync));
@@ -263,6 +269,7 @@ internal sealed class ClusterScenario
             _cluster.Claims.CheckKept();
             _cluster.Deletions.CheckUploads();
             _cluster.Sites.CheckServed();
+            _cluster.Slowness.CheckPeers();
         }
     }
 

@@ -204,6 +204,7 @@ internal sealed partial class Users
         catch (RpcException error)
         {
             cluster.Note("failed calls", $"{text}, and fails: {error.Status.Detail}", subject);
+            cluster.Slowness.OnFailure(text, error, subject);
             return error;
         }
     }

@@ -194,8 +194,8 @@ internal sealed partial class Users(SimCluster cluster)
         var (minimum, maximum) = _random.Pick([(0, 0), (-1, -1), (1, 1), (1, 1), (1, 2), (2, 2), (2, 3)]);
         var options = new PinOptions { ReplicationFactorMin = minimum, ReplicationFactorMax = maximum };
 
-        // A long life outlasts the run, but not the error of a wrong clock.
-        var life = _random.OneIn(2) ? _random.Next(10, 60) : 3600;
+        // A long life outlasts the run, but not the error of a wrong clock. A short one would end during a slow upload.
+        var life = _random.OneIn(2) && !cluster.Slowness.IsActive ? _random.Next(10, 60) : 3600;
         if (_random.OneIn(3))
             options.ExpireAt = SimClock.Start.AddSeconds((int)cluster.Scheduler.Now.TotalSeconds + life).ToMessage();
         return options;
@@ -244,6 +244,7 @@ internal sealed partial class Users(SimCluster cluster)
         catch (RpcException error)
         {
             cluster.Note("failed calls", $"{call.Text} through {peer.Machine}, and fails: {error.Status.Detail}", content);
+            cluster.Slowness.OnFailure(call.Text, error, content);
             failure = error;
         }
 

@@ -26,6 +26,9 @@ public sealed record PeerCopy(PeerId Peer, CopyState State)
     /// <summary>The reason why the copy is not good.</summary>
     public string Error { get; init; } = string.Empty;
 
+    /// <summary>Whether the peer has the pin in its queue, or is working on it. A peer of v1.1.6 does not tell.</summary>
+    public bool IsQueued { get; init; }
+
     /// <summary>Whether the copy has failed because the peer has no room for it.</summary>
     public bool LacksSpace { get; init; }
 

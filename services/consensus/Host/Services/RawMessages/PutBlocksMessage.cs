@@ -16,6 +16,9 @@ namespace Cluster.Consensus.Services;
 /// <param name="End">The roots, in the last message.</param>
 public sealed record PutBlocksMessage(IReadOnlyList<ByteString> Peers, SharedBlocks Blocks, V1.UploadEnd? End)
 {
+    /// <summary>The ID of the upload, in the first message; empty if the sender is older.</summary>
+    public ByteString UploadId { get; init; } = ByteString.Empty;
+
     internal static Marshaller<PutBlocksMessage> Marshaller { get; } = Marshallers.Create(
         static (PutBlocksMessage _, SerializationContext _) => throw new NotSupportedException("requests are only received"),
         static context => Read(context.PayloadAsReadOnlySequence()));
@@ -30,6 +33,7 @@ public sealed record PutBlocksMessage(IReadOnlyList<ByteString> Peers, SharedBlo
         List<ByteString> peers = [];
         List<V1.Block> blocks = [];
         V1.UploadEnd? end = null;
+        var uploadId = ByteString.Empty;
         var fields = new ProtobufReader(memory.AsSpan(0, length));
         while (fields.Next())
         {
@@ -39,9 +43,11 @@ public sealed record PutBlocksMessage(IReadOnlyList<ByteString> Peers, SharedBlo
                 blocks.Add(ReadBlock(memory.AsMemory(fields.ContentStart, fields.Content.Length)));
             else if (fields.Field == V1.NetworkPutBlocksRequest.EndFieldNumber)
                 end = ReadEnd(fields.Content);
+            else if (fields.Field == V1.NetworkPutBlocksRequest.UploadIdFieldNumber)
+                uploadId = ByteString.CopyFrom(fields.Content);
         }
 
-        return new PutBlocksMessage(peers, new SharedBlocks(blocks, memory), end);
+        return new PutBlocksMessage(peers, new SharedBlocks(blocks, memory), end) { UploadId = uploadId };
     }
 
     private static V1.UploadEnd ReadEnd(ReadOnlySpan<byte> message)

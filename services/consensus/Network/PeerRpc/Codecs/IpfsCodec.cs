@@ -11,6 +11,9 @@ public readonly record struct NodeWithMeta(Cid Cid, ReadOnlyMemory<byte>? Data, 
 {
     /// <summary>An <c>UploadEnd</c> in place of a block, as the last item. Only sent to peers that understand it.</summary>
     public byte[]? End { get; init; }
+
+    /// <summary>On the first block: whether the sender understands the replies that only say that the upload goes on.</summary>
+    public bool WantsNotices { get; init; }
 }
 
 /// <summary>Used and maximum size of an IPFS repository in bytes.</summary>
@@ -22,7 +25,7 @@ public readonly record struct IpfsPinInfo(Cid Cid, int Status);
 /// <summary>Codec of NodeWithMeta, IPFSRepoStat, IPFSRepoGC, RepoGC and IPFSPinInfo.</summary>
 public static class IpfsCodec
 {
-    private static readonly string[] BlockFields = ["d", "c", "s", "end"];
+    private static readonly string[] BlockFields = ["d", "c", "s", "end", "notices"];
     private static readonly string[] RepoStatFields = ["r", "s"];
     private static readonly string[] GcKeyFields = ["k", "e"];
     private static readonly string[] GcFields = ["p", "pn", "k", "e"];
@@ -32,7 +35,13 @@ public static class IpfsCodec
     /// <summary>Writes a block, without empty fields as <see cref="MapWriter"/>, but without a copy of the data.</summary>
     public static void Write(MsgpackWriter output, NodeWithMeta block)
     {
-        output.MapHeader((block.Data is null ? 0 : 1) + (block.Cid.IsDefined ? 1 : 0) + (block.CumulativeSize == 0 ? 0 : 1));
+        output.MapHeader(
+            (block.Data is null ? 0 : 1) + (block.Cid.IsDefined ? 1 : 0) + (block.CumulativeSize == 0 ? 0 : 1) + (block.WantsNotices ? 1 : 0));
+        if (block.WantsNotices)
+        {
+            output.Text("notices");
+            output.Unsigned(1);
+        }
         if (block.Data is { } data)
         {
             output.Text("d");
@@ -72,6 +81,7 @@ public static class IpfsCodec
                 case 1: block = block with { Cid = reader.Cid() }; break;
                 case 2: block = block with { CumulativeSize = reader.Unsigned() }; break;
                 case 3: block = block with { End = reader.Raw().ToArray() }; break;
+                case 4: block = block with { WantsNotices = reader.Unsigned() != 0 }; break;
                 default: reader.Skip(); break;
             }
         }
