@@ -27,6 +27,20 @@ public sealed class MetricHubTests
         Assert.Equal([Peer(2)], _hub.Latest("ping").Select(metric => metric.Peer));
     }
 
+    [Theory]
+    [InlineData(6, false, true)]
+    [InlineData(8, false, false)]
+    [InlineData(8, true, true)]
+    public void The_alerts_about_a_silent_peer_end_after_a_week_unless_it_is_a_member(int days, bool isMember, bool goOn)
+    {
+        _hub.SetMembers(isMember ? [Peer(1)] : []);
+        _hub.Receive([Metric(1, "ping", _time, TimeSpan.FromSeconds(30))]);
+        _time.Advance(TimeSpan.FromDays(days));
+
+        Assert.Single(_hub.Check());
+        Assert.Equal(goOn, Enumerable.Range(0, 300).Sum(_ => _hub.Check().Count) > 0);
+    }
+
     [Fact]
     public void A_renewed_metric_does_not_run_out_at_its_old_time()
     {

@@ -60,6 +60,13 @@ public sealed class MetricStore
     /// <summary>All metrics kept of a name and peer, newest first.</summary>
     public IEnumerable<Metric> History(string name, PeerId peer) => Window(name, peer)?.NewestFirst() ?? [];
 
+    /// <summary>Returns the peers whose metrics have all expired before a time.</summary>
+    public IReadOnlyList<PeerId> FindSilent(GoTime since) =>
+    [
+        .. _byName.Values.SelectMany(byPeer => byPeer.Values).Select(window => window.Newest).Where(metric => metric.IsExpired(since))
+            .Select(metric => metric.Peer).Distinct().Where(peer => Windows(peer).All(window => window.Newest.IsExpired(since))),
+    ];
+
     /// <summary>Drops all of a peer.</summary>
     public void RemovePeer(PeerId peer)
     {

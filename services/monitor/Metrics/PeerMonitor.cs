@@ -13,6 +13,9 @@ public sealed class PeerMonitor(TimeProvider time)
     /// <summary>Changes that a watcher may be behind; then its stream ends and it starts over with a new snapshot.</summary>
     private const int WatcherBacklog = 1024;
 
+    /// <summary>Otherwise a retired peer would raise alerts for good, and former followers would fill the store for new members.</summary>
+    private static readonly TimeSpan SilenceTtl = TimeSpan.FromDays(7);
+
     private readonly Lock _lock = new();
     private readonly MetricStore _store = new();
     private readonly LatestMetrics _latest = new();
@@ -94,7 +97,7 @@ public sealed class PeerMonitor(TimeProvider time)
         }
     }
 
-    /// <summary>Checks for expired metrics and returns the alerts.</summary>
+    /// <summary>Checks for expired metrics and returns the alerts. Peers that have long been silent are then dropped.</summary>
     public IReadOnlyList<Alert> Check()
     {
         lock (_lock)
@@ -102,6 +105,8 @@ public sealed class PeerMonitor(TimeProvider time)
             var alerts = _members.Count == 0 ? Detector.CheckAll(Now) : Detector.CheckPeers(_members, Now);
             foreach (var alert in alerts)
                 Notify(alert);
+            foreach (var peer in _store.FindSilent(GoTime.FromDateTimeOffset(time.GetUtcNow() - SilenceTtl)).Except(_members))
+                RemovePeer(peer);
             return alerts;
         }
     }
