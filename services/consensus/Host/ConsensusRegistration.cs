@@ -141,6 +141,8 @@ internal static class ConsensusRegistration
     {
         var parts = service.Services;
         parts.AddWorker<ClosureWatcher>();
+        parts.AddWorker(static p =>
+            ActivatorUtilities.CreateInstance<DepartedPeerWorker>(p, p.GetRequiredService<PeeringManager>().Peerstore));
         parts.AddWorker<IdleFlushWorker>();
         parts.AddWorker<DatabaseFailureWatcher>();
         parts.AddWorker(p => ActivatorUtilities.CreateInstance<PeersetWatcher>(p, service.Configuration.Cluster.PeerWatchInterval.ToTimeSpan()));

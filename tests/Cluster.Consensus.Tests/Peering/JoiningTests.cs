@@ -230,7 +230,7 @@ public sealed class JoiningTests : IDisposable
 
         var saved = await File.ReadAllLinesAsync(path, _limit);
         Assert.Equal(
-            [$"/dns4/a.invalid/tcp/1/p2p/{named}", $"/ip4/127.0.0.1/tcp/2/p2p/{near}", $"/ip4/127.0.0.1/tcp/1/p2p/{away}"],
+            [$"/ip4/127.0.0.1/tcp/1/p2p/{away}", $"/dns4/a.invalid/tcp/1/p2p/{named}", $"/ip4/127.0.0.1/tcp/2/p2p/{near}"],
             saved);
     }
 

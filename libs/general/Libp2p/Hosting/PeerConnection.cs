@@ -49,7 +49,7 @@ public sealed class PeerConnection
     public bool IsLimited { get; }
 
     /// <summary>Whether routers let it in only because both sides dialled at the same moment. Other peers cannot use its addresses.</summary>
-    internal bool IsPunched { get; }
+    public bool IsPunched { get; }
 
     /// <summary>Whether it shows that others of the public network can reach this host.</summary>
     internal bool ProvesReachability => IsInbound && !IsPunched && !IsRelayed && RemoteAddress.IsPublic;

@@ -18,8 +18,8 @@ namespace Cluster.Consensus.Services;
 internal sealed class SetupApiService(
     ServiceContext service, PeeringManager peering, IConsensus consensus, WorkerRunner workers, ExpiryDiagnosis expiry,
     PeerNotices notices, ClockGuard clock, Stores.PinsetRecorder recorder, IClosureWatcher closure,
-    Serving.LocalIpfsGateway gateway, Names.NameDiagnosis names, Serving.OpenGatewayDiagnosis openGateway, PeerFiguresReader figures)
-    : SetupService.SetupServiceBase
+    Serving.LocalIpfsGateway gateway, Names.NameDiagnosis names, Serving.OpenGatewayDiagnosis openGateway, PeerFiguresReader figures,
+    KnownMembers knownMembers) : SetupService.SetupServiceBase
 {
     private const int MaxLocalAddresses = 8;
     private const int MaxOtherPeers = 2;
@@ -27,6 +27,10 @@ internal sealed class SetupApiService(
     public override async Task<DiagnoseResponse> Diagnose(DiagnoseRequest request, ServerCallContext context)
     {
         var members = await consensus.PeersAsync(context.CancellationToken);
+
+        // In CRDT mode, a peer that is cut off is the only one in its peerset.
+        if (members.Count == 1)
+            members = [.. (await knownMembers.GetQuorumAsync(context.CancellationToken)).Members];
         var response = new DiagnoseResponse();
         response.Findings.Add(await new ConnectionDiagnosis(peering).RunAsync(members, context.CancellationToken));
         var isClosed = closure.LacksKeys || consensus.State.Access.Current.IsClosed;

@@ -52,8 +52,8 @@ public sealed class ClusterJoiner(
         var info = await RequestJoinAsync(peer, addresses, cancellationToken);
         foreach (var bytes in info.ClusterPeersAddresses.Concat(info.Addresses))
         {
-            if (Multiaddr.TryFromBytes(bytes.Span, out var other, out _) && other.PeerId is { } named && named != network.Host.Id)
-                network.Host.Peerstore.AddAddress(other, AddressTtl.Imported);
+            if (Multiaddr.TryFromBytes(bytes.Span, out var other, out _))
+                known.AddMember(other);
         }
 
         await consensus.AddPeerAsync(peer, cancellationToken);

@@ -16,8 +16,7 @@ internal sealed class ConnectionDiagnosis(PeeringManager peering)
 
     public async Task<IReadOnlyList<Finding>> RunAsync(IReadOnlyList<PeerId> members, CancellationToken cancellationToken)
     {
-        var unconnected = members.Union(peering.Peerstore.GetByPriority()).Union(peering.Peerstore.GetExpired())
-            .Where(peer => peer != Host.Id && !Host.IsConnected(peer));
+        var unconnected = members.Union(peering.Peerstore.GetByPriority()).Where(peer => peer != Host.Id && !Host.IsConnected(peer));
         var errors = await Task.WhenAll(unconnected.Take(MaxDials).Select(peer => DialAsync(peer, cancellationToken)));
         return
         [
@@ -59,7 +58,9 @@ internal sealed class ConnectionDiagnosis(PeeringManager peering)
         return Findings.Create(
             "ports",
             $"peer {error.Peer} cannot be reached ({(reasons.Length > 0 ? reasons : error.Message)})",
-            "start that peer, and open its TCP port (9096 by default) in the firewalls between the machines",
+            error.Failure == DialFailure.NoAddresses
+                ? "start this peer once with --bootstrap and an address from \"ipfs-cluster-ctl id\" on that machine"
+                : "start that peer, and open its TCP port (9096 by default) in the firewalls between the machines",
             isNote);
     }
 }

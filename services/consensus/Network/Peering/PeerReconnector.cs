@@ -13,6 +13,9 @@ public sealed class PeerReconnector : IHostObserver, IAsyncDisposable
 {
     private const int MaxConcurrentDials = 8;
 
+    /// <summary>With more absent peers than this, the backoff grows with their number, so that the rate of dials stays the same.</summary>
+    private const double MaxDialsPerBackoff = 16;
+
     private static readonly TimeSpan InitialBackoff = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(30);
 
@@ -21,6 +24,9 @@ public sealed class PeerReconnector : IHostObserver, IAsyncDisposable
 
     /// <summary>Between two saves of the peerstore file.</summary>
     private static readonly TimeSpan SaveInterval = TimeSpan.FromMinutes(1);
+
+    /// <summary>The same after a member has come, moved or left, because a peer that is killed has only the file to go by.</summary>
+    private static readonly TimeSpan MinSaveInterval = TimeSpan.FromSeconds(2);
 
     private readonly ClusterNetwork _network;
     private readonly PeerstoreManager _known;
@@ -36,6 +42,7 @@ public sealed class PeerReconnector : IHostObserver, IAsyncDisposable
     private IDisposable? _observing;
     private Task _running = Task.CompletedTask;
     private long _saved;
+    private int _candidateCount;
 
     /// <param name="network">Dials.</param>
     /// <param name="known">The peers to dial.</param>
@@ -86,16 +93,17 @@ public sealed class PeerReconnector : IHostObserver, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public void OnIdentified(PeerConnection connection) => _known.Identified(connection.RemotePeer);
+    public void OnIdentified(PeerConnection connection) => _known.Identified(connection);
 
     /// <inheritdoc/>
-    public void OnUpdated(PeerConnection connection) => _known.Identified(connection.RemotePeer);
+    public void OnUpdated(PeerConnection connection) => _known.Identified(connection);
 
     /// <inheritdoc/>
     public void OnDisconnected(PeerConnection connection, bool last)
     {
         if (!last)
             return;
+        _known.Disconnected(connection.RemotePeer);
         lock (_lock)
         {
             // Both peers notice the loss at the same time: a random delay avoids simultaneous dials.
@@ -145,7 +153,7 @@ public sealed class PeerReconnector : IHostObserver, IAsyncDisposable
     {
         _changed.Reset();
         var wait = DialDuePeers();
-        if (_time.GetElapsedTime(_saved) >= SaveInterval)
+        if (_time.GetElapsedTime(_saved) >= (_known.HasChanged ? MinSaveInterval : SaveInterval))
         {
             _saved = _time.GetTimestamp();
             await _known.SaveAsync(cancellationToken);
@@ -162,6 +170,7 @@ public sealed class PeerReconnector : IHostObserver, IAsyncDisposable
         lock (_lock)
         {
             Forget(candidates);
+            _candidateCount = candidates.Count;
             var now = _time.GetElapsedTime(0);
             var wait = _settings.Cluster.PeerWatchInterval.ToTimeSpan();
             foreach (var peer in candidates)
@@ -197,7 +206,7 @@ public sealed class PeerReconnector : IHostObserver, IAsyncDisposable
     {
         var host = _network.Host;
         var enough = host.ConnectedPeers.Count >= _settings.Cluster.ConnectionManager.LowWater;
-        var candidates = _known.GetByPriority().Concat(_known.GetExpired());
+        IEnumerable<PeerId> candidates = _known.GetByPriority();
         if (!enough)
             candidates = candidates.Concat(_members());
         return [.. candidates.Where(p => p != host.Id && !host.IsConnected(p) && (!enough || _known.IsConfigured(p))).Distinct()];
@@ -237,13 +246,15 @@ public sealed class PeerReconnector : IHostObserver, IAsyncDisposable
     private void Failed(PeerId peer, DialFailure failure, string text)
     {
         bool news;
+        var isUrgent = _known.IsConfigured(peer) || _known.Indispensable.Contains(peer);
         lock (_lock)
         {
             var attempt = AttemptOf(peer);
             news = attempt.LastFailure != failure;
             attempt.LastFailure = failure;
             var pause = InitialBackoff * Math.Pow(2, Math.Min(attempt.Failures++, 10));
-            attempt.Next = _time.GetElapsedTime(0) + ((pause < MaxBackoff ? pause : MaxBackoff) * (0.75 + (_network.Host.Options.Random.NextDouble() / 2)));
+            var longest = isUrgent ? MaxBackoff : MaxBackoff * Math.Max(1, _candidateCount / MaxDialsPerBackoff);
+            attempt.Next = _time.GetElapsedTime(0) + ((pause < longest ? pause : longest) * (0.75 + (_network.Host.Options.Random.NextDouble() / 2)));
         }
 
         if (failure == DialFailure.OtherNetwork)

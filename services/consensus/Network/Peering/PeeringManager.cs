@@ -32,7 +32,7 @@ public sealed class PeeringManager : IAsyncDisposable
         _settings = settings;
         _consensus = consensus;
         Network = network;
-        Peerstore = new PeerstoreManager(network.Host, settings, loggers.CreateLogger("pstoremgr"));
+        Peerstore = new PeerstoreManager(network.Host, settings, loggers.CreateLogger("pstoremgr")) { IsTrusted = consensus.IsTrusted };
         Reconnector = new PeerReconnector(network, Peerstore, settings, () => latest.Latest("ping").Select(m => m.Peer), loggers);
         Metrics = new MetricGossip(network, latest, consensus.IsTrusted, settings.PingLife, time, loggers);
         Bandwidth = new BandwidthMeter(() => network.Host.Traffic, time);

@@ -8,10 +8,16 @@ namespace Cluster.Consensus.Peering;
 
 /// <summary>
 /// The known peers and their addresses: of the configuration, of the <c>peerstore</c> file, and of connections. Ordered by priority: configured ones, then as in
-/// the file, then the rest.
+/// the file, then the rest. The last addresses of a trusted peer stay until <see cref="TryForget"/>, however long it is away.
 /// </summary>
 public sealed class PeerstoreManager(Libp2pHost host, PeeringOptions settings, ILogger logger)
 {
+    /// <summary>A cluster that trusts all peers can have any number of followers, each of which may come once and never again.</summary>
+    private const int MaxAbsentPeers = 256;
+
+    /// <summary>The life of kept addresses in the host's peerstore. It differs from that of connected ones, which gets cut.</summary>
+    private static readonly TimeSpan KeptTtl = 2 * AddressTtl.Connected;
+
     /// <summary>Timeout of a DNS lookup.</summary>
     private static readonly TimeSpan ResolveTimeout = TimeSpan.FromSeconds(5);
 
@@ -23,7 +29,7 @@ public sealed class PeerstoreManager(Libp2pHost host, PeeringOptions settings, I
 
     private readonly Lock _lock = new();
     private readonly Dictionary<PeerId, int> _priorities = [];
-    private readonly Dictionary<PeerId, List<Multiaddr>> _imported = [];
+    private readonly Dictionary<PeerId, KeptAddresses> _kept = [];
 
     // Addresses without a peer id (/dnsaddr/…). They are resolved for dialling, and written to the file unresolved.
     private readonly List<Multiaddr> _names = [];
@@ -31,6 +37,17 @@ public sealed class PeerstoreManager(Libp2pHost host, PeeringOptions settings, I
     private Task _saving = Task.CompletedTask;
     private string? _saved;
     private bool _isUnreadable;
+    private int _lastPriority;
+    private volatile bool _hasChanged;
+
+    /// <summary>Decides whose addresses are kept after a connection. Other peers find this one by themselves.</summary>
+    public Func<PeerId, bool> IsTrusted { get; init; } = static _ => true;
+
+    /// <summary>The peers that stay however many others are absent: the members in Raft mode, and otherwise the holders of pins.</summary>
+    public IReadOnlySet<PeerId> Indispensable { get; set; } = new HashSet<PeerId>();
+
+    /// <summary>Whether the kept addresses have changed since the last save.</summary>
+    public bool HasChanged => _hasChanged;
 
     /// <summary>Whether the configuration, the command line or the file names other peers. Completes with <see cref="ImportAsync"/>.</summary>
     public Task<bool> NamesPeers => _hasPeers.Task;
@@ -47,32 +64,74 @@ public sealed class PeerstoreManager(Libp2pHost host, PeeringOptions settings, I
     {
         var peers = host.Peerstore.PeersWithAddresses();
         lock (_lock)
-            return [.. peers.Where(p => p != host.Id).OrderBy(p => _priorities.GetValueOrDefault(p, int.MaxValue)).ThenBy(p => p)];
+            return [.. peers.Union(_kept.Keys).Where(p => p != host.Id).OrderBy(GetPriority).ThenBy(p => p)];
     }
 
-    /// <summary>Returns the addresses of a peer; those of the file if there are no newer ones, and its names, because they lead to new addresses.</summary>
+    /// <summary>Returns the present addresses of a peer, followed by the kept ones.</summary>
     public IReadOnlyList<Multiaddr> AddressesOf(PeerId peer)
     {
         var known = host.Peerstore.Addresses(peer);
         lock (_lock)
+            return _kept.TryGetValue(peer, out var kept) ? [.. known.Union(kept.All)] : known;
+    }
+
+    /// <summary>Keeps the addresses of a peer that has announced its present ones.</summary>
+    public void Identified(PeerConnection connection)
+    {
+        var peer = connection.RemotePeer;
+        var (known, isTrusted) = (host.Peerstore.Addresses(peer), IsTrusted(peer));
+        var remote = connection.IsRelayed || connection.IsPunched ? null : connection.RemoteAddress.WithoutPeer();
+        lock (_lock)
         {
-            if (!_imported.TryGetValue(peer, out var imported))
-                return known;
-            return known.Count == 0 ? [.. imported] : [.. known.Union(imported.Where(PeerstoreFile.HasName))];
+            if (known.Count == 0 || (!isTrusted && !_kept.ContainsKey(peer)))
+                return;
+            var before = _kept.GetValueOrDefault(peer, KeptAddresses.None);
+            _kept[peer] = before.WithConnection(known, remote, connection.IsInbound, host.Options.Time.GetTimestamp());
+            _hasChanged |= !before.All.ToHashSet().SetEquals(_kept[peer].All);
+        }
+
+        if (!host.IsConnected(peer))
+            Disconnected(peer);
+    }
+
+    /// <summary>Keeps the last addresses of a peer from expiring, after its last connection has ended.</summary>
+    public void Disconnected(PeerId peer)
+    {
+        lock (_lock)
+        {
+            if (!_kept.TryGetValue(peer, out var kept))
+                return;
+            _kept[peer] = kept with { SeenAt = host.Options.Time.GetTimestamp() };
+            host.Peerstore.AddAddresses(peer, kept.All, KeptTtl);
         }
     }
 
-    /// <summary>Replaces the addresses of the file by those of a peer that was connected and has announced its present ones.</summary>
-    public void Identified(PeerId peer)
+    /// <summary>Adds the address of a member that the cluster has named in a join. That member may be off for a long time.</summary>
+    public void AddMember(Multiaddr address)
     {
-        var known = host.Peerstore.Addresses(peer);
-        if (known.Count == 0)
+        if (address.PeerId is not { } peer || peer == host.Id)
             return;
+        if (IsTrusted(peer))
+            Keep(peer, address);
+        else
+            host.Peerstore.AddAddress(address, AddressTtl.Imported);
+    }
+
+    /// <summary>Removes the addresses of a peer that has left the cluster, unless <c>peer_addresses</c> names it.</summary>
+    /// <returns>False if the peer is still connected, and has not been removed for that reason.</returns>
+    public bool TryForget(PeerId peer)
+    {
+        if (host.IsConnected(peer))
+            return false;
+        if (settings.Cluster.PeerAddresses.Any(address => address.PeerId == peer))
+            return true;
         lock (_lock)
         {
-            if (_imported.TryGetValue(peer, out var imported))
-                _imported[peer] = [.. imported.Where(PeerstoreFile.HasName).Union(known)];
+            _hasChanged |= _kept.Remove(peer) | _priorities.Remove(peer);
+            host.Peerstore.ClearAddresses(peer);
         }
+
+        return true;
     }
 
     /// <summary>Removes a peer of another private network, unless the user named it or it was connected before.</summary>
@@ -80,18 +139,11 @@ public sealed class PeerstoreManager(Libp2pHost host, PeeringOptions settings, I
     {
         lock (_lock)
         {
-            if (_priorities.ContainsKey(peer) || host.Peerstore.Protocols(peer).Count > 0)
+            if (_priorities.ContainsKey(peer) || _kept.ContainsKey(peer) || host.Peerstore.Protocols(peer).Count > 0)
                 return;
         }
 
         host.Peerstore.Remove(peer);
-    }
-
-    /// <summary>Returns peers of the configuration and the file whose addresses expired: no other source would name them again.</summary>
-    public IReadOnlyList<PeerId> GetExpired()
-    {
-        lock (_lock)
-            return [.. _imported.Keys.Where(p => p != host.Id && host.Peerstore.Addresses(p).Count == 0)];
     }
 
     /// <summary>Adds a permanent address of a peer with priority.</summary>
@@ -125,7 +177,7 @@ public sealed class PeerstoreManager(Libp2pHost host, PeeringOptions settings, I
 
     /// <summary>
     /// Returns a worker that finds the peers of addresses without a peer id, such as <c>/dnsaddr/…</c> or the name of all peers in a
-    /// container network, until each has some.
+    /// container network, until each has some. It looks again whenever this peer is alone, because the machines behind a name change.
     /// </summary>
     /// <param name="found">Called when there are new peers.</param>
     public IWorker CreateNameResolver(Action found)
@@ -135,12 +187,13 @@ public sealed class PeerstoreManager(Libp2pHost host, PeeringOptions settings, I
             [.. settings.Cluster.PeerAddresses.Concat(settings.Bootstrap).Where(a => a.PeerId is null).Distinct().Select(name => (name, (Action<Multiaddr>)AddPriorityPeer))];
         lock (_lock)
             open.AddRange(_names.Select(name => (name, (Action<Multiaddr>)Import)));
+        var names = open.ToArray();
         var interval = InitialResolveInterval;
         return new DelegateWorker("peer-names", ResolveOpenAsync);
 
         async Task<Pace> ResolveOpenAsync(CancellationToken cancellationToken)
         {
-            foreach (var (name, take) in open.ToArray())
+            foreach (var (name, take) in open.Count == 0 && host.ConnectedPeers.Count == 0 ? names : [.. open])
             {
                 var addresses = await ResolveAsync(name, isFirst: interval == InitialResolveInterval, cancellationToken);
                 if (addresses.Count == 0)
@@ -151,7 +204,7 @@ public sealed class PeerstoreManager(Libp2pHost host, PeeringOptions settings, I
                 found();
             }
 
-            var pace = open.Count > 0 ? Pace.After(interval) : Pace.Done;
+            var pace = open.Count > 0 ? Pace.After(interval) : names.Length > 0 ? Pace.After(ResolveInterval) : Pace.Done;
             interval = interval * 2 < ResolveInterval ? interval * 2 : ResolveInterval;
             return pace;
         }
@@ -175,6 +228,8 @@ public sealed class PeerstoreManager(Libp2pHost host, PeeringOptions settings, I
 
     private async Task WriteFileAsync(CancellationToken cancellationToken)
     {
+        ForgetSurplus();
+        _hasChanged = false;
         var text = PeerstoreFile.Format(ToKeep());
 
         // The user repairs an unreadable file; its addresses are not known here.
@@ -200,7 +255,7 @@ public sealed class PeerstoreManager(Libp2pHost host, PeeringOptions settings, I
         var addresses = new List<Multiaddr>();
         lock (_lock)
             addresses.AddRange(_names);
-        foreach (var peer in GetByPriority().Concat(GetExpired()))
+        foreach (var peer in GetByPriority())
             addresses.AddRange(AddressesOf(peer).Order(AddressOrder).Select(a => a.WithPeer(peer)));
         return [.. addresses.Where(a => a.PeerId is null), .. PeerstoreFile.Usable(addresses)];
     }
@@ -213,14 +268,32 @@ public sealed class PeerstoreManager(Libp2pHost host, PeeringOptions settings, I
         if (address.PeerId is not { } peer || peer == host.Id)
             return;
         PeeringLog.AddingAddress(logger, address);
-        host.Peerstore.AddAddress(address, AddressTtl.Imported);
+        lock (_lock)
+            _priorities.TryAdd(peer, ++_lastPriority);
+        Keep(peer, address);
+    }
+
+    private void Keep(PeerId peer, Multiaddr address)
+    {
         lock (_lock)
         {
-            _priorities.TryAdd(peer, _priorities.Count + 1);
-            if (!_imported.TryGetValue(peer, out var known))
-                _imported.Add(peer, known = []);
-            known.Add(address.WithoutPeer());
+            _kept[peer] = _kept.GetValueOrDefault(peer, KeptAddresses.None).WithGiven(address.WithoutPeer());
+            host.Peerstore.AddAddress(address, KeptTtl);
         }
+    }
+
+    private int GetPriority(PeerId peer) => _priorities.GetValueOrDefault(peer, int.MaxValue);
+
+    /// <summary>Forgets the absent peers beyond the limit: first the untrusted ones, then those that were seen longest ago.</summary>
+    private void ForgetSurplus()
+    {
+        (PeerId Peer, long SeenAt, int Priority)[] kept;
+        lock (_lock)
+            kept = [.. _kept.Select(entry => (entry.Key, entry.Value.SeenAt, GetPriority(entry.Key)))];
+        var absent = kept.Where(entry => entry.Priority != 0 && !host.IsConnected(entry.Peer) && !Indispensable.Contains(entry.Peer))
+            .OrderByDescending(entry => (IsTrusted(entry.Peer), entry.SeenAt)).ThenBy(static entry => entry.Priority);
+        foreach (var entry in absent.Skip(MaxAbsentPeers))
+            TryForget(entry.Peer);
     }
 
     private async Task<IReadOnlyList<Multiaddr>> ReadFileAsync(CancellationToken cancellationToken)
