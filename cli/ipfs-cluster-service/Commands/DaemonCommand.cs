@@ -5,6 +5,7 @@ using Cluster.Hosting.Stores;
 using Cluster.Model;
 using Cluster.Model.Configuration;
 using Cluster.Pinset;
+using Cluster.Service.Configuration;
 using Cluster.Service.Setup;
 using Cluster.Supervision;
 using Microsoft.Extensions.Logging;
@@ -46,6 +47,7 @@ internal static class DaemonCommand
         DaemonLog.Initializing(logger);
         var bootstrap = CheckBootstrap(invocation.Text("bootstrap"));
         var options = await SetupOptions.ParseAsync(invocation, cancellationToken);
+        PeerOwner.Assume(run.Folder, invocation.Error.WriteLine);
         using var held = ExecutionLock.Acquire(run.Folder.Root);
 
         var environment = ServiceEnvironment(invocation, run, bootstrap);
@@ -105,7 +107,7 @@ internal static class DaemonCommand
         try
         {
             if (options.WithIpfs)
-                ipfs = await new KuboSetup(configuration, options.Kubo, invocation.Channels.Environment, invocation.Error.WriteLine).PrepareAsync(environment, loading.Token);
+                ipfs = await new KuboSetup(configuration, setup.Kubo, invocation.Channels.Environment, invocation.Error.WriteLine).PrepareAsync(environment, loading.Token);
         }
         catch (OperationCanceledException) when (peer.Stop.IsCancellationRequested)
         {

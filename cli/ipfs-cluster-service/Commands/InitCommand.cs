@@ -38,6 +38,7 @@ internal static class InitCommand
         if (datastore is not ("pebble" or "badger" or "badger3" or "leveldb"))
             throw new StartupException("choosing datastore", "flag value must be set to 'leveldb', 'badger', 'badger3' or 'pebble'");
 
+        PeerOwner.Assume(run.Folder, invocation.Error.WriteLine);
         var folder = run.Folder;
         var exists = ConfigurationFolder.MayExist(folder.Configuration);
         using var held = exists || ConfigurationFolder.MayExist(folder.Identity) ? ExecutionLock.Acquire(folder.Root) : null;

@@ -15,6 +15,7 @@ namespace Cluster.Service.Commands;
 internal static class InviteCommand
 {
     private const string Operation = "creating an invite";
+    private const int DefaultPort = 9096;
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(15);
 
@@ -26,7 +27,12 @@ internal static class InviteCommand
 
               ipfs-cluster-service invite > invite.txt
               ipfs-cluster-service daemon --init --with-ipfs --invite-file invite.txt
+
+            A machine in a cloud or behind a router may not know its public address:
+
+              ipfs-cluster-service invite --address one.example.org
             """,
+        Options = [Option.Texts("public name or `ADDRESS` of this machine, with :PORT if that differs", "address")],
         Action = CommandContext.WithErrorHandling(RunAsync),
     };
 
@@ -36,6 +42,9 @@ internal static class InviteCommand
         var (configuration, _) = await ConfigurationFile.LoadAsync(
             context.Folder.Root, invocation.Channels.Environment, checkTlsFiles: false, static _ => { }, cancellationToken);
         var invite = await RequestAsync(peer, configuration.Cluster.Secret, cancellationToken);
+        await AddAddressesAsync(invite, invocation.GetStrings("address"), peer, cancellationToken);
+        if (invite.Addresses.Count == 0)
+            throw new StartupException(Operation, "the peer announces no address: give one with --address");
         if (new KuboRepository(configuration) is { Exists: true } repository)
             (invite.IpfsNetwork, invite.SwarmKey) = (repository.ReadNetwork(), ByteString.CopyFrom(repository.ReadSwarmKey()));
         foreach (var line in Describe(invite, Findings.GetApis(configuration).Any(static api => api.HasPasswords)))
@@ -56,15 +65,44 @@ internal static class InviteCommand
             var invite = await new SetupService.SetupServiceClient(peer.Channels.For(ServiceName.Consensus))
                 .DraftInviteAsync(request, null, DateTime.UtcNow + CallTimeout, cancellationToken);
             invite.Secret = ByteString.CopyFrom(secret.Span);
-            return invite.Addresses.Count > 0
-                ? invite
-                : throw new StartupException(Operation, "the peer announces no address: set cluster.announce_multiaddress");
+            return invite;
         }
         catch (RpcException error)
         {
-            throw new StartupException(Operation, error.Status.Detail is { Length: > 0 } text ? text : "the peer does not respond", error);
+            throw ToStartupException(error);
         }
     }
+
+    /// <summary>Puts the addresses of the command line first. The others stay, for machines in the same network.</summary>
+    private static async Task AddAddressesAsync(
+        Invite invite, IReadOnlyList<string> texts, RunningPeer peer, CancellationToken cancellationToken)
+    {
+        if (texts.Count == 0)
+            return;
+        PeerInfo self;
+        try
+        {
+            self = await new Contracts.V1.Cluster.ClusterClient(peer.Channels.For(ServiceName.Consensus))
+                .IdAsync(new(), null, DateTime.UtcNow + CallTimeout, cancellationToken);
+        }
+        catch (RpcException error)
+        {
+            throw ToStartupException(error);
+        }
+
+        var port = self.Addresses.Select(static bytes => Multiaddr.FromBytes(bytes.Span).WithoutPeer())
+            .Select(static address => address is { Components.Count: 2 } && address.TryGetTcpEndPoint(out var at) ? at.Port : 0)
+            .FirstOrDefault(static port => port > 0, DefaultPort);
+        var given = texts.Select(text => InviteAddress.Parse(text, port) ?? throw new StartupException(
+            Operation, "--address takes a host name or an IP address, with or without :PORT, or a multiaddress with a TCP port"));
+        var id = PeerId.FromBytes(self.Id.Span);
+        ByteString[] all = [.. given.Select(address => ByteString.CopyFrom(address.WithPeer(id).Bytes)).Union(invite.Addresses)];
+        invite.Addresses.Clear();
+        invite.Addresses.Add(all);
+    }
+
+    private static StartupException ToStartupException(RpcException error) =>
+        new(Operation, error.Status.Detail is { Length: > 0 } text ? text : "the peer does not respond", error);
 
     private static IEnumerable<string> Describe(Invite invite, bool hasPasswords)
     {
@@ -77,6 +115,10 @@ internal static class InviteCommand
             yield return "The cluster listens on loopback, so only peers on this machine can join. For others, add /ip4/0.0.0.0/tcp/9096 "
                 + "or /ip6/::/tcp/9096 to cluster.listen_multiaddress, and restart the peer. If that is set already, this machine "
                 + "has no network address.";
+        }
+        else if (addresses.TrueForAll(static address => address.IsPrivate))
+        {
+            yield return "The addresses are private. To invite a machine in another network, give the public one with --address.";
         }
 
         if (invite.Protections is { ContentNeedsKey: true })

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Cluster.CommandLine;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
+using Cluster.Service.Configuration;
 
 namespace Cluster.Service.Commands;
 
@@ -34,6 +35,7 @@ internal static class SecureServicesCommand
         if (!ConfigurationFolder.MayExist(run.Folder.Configuration))
             throw new StartupException(Operation, $"there is no configuration in {run.Folder.Root}: run \"ipfs-cluster-service init\"");
 
+        PeerOwner.Assume(run.Folder, invocation.Error.WriteLine);
         var certificate = new ServiceCertificate(run.Folder);
         try
         {

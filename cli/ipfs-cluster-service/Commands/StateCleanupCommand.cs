@@ -1,6 +1,7 @@
 using Cluster.CommandLine;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
+using Cluster.Service.Configuration;
 using Cluster.Service.State;
 using Cluster.Storage;
 using Microsoft.Extensions.Logging;
@@ -19,6 +20,7 @@ internal static class StateCleanupCommand
 
     private static async Task<int> RunAsync(Invocation invocation, CommandContext run, CancellationToken cancellationToken)
     {
+        PeerOwner.Assume(run.Folder, invocation.Error.WriteLine);
         using var held = ExecutionLock.Acquire(run.Folder.Root);
         if (!invocation.Boolean("force")
             && !await Confirmation.ConfirmAsync(invocation, "The peer state will be removed.  Existing pins may be lost.", cancellationToken))

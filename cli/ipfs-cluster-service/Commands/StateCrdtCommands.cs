@@ -4,6 +4,7 @@ using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Pinset;
 using Cluster.Pinset.CrdtStore;
+using Cluster.Service.Configuration;
 using Cluster.Service.State;
 using Cluster.Storage;
 using Crdt;
@@ -44,6 +45,7 @@ internal static class StateCrdtCommands
     private static Func<Invocation, CancellationToken, Task<int>> Opened(Func<Invocation, CommandContext, PinStore, CancellationToken, Task> command) =>
         CommandContext.WithErrorHandling(async (invocation, run, cancellationToken) =>
         {
+            PeerOwner.Assume(run.Folder, invocation.Error.WriteLine);
             using var held = ExecutionLock.Acquire(run.Folder.Root);
             var peer = await OfflinePeer.LoadAsync(invocation, run, consensus: "", cancellationToken);
             using var database = peer.OpenDatabase(run.Loggers.CreateLogger("service"), cancellationToken);
@@ -73,7 +75,7 @@ internal static class StateCrdtCommands
     private static async Task WriteDotAsync(Invocation invocation, CommandContext run, PinStore store, CancellationToken cancellationToken)
     {
         var path = invocation.Text("file");
-        await using var file = path.Length > 0 ? StateExportCommand.Create(path) : null;
+        await using var file = path.Length > 0 ? StateExportCommand.Create(run.Folder, path) : null;
         var service = run.Loggers.CreateLogger("service");
         StateCommandLog.WritingDot(service);
         var utf8 = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);

@@ -4,6 +4,7 @@ using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Pinset;
 using Cluster.Pinset.Transfer;
+using Cluster.Service.Configuration;
 using Cluster.Service.State;
 using Cluster.Storage;
 using Microsoft.Extensions.Logging;
@@ -27,12 +28,13 @@ internal static class StateExportCommand
 
     private static async Task<int> RunAsync(Invocation invocation, CommandContext run, CancellationToken cancellationToken)
     {
+        PeerOwner.Assume(run.Folder, invocation.Error.WriteLine);
         using var held = ExecutionLock.Acquire(run.Folder.Root);
         var peer = await OfflinePeer.LoadAsync(invocation, run, invocation.Text("consensus"), cancellationToken);
         var service = run.Loggers.CreateLogger("service");
         using var database = invocation.Boolean("salvage") ? null : peer.OpenDatabase(service, cancellationToken);
         var path = invocation.Text("file");
-        await using var file = path.Length > 0 ? Create(path) : null;
+        await using var file = path.Length > 0 ? Create(run.Folder, path) : null;
         long count;
         try
         {
@@ -74,11 +76,11 @@ internal static class StateExportCommand
         return export.Count;
     }
 
-    internal static FileStream Create(string path)
+    internal static FileStream Create(ConfigurationFolder folder, string path)
     {
         try
         {
-            return new FileStream(path, FileMode.Create, FileAccess.Write, FileShare.Read);
+            return PeerOwner.CreateOutput(folder, path);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

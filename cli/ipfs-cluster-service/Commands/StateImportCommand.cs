@@ -2,6 +2,7 @@ using Cluster.CommandLine;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Pinset.Transfer;
+using Cluster.Service.Configuration;
 using Cluster.Service.State;
 using Cluster.Storage;
 using Libp2p;
@@ -32,11 +33,12 @@ internal static class StateImportCommand
 
     private static async Task<int> RunAsync(Invocation invocation, CommandContext run, CancellationToken cancellationToken)
     {
+        PeerOwner.Assume(run.Folder, invocation.Error.WriteLine);
         using var held = ExecutionLock.Acquire(run.Folder.Root);
         var logger = run.Loggers.CreateLogger("service");
         // Pipes such as /dev/stdin have no length either, but are links.
         if (!invocation.Boolean("force") && invocation.Argument(0) is { Length: > 0 } path
-            && new FileInfo(path) is { Exists: true, LinkTarget: null, Length: 0 })
+            && PeerOwner.AsCaller(() => new FileInfo(path) is { Exists: true, LinkTarget: null, Length: 0 }))
             StateCommandLog.EmptyInput(logger);
         if (!invocation.Boolean("force")
             && !await Confirmation.ConfirmAsync(invocation, "The pinset (state) of this peer will be replaced.", cancellationToken))
@@ -106,7 +108,8 @@ internal static class StateImportCommand
 
         try
         {
-            return new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, 1, FileOptions.SequentialScan);
+            return PeerOwner.AsCaller(
+                () => new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, 1, FileOptions.SequentialScan));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

@@ -2,6 +2,7 @@ using Cluster.CommandLine;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Hosting.Stores;
+using Cluster.Service.Configuration;
 
 namespace Cluster.Service.Commands;
 
@@ -51,6 +52,7 @@ internal static class StoresCommands
     {
         if (invocation.Arguments.Count == 0 || invocation.Arguments.Contains(""))
             throw new StartupException(Replacing, "name its directory, as the message of the failed start does");
+        PeerOwner.Assume(context.Folder, invocation.Error.WriteLine);
         var file = new StoreRecordFile(context.Folder.Root);
         SortedSet<string> replaced = new(StringComparer.Ordinal);
         Change(file, Replacing, record => invocation.Arguments.Select(Path.GetFullPath).Aggregate(record, Replace));
@@ -84,6 +86,7 @@ internal static class StoresCommands
 
     private static async Task<int> OpenAsync(Invocation invocation, CommandContext context, CancellationToken cancellationToken)
     {
+        PeerOwner.Assume(context.Folder, invocation.Error.WriteLine);
         Change(new(context.Folder.Root), "opening the APIs", static record => record with { IsClosed = false });
         await invocation.Output.WriteAsync("From its next start, this peer requires keys only if its pinset or its cluster has some.\n");
         return 0;

@@ -18,6 +18,14 @@ namespace Cluster.Service.Setup;
 internal sealed class PeerSetup(
     ConfigurationFolder folder, SetupOptions options, IReadOnlyDictionary<string, string> environment, Action<string> notify)
 {
+    private const string InviteSources = SetupOptions.InviteVariable + " or the option that gives the invite";
+
+    /// <summary>The invite that this start follows; null if there is none, or if it is only noted.</summary>
+    private Invite? _invite = options.Invite;
+
+    /// <summary>The wishes for the peer's own Kubo, once <see cref="Complete"/> has decided about the invite.</summary>
+    public KuboSetupOptions Kubo { get; private set; } = options.Kubo;
+
     // The addresses of an invite stay here until the peer was ready once. Before that, a Raft peer without them would found a
     // cluster. Later, a Raft peer with them would put its data aside once those members have left.
     private string JoiningPath => Path.Combine(folder.Root, "joining");
@@ -31,7 +39,8 @@ internal sealed class PeerSetup(
         CheckInvite(configuration);
         if (options.WithIpfs)
             _ = KuboSetup.FindBinary(configuration, environment);
-        RecordInvite(configuration);
+        if (!KuboSetup.HasRun(configuration))
+            RecordInvite(configuration);
         if (!File.Exists(folder.ServiceToken))
             InitCommand.Try("saving the service token", folder.ServiceToken, () => ServiceToken.WriteRandom(folder));
         var (stores, byDefault) = (new StoreRecordFile(folder.Root), CollectionRule.HasDefault(configuration, environment));
@@ -41,15 +50,18 @@ internal sealed class PeerSetup(
         notify($"configuration written to {folder.Configuration}.");
     }
 
-    /// <summary>Checks the invite, and gives a peer that has never run its identity and the addresses to join.</summary>
+    /// <summary>Gives a peer without a pinset the addresses to join, and one that has never run its identity.</summary>
     public void Complete(ClusterConfiguration configuration)
     {
+        var hasRun = KuboSetup.HasRun(configuration);
+        if (hasRun)
+            ReviewInvite(configuration);
         CheckInvite(configuration);
+        RecordInvite(configuration);
 
         // Pins are allocated to the identity, so the loss of one that has data stays an error.
-        if (KuboSetup.HasRun(configuration))
+        if (hasRun)
             return;
-        RecordInvite(configuration);
         try
         {
             _ = IdentityLoader.Load(folder.Root, environment, notify);
@@ -63,7 +75,7 @@ internal sealed class PeerSetup(
 
     /// <summary>Returns the addresses that the peer has yet to join, separated by commas; null if there are none.</summary>
     public string? FindPendingJoin() =>
-        !File.Exists(JoiningPath) ? null : options.Invite is { } invite ? FormatAddresses(invite, ',') : File.ReadAllText(JoiningPath);
+        !File.Exists(JoiningPath) ? null : _invite is { } invite ? FormatAddresses(invite, ',') : File.ReadAllText(JoiningPath);
 
     public void CompleteJoin() => File.Delete(JoiningPath);
 
@@ -106,9 +118,45 @@ internal sealed class PeerSetup(
         return configuration.WithContentApi() with { ContentApi = configuration.ContentApi with { ListenAddresses = [address] } };
     }
 
+    /// <summary>Returns the setting in which an invite differs from the configuration; null if it is one of this peer's cluster.</summary>
+    private static string? FindDifference(Invite invite, ClusterConfiguration configuration) =>
+        !invite.Secret.Span.SequenceEqual(configuration.Cluster.Secret.Span) ? "secret"
+        : invite.Consensus != configuration.Consensus ? "consensus mode"
+        : invite.Consensus == "crdt" && invite.ClusterName != configuration.Crdt.ClusterName ? "cluster name"
+        : null;
+
+    /// <summary>
+    /// Decides whether a peer that has run before follows the invite. A unit keeps its invite for years, so the secret and the members in
+    /// it may be outdated. That must not stop a peer that has its pinset.
+    /// </summary>
+    private void ReviewInvite(ClusterConfiguration configuration)
+    {
+        if (_invite is not { } invite)
+            return;
+
+        // An invite from another member may name this peer too, and a Raft peer would take that for a sign that it has joined.
+        var self = IdentityLoader.Load(folder.Root, environment, static _ => { }).Id;
+        _invite = invite.Clone();
+        _invite.Addresses.Clear();
+        _invite.Addresses.Add(invite.Addresses.Where(bytes => Multiaddr.FromBytes(bytes.Span).PeerId != self));
+        if (_invite.Addresses.Count > 0 && StoredPinset.IsEmpty(configuration))
+            return;
+
+        var reason = _invite.Addresses.Count > 0 ? "this peer has a pinset" : "it is this peer's own";
+        var setting = FindDifference(invite, configuration);
+        notify(setting is null
+            ? $"the invite is not used, because {reason}"
+            : $"the invite is not used, because {reason}. It has another {setting} than this peer, so remove {InviteSources}");
+        _invite = null;
+
+        // A member that has lost only its repository still needs the network and the swarm key.
+        if (setting is not null || new KuboRepository(configuration).Exists)
+            Kubo = new(options.Init, options.GivenNetwork);
+    }
+
     private void RecordInvite(ClusterConfiguration configuration)
     {
-        if (options.Invite is not { } invite || KuboSetup.HasRun(configuration))
+        if (_invite is not { } invite)
             return;
         Write(JoiningPath, FormatAddresses(invite, ','));
         if (!File.Exists(configuration.Cluster.PeerstorePath))
@@ -117,17 +165,14 @@ internal sealed class PeerSetup(
 
     private void CheckInvite(ClusterConfiguration configuration)
     {
-        if (options.Invite is not { } invite)
+        if (_invite is not { } invite)
             return;
-        var setting = !invite.Secret.Span.SequenceEqual(configuration.Cluster.Secret.Span) ? "secret"
-            : invite.Consensus != configuration.Consensus ? "consensus mode"
-            : invite.Consensus == "crdt" && invite.ClusterName != configuration.Crdt.ClusterName ? "cluster name"
-            : null;
-        if (setting is not null)
+        if (FindDifference(invite, configuration) is { } setting)
         {
             throw new StartupException(
                 "joining the cluster",
-                $"{folder.Configuration} or a variable sets another {setting} than the invite. To join as a new peer, use --config DIR");
+                $"{folder.Configuration} or a variable sets another {setting} than the invite. If the invite is outdated, get a new one "
+                + $"from a member, or remove {InviteSources}. To join another cluster as a new peer, use --config DIR");
         }
 
         // An invite changes no configuration that exists already.

@@ -15,6 +15,9 @@ internal sealed record SetupOptions(bool Init, bool WithIpfs, string Network, st
 
     private const string Operation = "reading the options";
 
+    /// <summary>The value of <c>--ipfs-network</c>, without what an invite says.</summary>
+    public string GivenNetwork { get; init; } = "";
+
     public static IReadOnlyList<Option> Flags =>
     [
         Option.Boolean("create what is missing; a new configuration has automatic repair on", "init"),
@@ -42,7 +45,10 @@ internal sealed record SetupOptions(bool Init, bool WithIpfs, string Network, st
             withIpfs,
             Choose("ipfs-network", network, invite?.IpfsNetwork),
             Choose("consensus", invocation.Text("consensus"), invite?.Consensus),
-            invite);
+            invite)
+        {
+            GivenNetwork = network,
+        };
     }
 
     private static string Choose(string flag, string given, string? invited) =>

@@ -82,7 +82,30 @@ public sealed class SetupTests : IDisposable
         Assert.Equal(InviteTests.Address, restarted.FindPendingJoin());
         restarted.CompleteJoin();
 
-        Assert.Null(Initialize(Options(invite)).Setup.FindPendingJoin());
+        Assert.Null(Initialize(Options()).Setup.FindPendingJoin());
+    }
+
+    [Theory]
+    [InlineData("crdt")]
+    [InlineData("raft")]
+    public async Task An_invite_is_followed_while_the_pinset_is_empty_and_otherwise_only_noted(string mode)
+    {
+        var invite = new Invite(InviteTests.Create(1)) { Consensus = mode };
+        var outdated = new Invite(InviteTests.Create(2)) { Consensus = mode };
+        Initialize(Options(invite) with { Consensus = mode }).Setup.CompleteJoin();
+        Directory.CreateDirectory(Path.Combine(_folder.Root, "tracker"));
+        var pins = Path.Combine(_elsewhere, "pins.json");
+        await File.WriteAllTextAsync(pins, """{"cid":"QmV4STRyo1dygxGhZcr877TQ1M9AZuXhfm6HrXjxW1TYNP"}""");
+        await RunAsync(0, "state", "import", "--force", pins);
+
+        var (member, changed) = (Initialize(Options(invite)).Setup, Initialize(Options(outdated)).Setup);
+        Assert.Equal((null, null), (member.FindPendingJoin(), changed.FindPendingJoin()));
+        Assert.Equal(invite.SwarmKey.ToByteArray(), member.Kubo.SwarmKey);
+        Assert.Equal(new KuboSetupOptions(Init: true), changed.Kubo);
+
+        await RunAsync(0, "state", "cleanup", "--force");
+        Assert.Contains("remove CLUSTER_INVITE", Assert.Throws<StartupException>(() => Initialize(Options(outdated))).Message);
+        Assert.Equal(InviteTests.Address, Initialize(Options(invite)).Setup.FindPendingJoin());
     }
 
     [Theory]
@@ -446,8 +469,8 @@ public sealed class SetupTests : IDisposable
     private async Task<KuboRepository> PrepareAsync(SetupOptions options)
     {
         _environment["CLUSTER_KUBO_BINARY"] = KuboCommand.Executable;
-        var (_, configuration) = Initialize(options with { WithIpfs = true });
-        await new KuboSetup(configuration, options.Kubo, _environment, static _ => { }).PrepareAsync(_services, default);
+        var (setup, configuration) = Initialize(options with { WithIpfs = true });
+        await new KuboSetup(configuration, setup.Kubo, _environment, static _ => { }).PrepareAsync(_services, default);
         return new KuboRepository(configuration);
     }
 

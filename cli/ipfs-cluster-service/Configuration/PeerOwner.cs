@@ -1,0 +1,159 @@
+using System.ComponentModel;
+using System.Runtime.InteropServices;
+using Cluster.Hosting;
+using Cluster.Hosting.Configuration;
+using Cluster.Hosting.Stores;
+
+namespace Cluster.Service.Configuration;
+
+/// <summary>
+/// Lets root's commands work as the user that a peer runs as. Whatever root created in the peer's directory, even a log file of a database
+/// that was only read, would otherwise keep the service from starting. The change applies to the whole process and to its children.
+/// </summary>
+internal static partial class PeerOwner
+{
+    private const int CurrentFolder = -100;
+    private const uint OwnerAndGroup = 0x8 | 0x10;
+    private const uint Unchanged = uint.MaxValue;
+
+    private static uint? _user;
+
+    /// <summary>Continues as the owner of the peer, if this process is root's and the peer is not.</summary>
+    public static void Assume(ConfigurationFolder folder, Action<string> notify)
+    {
+        if (!OperatingSystem.IsLinux() || GetEffectiveUserId() != 0 || FindOwner(folder) is not { User: not 0 } owner)
+            return;
+        try
+        {
+            var name = JoinGroups(owner);
+
+            // The saved ID stays root's for AsCaller. A child process does not inherit it.
+            Check(SetUserIds(owner.User, owner.User, 0));
+
+            // The owner cannot run a peer that it cannot reach, such as a copy in root's home directory.
+            if (!Directory.Exists(folder.Root))
+            {
+                Check(SetUserIds(0, 0, 0));
+                return;
+            }
+
+            // Kubo looks for denylists below these directories, and does not start if it may not read them.
+            Environment.SetEnvironmentVariable("HOME", folder.Root);
+            Environment.SetEnvironmentVariable("XDG_CONFIG_HOME", null);
+            _user = owner.User;
+            notify($"working as the user {name}, who owns this peer");
+        }
+        catch (Win32Exception error)
+        {
+            notify($"could not change to the user {owner.User}, who owns this peer ({error.Message}). "
+                + $"Before that user starts it, run: chown -R {owner.User} {folder.Root}");
+        }
+    }
+
+    /// <summary>Creates a file that the command line names. Outside the peer's directory, it belongs to the caller.</summary>
+    public static FileStream CreateOutput(ConfigurationFolder folder, string path)
+    {
+        return StoreLocation.IsWithin(Path.GetFullPath(path), Path.GetFullPath(folder.Root)) ? Create() : AsCaller(Create);
+
+        FileStream Create() => new(path, FileMode.Create, FileAccess.Write, FileShare.Read);
+    }
+
+    /// <summary>Opens a file that the command line names, with the rights of the caller.</summary>
+    public static T AsCaller<T>(Func<T> open)
+    {
+        if (_user is not { } user)
+            return open();
+        Switch(0);
+        try
+        {
+            return open();
+        }
+        finally
+        {
+            Switch(user);
+        }
+
+        static void Switch(uint user)
+        {
+            if (SetUserIds(Unchanged, user, Unchanged) != 0)
+                throw new StartupException("changing the user", Marshal.GetLastPInvokeErrorMessage());
+        }
+    }
+
+    /// <summary>
+    /// Only a running peer writes <c>clock.json</c>, so that file tells its user best. Root may well run a peer in a directory that belongs
+    /// to another user, as in a container with a bind mount.
+    /// </summary>
+    private static FileStatus? FindOwner(ConfigurationFolder folder)
+    {
+        foreach (var path in (string[])[Path.Combine(folder.Root, "clock.json"), folder.Identity, folder.Root])
+        {
+            if (Statx(CurrentFolder, path, 0, OwnerAndGroup, out var status) == 0)
+                return status;
+        }
+
+        return null;
+    }
+
+    /// <summary>Takes the groups of the owner, which need not have an account, and returns its name.</summary>
+    private static string JoinGroups(FileStatus owner)
+    {
+        var account = FindAccount(owner.User);
+        var entry = account == 0 ? new Account { Group = owner.Group } : ReadAccount(account);
+        var name = Marshal.PtrToStringUTF8(entry.Name);
+        Check(name is null ? SetGroups(0, 0) : InitializeGroups(name, entry.Group));
+        Check(SetGroupId(entry.Group));
+        return name ?? FormattableString.Invariant($"{owner.User}");
+    }
+
+    /// <summary>Reads <c>struct passwd</c>, which begins with two pointers, the user ID and the group ID.</summary>
+    private static Account ReadAccount(nint account) =>
+        new(Marshal.ReadIntPtr(account), (uint)Marshal.ReadInt32(account, (2 * nint.Size) + sizeof(uint)));
+
+    private static void Check(int result)
+    {
+        if (result != 0)
+            throw new Win32Exception(Marshal.GetLastPInvokeError());
+    }
+
+    [LibraryImport("libc", EntryPoint = "geteuid")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial uint GetEffectiveUserId();
+
+    [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int Statx(int folder, string path, int flags, uint mask, out FileStatus status);
+
+    [LibraryImport("libc", EntryPoint = "getpwuid")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial nint FindAccount(uint user);
+
+    [LibraryImport("libc", EntryPoint = "initgroups", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int InitializeGroups(string user, uint group);
+
+    [LibraryImport("libc", EntryPoint = "setgroups", SetLastError = true)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int SetGroups(nuint count, nint groups);
+
+    [LibraryImport("libc", EntryPoint = "setgid", SetLastError = true)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int SetGroupId(uint group);
+
+    [LibraryImport("libc", EntryPoint = "setresuid", SetLastError = true)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int SetUserIds(uint real, uint effective, uint saved);
+
+    private readonly record struct Account(nint Name, uint Group);
+
+    /// <summary>The part of <c>struct statx</c> that is needed here. It is the same on all architectures.</summary>
+    [StructLayout(LayoutKind.Explicit, Size = 256)]
+    private struct FileStatus
+    {
+        [FieldOffset(20)]
+        public uint User;
+
+        [FieldOffset(24)]
+        public uint Group;
+    }
+}

@@ -1,0 +1,87 @@
+using Libp2p.Tests.Networks;
+
+namespace Cluster.EndToEnd.Tests.Setup;
+
+/// <summary>Tests of invites across clouds and recoveries, and of recovery as root.</summary>
+[Trait("Category", "EndToEnd")]
+public sealed class RejoiningTests
+{
+    private const string Service = "ipfs-cluster-service";
+    private const string Daemon = Service + " daemon --init --with-ipfs";
+
+    /// <summary>Each machine has a private address, and the router maps a public one to it. Nothing else passes.</summary>
+    private const string Clouds = """
+        machine internet; ip netns exec ${p}internet sysctl -qw net.ipv4.ip_forward=1
+        n=0; for m in one two; do
+          n=$((n + 1)); machine $m; switch lan$n; cable $m 10.$n.0.2/24 lan$n eth0; cable internet 10.$n.0.1/24 lan$n e$n
+          gateway $m 10.$n.0.1
+        done
+        ip netns exec ${p}internet nft 'table ip clouds {
+          chain in { type nat hook prerouting priority -100; dnat to ip daddr map { 203.0.113.1 : 10.1.0.2, 203.0.113.2 : 10.2.0.2 }; }
+          chain out { type nat hook postrouting priority 100; snat to ip saddr map { 10.1.0.2 : 203.0.113.1, 10.2.0.2 : 203.0.113.2 }; }
+          chain pass { type filter hook forward priority 0; policy drop; ct status dnat accept; }; }'
+        """;
+
+    [MachineFact, Trait("Category", "Long")]
+    public async Task Peers_and_their_Kubos_meet_across_two_clouds()
+    {
+        await using var network = await Network.CreateAsync(Clouds);
+        await using MachineFixture one = new(network, "one", PublishedPrograms.Out), two = new(network, "two", PublishedPrograms.Out);
+        await one.StartAsync(Daemon + " --ipfs-network private");
+        Assert.Contains("The addresses are private", await one.RunAsync(Service + " invite"));
+        Assert.DoesNotContain("The addresses are private", await one.RunAsync(Service + " invite --address 203.0.113.1"));
+
+        await two.StartAsync((await one.RunAsync(Service + " invite --address 203.0.113.1 2>/dev/null")).Trim());
+
+        await two.ObserveAsync("sleep 1; curl -s -X POST 127.0.0.1:5001/api/v0/swarm/peers", static text => text.Contains("203.0.113.1"));
+        Assert.Contains("no problems", await one.RunAsync(Service + " doctor"));
+    }
+
+    [MachineFact, Trait("Category", "Long")]
+    public async Task A_cleaned_Raft_peer_follows_its_invite_even_after_a_start_without_it()
+    {
+        await using var network = await MachineFixture.CreateNetworkAsync("one", "two");
+        await using MachineFixture one = new(network, "one", PublishedPrograms.Out), two = new(network, "two", PublishedPrograms.Out);
+        await one.StartAsync(Daemon + " --consensus raft --ipfs-network private");
+        var cid = (await one.RunAsync("echo kept >file; ipfs-cluster-ctl add -Q file | cat")).Trim();
+        var invited = (await one.RunAsync(Service + " invite 2>/dev/null")).Trim();
+        await two.StartAsync(invited);
+        await two.RunAsync("ipfs-cluster-ctl peers rm --force $(jq -r .id .ipfs-cluster/identity.json)");
+        await two.WaitForExitAsync();
+        await two.RunAsync(Service + " state cleanup --force");
+        await two.StartAsync(Daemon);
+        Assert.DoesNotContain(cid, await two.RunAsync("ipfs-cluster-ctl pin ls | cat"));
+        Assert.Equal(0, await two.SignalAsync("TERM"));
+
+        await two.StartAsync(invited);
+        await two.ObserveAsync($"sleep 1; ipfs-cluster-ctl status --local {cid} | cat", static text => text.Contains("PINNED"));
+
+        // The survivor of two peers has no majority.
+        await one.SignalAsync("KILL");
+        Assert.Equal("kept", (await two.RunAsync($"ipfs-cluster-ctl cat {cid} | cat")).Trim());
+    }
+
+    [MachineFact]
+    public async Task Commands_of_root_leave_only_files_of_the_peers_owner()
+    {
+        const string Peer = Service + " --config peer";
+        await using var network = await MachineFixture.CreateNetworkAsync("one");
+        await using var one = new MachineFixture(network, "one", PublishedPrograms.Out);
+        await one.RunAsync("chmod 755 .; install -d -m 700 -o 4321 -g 4321 peer; install -d -m 700 private");
+
+        await one.StartAsync($"{Peer} daemon --init --with-ipfs --ipfs-network local");
+        await one.RunAsync("echo kept >file; ipfs-cluster-ctl add file");
+        Assert.Equal(0, await one.SignalAsync("TERM"));
+        await one.RunAsync($"""
+            umask 077
+            {Peer} state export -f private/pins.json
+            echo junk >peer/consensus/CURRENT
+            {Peer} state import --force private/pins.json
+            {Peer} state cleanup --force
+            {Peer} open-apis
+            {Peer} secure-services
+            """);
+
+        Assert.Equal("private/pins.json", (await one.RunAsync("find peer private/* ! -user 4321")).Trim());
+    }
+}
