@@ -62,7 +62,7 @@ internal sealed partial class GuideFixture(Network network, List<ModestMachine> 
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var machine in _machines.Values.Concat(_servers))
+        foreach (var machine in _servers.Concat(_machines.Values))
             await machine.DisposeAsync();
         foreach (var system in _systems.Values)
             await system.DisposeAsync();
@@ -75,6 +75,9 @@ internal sealed partial class GuideFixture(Network network, List<ModestMachine> 
 
     [GeneratedRegex(@"ipfs-cluster-service daemon|ipfs-cluster-follow \S+ run")]
     private static partial Regex PeerStart();
+
+    [GeneratedRegex(@"ipfs-cluster-service --config \S+ daemon")]
+    private static partial Regex FurtherPeerStart();
 
     private string InShell(string name, string command)
     {
@@ -93,6 +96,12 @@ internal sealed partial class GuideFixture(Network network, List<ModestMachine> 
         {
             await StartAsync(command.Machine, text);
             output = machine.Log;
+        }
+        else if (FurtherPeerStart().IsMatch(text))
+        {
+            var further = AddServer(command.Machine);
+            await further.StartAsync(text.Replace("~/", machine.Home + "/"));
+            output = further.Log;
         }
         else
         {
