@@ -1,6 +1,6 @@
 namespace Cluster.EndToEnd.Tests.Modest;
 
-/// <summary>The test of one limit of modest machines. Its skip tells the developer that the other tests have run without that limit.</summary>
+/// <summary>The test of one limit of modest machines. Its skip says that the other tests have run without that limit.</summary>
 internal sealed class LimitFactAttribute : FactAttribute
 {
     public LimitFactAttribute(Limit limit)

@@ -60,14 +60,15 @@ public sealed class MachineLimitTests
     public async Task The_link_of_a_machine_has_its_rate_and_its_delay()
     {
         const string Server = """
-            net.createServer(client => client.end(Buffer.alloc(+process.argv[1]))).listen(8000, () => console.log('listening'))
+            net.createServer(client => client.resume().end(Buffer.alloc(+process.argv[1]))).listen(8000, () => console.log('listening'))
             """;
         await using var network = await MachineFixture.CreateNetworkAsync("one", "two");
         await using var cable = await SlowCable.TryInsertAsync(network, "two", Link with { RoundTrip = TimeSpan.FromMilliseconds(100) });
         await using MachineFixture one = new(network, "one", PublishedPrograms.Out), two = new(network, "two", PublishedPrograms.Out);
         await two.StartAsync($"node -e \"{Server}\" {Bytes}", "listening");
 
-        var figures = await one.RunAsync("curl -s --http0.9 -o /dev/null -w '%{size_download} %{time_connect} %{time_total}' 10.7.0.2:8000");
+        var figures = await one.RunAsync(
+            "curl -s --http0.9 -o /dev/null -w '%{size_download} %{time_connect} %{time_total}' 10.7.0.2:8000");
 
         var numbers = figures.Split(' ').Select(static figure => double.Parse(figure, CultureInfo.InvariantCulture)).ToList();
         Assert.True(numbers is [Bytes, >= 0.1, >= 0.7], figures);

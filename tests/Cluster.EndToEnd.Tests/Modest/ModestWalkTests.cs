@@ -49,11 +49,19 @@ public sealed class ModestWalkTests(ITestOutputHelper output)
         Assert.True(bytes.AsSpan().SequenceEqual(file.Bytes), $"{member} has sent other bytes");
     }
 
-    private static async Task DrainAsync(ClusterMember through, ClusterMember drained)
+    private static async Task DrainAsync(ClusterMember through, ClusterMember drained, Action<string> log)
     {
-        var (exitCode, said) = await PublishedPrograms.RunAsync(
-            PublishedPrograms.Ctl, ["--host", $"/ip4/127.0.0.1/tcp/{through.Peer.RestPort}", "peers", "drain", drained.Id, "--wait"]);
-        Assert.True(exitCode == 0, said);
+        string[] arguments = ["--host", $"/ip4/127.0.0.1/tcp/{through.Peer.RestPort}", "peers", "drain", drained.Id, "--wait"];
+        using var command = PublishedPrograms.Start(PublishedPrograms.Ctl, arguments, log, log);
+        try
+        {
+            await command.WaitForExitAsync().WaitAsync(Timeout);
+            Assert.Equal(0, command.ExitCode);
+        }
+        finally
+        {
+            command.Kill();
+        }
     }
 
     /// <summary>Returns a file that one of the members cannot read from its own disk, or null.</summary>
@@ -101,7 +109,7 @@ public sealed class ModestWalkTests(ITestOutputHelper output)
 
             // The readers of the first file fill the uplink of the peer at home until its drain has moved that file away.
             var moves = Task.WhenAll(
-                TimeAsync("drained", DrainAsync(small, home)),
+                TimeAsync("drained", DrainAsync(small, home, Log)),
                 TimeAsync("repaired", WaitForRepairAsync(repaired[0])));
             await Task.WhenAll(
             [

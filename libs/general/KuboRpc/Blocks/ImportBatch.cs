@@ -12,7 +12,7 @@ public static class ImportBatch
     private const long DefaultMaxSize = 100 << 20;
     private const long BlockBytes = 256 << 10;
 
-    /// <summary>Returns the bytes of a batch of blocks with the default size. A missing or invalid value counts as Kubo's default.</summary>
+    /// <summary>Returns the bytes of a batch of blocks of 256 KiB. A missing or invalid value counts as Kubo's default.</summary>
     /// <param name="settings">The section <c>Import</c> of the configuration.</param>
     public static long GetBytes(JsonElement settings)
     {

@@ -10,6 +10,9 @@ internal static class ZipWriter
     private const int IndexBytesPerEntry = 400;
     private const int IndexBytesPerCharacter = 4;
 
+    // The walk leaves old garbage between the entries of the index, and the runtime lets that grow with the memory that is in use.
+    private const int HeapFactor = 3;
+
     /// <summary>Returns false if a directory itself has too many entries. Those of its folders are counted while writing.</summary>
     public static async Task<bool> MayFitAsync(DagReader reader, FileNode directory, string name, CancellationToken cancellationToken)
     {
@@ -47,7 +50,7 @@ internal static class ZipWriter
             await (node.IsDirectory
                 ? archive.AddDirectoryAsync(safePath, seconds, cancellationToken)
                 : archive.AddFileAsync(safePath, seconds, node.Size, WriteContentAsync, cancellationToken));
-            if (archive.HeldBytes + names.HeldBytes - reservedBytes is > 0 and var growth)
+            if ((HeapFactor * (archive.HeldBytes + names.HeldBytes)) - reservedBytes is > 0 and var growth)
             {
                 reservedBytes += growth;
                 await reserveAsync(growth);
