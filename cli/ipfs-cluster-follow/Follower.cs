@@ -29,7 +29,7 @@ internal sealed class Follower
     public required string Parent { get; init; }
 
     /// <summary>The Unix socket of the REST API, unless the environment configures another address.</summary>
-    public string SocketPath => Path.Combine(Folder.Root, "api-socket");
+    public string SocketPath => ApiSocket.Find(Folder.Root);
 
     /// <summary>The socket as a multiaddress, with a double slash as in v1.1.6.</summary>
     public string SocketAddress => "/unix/" + SocketPath;

@@ -1,4 +1,7 @@
+using System.Net.Sockets;
 using System.Runtime.Versioning;
+using Cluster.Follow.Volunteering;
+using Cluster.Testing.FakeIpfs;
 
 namespace Cluster.Follow.Tests;
 
@@ -7,6 +10,7 @@ namespace Cluster.Follow.Tests;
 public sealed class VolunteerTests : IDisposable
 {
     private readonly string _home = Directory.CreateTempSubdirectory("volunteer-").FullName;
+    private int _status = 503;
 
     public VolunteerTests()
     {
@@ -44,6 +48,54 @@ public sealed class VolunteerTests : IDisposable
         Assert.All(["refused", advice], text => Assert.Contains(text, run.Error));
     }
 
+    [Fact]
+    public async Task A_follower_whose_URL_is_wrong_is_not_installed()
+    {
+        _status = 404;
+        var run = await InstallAsync("200GB");
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains("404", run.Error);
+        Assert.False(Directory.Exists(Path.Combine(_home, ".config")));
+    }
+
+    [Fact]
+    public async Task A_service_that_does_not_start_is_reported_with_its_log()
+    {
+        WriteProgram("systemctl", "test \"$2\" != restart");
+        WriteProgram("journalctl", "echo the port is in use");
+        var run = await InstallAsync("200GB");
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains("the port is in use", run.Error);
+        Assert.DoesNotContain("now runs", run.Output);
+    }
+
+    [Fact]
+    public void The_unit_waits_for_the_start_and_keeps_proxies_and_authorities()
+    {
+        var unit = CreateUnit("/bin/follow", new() { ["https_proxy"] = "p", ["NO_PROXY"] = "n", ["SSL_CERT_FILE"] = "/a", ["TERM"] = "t" });
+        Assert.All(["Type=notify", "https_proxy=p", "NO_PROXY=n", "SSL_CERT_FILE=/a"], text => Assert.Contains(text, unit));
+        Assert.DoesNotContain("TERM", unit);
+    }
+
+    [Theory]
+    [InlineData("/a$b/follow", "/a$$b/follow")]
+    [InlineData("/o'neil/follow", "/o\\x27neil/follow")]
+    public void A_path_that_systemd_cannot_start_becomes_an_argument_of_the_shell(string program, string word) =>
+        Assert.Contains($"ExecStart=\"/bin/sh\" \"-c\" \"exec \\x22$$0\\x22 \\x22$$\\x40\\x22\" \"{word}\" ", CreateUnit(program, []));
+
+    [Fact]
+    public void A_folder_that_cannot_hold_the_socket_of_the_API_gets_another_place_for_it()
+    {
+        Assert.Null(ApiSocket.Prepare(_home));
+        Assert.Equal(Path.Combine(_home, "api-socket"), ApiSocket.Find(_home));
+
+        var deep = Directory.CreateDirectory(Path.Combine(_home, new('d', 120))).FullName;
+        using var detour = ApiSocket.Prepare(deep);
+        using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        socket.Bind(new UnixDomainSocketEndPoint(ApiSocket.Find(deep)));
+        Assert.True(File.Exists(ApiSocket.Find(deep)));
+    }
+
     [Theory]
     [InlineData("200")]
     [InlineData("")]
@@ -67,10 +119,17 @@ public sealed class VolunteerTests : IDisposable
         Assert.Equal("200000000000\n", await File.ReadAllTextAsync(Path.Combine(Followers, "photos", "max-size")));
     }
 
-    private Task<FollowRun> InstallAsync(string budget) => FollowRun.RunAsync(
-        Followers,
-        ["photos", "run", "--init", "http://127.0.0.1/never-fetched", "--max-size", budget, "--install"],
-        new() { ["HOME"] = _home, ["PATH"] = _home });
+    private string CreateUnit(string program, Dictionary<string, string> environment) =>
+        UnitFile.Create(program, Follower.Find(_home, "photos", environment)!, environment);
+
+    private async Task<FollowRun> InstallAsync(string budget)
+    {
+        await using var source = new FakeIpfsDaemon(_ => Step.Answer(_status, "no configuration"));
+        return await FollowRun.RunAsync(
+            Followers,
+            ["photos", "run", "--init", $"http://127.0.0.1:{source.Port}/photos.json", "--max-size", budget, "--install"],
+            new() { ["HOME"] = _home, ["PATH"] = _home });
+    }
 
     private void WriteProgram(string name, string script)
     {

@@ -1,4 +1,3 @@
-using System.Text;
 using Cluster.CommandLine;
 using Cluster.Follow.Volunteering;
 using Cluster.Hosting;
@@ -11,9 +10,6 @@ namespace Cluster.Follow.Commands;
 /// <summary><c>run</c>: waits for the IPFS daemon, fetches the configuration and runs the peer until a signal.</summary>
 internal static class RunCommand
 {
-    /// <summary>Longest path of a Unix socket (<c>sun_path</c> without its terminating zero).</summary>
-    private const int MaxSocketPathLength = 107;
-
     public static async Task<int> RunAsync(Invocation invocation, Follower follower, CancellationToken cancellationToken)
     {
         var volunteer = Volunteer.Find(follower, invocation.IsGiven("max-size") ? invocation.Text("max-size") : null);
@@ -38,13 +34,33 @@ internal static class RunCommand
         if (volunteer is not null)
             _ = KuboSetup.FindBinary(follower.LoadDefaults(), invocation.Channels.Environment);
         if (invocation.Boolean("install"))
+        {
+            await CheckAsync(invocation, follower, cancellationToken);
             return await UserService.InstallAsync(invocation, follower, cancellationToken);
+        }
 
         using var peer = new SupervisedPeer();
         using var loggers = FollowerLog.Create(invocation, "info");
         return volunteer is null
             ? await FollowAsync(invocation, follower, null, peer, loggers, cancellationToken)
             : await VolunteerAsync(invocation, follower, volunteer, peer, loggers, cancellationToken);
+    }
+
+    /// <summary>Makes the checks of a start that need neither the lock nor the ports, which an installed follower may hold.</summary>
+    /// <exception cref="StartupException">The follower cannot start.</exception>
+    private static async Task CheckAsync(Invocation invocation, Follower follower, CancellationToken cancellationToken)
+    {
+        using var loggers = FollowerLog.Create(invocation, "error");
+        _ = IdentityLoader.Load(follower.Folder.Root, invocation.Channels.Environment, invocation.Error.WriteLine);
+        try
+        {
+            _ = FollowerConfiguration.Create((await follower.LoadConfigurationAsync(loggers, cancellationToken)).Configuration, follower);
+        }
+        catch (StartupException error) when (error.InnerException is ConfigurationSourceException { IsTemporary: true } source)
+        {
+            // The URL may use the gateway of an IPFS daemon that only the service starts.
+            await invocation.NoteAsync($"the configuration cannot be fetched now ({source.Reason}), so the service will try it.");
+        }
     }
 
     /// <summary>Runs Kubo around the follower. Its settings come from this machine alone, because the fetch may need its gateway.</summary>
@@ -80,6 +96,9 @@ internal static class RunCommand
 
             held = volunteer is null ? ExecutionLock.Acquire(follower.Folder.Root) : null;
             var loaded = await follower.LoadConfigurationAsync(loggers, starting.Token);
+            using var detour = ApiSocket.Prepare(follower.Folder.Root);
+            if (detour is not null)
+                await invocation.SayAsync($"{follower.Folder.Root} cannot hold a socket, so the REST API is at {follower.SocketPath}\n");
             var configuration = FollowerConfiguration.Create(loaded.Configuration, follower);
             configuration = volunteer?.AddTag(configuration) ?? configuration;
             var variables = FollowerConfiguration.Environment.ToDictionary();
@@ -88,8 +107,6 @@ internal static class RunCommand
             // A volunteer's IPFS daemon has nothing of its owner, and must collect garbage to stay within the budget.
             if (volunteer is not null)
                 variables[ServiceOptions.RepoGcClosedVariable] = "0";
-            if (Encoding.UTF8.GetByteCount(follower.SocketPath) > MaxSocketPathLength)
-                throw new StartupException("creating REST API component", $"the path of its socket is longer than {MaxSocketPathLength} bytes: {follower.SocketPath}. Choose another folder with --config");
             _ = IdentityLoader.Load(follower.Folder.Root, invocation.Channels.Environment, invocation.Error.WriteLine);
             return await peer.RunAsync(
                 new PeerStartInfo(follower.Folder, configuration)

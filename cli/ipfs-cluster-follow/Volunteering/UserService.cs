@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using System.Text;
 using Cluster.CommandLine;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
@@ -10,93 +9,72 @@ namespace Cluster.Follow.Volunteering;
 /// <summary>Installs a follower as a systemd service of the user, which needs no root.</summary>
 internal static class UserService
 {
-    private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(3);
+    /// <summary>Longer than a follower waits for its IPFS daemon and for its configuration.</summary>
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(5);
 
     public static async Task<int> InstallAsync(Invocation invocation, Follower follower, CancellationToken cancellationToken)
     {
-        var environment = invocation.Channels.Environment;
-        var unit = $"{FollowApplication.Name}-{Escape(follower.Name, "-_.")}.service";
+        var (environment, unit) = (invocation.Channels.Environment, UnitFile.GetName(follower));
         var home = environment.GetValueOrDefault("HOME") ?? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
         var settings = environment.GetValueOrDefault("XDG_CONFIG_HOME") is { Length: > 0 } set ? set : Path.Combine(home, ".config");
         var path = Path.Combine(settings, "systemd", "user", unit);
         Commands.InitCommand.Write(path, () =>
         {
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            ConfigurationFolder.WriteSecret(path, CreateUnit(follower, environment));
+            var program = Path.Combine(AppContext.BaseDirectory, FollowApplication.Name);
+            ConfigurationFolder.WriteSecret(path, UnitFile.Create(program, follower, environment));
         });
 
-        // A restart also applies a new budget to a service that is running.
-        string[][] commands = [["daemon-reload"], ["enable", unit], ["restart", unit]];
-        foreach (var command in commands)
+        foreach (var command in (string[][])[["daemon-reload"], ["enable", unit]])
         {
-            if (await RunAsync(["systemctl", "--user", .. command], environment, cancellationToken) is { } error)
+            if (await RunAsync(["systemctl", "--user", .. command], environment, cancellationToken) is { Succeeded: false } failed)
             {
                 const string Advice = "--install needs systemd and a login of this user, not su or sudo. Otherwise run without it";
-                throw new StartupException("installing " + path, $"systemctl --user {command[0]} has failed: {error}\n{Advice}");
+                throw new StartupException("installing " + path, $"systemctl --user {command[0]} has failed: {failed.Text}\n{Advice}");
             }
         }
 
-        await invocation.SayAsync(
-            $"""
-            The follower now runs as a service, which {path} describes.
+        var commands = $"""
             Read its log:     journalctl --user -u '{unit}'
             Stop it for good: systemctl --user disable --now '{unit}'
+            """;
 
-            """);
-        return await RunAsync(["loginctl", "enable-linger"], environment, cancellationToken) is { } refusal
-            ? await invocation.FailAsync($"It stops when you log out, until you run \"sudo loginctl enable-linger $USER\": {refusal}")
+        // A restart also applies a new budget to a service that is running. It returns when the follower has told systemd that it runs.
+        await invocation.SayAsync("Waiting for the service to start...\n");
+        if (await RunAsync(["systemctl", "--user", "restart", unit], environment, cancellationToken) is { Succeeded: false } start)
+        {
+            string[] journal = ["journalctl", "--user", "--unit", unit, "--lines", "10", "--output", "cat", "--no-pager"];
+            var log = await RunAsync(journal, environment, cancellationToken);
+            var reason = log is { Succeeded: true, Text.Length: > 0 } ? $"Its log ends:\n{log.Text}" : start.Text;
+            return await invocation.FailAsync($"The follower has not started, and systemd goes on trying. {reason}\n{commands}");
+        }
+
+        await invocation.SayAsync($"The follower now runs as a service, which {path} describes.\n{commands}\n");
+        return await RunAsync(["loginctl", "enable-linger"], environment, cancellationToken) is { Succeeded: false } refusal
+            ? await invocation.FailAsync($"It stops when you log out, until you run \"sudo loginctl enable-linger $USER\": {refusal.Text}")
             : 0;
     }
 
-    /// <summary>The unit gets the variables of this shell that choose Kubo and the settings, so it does what "run" would do here.</summary>
-    private static string CreateUnit(Follower follower, IReadOnlyDictionary<string, string> environment)
-    {
-        var variables = environment.Keys
-            .Where(static name => name is "PATH" or "DOTNET_ROOT" || name.StartsWith("CLUSTER_", StringComparison.Ordinal))
-            .Order(StringComparer.Ordinal).Select(name => "Environment=" + Quote($"{name}={environment[name]}"));
-        var program = Path.Combine(AppContext.BaseDirectory, FollowApplication.Name);
-        string[] command = [program, "--config", follower.Parent, follower.Name, "run"];
-        return $"""
-            [Unit]
-            Description=IPFS Cluster follower
-
-            [Service]
-            ExecStart={string.Join(' ', command.Select(static word => Quote(word.Replace("$", "$$", StringComparison.Ordinal))))}
-            {string.Join('\n', variables)}
-            Restart=on-failure
-            RestartSec=30
-            RestartPreventExitStatus=65
-            KillMode=mixed
-
-            [Install]
-            WantedBy=default.target
-
-            """;
-    }
-
-    private static string Quote(string word) => '"' + Escape(word, "-_./:=, $%").Replace("%", "%%", StringComparison.Ordinal) + '"';
-
-    /// <summary>Writes each byte but letters, digits and the given characters as a hexadecimal escape of systemd.</summary>
-    private static string Escape(string text, string plain) => string.Concat(Encoding.UTF8.GetBytes(text).Select(octet =>
-        char.IsAsciiLetterOrDigit((char)octet) || plain.Contains((char)octet) ? $"{(char)octet}" : $"\\x{octet:x2}"));
-
-    /// <returns>The error of the command; null if it has succeeded.</returns>
-    private static async Task<string?> RunAsync(
+    /// <returns>The output of a command that has succeeded, and otherwise its error.</returns>
+    private static async Task<(bool Succeeded, string Text)> RunAsync(
         string[] command, IReadOnlyDictionary<string, string> environment, CancellationToken cancellationToken)
     {
         var folders = environment.GetValueOrDefault("PATH", "").Split(':', StringSplitOptions.RemoveEmptyEntries);
         if (folders.Select(folder => Path.Combine(folder, command[0])).FirstOrDefault(File.Exists) is not { } program)
-            return $"{command[0]} was not found";
+            return (false, $"{command[0]} was not found");
         try
         {
-            using var process = Process.Start(new ProcessStartInfo(program, command[1..]) { RedirectStandardError = true })!;
-            var error = await process.StandardError.ReadToEndAsync(cancellationToken).WaitAsync(CommandTimeout, cancellationToken);
+            var start = new ProcessStartInfo(program, command[1..]) { RedirectStandardOutput = true, RedirectStandardError = true };
+            using var process = Process.Start(start)!;
+            var reading = Task.WhenAll(
+                process.StandardOutput.ReadToEndAsync(cancellationToken), process.StandardError.ReadToEndAsync(cancellationToken));
+            var texts = await reading.WaitAsync(CommandTimeout, cancellationToken);
             await process.WaitForExitAsync(cancellationToken);
-            return process.ExitCode == 0 ? null : error.Trim();
+            return process.ExitCode == 0 ? (true, texts[0].Trim()) : (false, texts[1].Trim());
         }
         catch (Exception error) when (error is Win32Exception or TimeoutException)
         {
-            return error.Message;
+            return (false, error.Message);
         }
     }
 }

@@ -93,6 +93,7 @@ internal sealed class Volunteer(Follower follower, long budget)
             + Invariant($"Skipped: {share.WithoutRoom:N0} without room, {share.TooLarge:N0} too large for the budget, ")
             + Invariant($"{share.WithoutSize:N0} of unknown size\n")
             + (pending > 0 ? Invariant($"Still to be measured or fetched: {pending:N0}\n") : "")
+            + (share.Unconfirmed > 0 ? Invariant($"Kept until a trusted peer confirms its copy: {share.Unconfirmed:N0}\n") : "")
             + (share.Frozen ? "No trusted peer is online, so all copies stay and no new ones are chosen.\n" : "");
     }
 

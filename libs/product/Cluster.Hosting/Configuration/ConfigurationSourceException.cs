@@ -17,5 +17,5 @@ public sealed class ConfigurationSourceException : Exception
     public string Reason { get; }
 
     /// <summary>Whether a later attempt may succeed: the network or the server is down.</summary>
-    internal bool IsTemporary { get; init; }
+    public bool IsTemporary { get; init; }
 }
