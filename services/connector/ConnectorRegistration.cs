@@ -7,6 +7,7 @@ using Cluster.Connector.Services;
 using Cluster.Connector.Space;
 using Cluster.Connector.Stalls;
 using Cluster.Connector.Uploads;
+using Cluster.Connector.Volunteering;
 using Cluster.Hosting;
 using Cluster.Hosting.Lifetime;
 using KuboRpc;
@@ -56,6 +57,7 @@ internal static class ConnectorRegistration
             logger));
         service.AddHealing(logger);
         service.AddStallGuard(options.PinTimeout, logger);
+        service.AddVolunteering(logger);
         service.MapGrpc<FileApiService>();
         service.MapGrpc<BlockListApiService>();
         service.MapGrpc<IpnsApiService>();

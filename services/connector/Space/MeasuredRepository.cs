@@ -24,6 +24,9 @@ internal sealed class MeasuredRepository(KuboClient kubo, TimeProvider timeProvi
     /// <summary>Whether the peer makes room by itself, and so must know the kind of datastore even if it cannot see the disk.</summary>
     public bool CollectsGarbage { get; init; }
 
+    /// <summary>Set on a volunteer, whose budget is what the disk loses.</summary>
+    public Volunteering.RepositoryFootprint? Footprint { get; init; }
+
     public static string[] GetUsualFolders(ServiceContext context) =>
     [
         Path.GetFullPath(context.Configuration.Kubo.Folder, Path.GetFullPath(context.Folder)),
@@ -33,6 +36,8 @@ internal sealed class MeasuredRepository(KuboClient kubo, TimeProvider timeProvi
     public async Task<RepoStat> RepoStatAsync(CancellationToken cancellationToken = default)
     {
         var stat = await kubo.RepoStatAsync(cancellationToken);
+        if (Footprint is not null)
+            stat = stat with { RepoSize = Footprint.GetDiskSize(stat.RepoSize) };
         if (_layout is not { } layout || timeProvider.GetElapsedTime(layout.ReadAt) >= LayoutTtl)
             _layout = layout = await ReadLayoutAsync(cancellationToken);
         var disk = layout.BlocksFolder is { } folder ? DiskSpace.Read(folder) : null;

@@ -25,6 +25,7 @@ internal static class StallRegistration
             {
                 Folders = MeasuredRepository.GetUsualFolders(service.Context),
                 CollectsGarbage = service.Configuration.Replicas.GcInterval > GoDuration.Zero,
+                Footprint = parts.GetService<Volunteering.RepositoryFootprint>(),
             },
             parts.GetRequiredService<IStallRemedies>(),
             pinTimeout,

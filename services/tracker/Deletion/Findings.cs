@@ -17,6 +17,9 @@ public sealed record Findings(IReadOnlyDictionary<Cid, PinsetEntry> Records)
 
     public IReadOnlyDictionary<Cid, Displacement> Displacements { get; init; } = new Dictionary<Cid, Displacement>();
 
+    /// <summary>The removed pins that a volunteer keeps for updates of which it has missed the versions in between.</summary>
+    public IReadOnlySet<Cid> Awaited { get; init; } = new HashSet<Cid>();
+
     public Round? Round { get; init; }
 
     public bool IsDiskFull { get; init; }
@@ -27,6 +30,7 @@ public sealed record Findings(IReadOnlyDictionary<Cid, PinsetEntry> Records)
         return facts with
         {
             MatchesPinset = facts.Kind == GetKind(record),
+            IsNeededByUpdate = facts.IsNeededByUpdate || Awaited.Contains(cid),
             UnsettledUpload = Unsettled.GetValueOrDefault(cid),
             Unconfirmed = record is { ShouldBePinnedHere: false } ? Confirmations.GetValueOrDefault(cid, "no holder was asked") : null,
             Displacement = Displacements.GetValueOrDefault(cid),

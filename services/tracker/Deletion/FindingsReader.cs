@@ -51,6 +51,7 @@ public sealed class FindingsReader(PinTracker tracker, CallInvoker consensus, Ca
             Round = round,
             Confirmations = confirmations,
             Displacements = Share is null ? [] : await Share.DescribeAsync(choosable, cancellationToken),
+            Awaited = cids.Where(cid => !records.ContainsKey(cid) && Share?.IsAwaited(cid) == true).ToHashSet(),
             IsDiskFull = !tracker.DiskSpaceAvailable.IsCompleted,
         };
     }

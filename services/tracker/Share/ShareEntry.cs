@@ -35,10 +35,22 @@ public sealed class ShareEntry(Cid cid, ulong rank)
 
     public Cid Cid => cid;
 
-    public ulong Rank => rank;
+    public ulong Rank { get; set; } = rank;
 
-    /// <summary>The stated bytes; 0 until they have been read.</summary>
+    /// <summary>The bytes that it is estimated to take on the disk; 0 until they have been read.</summary>
     public long Size { get; set; }
+
+    /// <summary>A hash of the name of the pin; 0 if it has none.</summary>
+    public ulong Name { get; set; }
+
+    /// <summary>The fingerprints of the largest links of its root, which are read with its size.</summary>
+    public IReadOnlyList<ulong> Links { get; set; } = [];
+
+    /// <summary>Whether the volunteer had a copy at its last review.</summary>
+    public bool HasCopy { get; set; }
+
+    /// <summary>Whether it has its rank from the <see cref="VersionMatcher"/>, so the tracker does not know its source.</summary>
+    public bool IsMatched { get; set; }
 
     public ShareChoice Choice { get; set; }
 

@@ -16,6 +16,10 @@ public sealed class ShareRule
     private const int MinSizesPerWalk = 256;
 
     private readonly List<ShareEntry> _unsized = [];
+
+    /// <summary>The required pins that cannot fit. The tracker tries them in vain, so nothing is given up for them.</summary>
+    private readonly HashSet<ShareEntry> _oversized = [];
+
     private readonly TimeSpan _now;
     private readonly int _maxUnsized;
     private long _room;
@@ -40,12 +44,12 @@ public sealed class ShareRule
     {
         ranked = [.. ranked.SelectMany(versions => Split(versions, now))];
         var walk = new ShareRule(GetCapacity(budget), ranked.Count, now);
-        foreach (var versions in ranked)
+        foreach (var versions in ranked.OrderByDescending(static versions => versions.Any(IsRequiredCopy)))
             walk.ChargeRequired(versions);
 
         // A new pin competes with the held ones, or else a full volunteer would hold nothing of a growing archive.
         foreach (var versions in ranked)
-            walk.Visit(versions, paid: GetCharge(versions, ShareChoice.Required), reconsiders: false);
+            walk.Visit(versions, paid: walk.GetCharge(versions, ShareChoice.Required), reconsiders: false);
 
         // Skipped pins only fill a gap of some size and displace nothing, which keeps the share from churning.
         if (walk._awaitsSize || walk._room <= budget / 20)
@@ -53,7 +57,7 @@ public sealed class ShareRule
         walk._misses = 0;
         foreach (var versions in ranked)
         {
-            var paid = Math.Max(GetCharge(versions, ShareChoice.Required), GetCharge(versions, ShareChoice.Taken));
+            var paid = Math.Max(walk.GetCharge(versions, ShareChoice.Required), walk.GetCharge(versions, ShareChoice.Taken));
             walk.Visit(versions, paid, reconsiders: true);
         }
 
@@ -70,12 +74,15 @@ public sealed class ShareRule
         return [.. isApart[true].Chunk(1).Prepend([.. isApart[false]]).Where(static part => part.Length > 0)];
     }
 
+    private static bool IsRequiredCopy(ShareEntry pin) => pin is { Choice: ShareChoice.Required, HasCopy: true };
+
     /// <summary>Versions share most of their blocks, so together they cost as much as the largest.</summary>
-    private static long GetCharge(ShareEntry[] versions, ShareChoice choice) =>
-        versions.Max(pin => pin.Choice == choice ? Math.Max(0, pin.Size) : 0);
+    private long GetCharge(ShareEntry[] versions, ShareChoice choice) =>
+        versions.Max(pin => pin.Choice == choice && !_oversized.Contains(pin) ? Math.Max(0, pin.Size) : 0);
 
     private void ChargeRequired(ShareEntry[] versions)
     {
+        _oversized.UnionWith(versions.Where(pin => pin is { Choice: ShareChoice.Required, HasCopy: false } && pin.Size > _room));
         _room = Math.Max(0, _room - GetCharge(versions, ShareChoice.Required));
         foreach (var pin in versions.Where(static pin => pin is { Choice: ShareChoice.Required, Size: 0 }))
             RequestSize(pin);

@@ -92,6 +92,9 @@ internal sealed class ShareScheduler(
         bool IsSkipped(Cid cid) => _catalog.Find(cid) is { Choice: ShareChoice.Skipped };
     }
 
+    /// <summary>Returns whether a removed pin may have blocks of an update that the tracker cannot trace to it. Thread-safe.</summary>
+    public bool IsAwaited(Cid cid) => _catalog.IsAwaited(cid);
+
     /// <summary>
     /// Lists the pins that the volunteer may still take. After the loss of its index and of the IPFS daemon's pins, its intact copies are
     /// among them. It reads the pinset itself, because the catalog lags behind. Thread-safe.
@@ -158,9 +161,16 @@ internal sealed class ShareScheduler(
         // Without a publisher, the copies here may be the last ones.
         var hasPublisher = await HasPublisherAsync(connects: IsBusy, cancellationToken);
         var rows = ReadRows();
-        if (hasPublisher && !tracker.Read(static core => core.Deletions.AreHeld))
+        foreach (var pin in _catalog.Entries)
+            pin.HasCopy = rows.GetValueOrDefault(pin.Cid).HasCopy;
+        var unmatched = _catalog.MatchVersions();
+        var mayChoose = hasPublisher && !tracker.Read(static core => core.Deletions.AreHeld);
+        if (mayChoose && unmatched.Count > 0)
+            _sizes.Plan(unmatched);
+        else if (mayChoose)
             Choose(rows);
-        _catalog.Save(cid => rows.GetValueOrDefault(cid).HasCopy, isFrozen: !hasPublisher);
+        _catalog.ForgetFormer(cid => rows.GetValueOrDefault(cid).HasFailed);
+        _catalog.Save(isFrozen: !hasPublisher);
     }
 
     private void Choose(Dictionary<Cid, Row> rows)
@@ -206,9 +216,14 @@ internal sealed class ShareScheduler(
         Dictionary<Cid, Row> rows = [];
         using var reader = tracker.OpenListing(HeldStates).Reader;
         while (reader.MoveNext() && reader.Current is var row)
-            rows[row.Cid] = new(row.IsAllocated, row.HasCopy, row.State == TrackedPinState.PinQueued);
+            rows[row.Cid] = new(row.IsAllocated, row.HasCopy, row.State);
         return rows;
     }
 
-    private readonly record struct Row(bool IsAllocated, bool HasCopy, bool IsQueued);
+    private readonly record struct Row(bool IsAllocated, bool HasCopy, TrackedPinState? State)
+    {
+        public bool IsQueued => State == TrackedPinState.PinQueued;
+
+        public bool HasFailed => State == TrackedPinState.PinError;
+    }
 }

@@ -6,8 +6,8 @@ using Ipld;
 
 namespace Cluster.Tracker.Share;
 
-/// <summary>Reads the stated sizes of pins in the background, because a root may take long to find. Not thread-safe.</summary>
-internal sealed class SizeReader(Connector.ConnectorClient connector, TimeProvider timeProvider, ILogger logger)
+/// <summary>Reads the sizes of pins in the background, because a root may take long to find. Not thread-safe.</summary>
+internal sealed class SizeReader(ShareSizeService.ShareSizeServiceClient connector, TimeProvider timeProvider, ILogger logger)
 {
     private const int MaxReads = 32;
     private const int MaxBlockBytes = 2 << 20;
@@ -17,7 +17,7 @@ internal sealed class SizeReader(Connector.ConnectorClient connector, TimeProvid
 
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly Dictionary<ShareEntry, Task<long>> _running = [];
+    private readonly Dictionary<ShareEntry, Task<EstimateDiskSizeResponse?>> _running = [];
     private Queue<ShareEntry> _queued = [];
 
     public bool IsBusy => _queued.Count + _running.Count > 0;
@@ -32,33 +32,32 @@ internal sealed class SizeReader(Connector.ConnectorClient connector, TimeProvid
         foreach (var (pin, read) in _running.Where(static each => each.Value.IsCompleted).ToList())
         {
             _running.Remove(pin);
-            if (await read is > 0 and var size)
-                (pin.Size, pin.Failures) = (size, 0);
+            if (await read is { } size)
+                (pin.Size, pin.Links, pin.Failures) = (Math.Max(MinSize, long.CreateSaturating(size.Bytes)), size.Links.ToArray(), 0);
             else
                 pin.Postpone(timeProvider.GetElapsedTime(0));
         }
     }
 
-    /// <summary>Starts as many reads as there is room for, because each leaves a block behind until the next collection.</summary>
+    /// <summary>Starts as many reads as there is room for, because each leaves blocks behind until the next collection.</summary>
     public void Start(long room, CancellationToken cancellationToken)
     {
         while (_running.Count < Math.Clamp(room / MaxBlockBytes, 1, MaxReads) && _queued.TryDequeue(out var pin))
             _running[pin] = ReadAsync(pin.Cid, cancellationToken);
     }
 
-    /// <returns>The size; 0 if it could not be read.</returns>
-    private async Task<long> ReadAsync(Cid cid, CancellationToken cancellationToken)
+    /// <returns>Null if the size could not be read.</returns>
+    private async Task<EstimateDiskSizeResponse?> ReadAsync(Cid cid, CancellationToken cancellationToken)
     {
         using var deadline = new Deadline(ReadTimeout, timeProvider, cancellationToken);
         try
         {
-            var stated = await connector.GetStatedSizeAsync(new() { Cid = cid.ToByteString() }, cancellationToken: deadline.Token);
-            return Math.Max(MinSize, long.CreateSaturating(stated.Bytes));
+            return await connector.EstimateDiskSizeAsync(new() { Cid = cid.ToByteString() }, cancellationToken: deadline.Token);
         }
         catch (Exception error) when (error is RpcException or OperationCanceledException)
         {
             ShareLog.SizeUnknown(logger, cid, error.Message);
-            return 0;
+            return null;
         }
     }
 }

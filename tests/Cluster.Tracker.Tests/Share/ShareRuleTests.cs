@@ -89,6 +89,20 @@ public sealed class ShareRuleTests
         Assert.Equal([pins[0]], pins.Where(IsTaken));
     }
 
+    [Theory]
+    [InlineData(125, 0, false, true)]
+    [InlineData(5, 95, false, true)]
+    [InlineData(5, 88, false, true)]
+    [InlineData(5, 80, false, false)]
+    [InlineData(5, 125, true, false)]
+    public void Nothing_is_given_up_for_a_required_pin_that_cannot_fit(long first, long second, bool hasSecond, bool keepsShare)
+    {
+        ShareEntry[] pins = [Create(1, 40), Create(2, 40), Create(3, first), Create(4, Math.Max(1, second))];
+        (pins[2].Choice, pins[3].Choice, pins[3].HasCopy) = (ShareChoice.Required, ShareChoice.Required, hasSecond);
+        Choose(pins, 100);
+        Assert.Equal([keepsShare, keepsShare], pins[..2].Select(IsTaken));
+    }
+
     [Fact]
     public void A_pin_waits_for_the_size_of_a_better_one_unless_that_cannot_be_found()
     {
