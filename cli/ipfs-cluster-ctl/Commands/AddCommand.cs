@@ -99,6 +99,12 @@ internal static class AddCommand
         var collect = invocation.Boolean("no-stream");
         var progress = AddProgress.Create(invocation.Channels, sources, quiet: quieter || invocation.Boolean("quiet") || session.Json);
         var earlier = invocation.Text("base");
+
+        // Every request names the base, even that of a whole upload, because new content inherits its placement rule.
+        if (CidArgument.IsContent(earlier))
+            parameters.Set("base", CidArgument.Parse(earlier).ToString());
+        else if (earlier.Length > 0)
+            parameters.Set("base-name", earlier);
         var uploader = new Uploader(invocation, session, sources, parameters, progress)
         {
             Base = CidArgument.IsContent(earlier) ? CidArgument.Parse(earlier) : default,

@@ -48,6 +48,8 @@ public static class PinMapper
             ShardSize = options.ShardSize,
             ExpireAt = options.ExpireAt.ToMessage(),
             PinUpdate = options.PinUpdate.ToByteString(),
+            Base = options.Base.ToByteString(),
+            BaseName = options.BaseName,
         };
         AddPeers(message.UserAllocations, options.UserAllocations);
         AddOrigins(message.Origins, options.Origins);
@@ -79,6 +81,8 @@ public static class PinMapper
             ExpireAt = options.ExpireAt.ToModel(),
             Metadata = options.Metadata.Count == 0 ? null : Metadata.From(options.Metadata),
             PinUpdate = options.PinUpdate.ToOptionalCid("pin_update"),
+            Base = options.Base.ToOptionalCid("base"),
+            BaseName = options.BaseName,
             Origins = options.Origins.Count == 0 ? null : [.. options.Origins.Select(ToOrigin)],
         };
     }

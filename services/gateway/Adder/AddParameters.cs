@@ -129,6 +129,9 @@ public sealed record AddParameters
             return Fail("base parameter is invalid: expected a CID", out error);
         bool isPinnedWhole = parameters is { Shard: false, Local: false, NoPin: false };
         parameters = parameters with { Base = isPinnedWhole ? earlier : default };
+
+        // The placement rule of a base also holds for an upload that cannot use its blocks.
+        parameters = parameters with { Options = parameters.Options with { Base = earlier, BaseName = query.Get("base-name") } };
         if (query.Get("format") is not ("delta" or "piece"))
             return true;
 

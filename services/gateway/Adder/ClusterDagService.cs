@@ -69,6 +69,7 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
         await GetLocalPeerIdAsync(cancellationToken).ConfigureAwait(false);
         var request = new BlockAllocateRequest { Cid = root.ToByteString(), Options = parameters.Options.ToMessage() };
         request.Preferred.Add(PreferredPeers);
+        (request.Local, request.Sharded) = (parameters.Local, parameters.Shard);
         // The contacted peer becomes a holder, so the rule must admit it.
         if (hasRule && parameters.Local && request.Options.UserAllocations.Count == 0) request.Options.UserAllocations.Add(_localPeer);
         request.Size = parameters.Shard ? (long)Math.Min((ulong)parameters.Length, parameters.Options.ShardSize) : parameters.Length;

@@ -281,7 +281,8 @@ paths:
       parameters:
         - *options
         - {name: format, in: query, schema: {type: string, enum: [unixfs, car, delta, piece]}, description: 'The format of the upload.'}
-        - {name: base, in: query, schema: {type: string}, description: 'The CID of an earlier version, whose blocks a delta leaves out.'}
+        - {name: base, in: query, schema: {type: string}, description: 'The CID of an earlier version, whose blocks a delta leaves out. New content inherits its placement rule.'}
+        - {name: base-name, in: query, schema: {type: string}, description: 'Without base, the name of the pin whose placement rule new content inherits.'}
         - {name: upload, in: query, schema: {type: string}, description: 'The key that joins pieces and their delta.'}
         - {name: run, in: query, schema: {type: string}, description: 'The same text as in the call of ListKnownBlocks.'}
         - {name: trust-base, in: query, schema: {type: boolean}, description: 'Accept the last hashes of the base and the pieces.'}

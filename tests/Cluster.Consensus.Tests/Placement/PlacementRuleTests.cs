@@ -128,6 +128,53 @@ public sealed class PlacementRuleTests : IAsyncLifetime
         Assert.Equal("(0) 1", _moves.GetHolders());
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task An_upload_inherits_the_rule_and_the_factors_of_its_base(bool isUser, bool byName)
+    {
+        await PinAsync(Options(2, 2, "region=eu") with { Name = "data" });
+        await PinAsUserAsync(Options(1, 1) with { Name = "data" });
+        var options = byName ? new PinOptions { BaseName = "data" } : new() { Base = Cid(1) };
+        var receivers = Peer.Planner.PlanBlocks(Pin.WithOptions(default, options), () => [Id(0)]);
+        var (scope, upload) = (isUser ? Alice.GetScope() : PinScope.All, Request(2, options) with { Allocations = receivers });
+        await Peer.Operations.WriteAsync(scope, await Peer.Operations.PlanPinAsync(scope, upload, 10, default), default);
+        Assert.Equal(("1 2", "region=eu"), (_moves.GetHolders(2), Peer.State.Find(Cid(2))!.Options.Metadata![PlacementKeys.Only]));
+    }
+
+    [Fact]
+    public async Task An_upload_that_would_break_the_rule_of_its_base_is_rejected_before_its_blocks()
+    {
+        await PinAsync(Options(2, 2, "region=eu"));
+        var upload = Pin.WithOptions(default, new() { Base = Cid(1) });
+        Assert.True(Peer.Planner.HasRule(Peer.Planner.CheckUpload(upload, keeper: Id(1))));
+        Assert.Contains("region=us", Assert.Throws<ClusterException>(() => Peer.Planner.CheckUpload(upload, keeper: Id(0))).Message);
+        Assert.Contains("shards", Assert.Throws<ClusterException>(() => Peer.Planner.CheckUpload(upload, isSharded: true)).Message);
+    }
+
+    [Fact]
+    public async Task A_base_gives_no_rule_if_that_is_set_to_none_or_the_user_does_not_keep_it()
+    {
+        await PinAsync(Options(2, 2, "region=eu"));
+        await Peer.PinAsync(Request(2, Options(0, 0, "none") with { Base = Cid(1) }));
+        await Peer.Operations.PinAsync(Alice.GetScope(), Request(3, new() { Base = Cid(1) }), default);
+        Assert.All([Cid(2), Cid(3)], cid => Assert.True(Peer.State.Find(cid)!.IsOnAllPeers));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_other_version_of_a_CID_gets_its_rule(bool isUser)
+    {
+        var first = Ipld.Cid.Parse("QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn");
+        await Peer.PinAsync(Pin.WithOptions(first, Options(1, 1, "region=eu")));
+        await Peer.Operations.PinAsync(isUser ? Alice.GetScope() : PinScope.All, Pin.WithOptions(first.ToV1(), new()), default);
+        var pin = Peer.State.Find(first.ToV1())!;
+        Assert.Equal((Id(1), "region=eu"), (Assert.Single(pin.Allocations!), pin.Options.Metadata![PlacementKeys.Only]));
+    }
+
     [Fact]
     public async Task An_update_does_not_inherit_a_misplaced_holder()
     {

@@ -24,11 +24,12 @@ internal static class SimulationProgram
                 .GetAwaiter().GetResult();
         }
 
-        if (args is ["script", var names, .. var flags] && flags is [] or ["trace"])
+        if (args is ["script", var names, .. var flags]
+            && (flags is [] or ["trace"] || (flags is [var feature] && Enum.TryParse(feature, out broken))))
         {
             Scheduler.UseOneThread();
             var scripts = Array.ConvertAll(names.Split(','), Enum.Parse<Script>);
-            return Task.Run(() => PlayScriptsAsync(scripts, flags is [] ? null : Console.Out, broken)).GetAwaiter().GetResult();
+            return Task.Run(() => PlayScriptsAsync(scripts, flags is ["trace"] ? Console.Out : null, broken)).GetAwaiter().GetResult();
         }
 
         if (args is ["traffic", var size, .. var rest] && rest is [] or ["mesh"] && byte.TryParse(size, out var peers) && peers > 3)
@@ -43,7 +44,7 @@ internal static class SimulationProgram
         {
             Console.Error.WriteLine(
                 $"usage: dotnet Cluster.Simulation.Tests.dll {SeedOptions.Usage} | traffic PEERS [mesh] | scripts [trace|FEATURE]"
-                + " | script NAME[,NAME] [trace]");
+                + " | script NAME[,NAME] [trace|FEATURE]");
             return 2;
         }
 

@@ -29,6 +29,12 @@ public sealed record PinOptions
     /// <summary>CID whose pin is copied; undefined if the pin is not an update.</summary>
     public Cid PinUpdate { get; init; }
 
+    /// <summary>An earlier version, whose placement rule new content inherits. Only part of requests, not stored.</summary>
+    public Cid Base { get; init; }
+
+    /// <summary>Without a <see cref="Base"/>, the name of that version's pin.</summary>
+    public string BaseName { get; init; } = string.Empty;
+
     /// <summary>Addresses, with peer IDs, of IPFS daemons that have the content. Null and empty are written differently.</summary>
     public IReadOnlyList<Multiaddr>? Origins { get; init; }
 

@@ -12,6 +12,7 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
 {
     private readonly string _run = RandomNumberGenerator.GetHexString(32);
     private readonly string _key = CreateKey(options);
+    private string _keptBase = string.Empty;
 
     /// <summary>The CID of the base that the last list has named; empty if there is none. A damaged base is named without blocks.</summary>
     public string Base { get; private set; } = string.Empty;
@@ -41,6 +42,7 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
             try
             {
                 HasListed = await RepeatAsync(() => ReadListAsync(request, known, cancellationToken), cancellationToken);
+                _keptBase = request.Base;
                 return;
             }
             catch (ClusterApiException error) when (error.Cause == ErrorCause.NotPinned && request is not { Base: "", BaseName: "" })
@@ -97,8 +99,11 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
     private async Task<IReadOnlyList<PeerId>?> SendAsync(
         string format, MultipartUpload upload, long bytes, CancellationToken cancellationToken)
     {
-        var query = GoQuery.Parse(options.Parameters.ToString()).Set("format", format).Set("base", Base).Set("upload", _key)
+        var query = GoQuery.Parse(options.Parameters.ToString()).Set("format", format).Set("upload", _key)
             .Set("run", _run).Set("trust-base", options.TrustsBase ? "true" : "false");
+
+        // A base without a usable copy still has its placement rule. The peer rejects one that the caller does not keep.
+        query.Set("base", HasBase ? Base : _keptBase);
         var peers = await RepeatAsync(() => client.AddPartAsync(query, upload, cancellationToken), cancellationToken);
         SentBytes += bytes;
         return peers;

@@ -1,3 +1,4 @@
+using Cluster.Consensus.Allocation;
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Peerset;
@@ -25,6 +26,7 @@ internal sealed class ContentRestorer(
     PinPlanner planner,
     IPinAllocator allocator,
     PlacementReader placement,
+    PeerDescriber describer,
     PeersetService peerset,
     ICopyCensus census,
     IClusterDagReader dags,
@@ -66,6 +68,7 @@ internal sealed class ContentRestorer(
             await ThrowIfPartsMissingAsync(claims.Pin, cancellationToken);
 
         var combined = claims.Combine();
+        ThrowIfRuleIsBroken(combined, claims.Existing);
 
         // The claim for which the receivers were chosen may have gone during the upload, and the saved one may need more copies.
         if (holders.Length > 0 && holders.Length < combined.Options.Replication.Minimum)
@@ -97,13 +100,26 @@ internal sealed class ContentRestorer(
         var now = GoTime.FromDateTimeOffset(clock.GetSafeTime());
         var rule = new SavedPinRule(snapshot, consensus.State.Sites.Current, options, planner.DefaultReplication, now);
         var claims = rule.Decide(RestoreInput.Parse(lines));
+        if (!claims.IsWanted)
+            return claims;
 
-        // The placement rule that the content has today outranks the saved one.
-        return claims.Existing is not { } existing ? claims : claims with
+        // The placement rule that the CID has today outranks the saved one.
+        var (saved, existing) = (claims.Pin, claims.Existing);
+        var pin = existing is null
+            ? planner.KeepRule(saved, given: saved.Options.Metadata, existing)
+            : planner.KeepRule(claims.IsClaim ? saved : PlacementKeys.Apply(saved), given: null, existing);
+        var source = existing ?? (planner.HasRule(pin) ? pin : null);
+        return claims with { Pin = pin, Requests = [.. claims.Requests.Select(request => planner.ConfineToRule(request, source))] };
+    }
+
+    /// <summary>Rejects a restore that would put content with a rule on all peers. Other factors get their holders from the rule.</summary>
+    private void ThrowIfRuleIsBroken(Pin combined, Pin? existing)
+    {
+        if (combined.IsOnAllPeers && existing is not { IsOnAllPeers: true } && allocator.GetRule(combined) is { IsNone: false } rule)
         {
-            Pin = planner.KeepRule(claims.IsClaim ? claims.Pin : PlacementKeys.Apply(claims.Pin), given: null, existing),
-            Requests = [.. claims.Requests.Select(request => planner.ConfineToRule(request, existing))],
-        };
+            var text = $"a pin on all peers cannot have the rule \"{rule}\". Restore it with a number of copies in --rmin and --rmax";
+            throw new ClusterException(ClusterErrorKind.FailedPrecondition, ErrorCause.PlacementRule, text);
+        }
     }
 
     private MissingClaims DecideOrFail(ByteString lines, Api.RestoreOptions options)
@@ -129,6 +145,7 @@ internal sealed class ContentRestorer(
         {
             if (pin.Type == PinType.Meta)
                 return plan;
+            ThrowIfRuleIsBroken(pin, claims.Existing);
             if (validateOnly)
                 ThrowIfTooFewPeers(pin, claims.Existing);
             else
@@ -148,12 +165,14 @@ internal sealed class ContentRestorer(
     private void ThrowIfTooFewPeers(Pin pin, Pin? existing)
     {
         var view = placement.CreateView();
-        var available = view.GetRule(pin).Extend(existing?.Allocations ?? [], view.Metrics.Peers.Where(view.CanReceive)).Count;
-        if (available < pin.Options.Replication.Minimum)
-        {
-            var text = $"it needs {pin.Options.Replication.Minimum} peers, and only {available} can take a copy";
-            throw new ClusterException(ClusterErrorKind.ResourceExhausted, ErrorCause.NotEnoughPeers, text);
-        }
+        var (rule, needed) = (view.GetRule(pin), pin.Options.Replication.Minimum);
+        var found = rule.Extend(existing?.Allocations ?? [], view.Metrics.Peers.Where(view.CanReceive));
+        if (found.Count >= needed)
+            return;
+        var text = $"it needs {needed} peers, and only {found.Count} can take a copy";
+        throw rule.IsNone
+            ? new ClusterException(ClusterErrorKind.ResourceExhausted, ErrorCause.NotEnoughPeers, text)
+            : rule.RejectShortage(needed, found, describer);
     }
 
     /// <summary>

@@ -46,7 +46,7 @@ internal sealed class DeltaPlanner(
             return new(plan) { Base = request.Root, PreferredPeers = { ListHolders(root) } };
 
         var chosen = !request.Base.IsEmpty ? BaseRule.Get(snapshot, scope, request.Base.ToCid())
-            : request.BaseName.Length > 0 ? BaseRule.FindByName(snapshot, scope, request.BaseName)
+            : request.BaseName.Length > 0 ? BaseRule.FindByName(snapshot, scope.Owner, request.BaseName)
             : null;
         var copies = await CountPatientlyAsync(chosen, cancellationToken);
         var usable = IsSound(copies) ? chosen : null;

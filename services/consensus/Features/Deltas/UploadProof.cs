@@ -1,4 +1,5 @@
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Pinning;
 using Cluster.Contracts;
 using Ipld;
 using Libp2p;

@@ -60,6 +60,10 @@ internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinP
         if (uploaded.Allocations?.Any(consensus.IsTrusted) != true)
             throw DeltaErrors.NeedsFullUpload("only untrusted peers would hold the pieces");
 
+        // The receivers were chosen under the rule of the upload, so a piece must not go on to all peers.
+        var ruled = planner.CheckUpload(uploaded with { Options = planner.ConfineBase(uploaded.Options, scope.Owner) });
+        if (ruled.Options.Replication != uploaded.Options.Replication)
+            uploaded = uploaded with { Options = uploaded.Options with { Replication = new(1, uploaded.Allocations.Count) } };
         var piece = new PinningRequest
         {
             Id = pins.Requests.CreateId(),

@@ -2,10 +2,12 @@ using Cluster.Consensus.Allocation;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Claims;
+using Ipld;
+using Libp2p;
 
 namespace Cluster.Consensus.Pinning;
 
-// A placement rule belongs to the CID. Only an administrator sets it, and every later write of the CID keeps and obeys it.
+// A placement rule belongs to the content. Only an administrator sets it, and every later write finds it through FindRuleSource.
 public sealed partial class PinPlanner
 {
     /// <summary>Rejects a placement rule that is invalid, or that contradicts the other options of its pin.</summary>
@@ -31,6 +33,24 @@ public sealed partial class PinPlanner
         rule.ThrowIfNotAdmitted(pin.Options.UserAllocations ?? []);
     }
 
+    /// <summary>Returns the pin of an upload with the rule and the factors that it will get, as far as its CID is known yet.</summary>
+    /// <param name="requested">The pin that will follow.</param>
+    /// <param name="keeper">The contacted peer if it is to keep the blocks, as with <c>--local</c>; otherwise null.</param>
+    /// <param name="isSharded">Whether the content is split into shards.</param>
+    /// <exception cref="ClusterException">The upload would break that rule.</exception>
+    public Pin CheckUpload(Pin requested, PeerId? keeper = null, bool isSharded = false)
+    {
+        var pin = KeepRule(requested, requested.Options.Metadata, requested.Cid.IsDefined ? state.Find(requested.Cid) : null);
+        ThrowIfRuleIsInvalid(isSharded ? pin with { Type = PinType.Meta } : pin);
+        if (keeper is { } peer && pin.Options.UserAllocations is not { Count: > 0 })
+            allocator.GetRule(pin).ThrowIfNotAdmitted([peer]);
+        return pin;
+    }
+
+    /// <summary>Returns the options of a caller, in which a user's base is left only if the user keeps it.</summary>
+    public PinOptions ConfineBase(PinOptions options, string? owner) =>
+        owner is null || !NamesBase(options) ? options : options with { Base = FindBase(options, owner)?.Cid ?? default, BaseName = "" };
+
     /// <summary>Rejects the keys of a rule in a request. The rules of two parties that want the same CID could conflict.</summary>
     internal static void ThrowIfRequestHasRule(Metadata? metadata)
     {
@@ -39,26 +59,54 @@ public sealed partial class PinPlanner
     }
 
     /// <summary>Returns a request that does not spread content with a rule over all peers.</summary>
-    internal PinningRequest ConfineToRule(PinningRequest request, Pin? existing) =>
-        request.Replication.IsAllPeers && HasRule(existing) ? request with { Replication = existing!.Options.Replication } : request;
+    internal PinningRequest ConfineToRule(PinningRequest request, Pin? existing, PinOptions? options = null) =>
+        request.Replication.IsAllPeers && FindRuleSource(request.Cid, options ?? PinOptions.Default, existing) is { } source
+            ? request with { Replication = source.Options.Replication }
+            : request;
 
-    /// <summary>Returns a pin with the rule that the write gives, or else that of the existing pin, or else its own.</summary>
+    /// <summary>Returns a pin with the rule that the write gives, or else that of <see cref="FindRuleSource"/>, or else its own.</summary>
     /// <param name="pin">The pin to write.</param>
     /// <param name="given">The metadata that the caller has sent.</param>
     /// <param name="existing">The pin of the same CID; null if there is none.</param>
-    /// <param name="mayChangeFactors">Whether the factor -1 yields to the factors of an existing pin with a rule.</param>
+    /// <param name="mayChangeFactors">Whether the factor -1 yields to the factors of the pin from which the rule comes.</param>
     internal Pin KeepRule(Pin pin, Metadata? given, Pin? existing, bool mayChangeFactors = true)
     {
-        pin = PlacementKeys.Apply(pin, given, existing?.Options.Metadata, pin.Options.Metadata);
-        if (!mayChangeFactors || !HasRule(pin) || !HasRule(existing) || !WithDefaults(pin).IsOnAllPeers)
+        var source = pin.Type is PinType.Data or PinType.Meta ? FindRuleSource(pin.Cid, pin.Options, existing) : null;
+        if (NamesBase(pin.Options))
+            pin = pin with { Options = pin.Options with { Base = default, BaseName = string.Empty } };
+        pin = PlacementKeys.Apply(pin, given, (source ?? existing)?.Options.Metadata, pin.Options.Metadata);
+        if (!mayChangeFactors || source is null || !HasRule(pin) || !WithDefaults(pin).IsOnAllPeers)
             return pin;
-        var factors = (ClaimRule.GetOwn(existing!) ?? existing!).Options.Replication;
-        return pin with { Options = pin.Options with { Replication = factors }, Allocations = [] };
+
+        // The receivers of new content were chosen for these factors.
+        var factors = (ClaimRule.GetOwn(source) ?? source).Options.Replication;
+        return pin with { Options = pin.Options with { Replication = factors }, Allocations = existing is null ? pin.Allocations : [] };
     }
 
-    internal bool HasRule(Pin? pin) => !allocator.GetRule(pin).IsNone;
+    public bool HasRule(Pin? pin) => !allocator.GetRule(pin).IsNone;
+
+    private static bool NamesBase(PinOptions options) => options.Base.IsDefined || options.BaseName.Length > 0;
 
     private static ClusterException RejectRule(string reason) => new(ClusterErrorKind.InvalidArgument, reason);
+
+    /// <summary>
+    /// Returns the pin whose rule a write takes over; null if there is none. A CID that is pinned keeps the rule that it has, or its lack
+    /// of one. A new CID gets that of the same content under the other CID version, or else that of its base.
+    /// </summary>
+    private Pin? FindRuleSource(Cid cid, PinOptions options, Pin? existing)
+    {
+        if (existing is not null)
+            return HasRule(existing) ? existing : null;
+        if (cid.IsDefined && cid.TryGetOtherVersion(out var other) && state.Find(other) is { } same && HasRule(same))
+            return same;
+        return NamesBase(options) && FindBase(options, owner: null) is { } earlier && HasRule(earlier) ? earlier : null;
+    }
+
+    private Pin? FindBase(PinOptions options, string? owner)
+    {
+        using var snapshot = state.CreateSnapshot();
+        return BaseRule.FindNamed(snapshot, owner, options);
+    }
 
     private void ThrowIfRuleIsInvalid(Pin claim, RequestTally requests)
     {

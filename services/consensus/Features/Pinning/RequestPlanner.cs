@@ -49,13 +49,17 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
     internal PlannedWrite Plan(PinningRequest request, Pin requested, Pin? existing, Pin? oldVersion)
     {
         PinPlanner.ThrowIfRequestHasRule(request.Meta);
-        request = planner.ConfineToRule(request, existing);
-
         // A new version goes to the holders of the old one, which have most of its blocks.
         var old = oldVersion is { Type: PinType.Data } && oldVersion.Cid != request.Cid ? oldVersion : null;
+        var isOwned = request.Owner.Length > 0;
+
+        // A user must not put a rule on a CID of its choice, so the user's new version inherits one only if it is uploaded.
+        var lineage = isOwned ? planner.ConfineBase(requested.Options, request.Owner)
+            : old is null ? requested.Options
+            : new() { Base = old.Cid };
+        request = planner.ConfineToRule(request, existing, lineage);
         var holders = old?.Allocations?.Except(old.LeavingPeers).ToArray() ?? [];
         var followsOld = requested.Allocations is not { Count: > 0 } && holders.Length >= request.Replication.Minimum;
-        var isOwned = request.Owner.Length > 0;
         var metadata = UploadPiece.RemoveFalseMark(request);
 
         // A metered hold leaves the metadata of a pin alone, and the mark of a piece would hide this content. A piece needs no metering,
@@ -76,12 +80,10 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
 
                 // Trackers keep an old version that an unfinished pin names, and no quota would count that.
                 PinUpdate = isOwned ? default : old?.Cid ?? default,
+                Base = lineage.Base,
+                BaseName = lineage.BaseName,
             },
         };
-
-        // A user must not put a rule on content of its choice, so only an administrator's new version inherits one.
-        if (!isOwned && existing is null && !content.IsOnAllPeers)
-            content = PlacementKeys.Apply(content, old?.Options.Metadata);
         return CreateWrite(request, planner.PlanHold(isMetered ? content : RequestedContent.Mark(content), existing));
     }
 

@@ -38,7 +38,7 @@ public class ClusterService(
     : V1.Cluster.ClusterBase
 {
     private readonly ILogger _logger = loggers.CreateLogger("cluster");
-    private readonly BlockAllocator _blocks = new(consensus, operations, planner, membership);
+    private readonly BlockAllocator _blocks = new(consensus, operations, planner, membership, self.Id);
 
     /// <summary>See the contract.</summary>
     public override Task<V1.PeerInfo> Id(V1.IdRequest request, ServerCallContext context) =>

@@ -22,7 +22,7 @@ internal sealed class SimBlock(Cid cid, ByteString bytes)
     public bool IsLeaf => cid.Codec == Multicodec.Raw;
 
     /// <summary>The size that the IPFS daemons report for the block.</summary>
-    public long Size { get; init; } = Content.BlockBytes;
+    public long Size { get; set; } = Content.BlockBytes;
 }
 
 /// <summary>A file, usually of two blocks. Versions of one file share the leaf. A list of shards is its own leaf.</summary>

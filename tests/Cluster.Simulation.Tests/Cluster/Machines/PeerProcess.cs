@@ -64,6 +64,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         ];
         foreach (var service in trackerServices.Concat(Connector.CreateServices()))
             Server.Add(service);
+        Server.Add(new SimShareSizes(this));
         Array.ForEach(BrokenDeletions.CreateServices(_cluster.BrokenFeature), Server.Add);
     }
 

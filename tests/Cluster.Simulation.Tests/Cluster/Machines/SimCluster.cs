@@ -69,6 +69,7 @@ internal sealed class SimCluster : IDisposable
         Fetches = new FetchOracle(this);
         Rules = new RuleOracle(this);
         Slowness = new Slowness(this);
+        Volunteers = new VolunteerOracle(this);
     }
 
     public int Seed { get; }
@@ -151,6 +152,8 @@ internal sealed class SimCluster : IDisposable
     public RuleOracle Rules { get; }
 
     public Slowness Slowness { get; }
+
+    public VolunteerOracle Volunteers { get; }
 
     /// <summary>How often each kind of event has happened.</summary>
     public Dictionary<string, int> Tally { get; } = [];

@@ -46,6 +46,7 @@ internal sealed partial class SimConnector : IKuboStore
 
         _cluster.Graces.OnUnpinning(_machine, content);
         _cluster.Uploads.OnUnpinning(_machine, content);
+        _cluster.Volunteers.OnUnpinning(_machine, content);
         RemovePin(content);
 
         // Kubo may also collect by itself, and at the worst moment.

@@ -36,6 +36,9 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
         };
     }
 
+    /// <summary>The options of a restore with the factor -1.</summary>
+    public static Api.RestoreOptions OnAllPeers => new() { MinCopies = -1, MaxCopies = -1 };
+
     /// <summary>Is called with the response to the commit, which stands even if the request then lacks its copies.</summary>
     public Action<IMessage>? Committed { get; set; }
 
@@ -45,6 +48,12 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
     /// <summary>Sends blocks as a file, a piece or a delta, and returns when the gateway acknowledges them.</summary>
     public Task AddAsync(AddParameters parameters, Content content, IEnumerable<SimBlock> blocks) => RunAsync(async cancellationToken =>
     {
+        // The parser of the query does this for a real request.
+        if (_cluster.BrokenFeature != BrokenFeature.DeltasDropRules)
+            parameters = parameters with { Options = parameters.Options with { Base = parameters.Base } };
+        var owner = _caller is { Role: Role.Pin } ? _caller.User : null;
+        var checkRule = _cluster.Rules.WatchUpload(_process.Machine, content, parameters.Base, owner);
+        Committed += _ => checkRule();
         await using ClusterDagService session = parameters.Delta switch
         {
             DeltaPart.Root => new DeltaDagService(_clients, parameters, _logger),
@@ -72,13 +81,14 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
     });
 
     /// <summary>Restores a saved pin with its blocks. A failure is thrown.</summary>
-    public Task<Api.RestoreResult> RestoreAsync(Api.RestoreContentRequest request) => RunAsync(async cancellationToken =>
-    {
-        var upload = new PinUpload(_clients, new(_clients.Consensus), new(), request.Lines, _logger);
-        await upload.AddAsync(request, cancellationToken);
-        var result = await upload.FinishAsync(cancellationToken);
-        return result.Outcome == Api.RestoreOutcome.Failed ? throw new AddException(result.Reason) : result;
-    });
+    public Task<Api.RestoreResult> RestoreAsync(Api.RestoreContentRequest request, Api.RestoreOptions? options = null) =>
+        RunAsync(async cancellationToken =>
+        {
+            var upload = new PinUpload(_clients, new(_clients.Consensus), options ?? new(), request.Lines, _logger);
+            await upload.AddAsync(request, cancellationToken);
+            var result = await upload.FinishAsync(cancellationToken);
+            return result.Outcome == Api.RestoreOutcome.Failed ? throw new AddException(result.Reason) : result;
+        });
 
     /// <summary>Sends a call without batching, because the product's client reconnects its stream in real time.</summary>
     public async ValueTask<CallResult> CallAsync(Call call, CancellationToken cancellationToken)

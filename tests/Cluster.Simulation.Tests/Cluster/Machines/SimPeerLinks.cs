@@ -37,6 +37,9 @@ internal sealed class SimPeerLinks(PeerProcess process) : IPeerTransport, IRemot
         PeerId peer, PeerMethod method, byte[] request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var frames = new List<byte[]>();
+        var isForShare = method.Protocol == DisplacementHandler.Method.Protocol;
+        if (isForShare && process.Machine.Cluster.BrokenFeature == BrokenFeature.BelievesPings)
+            throw new PeerError(PeerFailure.Unsupported, "it passes for an older peer").ToException();
         await CallAsync(peer, ServeAsync, cancellationToken);
         _network.Traffic?.CountCall(process.Machine, peer, method.Protocol, request.Length, frames.Select(frame => frame.Length));
         foreach (var frame in frames)
@@ -55,6 +58,8 @@ internal sealed class SimPeerLinks(PeerProcess process) : IPeerTransport, IRemot
         {
             await foreach (var frame in server.Get<PeerCallServer>().ServeAsync(LocalPeer, method, received, cancellationToken))
                 frames.Add(frame);
+            if (isForShare)
+                process.Machine.Cluster.Volunteers.OnAsked(server.Machine);
             return frames;
         }
     }

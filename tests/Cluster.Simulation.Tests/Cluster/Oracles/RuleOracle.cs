@@ -1,5 +1,6 @@
 using Cluster.Consensus.Replication;
 using Cluster.Model;
+using Cluster.Model.PinningService;
 using Cluster.Pinset.Claims;
 using Api = Cluster.Contracts.Api.V1;
 
@@ -17,6 +18,7 @@ internal sealed class RuleOracle(SimCluster cluster)
 
     private readonly HashSet<(Content, Machine)> _formerHolders = [];
     private readonly HashSet<Content> _ruled = [];
+    private readonly Dictionary<Content, int> _writes = [];
 
     /// <summary>Followers that store the content would be admitted by no rule.</summary>
     public bool IsActive => cluster.Has(RunFeature.Rules) && !cluster.Has(RunFeature.Followers);
@@ -62,6 +64,11 @@ internal sealed class RuleOracle(SimCluster cluster)
             // An undo returns a pin to its former holders, and an upload leaves through the peers that have received it.
             var holders = cluster.Machines.FindAll(machine => !after.IsRemoteFor(machine.Id));
             var added = holders.Where(machine => _formerHolders.Add((content, machine))).Intersect(ListStaying(after)).ToList();
+            _writes[content] = _writes.GetValueOrDefault(content) + 1;
+
+            // Requests that have crossed a rule on their way can put a pin on all peers, but no single write may.
+            if (before is null && after.IsOnAllPeers && operation.Kind == StateOperationKind.Pin && !RequestedContent.IsMarked(after))
+                added = holders;
             if (!PlacementKeys.AreIn(after.Options.Metadata))
                 continue;
             _ruled.Add(content);
@@ -71,6 +78,29 @@ internal sealed class RuleOracle(SimCluster cluster)
             if (operation.Kind == StateOperationKind.Reallocate && LosesHolder(content, before!, after))
                 cluster.Fail($"check 26: {writer} leaves {content} with fewer holders, although all were well", content);
         }
+    }
+
+    /// <summary>Returns the check that the commit of an upload must pass: new content obeys the rule of its base.</summary>
+    public Action WatchUpload(Machine writer, Content content, Ipld.Cid earlier, string? owner)
+    {
+        var state = writer.Replica!.State;
+        var first = FindBase();
+        return () =>
+        {
+            if (first is null || FindBase() is not { } last || last.Timestamp != first.Timestamp || _writes.GetValueOrDefault(content) != 1
+                || state.Find(content.Root.Cid) is not { } pin)
+            {
+                return;
+            }
+
+            cluster.Count("uploads on a base with a rule");
+            var judged = pin with { Options = last.Options };
+            if ((pin.IsOnAllPeers ? cluster.Machines : ListStaying(pin)).Find(machine => IsForbidden(machine, judged)) is { } forbidden)
+                cluster.Fail($"check 25: {writer} gives {content} to {forbidden}, which the rule of its base forbids", content);
+        };
+
+        Pin? FindBase() => IsActive && earlier.IsDefined && (owner is null || state.Owners.GetCharge(owner, earlier).Requests > 0)
+            && state.Find(earlier) is { } pin && PlacementKeys.AreIn(pin.Options.Metadata) ? pin : null;
     }
 
     /// <summary>Waits until the peers are quiet and report every broken rule. Then all get tags that suit every rule.</summary>

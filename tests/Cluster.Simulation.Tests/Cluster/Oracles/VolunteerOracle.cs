@@ -1,8 +1,10 @@
 using Cluster.Contracts.V1;
+using Cluster.Tracker.Deletion;
+using Cluster.Tracker.Share;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
-/// <summary>Checks that volunteers keep to their budgets, are counted for what they have, and keep it without a publisher.</summary>
+/// <summary>Checks that volunteers keep to their budgets, are counted for what they have, and give it up only in a fair exchange.</summary>
 internal sealed class VolunteerOracle(SimCluster cluster)
 {
     /// <summary>A side of a partition that no other fault uses.</summary>
@@ -17,6 +19,38 @@ internal sealed class VolunteerOracle(SimCluster cluster)
 
     /// <summary>Longer than a ping and a check that relied on it are valid.</summary>
     private static readonly TimeSpan Absence = TimeSpan.FromSeconds(45);
+
+    /// <summary>The last running time at which a trusted peer that had a content was asked by a volunteer.</summary>
+    private readonly Dictionary<Content, TimeSpan> _vouchedAt = [];
+
+    /// <summary>Notes the copies for which a peer could vouch. A fault may take them before the volunteer acts on its answer.</summary>
+    public void OnAsked(Machine publisher)
+    {
+        foreach (var content in publisher.Repo.Pins)
+            _vouchedAt[content] = cluster.Scheduler.RunningTime;
+    }
+
+    /// <summary>Checks that a volunteer gives up a chosen copy only if a trusted peer has one, and only for room that it can use.</summary>
+    public void OnUnpinning(Machine machine, Content content)
+    {
+        if (!machine.IsVolunteer || machine.Process?.FindRow(content) is not { Spare: SpareKind.Moved }
+            || !ListChosen(machine).Contains(content))
+        {
+            return;
+        }
+
+        cluster.Count("displaced copies");
+        var wasVouchedFor = _vouchedAt.TryGetValue(content, out var time) && cluster.Scheduler.RunningTime - time < Absence;
+        if (!wasVouchedFor && !cluster.Members.Any(member => member.Repo.Pins.Contains(content)))
+            cluster.Fail($"check 28: {machine} gives up {content}, which no trusted peer has", content);
+
+        // A rival may have been removed since the volunteer decided. Shards are charged by the size in their records.
+        var (state, capacity) = (machine.Replica!.State, ShareRule.GetCapacity(machine.Budget));
+        var rivals = cluster.Contents.Where(each => state.Contains(each.Root.Cid) || state.History.Find(each.Root.Cid) is not null)
+            .Where(each => each.Bytes <= capacity || machine.Repo.Pins.Contains(each));
+        if (cluster.Files.Count == 0 && rivals.Sum(each => each.Bytes) <= capacity && machine.Repo.Bytes <= machine.Budget)
+            cluster.Fail($"check 28: {machine} gives up {content}, although all that could fit its budget fits beside it", content);
+    }
 
     /// <summary>Checks a cluster at rest. Then one volunteer loses its publishers, gets a smaller budget, and finds them again.</summary>
     public async Task CheckAsync()

@@ -85,6 +85,18 @@ public enum BrokenFeature
     /// <summary>A volunteer takes it for granted that a trusted peer is alive.</summary>
     ImaginesPublisher,
 
+    /// <summary>A volunteer takes the ping of a publisher for a confirmation of its copy.</summary>
+    BelievesPings,
+
+    /// <summary>A volunteer makes all the room that it can for a pin that is larger than its budget.</summary>
+    MakesRoomInVain,
+
+    /// <summary>An upload does not inherit the placement rule of its base.</summary>
+    DeltasDropRules,
+
+    /// <summary>A restore with the factor -1 does not look at the placement rule.</summary>
+    RestoresSkipRules,
+
     /// <summary>A peer keeps no record of its stores, and so takes a missing disk for a first start.</summary>
     ForgetsItsStores,
 
@@ -163,6 +175,8 @@ internal static class BrokenFeatureRegistration
             BrokenFeature.DeltasForgetBase => services.ChangeConsensusOf<PinOperations>(BrokenDeltas.DropBases),
             BrokenFeature.VersionsShareNoCharge => services.ChangeConsensusOf<PinOperations>(BrokenDeltas.DropLineages),
             BrokenFeature.AllocatesAgainstRules => services.Wrap<IPinAllocator>(inner => new BrokenPlacement.RulelessAllocator(inner)),
+            BrokenFeature.RestoresSkipRules =>
+                services.Wrap<IPinAllocator>(inner => new BrokenPlacement.RulelessAllocator(inner) { OnlyOnAllPeers = true }),
             BrokenFeature.HidesMisplacedCopies => services.Wrap<ICopyCensus>(inner => new BrokenPlacement.RulelessCensus(inner)),
             BrokenFeature.CountsSkippedCopies =>
                 services.Wrap<ICopyReportSource>(inner => new BrokenPlacement.ExceptionsOnlyReports(inner)),

@@ -13,12 +13,15 @@ internal static class BrokenPlacement
 {
     public sealed class RulelessAllocator(IPinAllocator inner) : IPinAllocator
     {
+        /// <summary>Whether it overlooks only the rules of pins on all peers, which need no allocation.</summary>
+        public bool OnlyOnAllPeers { get; init; }
+
         public IReadOnlyList<PeerId> Allocate(Pin pin, Pin? existing, IReadOnlyCollection<PeerId> excluded, long size = 0) =>
-            inner.Allocate(PlacementKeys.Apply(pin), existing, excluded, size);
+            inner.Allocate(OnlyOnAllPeers ? pin : PlacementKeys.Apply(pin), existing, excluded, size);
 
         public IReadOnlyList<PeerId>? TryAllocate(Pin pin, Pin? existing) => inner.TryAllocate(pin, existing);
 
-        public PlacementRule GetRule(Pin? pin) => inner.GetRule(pin);
+        public PlacementRule GetRule(Pin? pin) => OnlyOnAllPeers && pin is { IsOnAllPeers: true } ? PlacementRule.None : inner.GetRule(pin);
 
         public PeerMetrics GetMetrics() => inner.GetMetrics();
 

@@ -119,6 +119,7 @@ internal sealed class ClusterScenario
         if (_cluster.Rules.IsActive)
         {
             calls = [.. calls, _users.AddWithRuleAsync, _users.AddWithRuleAsync, _users.PinWithRuleAsync, _users.PinWithRuleAsync];
+            calls = [.. calls, _users.AddVersionOfRuledAsync];
             commands = [.. commands, _cluster.Rules.ChangeTagsAsync, _cluster.Rules.ChangeTagsAsync];
         }
 
@@ -189,7 +190,7 @@ internal sealed class ClusterScenario
             await _cluster.Rules.CheckAtRestAsync();
         await CheckRecoveryAsync();
         if (_cluster.HasVolunteers)
-            await new VolunteerOracle(_cluster).CheckAsync();
+            await _cluster.Volunteers.CheckAsync();
         await _operators.CheckHealthAsync();
         if (_faults.ClockErrors > TimeSpan.Zero)
             await _cluster.Scrubs.CheckAsync(_operators.ScrubAsync);

@@ -141,7 +141,11 @@ internal sealed partial class Users
         if (call.Ledger.MayHaveBeenDirect)
             call.BeginDirect(isCertain: false);
         cluster.Uploads.Begin(content);
-        var result = await new SimGateway(call.Peer, caller: null) { Committed = Record }.RestoreAsync(saved.Request);
+
+        // The restore of a pin with a rule must refuse these factors.
+        var isSpread = Model.PlacementKeys.AreIn(saved.Pin.Options.Metadata) && !state.Contains(content.Root.Cid) && _random.OneIn(3);
+        var gateway = new SimGateway(call.Peer, caller: null) { Committed = Record };
+        var result = await gateway.RestoreAsync(saved.Request, isSpread ? SimGateway.OnAllPeers : null);
         if (mayBePresent && result.Outcome == Api.RestoreOutcome.Present)
         {
             // The shard of another file is not written again, but the restored root is a new reason to keep it.

@@ -15,6 +15,14 @@ internal sealed partial class Users
         _oracle.SetSettledHolders(content, []);
     }
 
+    /// <summary>Uploads a new version without naming the rule of its base.</summary>
+    public async Task AddVersionOfRuledAsync()
+    {
+        var earlier = _random.PickOrNull(cluster.Contents, cluster.Rules.HasHadRule);
+        if (earlier is not null)
+            await AddDeltaAsync(new(PickContent(isUnused: true), PickKeeper(earlier), PickOptions()) { Base = earlier });
+    }
+
     public Task PinWithRuleAsync() => PinAsync(PickContent(isUnused: false), Wish.Administrator, PickRule());
 
     private PinOptions PickRule()

@@ -17,4 +17,15 @@ public sealed class ScriptTests
         var (_, lines) = await ClusterSimulationTests.RunProgramAsync("scripts", $"{BrokenFeature.DisksInheritHashes}");
         Assert.Contains(lines, line => line.StartsWith($"{Script.DamagedDiskReturns}: ") && line.Contains("the returning disk counts"));
     }
+
+    [Theory]
+    [InlineData(Script.VolunteerHasLastCopies, BrokenFeature.BelievesPings, "check 28", "which no trusted peer has")]
+    [InlineData(Script.PinOutgrowsBudget, BrokenFeature.MakesRoomInVain, "check 28", "fits beside it")]
+    [InlineData(Script.DeltaHasRuledBase, BrokenFeature.DeltasDropRules, "check 25", "the rule of its base")]
+    [InlineData(Script.RestoreSpreadsRuledPin, BrokenFeature.RestoresSkipRules, "check 25", "which its rule forbids")]
+    public async Task A_broken_rule_or_share_fails_a_check_in_its_script(Script script, BrokenFeature feature, string check, string text)
+    {
+        var (_, lines) = await ClusterSimulationTests.RunProgramAsync("script", $"{script}", $"{feature}");
+        Assert.Contains(lines, line => line.StartsWith($"{script}: {check}") && line.Contains(text));
+    }
 }

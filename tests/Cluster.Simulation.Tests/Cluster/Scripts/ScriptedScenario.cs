@@ -37,8 +37,13 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             },
         };
 
-    public static RunFeature[] ListFeatures(Script script) =>
-        script is Script.VersionsOutgrowBudget or Script.SilentVolunteerHasLastCopy ? [RunFeature.Volunteers] : [];
+    public static RunFeature[] ListFeatures(Script script) => script switch
+    {
+        Script.VersionsOutgrowBudget or Script.SilentVolunteerHasLastCopy or Script.VolunteerHasLastCopies or Script.PinOutgrowsBudget
+            or Script.VolunteerMissesUpdates => [RunFeature.Volunteers],
+        Script.DeltaHasRuledBase or Script.RestoreSpreadsRuledPin => [RunFeature.Rules],
+        _ => [],
+    };
 
     /// <summary>Runs the script on the only thread of the pool. A violation is left in <see cref="SimCluster.Failure"/>.</summary>
     public async Task RunAsync(Script script)
@@ -103,6 +108,11 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.LastPublisherIsDrained => RetireLastPublisherAsync(),
             Script.RequestOutlastsUnpin => RestoreBesideRequestAsync(),
             Script.SilentVolunteerHasLastCopy => RetireSilentVolunteerAsync(),
+            Script.VolunteerHasLastCopies => DisplaceLastCopiesAsync(),
+            Script.PinOutgrowsBudget => AllocateOversizedPinAsync(),
+            Script.VolunteerMissesUpdates => MissTwoUpdatesAsync(),
+            Script.DeltaHasRuledBase => AddOnRuledBaseAsync(),
+            Script.RestoreSpreadsRuledPin => RestoreRuledOnAllPeersAsync(),
             Script.NewWriteMeetsHash => RewriteDuringHashAsync(),
             Script.BlankPeerFindsDamageAgain => ForgetDamageAsync(),
             Script.FollowerHasGapOfLostPeer => LeaveGapOnFollowerAsync(),

@@ -1,0 +1,47 @@
+using Cluster.Model;
+using Cluster.Pinset;
+using Cluster.Pinset.Claims;
+using Cluster.Pinset.Search;
+using Ipld;
+
+namespace Cluster.Consensus.Pinning;
+
+/// <summary>Decides which content a caller may build an upload on. It only reads the snapshot.</summary>
+internal static class BaseRule
+{
+    /// <summary>Returns the pin of a CID if the caller keeps it, also as a version of a site. Others' pins are never found.</summary>
+    public static Pin? Find(StateSnapshot snapshot, PinScope scope, Cid cid) => Find(snapshot, scope.Owner, cid);
+
+    /// <summary>Returns the pin that options name as their base; null if there is none, or if the owner does not keep it.</summary>
+    public static Pin? FindNamed(StateSnapshot snapshot, string? owner, PinOptions options) => options switch
+    {
+        { Base.IsDefined: true } => FindEitherVersion(snapshot, owner, options.Base),
+        { BaseName.Length: > 0 } => FindByName(snapshot, owner, options.BaseName),
+        _ => null,
+    };
+
+    /// <summary>Returns the pin of either version of a CID.</summary>
+    /// <exception cref="ClusterException">The caller does not keep it.</exception>
+    public static Pin Get(StateSnapshot snapshot, PinScope scope, Cid cid) =>
+        FindEitherVersion(snapshot, scope.Owner, cid) ?? throw ClusterException.NotPinned();
+
+    /// <summary>Returns the caller's newest pin with a name; null if there is none.</summary>
+    public static Pin? FindByName(StateSnapshot snapshot, string? owner, string name)
+    {
+        var range = PinIndex.GetNameRange(name, isPrefix: false);
+        var claims = owner is not null
+            ? PinIndex.ByName.ScanOwned(snapshot, range, owner)
+            : PinIndex.ByName.Scan(snapshot, range).Select(ClaimRule.GetOwn).OfType<Pin>();
+        var newest = claims.Where(claim => claim.Options.Name == name).MaxBy(static claim => claim.Timestamp.UnixSeconds);
+        return newest is null ? null : Find(snapshot, owner, newest.Cid);
+    }
+
+    /// <summary>Returns whether the holders of a pin keep all of its blocks, as those of a direct or a sharded one do not.</summary>
+    public static bool IsWhole(Pin? pin) => pin is { Type: PinType.Data, MaxDepth: PinDepth.Recursive };
+
+    private static Pin? Find(StateSnapshot snapshot, string? owner, Cid cid) =>
+        cid.IsDefined && (owner is null || snapshot.Owned.GetCharge(owner, cid).Requests > 0) ? snapshot.Find(cid) : null;
+
+    private static Pin? FindEitherVersion(StateSnapshot snapshot, string? owner, Cid cid) =>
+        Find(snapshot, owner, cid) ?? (cid.TryGetOtherVersion(out var other) ? Find(snapshot, owner, other) : null);
+}
