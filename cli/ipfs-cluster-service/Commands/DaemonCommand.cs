@@ -4,7 +4,6 @@ using Cluster.Hosting.Configuration;
 using Cluster.Hosting.Stores;
 using Cluster.Model;
 using Cluster.Model.Configuration;
-using Cluster.Pinset;
 using Cluster.Service.Configuration;
 using Cluster.Service.Setup;
 using Cluster.Supervision;
@@ -76,7 +75,9 @@ internal static class DaemonCommand
         if (configuration.Cluster.Secret.IsEmpty && !configuration.Log.Any(static line => line.Message == unprotected))
             ConfigurationLogWriter.Write(run.Loggers, new ConfigurationLogLine("WARN", "cluster", unprotected), alreadySaid: false);
         ConfigurationLogWriter.Write(run.Loggers, new ConfigurationLogLine("DEBUG", "service", $"Configuration:\n{configuration.ToDisplayJson()}\n"), alreadySaid: false);
-        foreach (var text in IneffectiveSettings.Describe(configuration).Concat(DatabaseFolder.DescribeUnused(run.Folder.Root, configuration, PinStore.FolderName)))
+        var ignored = IgnoredInput.ListAtStart(invocation, configuration);
+        environment[IgnoredInputNotes.Variable] = IgnoredInputNotes.Format(ignored);
+        foreach (var text in ignored)
             ConfigurationLogWriter.Write(run.Loggers, new ConfigurationLogLine("WARN", "config", text), alreadySaid: false);
         var ownRepository = options.WithIpfs ? new KuboRepository(configuration).Root : null;
         var stores = new StoreCheck(configuration, ownRepository);

@@ -35,6 +35,7 @@ internal sealed class SetupApiService(
         response.Findings.Add(await new ConnectionDiagnosis(peering).RunAsync(members, context.CancellationToken));
         var isClosed = closure.LacksKeys || consensus.State.Access.Current.IsClosed;
         response.Findings.Add(Findings.FromConfiguration(service.Configuration, hasKeys: isClosed));
+        response.Findings.Add(IgnoredInputNotes.Parse(service.Options.Variable(IgnoredInputNotes.Variable)));
         response.Findings.Add(new[] { recorder.Diagnose(closure.LacksKeys), notices.ClockJump, notices.IpfsReplacement }.OfType<Finding>());
         response.Findings.Add(WorkerFindings.Create(workers.GetStatuses()));
         if (await expiry.RunAsync(context.CancellationToken) is { } waiting)
