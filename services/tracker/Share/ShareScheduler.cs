@@ -24,6 +24,10 @@ internal sealed class ShareScheduler(
     private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan MaxRest = TimeSpan.FromMinutes(2);
+
+    /// <summary>A review that has only waited for services that were starting must not leave a new volunteer idle for minutes.</summary>
+    private static readonly TimeSpan MaxRestPerPin = TimeSpan.FromMilliseconds(50);
+
     private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(5);
 
     /// <summary>The time that a garbage collection gets to bring the repository back within the budget.</summary>
@@ -130,7 +134,8 @@ internal sealed class ShareScheduler(
             if (isDue && !tracker.InSnapshot)
             {
                 await ReviewAsync(deadline.Token);
-                _nextReview = Now + TimeSpan.FromTicks(Math.Min((Now - began).Ticks * RestFactor, MaxRest.Ticks));
+                TimeSpan[] limits = [(Now - began) * RestFactor, MaxRestPerPin * (_catalog.Ranked.Count + 1), MaxRest];
+                _nextReview = Now + limits.Min();
             }
 
             if (!IsBusy)
