@@ -46,11 +46,10 @@ public sealed class AllocationTests
         using var pnet = new PrivateNetwork.PrivateNetworkStream(new DiscardingStream(), TestHosts.Secret, new byte[24]);
         using var noise = new NoiseStream(pnet, new byte[32], new byte[32]);
         var output = new YamuxSendQueue(noise, TimeProvider.System, e => throw e);
-        var room = new AsyncAutoResetEvent();
         var payload = new byte[65524];
         void Send()
         {
-            for (int i = 0; i < Frames; i++) Assert.True(output.TryAppend(new YamuxHeader(YamuxType.Data, YamuxFlags.None, 1, (uint)payload.Length), payload, room));
+            for (int i = 0; i < Frames; i++) Assert.True(output.TryAppend(1, payload) > 0);
         }
 
         Send();

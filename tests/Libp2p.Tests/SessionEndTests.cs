@@ -77,9 +77,8 @@ public sealed class SessionEndTests
         var pump = output.RunAsync();
         var ping = new YamuxHeader(YamuxType.Ping, YamuxFlags.Syn, 0, 1);
         for (int i = 0; i < 6000; i++) output.Append(ping, hold: true);
-        var room = new AsyncAutoResetEvent();
         var data = new byte[64 * 1024 - YamuxHeader.Size];
-        while (!output.TryAppend(new YamuxHeader(YamuxType.Data, YamuxFlags.None, 1, (uint)data.Length), data, room)) await room.WaitAsync(TestHosts.Deadline());
+        Assert.Equal(data.Length, output.TryAppend(1, data));
         await output.DrainAsync().WaitAsync(TestHosts.Deadline());
         Assert.Equal(6000 * YamuxHeader.Size + YamuxHeader.Size + data.Length, wire.Written.Length);
         output.Close();

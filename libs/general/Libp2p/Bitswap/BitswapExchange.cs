@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Ipld;
+using Libp2p.Transfers;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -374,14 +375,14 @@ public sealed class BitswapExchange : IHostObserver, IAsyncDisposable
     private async Task AnswerAsync(PeerId peer, BitswapFeatures features, BitswapMessage answer)
     {
         if (_host.ConnectionsTo(peer).FirstOrDefault(c => c.IsOpen) is not { } connection) throw new ConnectionClosedException("The peer is not connected.");
-        using var limit = new CancellationTokenSource(Options.SendTimeout, _host.Options.Time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, _stopping.Token);
+        using var watch = new TransferWatch(null, _host.Options.Time, _stopping.Token) { StuckTimeout = Options.SendTimeout };
         string[] protocols = [.. BitswapProtocols.All.Where(protocol => BitswapProtocols.FeaturesOf(protocol) == features)];
-        var stream = await connection.NewStreamAsync(protocols, both.Token);
+        var stream = await connection.NewStreamAsync(protocols, watch.Token);
+        watch.Follow(connection.Liveness, () => stream.Progress);
         try
         {
             stream.Output.WriteFrame(answer.Encode());
-            await stream.Output.FlushAsync(both.Token);
+            await stream.Output.FlushAsync(watch.Token);
         }
         catch
         {

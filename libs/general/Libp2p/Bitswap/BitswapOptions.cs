@@ -27,7 +27,7 @@ public sealed record BitswapOptions
     /// <summary>Interval at which all wants are sent again.</summary>
     public TimeSpan ResendInterval { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Timeout for writing one message; then the stream is reset.</summary>
+    /// <summary>Timeout for writing a list of wants, and for any progress in writing blocks; then the stream is reset.</summary>
     public TimeSpan SendTimeout { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>Maximum number of blocks that one session requests concurrently.</summary>

@@ -1,4 +1,5 @@
 using Ipld;
+using Libp2p.Transfers;
 
 namespace Libp2p.Bitswap;
 
@@ -72,6 +73,7 @@ internal sealed class PeerMessageQueue(PeerId peer, Libp2pHost host, BitswapOpti
         }
         if (host.ConnectionsTo(peer).FirstOrDefault(c => c.IsOpen) is not { } connection) throw new ConnectionClosedException("The peer is not connected.");
         var opened = await connection.NewStreamAsync(BitswapProtocols.All, cancellationToken);
+        opened.Class = TrafficClass.Control;
         lock (_gate)
         {
             if (!_ended) _stream = opened;

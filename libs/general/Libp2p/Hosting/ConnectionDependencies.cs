@@ -32,4 +32,7 @@ internal sealed record SecuredConnection(Stream Stream, Multiaddr Local, Multiad
 {
     /// <summary>Whether routers let it in only because both sides dialled at the same moment.</summary>
     public bool IsPunched { get; init; }
+
+    /// <inheritdoc cref="RawConnection.ReadCounters"/>
+    public Func<Transport.LinkCounters?>? ReadCounters { get; init; }
 }

@@ -69,7 +69,10 @@ internal sealed class ConnectionUpgrader
         {
             var channel = await protocol.SecureAsync(stream, initiator, expected, cancellationToken);
             string muxer = channel.Muxer ?? await ChooseMuxerAsync(channel.Stream, initiator, cancellationToken);
-            return new SecuredConnection(channel.Stream, raw.Local, raw.Remote, channel.RemoteKey, name, muxer, raw.Limit is not null);
+            return new SecuredConnection(channel.Stream, raw.Local, raw.Remote, channel.RemoteKey, name, muxer, raw.Limit is not null)
+            {
+                ReadCounters = raw.ReadCounters,
+            };
         }
         catch (PeerMismatchException e)
         {

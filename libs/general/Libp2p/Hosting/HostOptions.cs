@@ -36,7 +36,7 @@ public sealed record HostOptions
     /// <summary>Timeout for securing an inbound connection.</summary>
     public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>Timeout for negotiating the protocol of a stream.</summary>
+    /// <summary>Timeout for negotiating the protocol of a stream. The opening side waits longer while bulk data fills the connection.</summary>
     public TimeSpan NegotiationTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Settings of the multiplexer.</summary>

@@ -352,7 +352,7 @@ public sealed class Libp2pHost : IAsyncDisposable
             await secured.Stream.DisposeAsync();
             throw new ResourceLimitException(refusal);
         }
-        var session = new YamuxSession(secured.Stream, client: !inbound, _options.Yamux, _ledger.MemoryOf(peer), _options.Time);
+        var session = new YamuxSession(secured.Stream, client: !inbound, _options.Yamux, _ledger.MemoryOf(peer), _options.Time, secured.ReadCounters);
         var connection = new PeerConnection(_services, session, secured, inbound);
         var pool = connection.IsLimited ? _limited : _pool;
         pool.Add(connection);

@@ -123,15 +123,17 @@ public sealed class PeerConnection
     private async Task<string> NegotiateAsync(YamuxStream muxed, IReadOnlyList<string> protocols, CancellationToken cancellationToken)
     {
         using var activity = HostActivityNames.Source.StartActivity("libp2p.negotiate");
-        using var limit = new CancellationTokenSource(_services.Options.NegotiationTimeout, _services.Time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
+        using var watch = new TransferWatch(null, Time, cancellationToken) { StuckTimeout = _services.Options.NegotiationTimeout };
+        // The proposal or its response may wait in a router behind bulk data, so the time in which such data moves does not count at first.
+        long started = Time.GetTimestamp();
+        watch.Follow(null, () => Time.GetElapsedTime(started) < TransferWatch.DefaultStuckTimeout ? _session.Traffic / BatchSize.MinBytes : 0);
         try
         {
-            string protocol = await Multistream.SelectAsync(new PipeMultistreamChannel(muxed.Input, muxed.Output), protocols, both.Token);
+            string protocol = await Multistream.SelectAsync(new PipeMultistreamChannel(muxed.Input, muxed.Output), protocols, watch.Token);
             activity?.SetTag("protocol", protocol);
             return protocol;
         }
-        catch (OperationCanceledException) when (limit.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException) when (watch.HasFailed)
         {
             throw new TimeoutException($"Peer {RemotePeer} did not agree on a protocol within {_services.Options.NegotiationTimeout.TotalSeconds:0} s.");
         }

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Libp2p.Hosting;
+using Libp2p.Transfers;
 
 namespace Libp2p.Identify;
 
@@ -19,6 +20,7 @@ internal sealed class IdentifyService(Libp2pHost host, HostOptions options, Host
     /// <summary>Sends the identify message of this host and closes the write side.</summary>
     public async Task HandleAsync(PeerStream stream, CancellationToken cancellationToken)
     {
+        stream.Class = TrafficClass.Control;
         stream.Output.WriteFrame(Describe(stream.Connection).ToBytes());
         await stream.Output.CompleteAsync();
     }
@@ -52,6 +54,7 @@ internal sealed class IdentifyService(Libp2pHost host, HostOptions options, Host
     public async Task PushAsync(PeerConnection connection, CancellationToken cancellationToken)
     {
         await using var stream = await connection.NewStreamAsync(PushProtocol, cancellationToken);
+        stream.Class = TrafficClass.Control;
         stream.Output.WriteFrame(Describe(connection).ToBytes());
         await stream.Output.CompleteAsync();
     }

@@ -1,4 +1,5 @@
 using Ipld;
+using Libp2p.Transfers;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -129,6 +130,7 @@ public sealed partial class KademliaDht : IHostObserver, IAsyncDisposable
     {
         var peer = stream.RemotePeer;
         bool loopback = stream.Connection.RemoteAddress.IsLoopback;
+        stream.Class = TrafficClass.Control;
         try
         {
             while (true)

@@ -4,20 +4,20 @@ namespace Libp2p.Muxing;
 
 /// <summary>
 /// Pings: at the start and every 30 s for the round trip, after 30 s of silence for a sign of life. Only the latter ends a session,
-/// and any frame postpones it (golden/libp2p/yamux.json, idle). Also watches over writes that do not get through.
+/// and any byte postpones it (golden/libp2p/yamux.json, idle). Also watches over writes of which no byte gets through.
 /// </summary>
-internal sealed class YamuxKeepAlive(YamuxSession session) : ILiveness
+internal sealed class YamuxKeepAlive(YamuxSession session, LinkActivity activity) : ILiveness
 {
     // The value of a probe's ping. It waits behind data, so it is no measure of the round trip.
     private const uint ProbeValue = uint.MaxValue;
 
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MinSampledSilence = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
     private readonly YamuxOptions _options = session.Options;
     private readonly TimeProvider _time = session.Time;
     private ITimer? _timer;
-    private long _lastFrame = session.Time.GetTimestamp();
     private long _probedAfter = -1;
     private long _lastMeasured;
     private long _pingSent;
@@ -29,12 +29,23 @@ internal sealed class YamuxKeepAlive(YamuxSession session) : ILiveness
 
     public TimeSpan RoundTrip => new(Volatile.Read(ref _roundTripTicks));
 
-    public TimeSpan Silence => _time.GetElapsedTime(Volatile.Read(ref _lastFrame));
+    public TimeSpan Silence
+    {
+        get
+        {
+            if (_time.GetElapsedTime(activity.LastHeard) >= MinSampledSilence) activity.Sample();
+            return _time.GetElapsedTime(activity.LastHeard);
+        }
+    }
+
+    /// <summary>Time for which the active write has made no progress; zero if there is none.</summary>
+    private TimeSpan Blocked =>
+        session.Output.WriteStarted is not 0 and var since ? _time.GetElapsedTime(Math.Max(since, activity.LastDelivered)) : TimeSpan.Zero;
 
     public void Probe()
     {
         // The connection loses nothing, so one ping for each silence is enough.
-        long last = Volatile.Read(ref _lastFrame);
+        long last = activity.LastHeard;
         if (Interlocked.Exchange(ref _probedAfter, last) != last)
             session.Output.Append(new YamuxHeader(YamuxType.Ping, YamuxFlags.Syn, 0, ProbeValue));
     }
@@ -43,7 +54,8 @@ internal sealed class YamuxKeepAlive(YamuxSession session) : ILiveness
     {
         lock (_gate)
         {
-            _lastFrame = _lastMeasured = _time.GetTimestamp();
+            activity.MarkRead();
+            _lastMeasured = _time.GetTimestamp();
             Ping();
             _timer = _time.CreateTimer(static state => ((YamuxKeepAlive)state!).Tick(), this, Next(), Timeout.InfiniteTimeSpan);
         }
@@ -56,12 +68,6 @@ internal sealed class YamuxKeepAlive(YamuxSession session) : ILiveness
             _stopped = true;
             _timer?.Dispose();
         }
-    }
-
-    public void OnFrame()
-    {
-        Volatile.Write(ref _lastFrame, _time.GetTimestamp());
-        Volatile.Write(ref _alarmSince, 0);
     }
 
     public void OnPong(uint value)
@@ -99,20 +105,20 @@ internal sealed class YamuxKeepAlive(YamuxSession session) : ILiveness
                 if (_pending == 0) _lastMeasured = _time.GetTimestamp();
                 _pending = null;
             }
-            // A frame resets the alarm without the lock, so a second read could see 0 and take it for a time long ago.
-            var alarmSince = Volatile.Read(ref _alarmSince);
-            if (session.Output.Blocked >= _options.ResponseTimeout)
+            if (_alarmSince != 0 || Blocked > TimeSpan.Zero) activity.Sample();
+            if (activity.LastHeard >= _alarmSince) _alarmSince = 0;
+            if (Blocked >= _options.ResponseTimeout)
                 fault = $"The peer took no data for {_options.ResponseTimeout.TotalSeconds:0} s.";
-            else if (alarmSince != 0 && _time.GetElapsedTime(alarmSince) >= _options.ResponseTimeout)
+            else if (_alarmSince != 0 && _time.GetElapsedTime(_alarmSince) >= _options.ResponseTimeout)
                 fault = "The peer gave no sign of life (keep-alive timeout).";
             if (_time.GetElapsedTime(_lastMeasured) >= _options.RoundTripInterval)
             {
                 _lastMeasured = _time.GetTimestamp();
                 Ping();
             }
-            if (alarmSince == 0 && _time.GetElapsedTime(Volatile.Read(ref _lastFrame)) >= _options.KeepAliveInterval)
+            if (_alarmSince == 0 && _time.GetElapsedTime(activity.LastHeard) >= _options.KeepAliveInterval)
             {
-                Volatile.Write(ref _alarmSince, Math.Max(1, _time.GetTimestamp()));
+                _alarmSince = Math.Max(1, _time.GetTimestamp());
                 Ping();
             }
             if (fault is null) _timer!.Change(Next(), Timeout.InfiniteTimeSpan);
@@ -123,10 +129,9 @@ internal sealed class YamuxKeepAlive(YamuxSession session) : ILiveness
     private TimeSpan Next()
     {
         var next = _options.RoundTripInterval - _time.GetElapsedTime(_lastMeasured);
-        var alarmSince = Volatile.Read(ref _alarmSince);
-        var silence = alarmSince != 0
-            ? _options.ResponseTimeout - _time.GetElapsedTime(alarmSince)
-            : _options.KeepAliveInterval - _time.GetElapsedTime(Volatile.Read(ref _lastFrame));
+        var silence = _alarmSince != 0
+            ? _options.ResponseTimeout - _time.GetElapsedTime(_alarmSince)
+            : _options.KeepAliveInterval - _time.GetElapsedTime(activity.LastHeard);
         if (silence < next) next = silence;
         // The routine checks of all sessions fall on the same instants, so that they wake an idle process once.
         var routine = MaxDelay - TimeSpan.FromTicks(_time.GetElapsedTime(0).Ticks % MaxDelay.Ticks);

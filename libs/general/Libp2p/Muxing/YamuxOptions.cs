@@ -21,13 +21,13 @@ public sealed record YamuxOptions
     /// <summary>Inbound streams that may wait to be accepted; more are reset.</summary>
     public int AcceptBacklog { get; init; } = 256;
 
-    /// <summary>Time without inbound frames after which a ping is sent.</summary>
+    /// <summary>Time without inbound bytes after which a ping is sent.</summary>
     public TimeSpan KeepAliveInterval { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Time between measurements of the round trip.</summary>
     public TimeSpan RoundTripInterval { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Timeout for the response to a ping, and for progress of a blocked write.</summary>
+    /// <summary>Timeout for the response to a ping, and for any byte of a blocked write to reach the other machine.</summary>
     public TimeSpan ResponseTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>

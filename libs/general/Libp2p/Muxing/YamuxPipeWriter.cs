@@ -162,7 +162,7 @@ internal sealed class YamuxPipeWriter(YamuxStream stream) : PipeWriter
         long began = stream.Time.GetTimestamp();
         while (stream.Time.GetElapsedTime(began) < stream.Options.CloseTimeout)
         {
-            int before = _sent;
+            long before = stream.Progress;
             using var limit = new CancellationTokenSource(stream.Options.ResponseTimeout, stream.Time);
             try
             {
@@ -171,7 +171,7 @@ internal sealed class YamuxPipeWriter(YamuxStream stream) : PipeWriter
             }
             catch (OperationCanceledException)
             {
-                if (_sent == before) return false;
+                if (stream.Progress == before) return false;
             }
         }
         return false;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Threading.Channels;
 using Libp2p.Transfers;
+using Libp2p.Transport;
 
 namespace Libp2p.Muxing;
 
@@ -22,12 +23,15 @@ internal sealed class YamuxSession : IAsyncDisposable
     private readonly SemaphoreSlim _inFlight = new(MaxInFlight);
     private readonly TaskCompletionSource<Exception> _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly YamuxKeepAlive _keepAlive;
+    private readonly LinkActivity _activity;
+    private long _received;
     private uint _nextId;
     private bool _ended;
     private Task _running = Task.CompletedTask;
     private int _widenedStreams;
 
-    public YamuxSession(Stream transport, bool client, YamuxOptions options, IMemoryManager memory, TimeProvider timeProvider)
+    public YamuxSession(
+        Stream transport, bool client, YamuxOptions options, IMemoryManager memory, TimeProvider timeProvider, Func<LinkCounters?>? readCounters = null)
     {
         _transport = transport;
         _client = client;
@@ -35,8 +39,13 @@ internal sealed class YamuxSession : IAsyncDisposable
         Memory = memory;
         Time = timeProvider;
         _nextId = client ? 1u : 2u;
-        Output = new YamuxSendQueue(transport, timeProvider, Abort);
-        _keepAlive = new YamuxKeepAlive(this);
+        // A real link counts as slow until it has proved otherwise.
+        Output = new YamuxSendQueue(transport, timeProvider, Abort, readCounters is null ? BatchSize.MaxBytes : BatchSize.MinBytes)
+        {
+            MaxPayload = options.MaxFrame - YamuxHeader.Size,
+        };
+        _activity = new LinkActivity(readCounters, timeProvider);
+        _keepAlive = new YamuxKeepAlive(this, _activity);
         _accepted = Channel.CreateBounded<YamuxStream>(new BoundedChannelOptions(options.AcceptBacklog) { FullMode = BoundedChannelFullMode.Wait });
     }
 
@@ -48,7 +57,8 @@ internal sealed class YamuxSession : IAsyncDisposable
 
     public YamuxSendQueue Output { get; }
 
-    public int MaxPayload => Options.MaxFrame - YamuxHeader.Size;
+    /// <summary>Bytes that were sent and received.</summary>
+    public long Traffic => Output.Written + Volatile.Read(ref _received);
 
     /// <summary>The last measured round trip; zero before the first.</summary>
     public TimeSpan RoundTrip => _keepAlive.RoundTrip;
@@ -183,7 +193,6 @@ internal sealed class YamuxSession : IAsyncDisposable
                     if (end - start < YamuxHeader.Size) break;
                     if (!YamuxHeader.TryRead(buffer.AsSpan(start), out var header)) throw ProtocolError("sent a frame of an unknown version or type");
                     start += YamuxHeader.Size;
-                    _keepAlive.OnFrame();
                     target = Handle(header);
                     if (header.Type != YamuxType.Data) continue;
                     due = header.Length;
@@ -199,6 +208,8 @@ internal sealed class YamuxSession : IAsyncDisposable
                 int read = await _transport.ReadAsync(buffer.AsMemory(end));
                 if (read == 0) throw new ConnectionClosedException("The peer closed the connection.");
                 end += read;
+                _activity.MarkRead();
+                Volatile.Write(ref _received, _received + read);
             }
         }
         catch (ConnectionClosedException e)

@@ -8,6 +8,13 @@ namespace Libp2p.Muxing;
 /// <summary>One stream of a session: a duplex pipe with a window in each direction.</summary>
 internal sealed class YamuxStream : IDuplexPipe
 {
+    // These bytes overtake all waiting streams: the start of every stream, and each small write of a control stream.
+    private const int FirstUrgentBytes = 1024;
+    private const int MaxUrgentBytes = 4096;
+
+    // A sender without window sees no other progress than its renewal, so a slow reader renews at least this often.
+    private static readonly TimeSpan MaxRenewalDelay = TimeSpan.FromSeconds(2);
+
     private static readonly PipeOptions InboundOptions = new(
         readerScheduler: PipeScheduler.ThreadPool,
         writerScheduler: PipeScheduler.Inline,
@@ -22,7 +29,6 @@ internal sealed class YamuxStream : IDuplexPipe
     private readonly Lock _gate = new();
     private readonly Pipe _inbound = new(InboundOptions);
     private readonly AsyncAutoResetEvent _window = new();
-    private readonly AsyncAutoResetEvent _room = new();
     private readonly YamuxPipeWriter _writer;
 
     private uint _sendWindow = YamuxOptions.InitialWindow;
@@ -33,6 +39,8 @@ internal sealed class YamuxStream : IDuplexPipe
     private uint _unread;
     private long _windowEpoch;
     private long _progress;
+    private long _sent;
+    private volatile SendTicket? _ticket;
 
     private bool _writeClosed;
     private bool _readClosed;
@@ -93,8 +101,11 @@ internal sealed class YamuxStream : IDuplexPipe
 
     public TrafficClass Class { get; set; } = TrafficClass.Waiting;
 
-    /// <summary>A number that grows whenever the stream sends or receives bytes, or the remote peer reports that it has read some.</summary>
-    public long Progress => Volatile.Read(ref _progress);
+    /// <summary>
+    /// A number that changes whenever the stream sends or receives bytes, or the remote peer reports that it has read some. While the stream
+    /// waits for its turn, the progress of the whole connection counts.
+    /// </summary>
+    public long Progress => Volatile.Read(ref _progress) + (_ticket is { IsQueued: true } ? _session.Output.Written : 0);
 
     /// <summary>Sends bytes as the window and the session's line allow. One call at a time.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
@@ -102,33 +113,45 @@ internal sealed class YamuxStream : IDuplexPipe
     {
         while (!data.IsEmpty)
         {
-            int n = TakeWindow(Math.Min(data.Length, _session.MaxPayload));
-            if (n == 0)
+            int allowed = TakeWindow(data.Length);
+            if (allowed == 0)
             {
                 Flush();
                 if (_writer.IsFlushCanceled) return;
                 await _window.WaitAsync(cancellationToken);
                 continue;
             }
-            // A frame that more of the same write follows waits for that, so that both take one system call.
-            bool waits = hold || n < data.Length;
-            while (!_session.Output.TryAppend(new YamuxHeader(YamuxType.Data, YamuxFlags.None, Id, (uint)n), data.Span[..n], _room, waits))
+            int urgent = Class == TrafficClass.Control && allowed <= MaxUrgentBytes ? allowed : (int)Math.Max(0, FirstUrgentBytes - _sent);
+            int n = _session.Output.TryAppend(Id, data.Span[..allowed], urgent, hold);
+            if (n > 0)
             {
-                try
-                {
-                    await _room.WaitAsync(cancellationToken);
-                }
-                catch (OperationCanceledException)
-                {
-                    ReturnWindow((uint)n);
-                    throw;
-                }
+                OnSent(n, allowed, hold);
+                data = data[n..];
+                continue;
             }
-            Interlocked.Add(ref _progress, n);
-            // Held bytes are a proposal that goes ahead of the writer's own.
-            if (!hold) _writer.OnSent(n);
+            var ticket = _ticket ??= new SendTicket(Id);
+            _session.Output.Enqueue(ticket, data[..allowed], Class);
+            try
+            {
+                // The signal may be left over from a wait that was cancelled.
+                while (IsAlive && _session.Output.IsWaiting(ticket)) await ticket.Done.WaitAsync(cancellationToken);
+            }
+            finally
+            {
+                n = allowed - _session.Output.Withdraw(ticket);
+                OnSent(n, allowed, hold);
+            }
             data = data[n..];
         }
+    }
+
+    private void OnSent(int count, int allowed, bool hold)
+    {
+        if (count < allowed) ReturnWindow((uint)(allowed - count));
+        _sent += count;
+        Interlocked.Add(ref _progress, count);
+        // Held bytes are a proposal that goes ahead of the writer's own.
+        if (!hold) _writer.OnSent(count);
     }
 
     /// <summary>Sends delayed frames.</summary>
@@ -199,6 +222,7 @@ internal sealed class YamuxStream : IDuplexPipe
             _remoteClosed = true;
         }
         _window.Set();
+        _ticket?.Done.Set();
         // Continuations must not run on the session's read loop.
         if (_aborted is not null) _ = _aborted.CancelAsync();
         return true;
@@ -263,9 +287,10 @@ internal sealed class YamuxStream : IDuplexPipe
             uint open = _credit + _unread;
             if (open >= _receiveWindow) return;
             delta = _receiveWindow - open;
-            if (delta < _receiveWindow / (IsWidened ? 8 : 2)) return;
+            bool isDue = delta >= _receiveWindow / (IsWidened ? 8 : 2);
+            if (!isDue && (_credit > 0 || _session.Time.GetElapsedTime(_windowEpoch) < MaxRenewalDelay)) return;
             var rtt = _session.RoundTrip;
-            if (rtt > TimeSpan.Zero && _session.Time.GetElapsedTime(_windowEpoch) < 4 * rtt)
+            if (isDue && rtt > TimeSpan.Zero && _session.Time.GetElapsedTime(_windowEpoch) < 4 * rtt)
             {
                 uint grown = (uint)Math.Min(2UL * _receiveWindow, _session.Options.MaxWindow);
                 if (!IsWidened && _session.TryWiden(_receiveWindow, out uint wide))

@@ -1,4 +1,5 @@
 using Libp2p.Hosting;
+using Libp2p.Transfers;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -190,6 +191,7 @@ public sealed class Gossipsub : IHostObserver, IAsyncDisposable
                     if (IsServed(peer)) return;
                 }
                 var stream = await connection.NewStreamAsync(PubsubProtocols.All, _stopping.Token);
+                stream.Class = TrafficClass.Control;
                 gossip = new OutboundRpcStream(stream, _options.OutboundQueue, () => Dropped(peer));
                 lock (_gate)
                 {

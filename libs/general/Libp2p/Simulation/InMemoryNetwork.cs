@@ -101,9 +101,10 @@ public sealed class InMemoryNetwork(TimeProvider time, int seed = 1)
             _pipes.Add(back);
             own = Multiaddr.FromMemory(_nextAddress++);
         }
-        var inbound = new RawConnection(new InMemoryStream(there, back), listener.Address, own);
+        InMemoryStream accepted = new(there, back), dialled = new(back, there);
+        var inbound = new RawConnection(accepted, listener.Address, own) { ReadCounters = accepted.ReadCounters };
         if (!listener.Connections.Writer.TryWrite(inbound)) throw new TransportException(TransportFailure.Refused, $"{address} refused the connection.");
-        return new RawConnection(new InMemoryStream(back, there), own, address.WithoutPeer());
+        return new RawConnection(dialled, own, address.WithoutPeer()) { ReadCounters = dialled.ReadCounters };
     }
 
     internal void Forget(InMemoryPipe pipe)

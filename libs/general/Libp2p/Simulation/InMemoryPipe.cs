@@ -7,31 +7,50 @@ namespace Libp2p.Simulation;
 internal sealed class InMemoryPipe(InMemoryNetwork network, int from, int to)
 {
     private const int MaxUnread = 1 << 20;
+    private const int PacketBytes = 4096;
 
     private readonly Lock _gate = new();
     private readonly Queue<(long Due, byte[] Bytes)> _inFlight = new();
     private readonly Pipe _arrived = new(new PipeOptions(pauseWriterThreshold: 0, resumeWriterThreshold: 0, useSynchronizationContext: false));
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ITimer? _timer;
     private long _lastDue;
     private bool _closing;
     private bool _closed;
     private long _unread;
+    private long _busyUntil;
+    private long _written;
+    private long _delivered;
 
     public PipeReader Reader => _arrived.Reader;
+
+    public long Delivered => Volatile.Read(ref _delivered);
+
+    public long Backlog => Volatile.Read(ref _written) - Delivered;
 
     public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)
     {
         if (bytes.IsEmpty) return;
         cancellationToken.ThrowIfCancellationRequested();
-        var delay = network.NextDelay();
+        var (delay, conditions, time) = (network.NextDelay(), network.Conditions, network.Time);
+        long rate = conditions.BytesPerSecond;
         lock (_gate)
         {
             if (_closing || _closed) throw new IOException("The connection is closed.");
-            long due = network.Time.GetTimestamp() + (long)(delay.TotalSeconds * network.Time.TimestampFrequency);
-            _lastDue = Math.Max(due, _lastDue);
-            _inFlight.Enqueue((_lastDue, bytes.ToArray()));
+            _busyUntil = Math.Max(_busyUntil, time.GetTimestamp());
+            _written += bytes.Length;
+            for (var rest = bytes; !rest.IsEmpty;)
+            {
+                int n = rate > 0 ? Math.Min(rest.Length, PacketBytes) : rest.Length;
+                if (rate > 0) _busyUntil += n * time.TimestampFrequency / rate;
+                _lastDue = Math.Max(_busyUntil + (long)(delay.TotalSeconds * time.TimestampFrequency), _lastDue);
+                _inFlight.Enqueue((_lastDue, rest[..n].ToArray()));
+                rest = rest[n..];
+            }
         }
         Deliver();
+        if (rate > 0 && time.GetElapsedTime(time.GetTimestamp(), _busyUntil) - TimeSpan.FromSeconds((double)conditions.BufferBytes / rate) is { Ticks: > 0 } full)
+            await await Task.WhenAny(Task.Delay(full, time, cancellationToken), _ended.Task);
         // Bytes that were not read yet hold the writer up, like a full socket buffer.
         while (!_closed && Volatile.Read(ref _unread) > MaxUnread) await Task.Delay(TimeSpan.FromMilliseconds(1), network.Time, cancellationToken);
     }
@@ -53,6 +72,7 @@ internal sealed class InMemoryPipe(InMemoryNetwork network, int from, int to)
                 next.Bytes.CopyTo(_arrived.Writer.GetMemory(next.Bytes.Length));
                 _arrived.Writer.Advance(next.Bytes.Length);
                 Interlocked.Add(ref _unread, next.Bytes.Length);
+                _delivered += next.Bytes.Length;
                 any = true;
             }
             if (any) _ = _arrived.Writer.FlushAsync().AsTask();
@@ -76,6 +96,7 @@ internal sealed class InMemoryPipe(InMemoryNetwork network, int from, int to)
         {
             if (_closing) return;
             _closing = true;
+            _ended.TrySetResult();
         }
         Deliver();
     }
@@ -104,6 +125,8 @@ internal sealed class InMemoryPipe(InMemoryNetwork network, int from, int to)
 /// <summary>Both directions of a simulated connection, seen from one end.</summary>
 internal sealed class InMemoryStream(InMemoryPipe incoming, InMemoryPipe outgoing) : AsyncStreamDecorator(Null)
 {
+    public LinkCounters? ReadCounters() => new LinkCounters(incoming.Delivered, outgoing.Delivered, outgoing.Backlog);
+
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         ReadResult result;

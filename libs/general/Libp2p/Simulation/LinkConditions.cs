@@ -15,6 +15,12 @@ public sealed record LinkConditions
     /// <summary>Delay before a lost write is repeated.</summary>
     public TimeSpan Retransmission { get; init; } = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>Rate of each direction of each connection; 0 for no limit. Writes wait while more than <see cref="BufferBytes"/> are unsent.</summary>
+    public long BytesPerSecond { get; init; }
+
+    /// <summary>Bytes that wait in front of a link with a rate, as in the buffers of a socket and a router.</summary>
+    public int BufferBytes { get; init; } = 32 * 1024;
+
     /// <summary>No delay, no loss.</summary>
     public static LinkConditions Perfect { get; } = new();
 }

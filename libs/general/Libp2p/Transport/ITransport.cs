@@ -51,6 +51,9 @@ public sealed record RawConnection(Stream Stream, Multiaddr Local, Multiaddr Rem
 
     /// <summary>Limits of the relay for the connection; null for a direct one, and for a relay without limits.</summary>
     public Relay.CircuitLimit? Limit { get; init; }
+
+    /// <summary>Reads the counters of the link, if the transport has them.</summary>
+    internal Func<Transport.LinkCounters?>? ReadCounters { get; init; }
 }
 
 /// <summary>Why a transport did not connect.</summary>

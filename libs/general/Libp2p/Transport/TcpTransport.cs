@@ -93,10 +93,17 @@ public sealed class TcpTransport : ITransport
         return Task.FromResult<ITransportListener>(new Listener(socket, _ports));
     }
 
-    private static RawConnection Wrap(Socket socket) => new(
-        new NetworkStream(socket, ownsSocket: true),
-        Multiaddr.FromEndPoint((IPEndPoint)socket.LocalEndPoint!),
-        Multiaddr.FromEndPoint((IPEndPoint)socket.RemoteEndPoint!));
+    private static RawConnection Wrap(Socket socket)
+    {
+        TcpLink.LimitUnsentBytes(socket);
+        return new(
+            new NetworkStream(socket, ownsSocket: true),
+            Multiaddr.FromEndPoint((IPEndPoint)socket.LocalEndPoint!),
+            Multiaddr.FromEndPoint((IPEndPoint)socket.RemoteEndPoint!))
+        {
+            ReadCounters = () => TcpLink.ReadCounters(socket),
+        };
+    }
 
     private static TransportException Explain(SocketException e, Multiaddr address) => e.SocketErrorCode switch
     {

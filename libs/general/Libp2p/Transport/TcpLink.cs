@@ -1,0 +1,57 @@
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+
+namespace Libp2p.Transport;
+
+/// <summary>The socket options of Linux that show and limit the kernel's queue of a TCP connection.</summary>
+internal static class TcpLink
+{
+    private const int TcpInfo = 11;
+    private const int TcpNotSentLowWater = 25;
+    private const int MaxUnsentBytes = 32 * 1024;
+
+    // Offsets in struct tcp_info, which has had these fields since Linux 4.19.
+    private const int BytesAcked = 120;
+    private const int BytesReceived = 128;
+    private const int NotSentBytes = 144;
+    private const int Delivered = 192;
+    private const int BytesSent = 200;
+    private const int BytesRetransmitted = 208;
+    private const int InfoLength = 216;
+
+    /// <summary>Keeps unsent data out of the kernel, where megabytes would wait in one queue that no heartbeat can overtake.</summary>
+    public static void LimitUnsentBytes(Socket socket)
+    {
+        if (!OperatingSystem.IsLinux())
+            return;
+        try
+        {
+            socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, TcpNotSentLowWater, BitConverter.GetBytes(MaxUnsentBytes));
+        }
+        catch (SocketException)
+        {
+            // Some sandboxes lack the option. The connection works without it, but is less fair.
+        }
+    }
+
+    /// <summary>Returns the counters of a connection, or null if it is closed or the system does not have them.</summary>
+    public static LinkCounters? ReadCounters(Socket socket)
+    {
+        Span<byte> info = stackalloc byte[InfoLength];
+        try
+        {
+            if (!OperatingSystem.IsLinux() || socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, info) < InfoLength)
+                return null;
+        }
+        catch (Exception error) when (error is SocketException or ObjectDisposedException)
+        {
+            return null;
+        }
+
+        var inFlight = Read<long>(info, BytesSent) - Read<long>(info, BytesRetransmitted) - Read<long>(info, BytesAcked);
+        return new(Read<long>(info, BytesReceived), Read<uint>(info, Delivered), inFlight + Read<uint>(info, NotSentBytes));
+    }
+
+    private static T Read<T>(ReadOnlySpan<byte> info, int offset)
+        where T : unmanaged => MemoryMarshal.Read<T>(info[offset..]);
+}
