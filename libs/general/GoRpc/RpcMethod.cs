@@ -1,5 +1,6 @@
 using GoRpc.Msgpack;
 using Libp2p;
+using Libp2p.Transfers;
 
 namespace GoRpc;
 
@@ -25,6 +26,9 @@ public abstract class RpcMethod(ServiceId id, RpcPolicy policy)
     /// <summary>Access rule.</summary>
     public RpcPolicy Policy { get; } = policy;
 
+    /// <summary>Rank of the replies on a full connection.</summary>
+    public virtual TrafficClass Class => TrafficClass.Waiting;
+
     internal abstract Task ServeAsync(PeerId caller, MsgpackStream values, RpcServerOptions limits, CancellationToken cancellation);
 }
 
@@ -47,6 +51,9 @@ public sealed class UnaryMethod<TArgument, TReply>(
     ServiceId id, RpcPolicy policy, Decode<TArgument> decode, Action<MsgpackWriter, TReply> write, Action<MsgpackWriter> zero,
     Func<PeerId, TArgument, CancellationToken, ValueTask<TReply>> run, TimeSpan? deadline = null) : RpcMethod(id, policy)
 {
+    /// <inheritdoc/>
+    public override TrafficClass Class => TrafficClass.Control;
+
     internal override async Task ServeAsync(PeerId caller, MsgpackStream values, RpcServerOptions limits, CancellationToken cancellation)
     {
         TArgument argument;

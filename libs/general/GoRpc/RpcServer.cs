@@ -2,12 +2,16 @@ using System.Buffers;
 using System.IO.Pipelines;
 using GoRpc.Msgpack;
 using Libp2p;
+using Libp2p.Transfers;
 
 namespace GoRpc;
 
 /// <summary>Serves calls of other peers, one per stream: finds the method, checks the access, reads the argument.</summary>
 public sealed class RpcServer
 {
+    /// <summary>Bytes that extend the time for a request. Any peer may send one, so single bytes must not keep a stream open.</summary>
+    private const int MinRequestProgress = 1024;
+
     private readonly Dictionary<ServiceId, RpcMethod> methods;
     private readonly HashSet<string> services;
     private readonly Func<PeerId, bool> isTrusted;
@@ -36,12 +40,16 @@ public sealed class RpcServer
     /// <param name="stream">The stream.</param>
     /// <param name="refusal">Error message for a rejected call; null to serve it.</param>
     /// <param name="cancellation">Cancels the call; the caller receives a reset.</param>
-    public async Task ServeAsync(PeerId caller, IDuplexPipe stream, string? refusal, CancellationToken cancellation)
+    public Task ServeAsync(PeerId caller, IDuplexPipe stream, string? refusal, CancellationToken cancellation) =>
+        ServeAsync(caller, stream, refusal, null, cancellation);
+
+    /// <summary>The same, and passes the <see cref="RpcMethod.Class"/> to <paramref name="classify"/> before the method runs.</summary>
+    public async Task ServeAsync(PeerId caller, IDuplexPipe stream, string? refusal, Action<TrafficClass>? classify, CancellationToken cancellation)
     {
         var values = new MsgpackStream(stream);
         try
         {
-            await HandleCallAsync(caller, values, refusal, cancellation).ConfigureAwait(false);
+            await HandleCallAsync(caller, values, refusal, classify, cancellation).ConfigureAwait(false);
             await FlushAsync(values, limits, cancellation).ConfigureAwait(false);
             await stream.Output.CompleteAsync().ConfigureAwait(false);
         }
@@ -75,19 +83,24 @@ public sealed class RpcServer
         return header.WrittenSpan.ToArray();
     }
 
-    /// <summary>Reads a part of the request, which must be there soon and be small.</summary>
+    /// <summary>Reads a part of the request, which must be small and keep arriving.</summary>
     internal static async ValueTask<(bool Has, T Value)> ReadRequestAsync<T>(
         MsgpackStream values, Decode<T> decode, RpcServerOptions limits, CancellationToken cancellation)
     {
-        using var late = new CancellationTokenSource(limits.Request, limits.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
-        try
+        while (true)
         {
-            return await values.TryReadAsync(decode, either.Token, MsgpackStream.MaxRequest).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            throw new IOException($"no request received within {limits.Request.TotalSeconds:0} s");
+            var before = values.ReceiveBuffer.Unread.Length;
+            using var late = new CancellationTokenSource(limits.Request, limits.Time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
+            try
+            {
+                return await values.TryReadAsync(decode, either.Token, MsgpackStream.MaxRequest).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+            {
+                if (values.ReceiveBuffer.Unread.Length - before < MinRequestProgress)
+                    throw new IOException($"no request received within {limits.Request.TotalSeconds:0} s");
+            }
         }
     }
 
@@ -107,7 +120,7 @@ public sealed class RpcServer
         }
     }
 
-    private async Task HandleCallAsync(PeerId caller, MsgpackStream values, string? refusal, CancellationToken cancellation)
+    private async Task HandleCallAsync(PeerId caller, MsgpackStream values, string? refusal, Action<TrafficClass>? classify, CancellationToken cancellation)
     {
         ServiceId id;
         try
@@ -138,6 +151,7 @@ public sealed class RpcServer
         }
         else
         {
+            classify?.Invoke(method.Class);
             long started = limits.Time.GetTimestamp();
             try
             {

@@ -3,8 +3,8 @@ namespace GoRpc;
 /// <summary>Timeouts for the parts of a call. Methods limit the whole call.</summary>
 public sealed record RpcServerOptions
 {
-    /// <summary>From the stream's start until the request is there: service, method and the only argument. Seconds are plenty, for the
-    /// caller sends them in one piece.</summary>
+    /// <summary>Time for the request (service, method and the only argument), or for each kilobyte of a long one. Seconds are plenty, for the
+    /// caller sends it in one piece.</summary>
     public TimeSpan Request { get; init; } = TimeSpan.FromSeconds(15);
 
     /// <summary>

@@ -149,7 +149,8 @@ public sealed class AncestorTests
         await using var fresh = await CrdtTestPeer.OnLoopback(clock: clock).StartAsync();
         await fresh.DialAsync(old);
         await Eventually.HoldsAsync(() => fresh.Asked.WaitsFor == Rightly + 1);
-        clock.Advance(TimeSpan.FromSeconds(10));
+        for (var second = 0; second < 11; second++)
+            clock.Advance(TimeSpan.FromSeconds(1));
         await fresh.CatchUpAsync(old);
         Assert.Equal(1, fresh.Asked.Streams);
     }

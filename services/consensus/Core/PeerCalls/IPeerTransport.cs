@@ -1,4 +1,5 @@
 using Libp2p;
+using Libp2p.Transfers;
 
 namespace Cluster.Consensus.PeerCalls;
 
@@ -16,4 +17,8 @@ public interface IPeerTransport
     /// <summary>Sends a request and returns the responses. Disposing the enumerator early ends the call at the other peer.</summary>
     /// <exception cref="ClusterException">The call failed. The exception comes from <see cref="PeerError.ToException"/>.</exception>
     IAsyncEnumerable<byte[]> ExchangeAsync(PeerId peer, PeerMethod method, byte[] request, CancellationToken cancellationToken);
+
+    /// <summary>Does the same under a watch. A transport that sees bytes and signs of life has the watch follow them.</summary>
+    IAsyncEnumerable<byte[]> TransferAsync(PeerId peer, PeerMethod method, byte[] request, TransferWatch watch) =>
+        ExchangeAsync(peer, method, request, watch.Token);
 }

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Cluster.Hosting.Workers;
 using Grpc.Core;
 using Libp2p;
 
@@ -37,10 +36,10 @@ public sealed partial class PeerCallClient(IPeerTransport transport, PeerCallSer
         where TRequest : class
         where TResponse : class
     {
-        using var deadline = new Deadline(method.Timeout, time, cancellationToken);
+        using var limit = new CallLimit(method, time, cancellationToken);
         var source = peer == LocalPeer
-            ? ReadLocalAsync(method, request, deadline.Token)
-            : ReadRemoteAsync(peer, method, request, deadline, cancellationToken);
+            ? ReadLocalAsync(method, request, limit.Token)
+            : ReadRemoteAsync(peer, method, request, limit, cancellationToken);
         await using var responses = source.GetAsyncEnumerator(CancellationToken.None);
         while (true)
         {
@@ -54,15 +53,15 @@ public sealed partial class PeerCallClient(IPeerTransport transport, PeerCallSer
             catch (Exception error)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                result = new(deadline.HasExpired ? PeerError.TimedOut : Classify(error, method));
+                result = new(limit.HasExpired ? PeerError.TimedOut : Classify(error, method));
             }
 
             // The time that the caller spends on a response is not the peer's.
-            deadline.Suspend();
+            limit.Suspend();
             yield return result;
             if (!result.Succeeded)
                 break;
-            deadline.Restart(method.Timeout);
+            limit.Restart();
         }
     }
 
@@ -82,15 +81,15 @@ public sealed partial class PeerCallClient(IPeerTransport transport, PeerCallSer
         PeerId peer,
         PeerMethod<TRequest, TResponse> method,
         TRequest request,
-        Deadline deadline,
+        CallLimit limit,
         [EnumeratorCancellation] CancellationToken cancellationToken)
         where TRequest : class
         where TResponse : class
     {
-        deadline.Suspend();
+        limit.Suspend();
         using var turn = await _queue.EnterAsync(peer, method, cancellationToken);
-        deadline.Restart(method.Timeout);
-        await using var frames = await OpenAsync(peer, method, method.Request.Encode(request), deadline.Token);
+        limit.Restart();
+        await using var frames = await OpenAsync(peer, method, method.Request.Encode(request), limit);
         if (frames is null)
             yield break;
         do
@@ -98,18 +97,22 @@ public sealed partial class PeerCallClient(IPeerTransport transport, PeerCallSer
             var response = method.Response.Decode(frames.Current);
             if (method.Refusal is { } refusal && refusal.Matches(response))
                 throw new PeerError(PeerFailure.NotTrusted, refusal.Reason).ToException();
+            turn.Advance();
             yield return response;
         }
         while (await frames.MoveNextAsync());
     }
 
     /// <summary>Sends a request. Returns the responses positioned on the first one, or null if there is none.</summary>
-    private async Task<IAsyncEnumerator<byte[]>?> OpenAsync(
-        PeerId peer, PeerMethod method, byte[] request, CancellationToken cancellationToken)
+    private async Task<IAsyncEnumerator<byte[]>?> OpenAsync(PeerId peer, PeerMethod method, byte[] request, CallLimit limit)
     {
+        var cancellationToken = limit.Token;
         for (var attempt = 0; ; attempt++)
         {
-            var frames = transport.ExchangeAsync(peer, method, request, cancellationToken).GetAsyncEnumerator(cancellationToken);
+            var exchange = limit.Watch is { } watch
+                ? transport.TransferAsync(peer, method, request, watch)
+                : transport.ExchangeAsync(peer, method, request, cancellationToken);
+            var frames = exchange.GetAsyncEnumerator(cancellationToken);
             var hasResponse = false;
             try
             {

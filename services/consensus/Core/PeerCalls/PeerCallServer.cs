@@ -1,5 +1,6 @@
 using Cluster.Consensus.Replication;
 using Libp2p;
+using Libp2p.Transfers;
 
 namespace Cluster.Consensus.PeerCalls;
 
@@ -14,6 +15,9 @@ public sealed class PeerCallServer(IEnumerable<PeerHandler> handlers, IConsensus
     /// <summary>Returns the frames that respond to the request of another peer. An exception means that the call is broken off.</summary>
     public IAsyncEnumerable<byte[]> ServeAsync(PeerId caller, PeerMethod method, byte[] request, CancellationToken cancellationToken) =>
         Find(method).ServeAsync(caller, MayCall(caller, method.Access), request, cancellationToken);
+
+    /// <summary>Returns the class of the responses to a request.</summary>
+    public TrafficClass GetClass(PeerMethod method, byte[] request) => Find(method).GetClass(request);
 
     internal IAsyncEnumerable<TResponse> ServeLocalAsync<TRequest, TResponse>(
         PeerId localPeer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Libp2p;
+using Libp2p.Transfers;
 
 namespace Cluster.Consensus.PeerCalls;
 
@@ -37,6 +38,8 @@ public abstract class PeerHandler
         where TRequest : class
         where TResponse : class => new PeerHandler<TRequest, TResponse>(method, handle);
 
+    internal abstract TrafficClass GetClass(byte[] frame);
+
     internal abstract IAsyncEnumerable<byte[]> ServeAsync(PeerId caller, bool mayCall, byte[] frame, CancellationToken cancellationToken);
 }
 
@@ -48,6 +51,9 @@ internal sealed class PeerHandler<TRequest, TResponse>(
     public override PeerMethod Method => method;
 
     public PeerStreamHandler<TRequest, TResponse> Handle => handle;
+
+    internal override TrafficClass GetClass(byte[] frame) =>
+        method.IsBackground?.Invoke(method.Request.Decode(frame)) == true ? TrafficClass.Background : method.Class;
 
     internal override async IAsyncEnumerable<byte[]> ServeAsync(
         PeerId caller, bool mayCall, byte[] frame, [EnumeratorCancellation] CancellationToken cancellationToken)

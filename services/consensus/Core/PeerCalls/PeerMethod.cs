@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Libp2p.Transfers;
 
 namespace Cluster.Consensus.PeerCalls;
 
@@ -28,8 +29,17 @@ public abstract class PeerMethod
 
     public int MaxResponseBytes { get; init; } = 4 << 20;
 
-    /// <summary>The time limit of a call, or of each response of a streaming method. A call may queue for as long before.</summary>
+    /// <summary>
+    /// The time limit of a call, or of each response of a streaming method. A call may queue for as long before. For a transfer, it limits
+    /// only the time in which no byte moves.
+    /// </summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(20);
+
+    /// <summary>The rank of the call's bytes on a full connection.</summary>
+    public TrafficClass Class { get; init; } = TrafficClass.Control;
+
+    /// <summary>Whether a call carries so much that it has a <see cref="TransferWatch"/> in place of a deadline.</summary>
+    public bool IsTransfer => Class != TrafficClass.Control;
 
     /// <summary>The number of calls of one peer that are served at a time. Callers queue below it, so it must never shrink.</summary>
     public required int MaxStreamsPerPeer { get; init; }
@@ -48,6 +58,9 @@ public sealed class PeerMethod<TRequest, TResponse> : PeerMethod
     public required FrameCodec<TRequest> Request { get; init; }
 
     public required FrameCodec<TResponse> Response { get; init; }
+
+    /// <summary>Tells the requests of a transfer whose responses are <see cref="TrafficClass.Background"/>, if only some are.</summary>
+    public Func<TRequest, bool>? IsBackground { get; init; }
 
     /// <summary>The response for a caller that may not call. Without one, the stream of such a caller is reset.</summary>
     public PeerRefusal<TRequest, TResponse>? Refusal { get; init; }

@@ -1,4 +1,3 @@
-using Cluster.Hosting.Workers;
 using Libp2p;
 
 namespace Cluster.Consensus.PeerCalls;
@@ -20,14 +19,16 @@ internal sealed class StreamQueue(TimeProvider time)
 
     /// <summary>Waits for a turn, which lasts until the result is disposed.</summary>
     /// <exception cref="ClusterException">The queue is full, or the turn did not come within the method's time limit.</exception>
-    public async Task<IDisposable> EnterAsync(PeerId peer, PeerMethod method, CancellationToken cancellationToken)
+    public async Task<Turn> EnterAsync(PeerId peer, PeerMethod method, CancellationToken cancellationToken)
     {
         var key = (peer, method.Protocol);
         var lane = Join(key, GetConcurrency(method));
         try
         {
-            using var deadline = new Deadline(method.Timeout, time, cancellationToken);
-            await lane.Turns.WaitAsync(deadline.Token);
+            // A transfer waits for as long as those before it move.
+            using var limit = new CallLimit(method, time, cancellationToken);
+            limit.Watch?.Follow(null, () => lane.Responses);
+            await lane.Turns.WaitAsync(limit.Token);
             return new Turn(this, key, lane);
         }
         catch (OperationCanceledException)
@@ -60,16 +61,25 @@ internal sealed class StreamQueue(TimeProvider time)
         }
     }
 
-    private sealed class Lane(SemaphoreSlim turns)
+    internal sealed class Lane(SemaphoreSlim turns)
     {
+        private long _responses;
+
         public SemaphoreSlim Turns => turns;
 
         /// <summary>The calls that run or wait.</summary>
         public int Calls { get; set; }
+
+        public long Responses => Volatile.Read(ref _responses);
+
+        public void CountResponse() => Interlocked.Increment(ref _responses);
     }
 
-    private sealed class Turn(StreamQueue queue, (PeerId, string) key, Lane lane) : IDisposable
+    internal sealed class Turn(StreamQueue queue, (PeerId, string) key, Lane lane) : IDisposable
     {
+        /// <summary>Records that the call has received a response.</summary>
+        public void Advance() => lane.CountResponse();
+
         public void Dispose()
         {
             lane.Turns.Release();

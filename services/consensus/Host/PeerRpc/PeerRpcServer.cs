@@ -70,7 +70,7 @@ public sealed class PeerRpcServer : IDisposable
                 : null;
             // For a caller that has sent all arguments, only a reset signals cancellation.
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(stream.Aborted, cancellationToken);
-            await _server.ServeAsync(caller, stream, refusal, ending.Token);
+            await _server.ServeAsync(caller, stream, refusal, trafficClass => stream.Class = trafficClass, ending.Token);
         }
         finally
         {

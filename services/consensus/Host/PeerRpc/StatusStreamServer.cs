@@ -3,6 +3,7 @@ using Cluster.Hosting.Workers;
 using Grpc.Core;
 using Ipld;
 using Libp2p;
+using Libp2p.Transfers;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.PeerRpc;
@@ -36,6 +37,7 @@ internal sealed class StatusStreamServer : IDisposable
     private async Task ServeAsync(PeerStream stream, CancellationToken cancellationToken)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stream.Aborted, cancellationToken);
+        stream.Class = TrafficClass.Control;
         try
         {
             await BatchServer.ServeAsync(

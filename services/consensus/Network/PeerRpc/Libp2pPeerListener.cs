@@ -26,22 +26,24 @@ public sealed class Libp2pPeerListener(Libp2pHost host, PeerCallServer server) :
 
     private async Task ServeAsync(PeerMethod method, PeerStream stream, CancellationToken stopping)
     {
-        using var deadline = new Deadline(method.Timeout, host.Options.Time, stream.Aborted, stopping);
+        // The caller of a transfer or of a streaming method limits the time of each response, and resets the stream when that has passed.
+        var isShort = method is { IsTransfer: false, IsStreaming: false };
+        using var deadline = new Deadline(isShort ? method.Timeout : Timeout.InfiniteTimeSpan, host.Options.Time, stream.Aborted, stopping);
+        using var watch = isShort ? null : stream.Watch(deadline.Token);
+        var token = watch?.Token ?? deadline.Token;
         try
         {
-            var request = await stream.Input.ReadFrameBytesAsync(method.MaxRequestBytes, deadline.Token);
-
-            // The caller of a streaming method limits the time of each response, and resets the stream when that has passed.
-            if (method.IsStreaming)
-                deadline.Suspend();
-            await foreach (var response in server.ServeAsync(stream.RemotePeer, method, request ?? [], deadline.Token))
+            watch?.StuckTimeout = method.Timeout;
+            var request = await stream.Input.ReadFrameBytesAsync(method.MaxRequestBytes, token) ?? [];
+            stream.Class = server.GetClass(method, request);
+            watch?.Suspend();
+            watch?.StuckTimeout = method.IsStreaming ? SlowReaderTimeout : method.Timeout;
+            await foreach (var response in server.ServeAsync(stream.RemotePeer, method, request, token))
             {
-                if (method.IsStreaming)
-                    deadline.Restart(SlowReaderTimeout);
+                watch?.Resume();
                 stream.Output.WriteFrame(response);
-                await stream.Output.FlushAsync(deadline.Token);
-                if (method.IsStreaming)
-                    deadline.Suspend();
+                await stream.Output.FlushAsync(token);
+                watch?.Suspend();
             }
 
             await stream.CloseWriteAsync();

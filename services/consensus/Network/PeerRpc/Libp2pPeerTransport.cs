@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Cluster.Consensus.PeerCalls;
 using Libp2p;
+using Libp2p.Transfers;
 
 namespace Cluster.Consensus.PeerRpc;
 
@@ -14,10 +15,19 @@ public sealed class Libp2pPeerTransport(Libp2pHost host) : IPeerTransport
     public bool IsConnected(PeerId peer) => host.IsConnected(peer);
 
     /// <inheritdoc/>
-    public async IAsyncEnumerable<byte[]> ExchangeAsync(
-        PeerId peer, PeerMethod method, byte[] request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public IAsyncEnumerable<byte[]> ExchangeAsync(PeerId peer, PeerMethod method, byte[] request, CancellationToken cancellationToken) =>
+        RunAsync(peer, method, request, null, cancellationToken);
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<byte[]> TransferAsync(PeerId peer, PeerMethod method, byte[] request, TransferWatch watch) =>
+        RunAsync(peer, method, request, watch, watch.Token);
+
+    private async IAsyncEnumerable<byte[]> RunAsync(
+        PeerId peer, PeerMethod method, byte[] request, TransferWatch? watch, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         await using var stream = await TranslateErrorsAsync(host.NewStreamAsync(peer, method.Protocol, cancellationToken));
+        stream.Class = method.Class;
+        watch?.Follow(stream.Connection.Liveness, () => stream.Progress);
         var isComplete = false;
         try
         {

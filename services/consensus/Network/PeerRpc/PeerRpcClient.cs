@@ -4,6 +4,7 @@ using Cluster.Hosting.Workers;
 using GoRpc;
 using GoRpc.Msgpack;
 using Libp2p;
+using Libp2p.Transfers;
 
 namespace Cluster.Consensus.PeerRpc;
 
@@ -28,7 +29,7 @@ public sealed record PeerRpcClientOptions
     /// <summary>Maximum number of concurrent single calls to one peer; further ones wait until their deadline.</summary>
     public int CallsPerPeer { get; init; } = 64;
 
-    /// <summary>Maximum number of concurrent lists and block streams to one peer; further ones wait.</summary>
+    /// <summary>Maximum number of concurrent lists to one peer, and of block streams; further ones wait.</summary>
     public int StreamsPerPeer { get; init; } = 64;
 }
 
@@ -69,6 +70,7 @@ internal sealed class PeerRpcClient(Libp2pHost host, TimeProvider clock, PeerRpc
             await gate.WaitAsync(either.Token);
             entered = true;
             await using var stream = await host.NewStreamAsync(peer, Protocols, either.Token);
+            stream.Class = TrafficClass.Control;
             return await RpcClient.CallAsync(stream, id, argument, decode, either.Token);
         }
         catch (Exception e)
@@ -81,6 +83,24 @@ internal sealed class PeerRpcClient(Libp2pHost host, TimeProvider clock, PeerRpc
         {
             if (entered)
                 gate.Release();
+        }
+    }
+
+    /// <summary>Calls a method that waits for a transfer at the other peer. It has a <see cref="TransferWatch"/> in place of a deadline.</summary>
+    /// <exception cref="ClusterException">The peer cannot be reached, is silent or stuck, or responds with an error.</exception>
+    internal async ValueTask<TReply> CallWatchedAsync<TReply>(
+        PeerId peer, ServiceId id, Action<MsgpackWriter> argument, Decode<TReply> decode, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await using var stream = await host.NewStreamAsync(peer, Protocols, cancellationToken);
+            using var watch = stream.Watch(cancellationToken);
+            return await RpcClient.CallAsync(stream, id, argument, decode, watch.Token);
+        }
+        catch (Exception e)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            throw PeerRpcErrors.ToClusterException(e);
         }
     }
 
@@ -122,12 +142,12 @@ internal sealed class PeerRpcClient(Libp2pHost host, TimeProvider clock, PeerRpc
         }
     }
 
-    /// <summary>Opens a stream for blocks; disposing it frees the slot.</summary>
+    /// <summary>Opens a stream for blocks; disposing it frees the slot. The wait for a slot has no limit: its holders move, or fail by their watches.</summary>
     /// <exception cref="ClusterException">The peer cannot be reached.</exception>
     internal async ValueTask<LeasedStream> OpenUploadAsync(PeerId peer, CancellationToken cancellationToken)
     {
-        var gate = GateOf(peer).Streams;
-        return new LeasedStream(await OpenAsync(peer, UploadProtocols, gate, limits.IdleTimeout, cancellationToken), gate);
+        var gate = GateOf(peer).Uploads;
+        return new LeasedStream(await OpenAsync(peer, UploadProtocols, gate, Timeout.InfiniteTimeSpan, cancellationToken), gate);
     }
 
     private async ValueTask<PeerStream> OpenAsync(PeerId peer, string[] protocols, SemaphoreSlim gate, TimeSpan deadline, CancellationToken cancellationToken)
@@ -162,9 +182,9 @@ internal sealed class PeerRpcClient(Libp2pHost host, TimeProvider clock, PeerRpc
         }
     }
 
-    private PeerConcurrency GateOf(PeerId peer) => _gates.GetOrAdd(peer, static (_, l) => new PeerConcurrency(new(l.CallsPerPeer), new(l.StreamsPerPeer)), limits);
+    private PeerConcurrency GateOf(PeerId peer) => _gates.GetOrAdd(peer, static (_, l) => new PeerConcurrency(new(l.CallsPerPeer), new(l.StreamsPerPeer), new(l.StreamsPerPeer)), limits);
 
-    private sealed record PeerConcurrency(SemaphoreSlim Calls, SemaphoreSlim Streams);
+    private sealed record PeerConcurrency(SemaphoreSlim Calls, SemaphoreSlim Streams, SemaphoreSlim Uploads);
 
     /// <summary>A stream and its place among those to its peer.</summary>
     internal sealed class LeasedStream(PeerStream stream, SemaphoreSlim gate) : IAsyncDisposable

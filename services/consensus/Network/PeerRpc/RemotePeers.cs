@@ -68,8 +68,9 @@ public sealed class RemotePeers : IRemotePeers
     /// <inheritdoc/>
     public async ValueTask<V1.PeerInfo> JoinAsync(PeerId peer, CancellationToken cancellationToken)
     {
-        var info = await _calls.CallAsync(
-            peer, new ServiceId("Cluster", "PeerAdd"), writer => writer.Peer(_host.Id), PeerCodec.ReadPeer, null, cancellationToken);
+        // In Raft mode the response comes when this peer has received the log.
+        var info = await _calls.CallWatchedAsync(
+            peer, new ServiceId("Cluster", "PeerAdd"), writer => writer.Peer(_host.Id), PeerCodec.ReadPeer, cancellationToken);
         return info.ToMessage();
     }
 

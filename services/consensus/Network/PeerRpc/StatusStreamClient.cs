@@ -4,6 +4,7 @@ using Cluster.Hosting.Workers;
 using Grpc.Core;
 using Ipld;
 using Libp2p;
+using Libp2p.Transfers;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.PeerRpc;
@@ -103,6 +104,7 @@ internal sealed class StatusStreamClient(PeerId peer, PeerRpcClient calls, TimeP
         internal StatusStream(PeerStream stream, TimeSpan stall, TimeProvider clock)
         {
             _stream = stream;
+            stream.Class = TrafficClass.Control;
             Calls = new(
                 _ => new AsyncDuplexStreamingCall<V1.TrackerCallBatch, V1.TrackerCallResultBatch>(
                     new DelimitedMessageWriter<V1.TrackerCallBatch>(stream, stall, clock),

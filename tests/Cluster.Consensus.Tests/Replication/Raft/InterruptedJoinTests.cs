@@ -45,6 +45,11 @@ public sealed class InterruptedJoinTests
     private static async Task AddAndLoseLeadershipAsync(RaftTestPeer founder, RaftTestPeer joining)
     {
         await founder.Consensus.AddPeerAsync(joining.Id, CancellationToken.None);
-        await Eventually.HoldsAsync(() => founder.Consensus.Leader is null);
+
+        // A leader waits two minutes for a member that answers its probes, so the connection has to break as well.
+        var lost = Eventually.HoldsAsync(() => founder.Consensus.Leader is null);
+        while (await Task.WhenAny(lost, Task.Delay(500)) != lost)
+            await founder.Host.DisconnectAsync(joining.Id);
+        await lost;
     }
 }

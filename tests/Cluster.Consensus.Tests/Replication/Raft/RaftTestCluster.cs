@@ -1,5 +1,6 @@
 using System.Collections;
 using Cluster.Consensus.RaftReplication;
+using Libp2p.Simulation;
 
 namespace Cluster.Consensus.Tests.RaftReplication;
 
@@ -10,6 +11,8 @@ internal sealed class RaftTestCluster : IReadOnlyList<RaftTestPeer>, IAsyncDispo
 
     private RaftTestCluster(IEnumerable<RaftTestPeer> peers) => _peers = [.. peers];
 
+    private InMemoryNetwork? Network { get; init; }
+
     public int Count => _peers.Count;
 
     public RaftTestPeer Leader => _peers.Single(peer => peer.Runs && peer.Id == _peers.First(static p => p.Runs).Consensus.Leader);
@@ -17,9 +20,9 @@ internal sealed class RaftTestCluster : IReadOnlyList<RaftTestPeer>, IAsyncDispo
     public RaftTestPeer this[int index] => _peers[index];
 
     /// <summary>Starts peers that are all in each other's <c>init_peerset</c>.</summary>
-    public static async Task<RaftTestCluster> StartAsync(int peers, Func<RaftOptions, RaftOptions>? configure = null)
+    public static async Task<RaftTestCluster> StartAsync(int peers, Func<RaftOptions, RaftOptions>? configure = null, InMemoryNetwork? network = null)
     {
-        var cluster = new RaftTestCluster(Enumerable.Range(0, peers).Select(static _ => new RaftTestPeer()));
+        var cluster = new RaftTestCluster(Enumerable.Range(0, peers).Select(_ => new RaftTestPeer { Transport = network?.AddHost() })) { Network = network };
         foreach (var peer in cluster)
             peer.Configure = options => (configure ?? (static o => o))(options with { InitPeerset = [.. cluster.Select(static p => p.Id)] });
         await cluster.StartAsync([.. cluster]);
@@ -55,7 +58,7 @@ internal sealed class RaftTestCluster : IReadOnlyList<RaftTestPeer>, IAsyncDispo
     /// <summary>Starts a further peer with options of its own.</summary>
     public async Task<RaftTestPeer> StartOtherAsync(Func<RaftOptions, RaftOptions> configure)
     {
-        var peer = new RaftTestPeer { Configure = configure };
+        var peer = new RaftTestPeer { Configure = configure, Transport = Network?.AddHost() };
         _peers.Add(peer);
         await StartAsync(peer);
         return peer;

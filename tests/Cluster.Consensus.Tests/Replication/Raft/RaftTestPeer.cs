@@ -5,6 +5,7 @@ using Cluster.Pinset;
 using Cluster.Pinset.RaftStore;
 using Cluster.Storage;
 using Libp2p;
+using Libp2p.Simulation;
 
 namespace Cluster.Consensus.Tests.RaftReplication;
 
@@ -28,6 +29,9 @@ internal sealed class RaftTestPeer : IAsyncDisposable
     /// <summary>Changes the options of the next start.</summary>
     public Func<RaftOptions, RaftOptions> Configure { get; set; } = static options => options;
 
+    /// <summary>The access to a simulated network, in place of TCP.</summary>
+    public InMemoryTransport? Transport { get; init; }
+
     /// <summary>Log of the Raft library.</summary>
     public CapturingLoggerFactory LibraryLog { get; } = new();
 
@@ -50,7 +54,8 @@ internal sealed class RaftTestPeer : IAsyncDisposable
         var options = Configure(new RaftOptions { Folder = Data, WaitForLeader = TimeSpan.FromMinutes(1) });
         options.Folder.Create(options.BackupsRotate);
         _database = Database.Open(options.Folder.State, new DatabaseOptions { Format = PinStore.Format });
-        _host = new Libp2pHost(new HostOptions { Key = _key, Listen = [Multiaddr.Parse("/ip4/127.0.0.1/tcp/0")] });
+        var tcp = new HostOptions { Key = _key, Listen = [Multiaddr.Parse("/ip4/127.0.0.1/tcp/0")] };
+        _host = new Libp2pHost(Transport is null ? tcp : tcp with { Listen = [Multiaddr.Parse("/memory/0")], Transports = [Transport] });
         await _host.StartAsync();
         _consensus = new RaftConsensus(_host, PinStore.Open(_database), options, TimeProvider.System, Log.CreateLogger("raft"), LibraryLog);
     }

@@ -1,7 +1,7 @@
 using Cluster.Consensus.Peering;
-using Cluster.Hosting.Workers;
 using Crdt;
 using Libp2p;
+using Libp2p.Transfers;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Consensus.CrdtReplication;
@@ -32,12 +32,6 @@ internal sealed class AncestorProtocol : IDisposable
 
     /// <summary>Bytes that leave together.</summary>
     private const int FlushThreshold = 1 << 16;
-
-    /// <summary>Timeout for a serving peer that sends nothing.</summary>
-    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(10);
-
-    /// <summary>Timeout for a requesting peer that reads nothing: it merges received nodes before it reads on.</summary>
-    private static readonly TimeSpan WriteTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>Time for which a failed peer is excluded.</summary>
     private static readonly TimeSpan FailedPeerBackoff = TimeSpan.FromSeconds(30);
@@ -130,23 +124,23 @@ internal sealed class AncestorProtocol : IDisposable
 
     private async Task SendAncestorsAsync(PeerStream stream, CancellationToken cancellationToken)
     {
-        using var silence = new Deadline(ReadTimeout, _host.Options.Time, cancellationToken);
-        if (await stream.Input.ReadFrameBytesAsync(MaxRequestBytes, silence.Token) is not { } question)
+        // The streams are few and any peer may take one, so a request that stands still gets little time.
+        using var watch = stream.Watch(cancellationToken);
+        watch.StuckTimeout = TransferWatch.SlowTimeout;
+        if (await stream.Input.ReadFrameBytesAsync(MaxRequestBytes, watch.Token) is not { } question)
             throw new FrameException("The stream ends before its question.");
+        watch.StuckTimeout = TransferWatch.DefaultStuckTimeout;
         var walk = new AncestorTraversal(_replica.Blocks);
         foreach (var block in HeadsBroadcast.Parse(question))
             await walk.BeginAsync(block, cancellationToken);
         while (await walk.NextAsync(cancellationToken) is { } block)
         {
             stream.Output.WriteFrame(block.Span);
-            if (stream.Output.UnflushedBytes < FlushThreshold)
-                continue;
-            silence.Restart(WriteTimeout);
-            await stream.Output.FlushAsync(silence.Token);
+            if (stream.Output.UnflushedBytes >= FlushThreshold)
+                await stream.Output.FlushAsync(watch.Token);
         }
 
-        silence.Restart(WriteTimeout);
-        await stream.Output.FlushAsync(silence.Token);
+        await stream.Output.FlushAsync(watch.Token);
         await stream.CloseWriteAsync();
     }
 
@@ -161,17 +155,18 @@ internal sealed class AncestorProtocol : IDisposable
 
         public async ValueTask<ReadOnlyMemory<byte>?> NextAsync(CancellationToken cancellationToken)
         {
-            // Time counts only while something is waited for.
-            using var silence = new Deadline(ReadTimeout, streams._host.Options.Time, cancellationToken);
+            // Time counts only while something is waited for. A slow stream is given up, because other peers and bitswap have the blocks too.
+            using var watch = new TransferWatch(null, streams._host.Options.Time, cancellationToken) { StuckTimeout = TransferWatch.SlowTimeout };
+            watch.Follow(null, () => _stream?.Progress ?? 0);
             try
             {
-                _stream ??= await RequestAsync(silence.Token);
-                return await _stream.Input.ReadFrameBytesAsync(MaxBlockBytes, silence.Token) is { } block ? block : (ReadOnlyMemory<byte>?)null;
+                _stream ??= await RequestAsync(watch.Token);
+                return await _stream.Input.ReadFrameBytesAsync(MaxBlockBytes, watch.Token) is { } block ? block : (ReadOnlyMemory<byte>?)null;
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
                 MarkFailed();
-                throw new TimeoutException($"{Peer} was silent for {ReadTimeout.TotalSeconds} s");
+                throw new TimeoutException($"{Peer} was silent for {TransferWatch.SlowTimeout.TotalSeconds} s");
             }
             catch (IOException e) when (e is not ConnectionClosedException)
             {

@@ -1,6 +1,7 @@
 using Cluster.Consensus.Peering;
 using Cluster.Hosting.Workers;
 using Libp2p;
+using Libp2p.Transfers;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Consensus.CrdtReplication;
@@ -110,6 +111,7 @@ internal sealed class HeadsProtocol : IHostObserver, IAsyncDisposable
 
     private async Task SendHeadsAsync(PeerStream stream, CancellationToken cancellationToken)
     {
+        stream.Class = TrafficClass.Control;
         stream.Output.WriteFrame(_replica.CurrentHeads().Span);
         await stream.CloseWriteAsync();
     }

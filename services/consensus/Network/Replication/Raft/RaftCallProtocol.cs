@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using System.Text;
 using Libp2p;
+using Libp2p.Encodings;
+using Libp2p.Transfers;
 
 namespace Cluster.Consensus.RaftReplication;
 
@@ -60,6 +62,7 @@ internal sealed class RaftCallProtocol : IDisposable
     private const int MaxCallBytes = 8 << 20;
     private const int MaxAnswerBytes = 64 << 10;
     private const int MaxCallsPerPeer = 64;
+    private const int PieceBytes = 32 << 10;
 
     private readonly Libp2pHost _host;
     private readonly Func<PeerId, RaftCall, ReadOnlyMemory<byte>, CancellationToken, Task<RaftCallAnswer>> _serve;
@@ -79,24 +82,54 @@ internal sealed class RaftCallProtocol : IDisposable
     /// <summary>Calls a peer.</summary>
     /// <exception cref="IOException">It cannot be reached or does not answer; a commit may have taken place.</exception>
     internal Task<RaftCallAnswer> CallAsync(PeerId peer, RaftCall call, ReadOnlyMemory<byte> argument, CancellationToken cancellationToken) =>
-        CallAsync(_host, peer, call, argument, cancellationToken);
+        CallAsync(_host, peer, call, argument, null, cancellationToken);
+
+    /// <summary>Calls a peer, and counts the sending of a long argument as progress.</summary>
+    internal Task<RaftCallAnswer> CallAsync(PeerId peer, RaftCall call, ReadOnlyMemory<byte> argument, RaftProgress progress, CancellationToken cancellationToken) =>
+        CallAsync(_host, peer, call, argument, progress, cancellationToken);
 
     /// <inheritdoc cref="CallAsync(PeerId, RaftCall, ReadOnlyMemory{byte}, CancellationToken)"/>
-    internal static async Task<RaftCallAnswer> CallAsync(Libp2pHost host, PeerId peer, RaftCall call, ReadOnlyMemory<byte> argument, CancellationToken cancellationToken)
+    internal static Task<RaftCallAnswer> CallAsync(Libp2pHost host, PeerId peer, RaftCall call, ReadOnlyMemory<byte> argument, CancellationToken cancellationToken) =>
+        CallAsync(host, peer, call, argument, null, cancellationToken);
+
+    private static async Task<RaftCallAnswer> CallAsync(
+        Libp2pHost host, PeerId peer, RaftCall call, ReadOnlyMemory<byte> argument, RaftProgress? progress, CancellationToken cancellationToken)
     {
         await using var stream = await host.NewStreamAsync(peer, Protocol, cancellationToken);
+        stream.Class = TrafficClass.Control;
         var frame = new byte[1 + argument.Length];
         frame[0] = (byte)call;
         argument.CopyTo(frame.AsMemory(1));
-        stream.Output.WriteFrame(frame);
-        await stream.CloseWriteAsync();
+        await SendAsync(stream, frame, progress, cancellationToken);
         if (await stream.Input.ReadFrameBytesAsync(MaxAnswerBytes, cancellationToken) is not { Length: >= 9 } answer)
             throw new IOException($"{peer} ended the call without an answer");
         return new RaftCallAnswer((RaftCallResult)answer[0], BinaryPrimitives.ReadInt64LittleEndian(answer.AsSpan(1)), Encoding.UTF8.GetString(answer.AsSpan(9)));
     }
 
+    private static async Task SendAsync(PeerStream stream, byte[] frame, RaftProgress? progress, CancellationToken cancellationToken)
+    {
+        try
+        {
+            stream.Output.Advance(UVarint.Write(stream.Output.GetSpan(UVarint.MaxLength), (ulong)frame.Length));
+            for (var at = 0; at < frame.Length; at += PieceBytes)
+            {
+                var piece = frame.AsMemory(at, Math.Min(PieceBytes, frame.Length - at));
+                await stream.Output.WriteAsync(piece, cancellationToken);
+                progress?.Add(piece.Length);
+            }
+        }
+        catch
+        {
+            stream.Reset();
+            throw;
+        }
+
+        await stream.CloseWriteAsync();
+    }
+
     private async Task ServeAsync(PeerStream stream, CancellationToken cancellationToken)
     {
+        stream.Class = TrafficClass.Control;
         if (await stream.Input.ReadFrameBytesAsync(MaxCallBytes, cancellationToken) is not { Length: > 0 } call)
             return;
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stream.Aborted, cancellationToken);

@@ -256,7 +256,8 @@ public sealed class RaftConsensus : IConsensus
         do
         {
             fetches = _node.StateFetches;
-            using var limit = new Deadline(_options.WaitForLeader + TimeSpan.FromSeconds(5), _time, cancellationToken, _membership.Removed);
+            using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _membership.Removed);
+            using var limit = _node.Progress.Watch(_options.WaitForLeader + TimeSpan.FromSeconds(5), ended.Token);
             try
             {
                 await _node.WaitForMembershipAsync(limit.Token);
@@ -306,7 +307,7 @@ public sealed class RaftConsensus : IConsensus
         // What is in the log must be readable by all: an entry that is not would stop every member.
         if (call == RaftCall.Commit && !IsEntryOf(caller, argument.Span, out var error))
             return new RaftCallAnswer(RaftCallResult.Refused, Text: error);
-        using var limit = new Deadline(_options.NetworkTimeout, _time, cancellationToken);
+        using var limit = _node.Progress.Watch(_options.NetworkTimeout, cancellationToken);
         return await CarryOutAsync(call, argument, limit.Token);
     }
 

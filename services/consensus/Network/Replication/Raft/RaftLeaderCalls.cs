@@ -1,4 +1,3 @@
-using Cluster.Hosting.Workers;
 using Libp2p;
 using Microsoft.Extensions.Logging;
 
@@ -64,12 +63,13 @@ internal sealed class RaftLeaderCalls(
     private async Task<RaftCallAnswer> AttemptAsync(PeerId leader, RaftCall call, ReadOnlyMemory<byte> argument, CancellationToken cancellationToken)
     {
         // A leader that hangs is given up as soon as there is another one.
-        using var limit = new Deadline(options.NetworkTimeout, time, cancellationToken, node.LeaderChange);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, node.LeaderChange);
+        using var limit = node.Progress.Watch(options.NetworkTimeout, ended.Token);
         try
         {
             return leader == self
                 ? await carryOut(call, argument, limit.Token)
-                : await calls.CallAsync(leader, call, argument, limit.Token);
+                : await calls.CallAsync(leader, call, argument, node.Progress, limit.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

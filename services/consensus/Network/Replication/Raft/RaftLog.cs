@@ -11,7 +11,7 @@ namespace Cluster.Consensus.RaftReplication;
 /// <list type="bullet">
 /// <item>A follower acknowledges entries when they are on its disk, and keeps those that are there already: a late duplicate of a request would cut off later
 /// ones that were acknowledged.</item>
-/// <item>A follower that lags gets entries in portions, so that a request ends within its timeout. A portion does not count for the commit index.</item>
+/// <item>A follower that lags gets entries in portions, because the other followers may get no heartbeat during a request. A portion does not count for the commit index.</item>
 /// <item>A snapshot is only a notice: the follower fetches the state beside the log, and installs it when it is complete.</item>
 /// </list>
 /// The base class stores term and vote; its own log stays empty. It is the base because the library's interface can only be implemented there.

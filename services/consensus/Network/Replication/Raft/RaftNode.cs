@@ -1,5 +1,4 @@
 using System.Net;
-using Cluster.Hosting.Workers;
 using Cluster.Pinset;
 using Cluster.Pinset.RaftStore;
 using DotNext.IO.Log;
@@ -16,6 +15,9 @@ internal sealed partial class RaftNode : IAsyncDisposable
 {
     /// <summary>Requests to a new member beyond those that carry the log to it; then it is looked at again.</summary>
     private const int WarmupRounds = 16;
+
+    /// <summary>The library needs a number. The limits of its requests are those of <see cref="RaftStream"/>.</summary>
+    private static readonly TimeSpan NoRequestTimeout = TimeSpan.FromDays(20);
 
     private readonly RaftOptions _options;
     private readonly Libp2pHost _host;
@@ -50,20 +52,21 @@ internal sealed partial class RaftNode : IAsyncDisposable
         _store = store;
         _logger = logger;
         Guard = new RaftClusterGuard(host, () => View, logger);
-        _transport = new RaftTransport(host, Guard);
+        Progress = new RaftProgress(host.Options.Time);
+        var shortest = (int)Math.Clamp(options.HeartbeatTimeout.TotalMilliseconds, 5, int.MaxValue / 4);
+        _transport = new RaftTransport(host, Guard, TimeSpan.FromMilliseconds(shortest), Progress);
         _state = new RaftStateMachine(store, failed);
         _state.IdentityChanged += OnIdentityChanged;
         _state.Installer.Fetch = FetchState;
-        _states = new RaftStateProtocol(host, store, _state);
+        _states = new RaftStateProtocol(host, store, _state) { Progress = Progress };
         var votes = ReleasedRaftLog.MoveAsync(options.Folder.Log, store.Database, _state.LogStart, CancellationToken.None).GetAwaiter().GetResult();
         _entries = new RaftEntryStore(store, _state, new RaftTrimming(options.TrailingLogs, options.SnapshotThreshold));
-        _log = new RaftLog(votes, _entries, _state, new RaftLogLimits(options.MaxAppendEntries, 4 << 20)) { MoreToSend = Nudge };
+        _log = new RaftLog(votes, _entries, _state, new RaftLogLimits(options.MaxAppendEntries, RaftWriter.EntryBytes)) { MoreToSend = Nudge };
         RaftFileCheck.CheckHistory(options, Term, _entries);
         _startedBlank = Term == 0 && LastEntry == 0;
         if (!options.Joins && !HasHistory)
             File.Delete(options.Folder.Members);
         _members = new RaftMemberFile(options.Folder.Members);
-        var shortest = (int)Math.Clamp(options.HeartbeatTimeout.TotalMilliseconds, 5, int.MaxValue / 4);
         _cluster = new RaftCluster(new RaftCluster.CustomTransportConfiguration(_transport.EndPoint, _transport, _transport)
         {
             ConfigurationStorage = _members,
@@ -72,7 +75,10 @@ internal sealed partial class RaftNode : IAsyncDisposable
             UpperElectionTimeout = shortest + (int)Math.Clamp(options.ElectionTimeout.TotalMilliseconds / 2, 1, int.MaxValue / 4),
             HeartbeatThreshold = 0.25,
             ConnectTimeout = TimeSpan.FromMilliseconds(shortest),
-            RequestTimeout = TimeSpan.FromMilliseconds(shortest),
+            RequestTimeout = NoRequestTimeout,
+
+            // The next heartbeat waits for a majority to have a long entry. A member that has it earlier must not depose the leader meanwhile.
+            AggressiveLeaderStickiness = true,
             WarmupRounds = WarmupRounds + (int)((options.TrailingLogs + options.SnapshotThreshold) / options.MaxAppendEntries),
             LoggerFactory = library,
         })
@@ -81,6 +87,9 @@ internal sealed partial class RaftNode : IAsyncDisposable
         };
         _cluster.LeaderChanged += (_, leader) => OnLeaderChanged(leader is null ? null : ((RaftEndPoint)leader.EndPoint).Peer);
     }
+
+    /// <summary>The movement of entries and pinsets, by which the waits of this peer are limited.</summary>
+    internal RaftProgress Progress { get; }
 
     /// <summary>The members, sorted.</summary>
     internal IReadOnlyList<PeerId> Members => _memberIds;
@@ -205,12 +214,12 @@ internal sealed partial class RaftNode : IAsyncDisposable
             : new RaftCallAnswer(RaftCallResult.Unknown);
     }
 
-    /// <summary>Waits until an entry is applied here; false if it is not in time.</summary>
+    /// <summary>Waits until an entry is applied here; false if nothing arrives for too long.</summary>
     internal async Task<bool> WaitForApplyAsync(long index, TimeSpan timeout, CancellationToken cancellationToken)
     {
         if (index <= Applied)
             return true;
-        using var limit = new Deadline(timeout, _host.Options.Time, cancellationToken);
+        using var limit = Progress.Watch(timeout, cancellationToken);
         try
         {
             await _entries.WaitForApplyAsync(index, limit.Token);

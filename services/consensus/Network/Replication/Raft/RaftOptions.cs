@@ -20,7 +20,7 @@ public sealed record RaftOptions
     /// <summary>Time after which a write without a leader is refused.</summary>
     public TimeSpan WaitForLeader { get; init; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>Timeout of a call to the leader.</summary>
+    /// <summary>Timeout of a call to the leader, counted from the last time at which entries moved.</summary>
     public TimeSpan NetworkTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Attempts to commit after the first one.</summary>

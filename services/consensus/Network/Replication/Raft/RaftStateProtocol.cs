@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using Cluster.Hosting.Workers;
 using Cluster.Pinset;
 using Cluster.Pinset.RaftStore;
 using Cluster.Pinset.Records;
 using Libp2p;
+using Libp2p.Transfers;
 
 namespace Cluster.Consensus.RaftReplication;
 
@@ -23,8 +23,8 @@ internal sealed class RaftStateProtocol : IDisposable
     /// <summary>A frame and a pin of the greatest size.</summary>
     private const int MaxFrameBytes = 4 << 20;
 
-    /// <summary>Timeout for a peer that sends or reads nothing.</summary>
-    private static readonly TimeSpan Silence = TimeSpan.FromSeconds(30);
+    /// <summary>Time for which a fetched state waits to be installed before the sender may shorten its log.</summary>
+    private static readonly TimeSpan InstallTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Time for which the log stays whole after a peer has installed a state.</summary>
     private static readonly TimeSpan TrimDelay = TimeSpan.FromSeconds(5);
@@ -41,15 +41,18 @@ internal sealed class RaftStateProtocol : IDisposable
         host.Handle(Protocol, SendAsync, maxInboundPerPeer: 2);
     }
 
+    /// <summary>Counts the frames that are received.</summary>
+    internal RaftProgress? Progress { get; init; }
+
     /// <inheritdoc/>
     public void Dispose() => _host.RemoveHandler(Protocol);
 
     /// <summary>Fetches the state of a peer into a replacement of the present one and offers it to the installer; ends when it was installed.</summary>
     internal async Task FetchAsync(PeerId peer, CancellationToken cancellationToken)
     {
-        using var silence = new Deadline(Silence, _host.Options.Time, cancellationToken);
-        await using var stream = await _host.NewStreamAsync(peer, Protocol, silence.Token);
-        if (await stream.Input.ReadFrameBytesAsync(MaxFrameBytes, silence.Token) is not { Length: >= 8 } head)
+        await using var stream = await _host.NewStreamAsync(peer, Protocol, cancellationToken);
+        using var watch = stream.Watch(cancellationToken);
+        if (await ReadFrameAsync(stream, watch) is not { Length: >= 8 } head)
             throw new IOException("the peer sent no state");
         var writes = ParseWrites(head.AsSpan(8));
 
@@ -62,8 +65,7 @@ internal sealed class RaftStateProtocol : IDisposable
         {
             while (true)
             {
-                silence.Restart(Silence);
-                var frame = await stream.Input.ReadFrameBytesAsync(MaxFrameBytes, silence.Token) ?? throw new IOException("the state ends early");
+                var frame = await ReadFrameAsync(stream, watch) ?? throw new IOException("the state ends early");
                 if (frame.Length == 0)
                     break;
                 for (var at = 0; at < frame.Length;)
@@ -87,11 +89,27 @@ internal sealed class RaftStateProtocol : IDisposable
         _state.Installer.Offer(fetched);
         try
         {
-            await fetched.Gone.WaitAsync(Silence, _host.Options.Time, cancellationToken);
+            await fetched.Gone.WaitAsync(InstallTimeout, _host.Options.Time, cancellationToken);
         }
         catch (TimeoutException)
         {
             // It stays on offer: if the log has moved on, another one is fetched.
+        }
+    }
+
+    private async Task<byte[]?> ReadFrameAsync(PeerStream stream, TransferWatch watch)
+    {
+        try
+        {
+            watch.Resume();
+            var frame = await stream.Input.ReadFrameBytesAsync(MaxFrameBytes, watch.Token);
+            watch.Suspend();
+            Progress?.Add(frame?.Length ?? 0);
+            return frame;
+        }
+        catch (OperationCanceledException) when (watch.HasFailed)
+        {
+            throw watch.ToException();
         }
     }
 
@@ -115,20 +133,18 @@ internal sealed class RaftStateProtocol : IDisposable
         _state.HoldLog();
         try
         {
-            using var silence = new Deadline(Silence, _host.Options.Time, cancellationToken);
+            using var watch = stream.Watch(cancellationToken);
             using (var snapshot = _store.CreateSnapshot())
             {
                 stream.Output.WriteFrame(Head(snapshot));
-                await SendPinsAsync(stream, snapshot, silence);
+                await SendPinsAsync(stream, snapshot, watch.Token);
             }
 
             stream.Output.WriteFrame([]);
-            silence.Restart(Silence);
-            await stream.Output.FlushAsync(silence.Token);
+            await stream.Output.FlushAsync(watch.Token);
 
             // The end of the peer's side says that it needs the entries that follow, and no longer this state.
-            silence.Restart(2 * Silence);
-            await stream.Input.ReadAsync(silence.Token);
+            await stream.Input.ReadAsync(watch.Token);
 
             // The peer has not received those entries yet. Trimmed now, they would make it fetch one state after the other.
             await Task.Delay(TrimDelay, _host.Options.Time, cancellationToken);
@@ -139,7 +155,7 @@ internal sealed class RaftStateProtocol : IDisposable
         }
     }
 
-    private static async Task SendPinsAsync(PeerStream stream, StateSnapshot snapshot, Deadline silence)
+    private static async Task SendPinsAsync(PeerStream stream, StateSnapshot snapshot, CancellationToken cancellationToken)
     {
         var frame = new ArrayBufferWriter<byte>(FrameBytes + 4096);
         using (var pins = snapshot.List())
@@ -167,9 +183,8 @@ internal sealed class RaftStateProtocol : IDisposable
 
         async Task FlushAsync()
         {
-            silence.Restart(Silence);
             stream.Output.WriteFrame(frame.WrittenSpan);
-            await stream.Output.FlushAsync(silence.Token);
+            await stream.Output.FlushAsync(cancellationToken);
             frame.ResetWrittenCount();
         }
     }

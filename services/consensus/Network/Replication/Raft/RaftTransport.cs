@@ -26,13 +26,17 @@ internal sealed class RaftTransport : IConnectionFactory, IConnectionListenerFac
 
     private readonly Libp2pHost _host;
     private readonly RaftClusterGuard _guard;
+    private readonly TimeSpan _voteTimeout;
+    private readonly RaftProgress _progress;
     private readonly ConcurrentDictionary<PeerStream, RaftIdentity> _admitted = new();
     private readonly Channel<StreamConnection> _incoming = Channel.CreateBounded<StreamConnection>(64);
 
-    internal RaftTransport(Libp2pHost host, RaftClusterGuard guard)
+    internal RaftTransport(Libp2pHost host, RaftClusterGuard guard, TimeSpan voteTimeout, RaftProgress progress)
     {
         _host = host;
         _guard = guard;
+        _voteTimeout = voteTimeout;
+        _progress = progress;
         EndPoint = new RaftEndPoint(host.Id);
     }
 
@@ -120,7 +124,14 @@ internal sealed class RaftTransport : IConnectionFactory, IConnectionListenerFac
         }
 
         ResetForeignStreams(); // the local identity may have changed since the check
-        return new StreamConnection(stream, EndPoint, () => _admitted.TryRemove(stream, out _));
+        var bytes = new RaftStream(stream, _voteTimeout, _progress, _host.Options.Time);
+        return new StreamConnection(stream, bytes, EndPoint, Release);
+
+        void Release()
+        {
+            _admitted.TryRemove(stream, out _);
+            bytes.Dispose();
+        }
     }
 
     /// <summary>The stream belongs to the host for as long as this runs.</summary>
@@ -160,7 +171,7 @@ internal sealed class RaftTransport : IConnectionFactory, IConnectionListenerFac
         private readonly CancellationTokenSource _closed;
         private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        internal StreamConnection(PeerStream stream, EndPoint local, Action release)
+        internal StreamConnection(PeerStream stream, Stream bytes, EndPoint local, Action release)
         {
             _stream = stream;
             _release = release;
@@ -170,7 +181,6 @@ internal sealed class RaftTransport : IConnectionFactory, IConnectionListenerFac
             ConnectionClosed = _closed.Token;
 
             // The library takes the length of Output.GetSpan() for the size of its blocks.
-            var bytes = stream.AsStream();
             Transport = new RaftPipe(
                 PipeReader.Create(bytes, new StreamPipeReaderOptions(bufferSize: BlockBytes, minimumReadSize: 4096, leaveOpen: true)),
                 PipeWriter.Create(bytes, new StreamPipeWriterOptions(minimumBufferSize: BlockBytes, leaveOpen: true)));

@@ -17,8 +17,8 @@ internal sealed class RaftWriter(
     PeerId self, RaftNode node, RaftLeaderCalls leader, PinStore store, ILogger logger, Action<IReadOnlyList<StateOperation>>? committed)
     : IAsyncDisposable
 {
-    /// <summary>Bytes of operations after which a further entry is begun.</summary>
-    private const int EntryBytes = 1 << 20;
+    /// <summary>Bytes of operations after which a further entry is begun. It is small, because no heartbeat can overtake an entry.</summary>
+    internal const int EntryBytes = 64 << 10;
 
     /// <summary>Time that a committed write waits to be visible at this peer, too.</summary>
     private static readonly TimeSpan VisibilityTimeout = TimeSpan.FromSeconds(2);

@@ -5,6 +5,7 @@ using Cluster.Storage;
 using Crdt;
 using Crdt.States;
 using Libp2p;
+using Libp2p.Transfers;
 
 namespace Cluster.Consensus.CrdtReplication;
 
@@ -24,7 +25,6 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
     private const int MaxLinkBytes = 1 + (2 * NodeRef.MaxLength);
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan PageTimeout = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
     private int _trustedStreams;
@@ -58,6 +58,7 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
         try
         {
             await using var stream = await (await host.DialAsync(peer, deadline.Token)).NewStreamAsync(Protocol, deadline.Token);
+            stream.Class = TrafficClass.Control;
             await SendRequestAsync(stream, links, deadline.Token);
             return await stream.Input.ReadFrameBytesAsync(MaxLinks, deadline.Token) is { } response && response.Length == links.Length
                 ? Array.ConvertAll(response, static each => (BlockAvailability)each)
@@ -74,18 +75,19 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
     /// <summary>Passes on the numbered pages of a peer's state, and returns their number if the state is whole.</summary>
     public async Task<int> DownloadAsync(PeerId peer, Func<int, byte[], Task> stage, CancellationToken cancellationToken)
     {
-        using var deadline = new Deadline(PageTimeout, host.Options.Time, cancellationToken);
-        await using var stream = await (await host.DialAsync(peer, deadline.Token)).NewStreamAsync(Protocol, deadline.Token);
+        await using var stream = await host.NewStreamAsync(peer, Protocol, cancellationToken);
+        using var watch = stream.Watch(cancellationToken);
         try
         {
-            await SendRequestAsync(stream, [], deadline.Token);
+            await SendRequestAsync(stream, [], watch.Token);
             var verifier = new StateVerifier();
-            while (await stream.Input.ReadFrameBytesAsync(StateSource.MaxPageBytes, deadline.Token) is { } page)
+            while (await stream.Input.ReadFrameBytesAsync(StateSource.MaxPageBytes, watch.Token) is { } page)
             {
                 if (!verifier.Accept(page))
                     return verifier.Pages;
+                watch.Suspend();
                 await stage(verifier.Pages - 1, page);
-                deadline.Restart(PageTimeout);
+                watch.Resume();
             }
 
             throw new FrameException("the state is incomplete");
@@ -93,6 +95,8 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
         catch
         {
             stream.Reset();
+            if (watch.HasFailed)
+                throw watch.ToException();
             throw;
         }
     }
@@ -119,11 +123,12 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
                 response.Add((byte)GetAvailability(store, MissingLink.Parse(frame)));
             }
 
+            using var watch = stream.Watch(cancellationToken);
             if (response.Count > 0)
                 stream.Output.WriteFrame([.. response]);
             else
-                await SendStateAsync(stream, deadline);
-            await stream.Output.FlushAsync(deadline.Token);
+                await SendStateAsync(stream, watch.Token);
+            await stream.Output.FlushAsync(watch.Token);
             await stream.CloseWriteAsync();
         }
         catch (Exception e) when (e is CrdtFormatException or FrameException or InvalidOperationException or StorageException)
@@ -143,7 +148,7 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
             : BlockAvailability.Unknown;
     }
 
-    private async Task SendStateAsync(PeerStream stream, Deadline deadline)
+    private async Task SendStateAsync(PeerStream stream, CancellationToken cancellationToken)
     {
         var trusted = isTrusted(stream.RemotePeer);
         var streams = Interlocked.Increment(ref trusted ? ref _trustedStreams : ref _untrustedStreams);
@@ -155,9 +160,8 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
             using var snapshot = store.CreateSnapshot();
             foreach (var page in StateSource.ReadPages(new CrdtSnapshotReader(snapshot)))
             {
-                deadline.Restart(PageTimeout);
                 stream.Output.WriteFrame(page);
-                await stream.Output.FlushAsync(deadline.Token);
+                await stream.Output.FlushAsync(cancellationToken);
             }
 
             if (!trusted)
