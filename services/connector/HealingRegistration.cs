@@ -17,7 +17,7 @@ internal static class HealingRegistration
     {
         var rate = service.Configuration.Replicas.ScrubBytesPerSecond;
         var consensus = service.Context.Channels.For(ServiceName.Consensus);
-        var peers = new PeerBlockClient(consensus);
+        var peers = new PeerBlockClient(consensus, TimeProvider.System);
         service.Services.AddSingleton<IBlockRepository, KuboBlockRepository>();
         service.Services.AddSingleton<IHealingJournal>(_ => new HealingJournal(Path.Combine(service.Context.Folder, "healing"), logger));
         service.Services.AddSingleton<PinSuspender>();
@@ -51,9 +51,10 @@ internal static class HealingRegistration
             return ActivatorUtilities.CreateInstance<HealingWorker>(parts, logger);
         });
         service.MapGrpc<ContentApiService>();
+        service.MapGrpc<HashingApiService>();
         service.MapGrpc<HealingApiService>();
         service.Services.AddSingleton<StoreInspector>();
-        service.Services.AddSingleton(_ => new ClusterBlockClient(consensus));
+        service.Services.AddSingleton(_ => new ClusterBlockClient(consensus, TimeProvider.System));
         service.Services.AddSingleton(parts =>
             new HashedBlockSource(parts.GetRequiredService<KuboClient>(), parts.GetRequiredService<ClusterBlockClient>(), logger));
         service.Services.AddSingleton<HashedFileReader>();

@@ -61,7 +61,7 @@ internal sealed class ConnectorFixture : IAsyncDisposable
         var service = new ConnectorService(kubo, health, observer, uploads, pins, NullLogger.Instance, stopping.Token)
         {
             ResolveTimeout = resolveTimeout ?? TimeSpan.FromSeconds(50),
-            Healer = heals ? CreateHealer(kubo, new(kubo, uploads, parts.Deleter, TimeProvider.System), journal, meter) : null,
+            Healer = heals ? CreateHealer(kubo, new(kubo, uploads, parts.Deleter), journal, meter) : null,
             Damage = damage,
         };
         var server = await GrpcTestServer.StartAsync(service);

@@ -298,7 +298,7 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
         var address = KuboEndpoint.Parse(ipfs.Daemon.ApiMultiaddress);
         _kubo = new KuboClient(new KuboOptions { Address = address, UnpinDisabled = unpinDisabled });
         _parts = new(_kubo, Path.Combine(_folder, "uploads")) { Fetches = _fetches };
-        _repository = new KuboBlockRepository(_kubo, _uploads, _parts.Deleter, TimeProvider.System);
+        _repository = new KuboBlockRepository(_kubo, _uploads, _parts.Deleter);
         _pins = new PinSuspender(_repository, new HealingJournal(_folder, NullLogger.Instance));
     }
 

@@ -49,7 +49,8 @@ public sealed class StoredBlockTests
         var root = new FileNode(shard, [.. tables.Select((table, slot) => new DagPbLink(table.Cid, $"{slot:X2}", 0))]);
         using var unused = PortReservation.Take();
         using var consensus = Grpc.Net.Client.GrpcChannel.ForAddress($"http://127.0.0.1:{unused.First}");
-        var lister = new DirectoryLister(new(kubo, new(consensus.CreateCallInvoker()), NullLogger.Instance), tables[0].Cid);
+        var source = new HashedBlockSource(kubo, new(consensus.CreateCallInvoker(), TimeProvider.System), NullLogger.Instance);
+        var lister = new DirectoryLister(source, tables[0].Cid);
         var listed = new Dictionary<string, ulong>();
 
         await lister.ListAsync(root, entry => Task.FromResult(listed[entry.Name] = entry.Size), default);
@@ -125,7 +126,7 @@ public sealed class StoredBlockTests
     private static string Format(KuboBlock block) => Convert.ToHexString(block.Data.Span);
 
     private static KuboBlockRepository CreateRepository(KuboClient kubo) =>
-        new(kubo, new(kubo.IsPinnedAsync, TimeProvider.System), new KeeperFixture(kubo, "no uploads").Deleter, TimeProvider.System);
+        new(kubo, new(kubo.IsPinnedAsync, TimeProvider.System), new KeeperFixture(kubo, "no uploads").Deleter);
 
     private static async Task<string[]> ReadAsync(KuboClient kubo, KuboBlock[] blocks, bool expected = false)
     {

@@ -13,7 +13,7 @@ internal static class CopyCommands
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The time for which a stop waits although no further copy gets verified. One large file can take that long.</summary>
+    /// <summary>The time for which a stop waits without any progress. Older peers show none while they hash one large file.</summary>
     private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(10);
 
     public static Command Copies { get; } = new("copies", "Count the copies of all pins, or show those of one")
@@ -118,7 +118,7 @@ internal static class CopyCommands
     private static async Task<CheckStopResponse> WaitForVerificationAsync(
         Invocation invocation, CtlContext context, CheckStopRequest request, CancellationToken cancellationToken)
     {
-        var fewest = long.MaxValue;
+        var (fewest, hashed) = (long.MaxValue, 0L);
         var progressAt = context.Clock.GetTimestamp();
         while (true)
         {
@@ -132,6 +132,9 @@ internal static class CopyCommands
                 await invocation.Error.WriteAsync($"waiting for other peers to hash their copies: {fewest} left\n");
             }
 
+            if (summary.HashedBytes > hashed)
+                progressAt = context.Clock.GetTimestamp();
+            hashed = summary.HashedBytes;
             if (context.Clock.GetElapsedTime(progressAt) >= StallTimeout)
                 return summary;
             await Task.Delay(PollInterval, context.Clock, cancellationToken);

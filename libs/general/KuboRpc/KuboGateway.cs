@@ -91,7 +91,11 @@ public static class KuboGateway
         }
     }
 
-    /// <summary>Requests the empty block, for which no gateway has to search.</summary>
+    /// <summary>Requests the empty block, for which no gateway has to search or read its disk, and waits for any response.</summary>
+    /// <exception cref="IOException">The connection failed.</exception>
+    public static Task PingAsync(Stream connection, CancellationToken cancellationToken) =>
+        ReadStatusAsync(connection, "bafkqaaa", cancellationToken);
+
     private static async Task RequireResponseAsync(
         Func<CancellationToken, Task<Stream>> connectAsync, TimeProvider timeProvider, CancellationToken cancellationToken)
     {
@@ -100,7 +104,7 @@ public static class KuboGateway
         try
         {
             await using var connection = await connectAsync(ended.Token);
-            await ReadStatusAsync(connection, "bafkqaaa", ended.Token);
+            await PingAsync(connection, ended.Token);
         }
         catch (Exception error) when (error is OperationCanceledException or IOException && timeout.IsCancellationRequested)
         {

@@ -1,15 +1,16 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Clients;
 using Grpc.Core;
 using Ipld;
+using Libp2p.Transfers;
 
 namespace Cluster.Connector.Clients;
 
 /// <summary>Requests good blocks from other peers, through consensus.</summary>
-internal sealed class PeerBlockClient(CallInvoker consensus)
+internal sealed class PeerBlockClient(CallInvoker consensus, TimeProvider timeProvider)
 {
-    private static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(2);
-
+    private readonly ProbedLiveness _consensus = ServiceLiveness.Create(consensus, timeProvider);
     private readonly ClusterScrubService.ClusterScrubServiceClient _client = new(consensus);
 
     /// <summary>Returns bytes that match the CID of a block; null if no peer has them.</summary>
@@ -19,7 +20,11 @@ internal sealed class PeerBlockClient(CallInvoker consensus)
         try
         {
             var request = new FetchBlockRequest { Block = new ReadBlockRequest { Cid = block.ToByteString(), Pin = pin.ToByteString() } };
-            var response = await _client.FetchBlockAsync(request, null, DateTime.UtcNow + CallTimeout, cancellationToken);
+            var response = await _consensus.WhileAliveAsync(
+                token => _client.FetchBlockAsync(request, null, DateTime.MaxValue, token).ResponseAsync,
+                WatchedCalls.CreateError,
+                timeProvider,
+                cancellationToken);
             return response.HasData ? response.Data.ToByteArray() : null;
         }
         catch (RpcException error)

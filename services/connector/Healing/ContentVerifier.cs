@@ -14,6 +14,11 @@ public sealed class ContentVerifier(KuboClient client, IBlockRepository reposito
     private readonly Counter<long> _bytes =
         meter.CreateCounter<long>("ipfscluster_scrub_bytes_total", description: "Total number of bytes read to verify copies");
 
+    private long _unthrottledBytes;
+
+    /// <summary>The bytes that were hashed for the checks that somebody waits for.</summary>
+    public long UnthrottledBytes => Volatile.Read(ref _unthrottledBytes);
+
     /// <summary>Verifies a copy.</summary>
     /// <exception cref="KuboException">The IPFS daemon failed for another reason than damage.</exception>
     public Task<VerifyContentResponse> VerifyAsync(Cid cid, bool direct, bool throttled, CancellationToken cancellationToken) =>
@@ -87,6 +92,7 @@ public sealed class ContentVerifier(KuboClient client, IBlockRepository reposito
         {
             total += bytes;
             _bytes.Add(bytes);
+            Interlocked.Add(ref _unthrottledBytes, throttled ? 0 : bytes);
             return throttled ? throttle.WaitAsync(bytes, cancellationToken) : Task.CompletedTask;
         }
     }

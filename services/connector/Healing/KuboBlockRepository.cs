@@ -1,16 +1,14 @@
 using Cluster.Connector.Deletion;
 using Cluster.Connector.Uploads;
-using Cluster.Hosting.Workers;
 using Ipld;
 using KuboRpc;
 
 namespace Cluster.Connector.Healing;
 
 /// <summary>The steps of healing as requests to Kubo.</summary>
-internal sealed class KuboBlockRepository(KuboClient client, UploadTracker uploads, Deleter deleter, TimeProvider timeProvider)
-    : IBlockRepository
+internal sealed class KuboBlockRepository(KuboClient client, UploadTracker uploads, Deleter deleter) : IBlockRepository
 {
-    private static readonly TimeSpan FetchTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan SearchTime = TimeSpan.FromSeconds(15);
 
     public bool MayUnpin => !client.IsUnpinDisabled;
 
@@ -32,15 +30,12 @@ internal sealed class KuboBlockRepository(KuboClient client, UploadTracker uploa
 
     public async Task<bool> TryFetchAsync(Cid cid, CancellationToken cancellationToken)
     {
-        using var deadline = new Deadline(FetchTimeout, timeProvider, cancellationToken);
         try
         {
-            await client.GetBlockAsync(cid, deadline.Token);
-            return true;
+            return await client.TryFetchBlockAsync(cid, SearchTime, cancellationToken) is not null;
         }
-        catch (Exception error) when (error is OperationCanceledException or KuboException { IsDaemonAway: false })
+        catch (KuboException error) when (!error.IsDaemonAway)
         {
-            cancellationToken.ThrowIfCancellationRequested();
             return false;
         }
     }

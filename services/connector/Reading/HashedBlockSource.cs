@@ -17,6 +17,8 @@ public sealed class HashedBlockSource(KuboClient kubo, ClusterBlockClient cluste
     private const int BlocksPerRead = 32;
     private const int MaxSmallBytes = 32 << 10;
 
+    private static readonly TimeSpan SearchTime = TimeSpan.FromMinutes(1);
+
     public Task WalkAsync(Cid pin, Func<DagReader, Task> walkAsync) =>
         cluster.WalkAsync((cids, token) => Read(pin, cids, token), walkAsync);
 
@@ -87,7 +89,10 @@ public sealed class HashedBlockSource(KuboClient kubo, ClusterBlockClient cluste
         }
 
         // Peers of v1.1.6 send no blocks, and neither do those that do not trust this one. Their IPFS daemons do.
-        var data = await kubo.GetBlockAsync(cid, cancellationToken);
+        var data = await kubo.TryFetchBlockAsync(cid, SearchTime, cancellationToken) ?? throw new RpcException(new(
+            StatusCode.DeadlineExceeded,
+            $"no peer has sent block {cid}, and the IPFS daemon of this peer has not found it. "
+            + "Read through a peer that has a copy, and check that the IPFS daemons can connect to each other."));
         return BlockHash.Matches(cid, data) switch
         {
             true => data,

@@ -5,11 +5,13 @@ using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
 using KuboRpc;
+using Libp2p.Transfers;
 
 namespace Cluster.Connector.Services;
 
 /// <summary>The contract <c>FileService</c>.</summary>
-public sealed class FileApiService(KuboClient kubo, HashedFileReader hashed, StoreInspector store, IHostApplicationLifetime application)
+public sealed class FileApiService(
+    KuboClient kubo, HashedFileReader hashed, StoreInspector store, TimeProvider timeProvider, IHostApplicationLifetime application)
     : FileService.FileServiceBase
 {
     // Each flush wakes every process on the way to the client.
@@ -20,22 +22,24 @@ public sealed class FileApiService(KuboClient kubo, HashedFileReader hashed, Sto
     /// <inheritdoc/>
     public override Task ReadFile(
         ReadFileRequest request, IServerStreamWriter<ReadFileResponse> responseStream, ServerCallContext context) =>
-        RunAsync(context, request.Path, async ended =>
+        RunAsync(context, request.Path, request.Sharded, async watch =>
         {
+            var ended = watch.Token;
             await (await MustHashAsync(request.Sharded, ended) ? hashed.ReadAsync(request, SendAsync, ended)
                 : request.Car ? kubo.ReadCarAsync(request.Cid.ToCid(), SendAsync, ended)
                 : request.Tar ? kubo.ReadTarAsync(request.Cid.ToCid(), request.Path, SendAsync, ended)
                 : kubo.ReadFileAsync(request.Cid.ToCid(), request.Path, request.Offset, request.Length, SendAsync, ended));
 
             Task SendAsync(ReadOnlyMemory<byte> part) =>
-                responseStream.WriteAsync(new() { Data = UnsafeByteOperations.UnsafeWrap(part) }, ended);
+                watch.SendAsync(responseStream, new() { Data = UnsafeByteOperations.UnsafeWrap(part) });
         });
 
     /// <inheritdoc/>
     public override Task ListFiles(
         ListFilesRequest request, IServerStreamWriter<ListFilesResponse> responseStream, ServerCallContext context) =>
-        RunAsync(context, request.Path, async ended =>
+        RunAsync(context, request.Path, request.Sharded, async watch =>
         {
+            var ended = watch.Token;
             long sent = 0;
             if (await MustHashAsync(request.Sharded, ended))
             {
@@ -49,7 +53,7 @@ public sealed class FileApiService(KuboClient kubo, HashedFileReader hashed, Sto
             Task SendAsync(ListFilesResponse entry)
             {
                 responseStream.WriteOptions = sent++ % EntriesPerFlush == 0 ? null : Buffered;
-                return responseStream.WriteAsync(entry, ended);
+                return watch.SendAsync(responseStream, entry);
             }
         });
 
@@ -57,8 +61,9 @@ public sealed class FileApiService(KuboClient kubo, HashedFileReader hashed, Sto
     public override async Task<StatFileResponse> StatFile(StatFileRequest request, ServerCallContext context)
     {
         var response = new StatFileResponse();
-        await RunAsync(context, request.Path, async ended =>
+        await RunAsync(context, request.Path, request.Sharded, async watch =>
         {
+            var ended = watch.Token;
             if (await MustHashAsync(request.Sharded, ended))
             {
                 response = await hashed.StatAsync(request.Cid.ToCid(), request.Path, ended);
@@ -90,13 +95,12 @@ public sealed class FileApiService(KuboClient kubo, HashedFileReader hashed, Sto
     private async Task<bool> MustHashAsync(bool mayLackBlocks, CancellationToken cancellationToken) =>
         mayLackBlocks || !(await store.DescribeAsync(cancellationToken)).HashesReads;
 
-    private async Task RunAsync(ServerCallContext context, string path, Func<CancellationToken, Task> read) =>
+    private async Task RunAsync(ServerCallContext context, string path, bool mayLackBlocks, Func<TransferWatch, Task> read) =>
         await GrpcErrors.MapAsync(context, application, async ended =>
         {
             try
             {
-                await read(ended);
-                return true;
+                return await WatchedReads.RunAsync(kubo, ReadAsync, timeProvider, ended);
             }
             catch (KuboResponseException error) when (ToError(error.Cause, path) is { } known)
             {
@@ -111,6 +115,14 @@ public sealed class FileApiService(KuboClient kubo, HashedFileReader hashed, Sto
             {
                 var message = $"the IPFS daemon of this peer does not answer; start it, or read through another peer: {error.Message}";
                 throw new RpcException(new(StatusCode.Unavailable, message));
+            }
+
+            Task ReadAsync(TransferWatch watch)
+            {
+                // Only the cluster's block reader sees the bytes of a block from another peer, and it ends a read that is stuck.
+                if (mayLackBlocks)
+                    watch.StuckTimeout = TimeSpan.MaxValue;
+                return read(watch);
             }
         });
 }

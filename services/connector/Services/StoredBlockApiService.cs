@@ -2,12 +2,14 @@ using Cluster.Connector.Reading;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Grpc.Core;
+using KuboRpc;
 
 namespace Cluster.Connector.Services;
 
 /// <summary>The contract <c>StoredBlockService</c>.</summary>
 public sealed class StoredBlockApiService(
-    StoredBlockReader reader, PathReader paths, StoreInspector store, IHostApplicationLifetime application)
+    StoredBlockReader reader, PathReader paths, StoreInspector store, KuboClient kubo, TimeProvider timeProvider,
+    IHostApplicationLifetime application)
     : StoredBlockService.StoredBlockServiceBase
 {
     /// <inheritdoc/>
@@ -17,8 +19,11 @@ public sealed class StoredBlockApiService(
         {
             if (request.Cids.Count > BackupLimits.MaxItems)
                 throw GrpcErrors.BadArgument($"a call reads at most {BackupLimits.MaxItems} blocks");
-            await reader.ReadAsync(request, message => responseStream.WriteAsync(message, ended), ended);
-            return true;
+            return await WatchedReads.RunAsync(
+                kubo,
+                watch => reader.ReadAsync(request, message => watch.SendAsync(responseStream, message), watch.Token),
+                timeProvider,
+                ended);
         });
 
     /// <inheritdoc/>

@@ -19,7 +19,7 @@ internal sealed class StallRemedies(
 
     private static readonly TimeSpan SearchTimeout = TimeSpan.FromMinutes(1);
 
-    private readonly ClusterBlockClient _peers = new(consensus);
+    private readonly ClusterBlockClient _peers = new(consensus, timeProvider);
     private readonly HolderService.HolderServiceClient _holders = new(consensus);
     private readonly SemaphoreSlim _batches = new(MaxConcurrentBatches);
 

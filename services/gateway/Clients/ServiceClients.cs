@@ -230,7 +230,7 @@ public sealed class ServiceClients
         string name, Func<CallOptions, AsyncServerStreamingCall<T>> open, TimeSpan deadline, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(open);
-        DateTime expiry = _timeProvider.GetUtcNow().UtcDateTime + deadline;
+        DateTime? expiry = deadline == Timeout.InfiniteTimeSpan ? null : _timeProvider.GetUtcNow().UtcDateTime + deadline;
         long started = _timeProvider.GetTimestamp();
         TimeSpan delay = InitialRetryDelay;
         while (true)

@@ -5,8 +5,8 @@ using Cluster.Gateway.Content.Holders;
 using Cluster.Gateway.Content.Reading;
 using Cluster.Gateway.Content.Responses;
 using Cluster.Gateway.Http;
-using Cluster.Hosting.Workers;
 using Ipld;
+using Libp2p.Transfers;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Gateway.Content;
@@ -16,10 +16,17 @@ internal sealed class ContentRelay(HolderFinder holders, HolderClient client, Da
 {
     public const int MaxResumes = 3;
 
-    /// <summary>The time without data after which a holder counts as failed.</summary>
-    public static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(10);
-
     private const int BufferBytes = 128 * 1024;
+
+    /// <summary>Kubo ends a response when a write has waited this long, as it does behind a reader that pauses or a slow link.</summary>
+    private static readonly TimeSpan KuboPatience = TimeSpan.FromSeconds(30);
+
+    /// <summary>A damaged block ends a response at once. One that ends after such a wait has lost its link.</summary>
+    private static readonly TimeSpan MaxDamageDelay = TimeSpan.FromSeconds(5);
+
+    /// <summary>Returns how often a read may leave a holder that is only slow, which is once for each other holder.</summary>
+    public static int CountAlternatives(IEnumerable<ContentHolder> holders) =>
+        holders.Count(static holder => holder is { Allocated: true, Offline: false }) - 1;
 
     /// <summary>Sends a range of a file, which either the holder's Kubo or this gateway hashes.</summary>
     /// <exception cref="ContentException">The range cannot be completed.</exception>
@@ -37,7 +44,7 @@ internal sealed class ContentRelay(HolderFinder holders, HolderClient client, Da
     /// <exception cref="ContentException">It broke off.</exception>
     public async Task SendOnceAsync(Download download, HttpResponseMessage response)
     {
-        if ((await CopyAsync(download.Context, response)).Error is not null)
+        if ((await CopyAsync(download.Context, response, leavesIfSlow: false)).Error is not null)
             throw CreateBrokenOff(download);
     }
 
@@ -45,7 +52,7 @@ internal sealed class ContentRelay(HolderFinder holders, HolderClient client, Da
         new(503, $"the holders of {download.Root} keep breaking off: try again later");
 
     /// <summary>Moves the next bytes of a body into the response, without flushing them. Returns false at the end of the body.</summary>
-    private static async ValueTask<bool> MoveAsync(Stream body, RequestContext context, CancellationToken cancellationToken)
+    private static async ValueTask<bool> MoveAsync(HolderBody body, RequestContext context, CancellationToken cancellationToken)
     {
         // The buffer is returned before the flush, so that a download that waits for a slow reader does not hold one.
         var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
@@ -65,7 +72,7 @@ internal sealed class ContentRelay(HolderFinder holders, HolderClient client, Da
     /// <summary>Passes a range on as the holders send it. Returns false when the next holder's Kubo is not known to hash it.</summary>
     private async Task<bool> TryRelayAsync(Download download, Cid file, long offset, long length)
     {
-        var context = download.Context;
+        var (context, alternatives) = (download.Context, CountAlternatives(download.Location.Holders));
         for (var resumes = 0; context.BytesWritten < length;)
         {
             var (first, last) = (offset + context.BytesWritten, offset + length - 1);
@@ -73,17 +80,22 @@ internal sealed class ContentRelay(HolderFinder holders, HolderClient client, Da
                 download, (next, token) => OpenAtAsync(next, download, file, first, last, token), context.Aborted);
             if (range.Response is null)
                 return false;
-            if (await CopyAsync(context, range.Response) is not ({ } error, var wasPaused))
+            var (started, leavesIfSlow) = (timeProvider.GetTimestamp(), alternatives > 0);
+            if (await CopyAsync(context, range.Response, leavesIfSlow) is not ({ } error, var waited))
                 break;
 
-            // Kubo gives up on a reader that pauses, as a video player does. That says nothing about the holder or its copy.
-            if (wasPaused)
+            // Such an end says nothing about the holder or its copy. If either has a fault, the next attempt shows it.
+            var hasLasted = timeProvider.GetElapsedTime(started) - waited >= KuboPatience && offset + context.BytesWritten > first;
+            resumes = hasLasted ? 0 : resumes;
+            if (hasLasted && error is not TransferException)
                 continue;
             ContentLog.BrokeOff(logger, download.Root, holder.Peer.ToPeerId(), context.BytesWritten, error.Message);
             holders.Order.MarkFailed(holder);
-            if (error is not OperationCanceledException)
+            if (waited < MaxDamageDelay)
                 holders.RequestScrub(holder, download.Location.Root);
-            if (++resumes > MaxResumes)
+            if (leavesIfSlow && error is TransferException)
+                alternatives--;
+            else if (++resumes > MaxResumes)
                 throw CreateBrokenOff(download);
             ContentMetrics.Failovers.Add(1);
         }
@@ -107,29 +119,28 @@ internal sealed class ContentRelay(HolderFinder holders, HolderClient client, Da
     }
 
     /// <summary>Copies a body and disposes its response.</summary>
-    /// <returns>The failure of the holder, if any, and whether the reader has kept it waiting for long.</returns>
-    private async Task<(Exception? Error, bool WasPaused)> CopyAsync(RequestContext context, HttpResponseMessage response)
+    /// <returns>The failure of the holder, if any, and how long the read that failed had waited.</returns>
+    private async Task<(Exception? Error, TimeSpan Waited)> CopyAsync(
+        RequestContext context, HttpResponseMessage response, bool leavesIfSlow)
     {
-        using var silence = new Deadline(SilenceTimeout, timeProvider, context.Aborted);
-        var wasPaused = false;
+        var waitingSince = timeProvider.GetTimestamp();
         try
         {
-            await using var body = await response.Content.ReadAsStreamAsync(silence.Token);
-            while (await MoveAsync(body, context, silence.Token))
+            await using var body = await client.OpenBodyAsync(response, context.Aborted);
+            if (leavesIfSlow)
+                body.Watch.StuckTimeout = TransferWatch.SlowTimeout;
+            while (await MoveAsync(body, context, context.Aborted))
             {
-                silence.Suspend();
-                var started = timeProvider.GetTimestamp();
                 await context.Output.FlushAsync(context.Aborted);
-                wasPaused |= timeProvider.GetElapsedTime(started) >= SilenceTimeout;
-                silence.Restart(SilenceTimeout);
+                waitingSince = timeProvider.GetTimestamp();
             }
 
-            return (null, wasPaused);
+            return default;
         }
         catch (Exception error) when (error is IOException or HttpRequestException or OperationCanceledException)
         {
             context.Aborted.ThrowIfCancellationRequested();
-            return (error, wasPaused);
+            return (error, timeProvider.GetElapsedTime(waitingSince));
         }
         finally
         {

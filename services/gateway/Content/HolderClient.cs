@@ -54,14 +54,23 @@ internal sealed class HolderClient(HolderFinder holders, HolderConnections conne
 
     /// <summary>Returns what the first holder delivers. If a copy is still being made, it waits a little for that.</summary>
     /// <exception cref="ContentException">No holder delivers, or Kubo's denylist has the content.</exception>
-    public async Task<(ContentHolder Holder, T Value)> AskAsync<T>(
+    public Task<(ContentHolder Holder, T Value)> AskAsync<T>(
         Download download, Func<ContentHolder, CancellationToken, Task<T>> attemptAsync, CancellationToken cancellationToken)
+        where T : class, IDisposable => AskAsync(download, attemptAsync, null, cancellationToken);
+
+    /// <summary>Does the same, but does not give up while <paramref name="isReceiving"/> says that an attempt reads a body.</summary>
+    public async Task<(ContentHolder Holder, T Value)> AskAsync<T>(
+        Download download,
+        Func<ContentHolder, CancellationToken, Task<T>> attemptAsync,
+        Func<bool>? isReceiving,
+        CancellationToken cancellationToken)
         where T : class, IDisposable
     {
         for (var started = timeProvider.GetTimestamp(); ; await Task.Delay(FirstCopyInterval, timeProvider, cancellationToken))
         {
             var left = HeadersTimeout - timeProvider.GetElapsedTime(started);
-            var (holder, value, failures) = await holders.Race.RunAsync(download.Location.Holders, left, attemptAsync, cancellationToken);
+            var (holder, value, failures) =
+                await holders.Race.RunAsync(download.Location.Holders, left, attemptAsync, isReceiving, cancellationToken);
 
             // It is only to be expected that a peer without an allocation has no copy.
             var relevant = failures.Where(static failure => failure.Holder.Allocated || failure.Status != 0).ToList();
@@ -133,6 +142,10 @@ internal sealed class HolderClient(HolderFinder holders, HolderConnections conne
             throw HolderException.CreateUnavailable(holder, (error.InnerException ?? error).Message);
         }
     }
+
+    /// <summary>Opens the body of a response.</summary>
+    public Task<HolderBody> OpenBodyAsync(HttpResponseMessage response, CancellationToken cancellationToken) =>
+        HolderBody.OpenAsync(response, timeProvider, cancellationToken);
 
     /// <summary>Returns the failure of a holder that lacks a block. If it calls its copy whole, it is asked to scrub that.</summary>
     /// <exception cref="HolderException">It has no whole copy, or cannot tell.</exception>

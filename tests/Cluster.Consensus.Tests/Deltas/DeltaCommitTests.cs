@@ -221,6 +221,24 @@ public sealed class DeltaCommitTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_proof_of_a_version_is_awaited_while_its_holders_hash_bytes()
+    {
+        await _peer.AddSiteAsync();
+        var (version, samples) = (await _peer.PublishAsync(1), 0);
+        ((FakeProver)_peer.Get<ICopyProver>()).Stage = ProofStage.Working;
+        _peer.Copies.GetHashedBytes = () => Math.Min(++samples, 4);
+
+        var proving = _peer.Get<IVersionProver>().ProveAsync(version, default);
+        await Eventually.HoldsAsync(() =>
+        {
+            _peer.Clock.Advance(VersionProver.ProofTimeout);
+            return proving.IsCompleted;
+        });
+
+        Assert.Equal(5, samples);
+    }
+
+    [Fact]
     public async Task The_base_and_the_pieces_end_with_the_acknowledgement()
     {
         await CommitOnUnpinnedBaseAsync();
@@ -475,8 +493,11 @@ public sealed class DeltaCommitTests : IAsyncLifetime
 
     private sealed class FakeProver : ICopyProver
     {
+        /// <summary>The stage of all good copies.</summary>
+        public ProofStage Stage { get; set; } = ProofStage.Proven;
+
         public Task<CopyProof> CheckAsync(
             PeerCopy copy, Ipld.Cid root, Contracts.V1.RunSources? sources, CopyProof? earlier, CancellationToken cancellationToken) =>
-            Task.FromResult(new CopyProof(copy.State == CopyState.Good ? ProofStage.Proven : ProofStage.Damaged));
+            Task.FromResult(new CopyProof(copy.State == CopyState.Good ? Stage : ProofStage.Damaged));
     }
 }

@@ -66,6 +66,13 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
     }
 
     [Fact]
+    public async Task Only_a_peer_whose_copies_count_gets_the_hashed_bytes()
+    {
+        Assert.Equal(Parse("02 0807"), await server.ExchangeAsync(server.Trusted, "hashing", Parse("00")));
+        await Assert.ThrowsAnyAsync<IOException>(() => server.ExchangeAsync(server.Untrusted, "hashing", Parse("00")));
+    }
+
+    [Fact]
     public async Task Only_a_trusted_peer_gets_the_blocks_of_a_path()
     {
         var read = Parse($"0f 0a08{Cid} 1203 0a01'a'");
@@ -203,6 +210,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
                     .AddSingleton(new V1.CopyService.CopyServiceClient(local))
                     .AddSingleton(new V1.CopyReportService.CopyReportServiceClient(local))
                     .AddSingleton(new V1.ScrubService.ScrubServiceClient(local))
+                    .AddSingleton(new V1.HashingService.HashingServiceClient(local))
                     .AddSingleton(new V1.HealingService.HealingServiceClient(local))
                     .AddSingleton(new V1.Connector.ConnectorClient(local))
                     .AddSingleton(new V1.OpenUploadService.OpenUploadServiceClient(local))
@@ -245,6 +253,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
             new V1.OpenUploads { UploadIds = { ByteString.CopyFromUtf8("id") } },
             new V1.BeginCheckResponse { Unsettled = { new V1.BeginCheckResponse.Types.Upload { Sender = ByteString.CopyFromUtf8("id") } } },
             new V1.ScrubResponse { Copies = 7 },
+            new V1.GetHashedBytesResponse { Bytes = 7 },
             new V1.GetLocalCopyResponse { Pinned = true },
             new V1.ReadBlockResponse { Data = ByteString.CopyFromUtf8("data") },
             new V1.ReadPathsResponse { Blocks = { new V1.PathBlock { Data = ByteString.CopyFromUtf8("data") } } },

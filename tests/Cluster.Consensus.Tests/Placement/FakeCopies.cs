@@ -38,6 +38,8 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
 
     public bool Confirms { get; set; } = true;
 
+    public Func<long> GetHashedBytes { get; set; } = static () => 0;
+
     /// <summary>The response of each peer to a probe. The others cannot tell.</summary>
     public Dictionary<PeerId, bool?> Pinned { get; } = [];
 
@@ -87,6 +89,9 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
 
     public Task<IReadOnlyList<bool?>> ProbeAsync(PeerId peer, IReadOnlyList<Pin> pins, CancellationToken cancellationToken) =>
         Task.FromResult<IReadOnlyList<bool?>>([.. pins.Select(_ => Pinned.GetValueOrDefault(peer))]);
+
+    public Task<long> ReadHashedBytesAsync(IEnumerable<PeerId> holders, CancellationToken cancellationToken) =>
+        Task.FromResult(holders.Any() ? GetHashedBytes() : 0);
 
     public Task<V1.RepoStatResponse?> GetRepoStatAsync(PeerId peer, CancellationToken cancellationToken) =>
         Task.FromResult<V1.RepoStatResponse?>(new() { StorageMax = Room * Size });

@@ -43,6 +43,26 @@ public sealed class RemovalTests
         Assert.Empty(cluster.Peer.State.Jobs.All);
     }
 
+    [Fact]
+    public async Task A_removal_waits_for_a_large_copy_as_long_as_bytes_are_hashed()
+    {
+        await using var cluster = new MoveFixture(Manual, 1, 2);
+        await cluster.PinAsync([1, 2]);
+        var (clock, samples) = (cluster.Peer.Clock, 0);
+        cluster.Peer.Copies.Confirms = false;
+        cluster.Peer.Copies.GetHashedBytes = () => Math.Min(++samples, 5);
+
+        var removal = cluster.Peer.Guard.PrepareRemovalAsync(Id(1), default);
+        await Eventually.HoldsAsync(() =>
+        {
+            clock.Advance(TimeSpan.FromMinutes(1));
+            return removal.IsCompleted;
+        });
+
+        Assert.Contains("still being hashed", (await Assert.ThrowsAsync<ClusterException>(() => removal)).Message);
+        Assert.Equal(6, samples);
+    }
+
     [Theory]
     [InlineData(true, CopyState.Good, false)]
     [InlineData(true, CopyState.Waiting, true)]

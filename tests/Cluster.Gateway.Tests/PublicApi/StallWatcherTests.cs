@@ -2,6 +2,7 @@ using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.PublicApi.Content;
 using Cluster.Hosting.PublicApi;
 using Grpc.Core;
+using Libp2p.Transfers;
 
 namespace Cluster.Gateway.Tests.PublicApi;
 
@@ -33,13 +34,28 @@ public sealed class StallWatcherTests
     }
 
     [Fact]
-    public async Task A_holder_that_sends_nothing_ends_the_read_after_a_minute()
+    public async Task A_part_is_awaited_for_minutes_while_a_copy_exists()
     {
-        using var watcher = Watch(_ => 1);
+        using var watcher = Watch(count => count == 100 && _read.TrySetResult(true) ? 2 : 1);
 
-        var error = await Assert.ThrowsAsync<RpcException>(() => watcher.WaitAsync(_read.Task).AsTask());
+        Assert.True(await watcher.WaitAsync(_read.Task));
+    }
 
-        Assert.Equal((StatusCode.DeadlineExceeded, 60), (error.StatusCode, _timeProvider.Elapsed.TotalSeconds));
+    [Fact]
+    public async Task A_frozen_connector_ends_the_read()
+    {
+        var time = new FakeTimeProvider();
+        var frozen = new ProbedLiveness(_ => Task.FromResult(false), time);
+        using var watcher = new StallWatcher(_ => Task.FromResult(new PinStatus { GoodCopies = 1 }), frozen, time, default);
+
+        var read = watcher.WaitAsync(_read.Task).AsTask();
+        await Eventually.HoldsAsync(() =>
+        {
+            time.Advance(TimeSpan.FromSeconds(1));
+            return read.IsCompleted;
+        });
+
+        Assert.Equal(StatusCode.DeadlineExceeded, (await Assert.ThrowsAsync<RpcException>(() => read)).StatusCode);
     }
 
     private StallWatcher Watch(Func<int, int> getGoodCopies)
@@ -48,6 +64,7 @@ public sealed class StallWatcherTests
         PinCopy copy = new() { PeerName = "two", State = PinCopyState.Unreachable };
         return new(
             _ => Task.FromResult(new PinStatus { GoodCopies = getGoodCopies(counts++), Copies = { copy } }),
+            new ProbedLiveness(_ => Task.FromResult(true), _timeProvider),
             _timeProvider,
             CancellationToken.None);
     }

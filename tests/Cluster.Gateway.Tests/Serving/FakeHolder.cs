@@ -13,6 +13,7 @@ namespace Cluster.Gateway.Tests.Serving;
 internal sealed class FakeHolder(string name, FakeContent content) : IAsyncDisposable
 {
     private TestApiServer? _server;
+    private int _probes;
 
     public static byte[] File { get; } = [.. Enumerable.Range(0, 300_000).Select(index => (byte)(index % 251))];
 
@@ -33,6 +34,20 @@ internal sealed class FakeHolder(string name, FakeContent content) : IAsyncDispo
     public int BreaksAfter { get; set; } = int.MaxValue;
 
     public Task Break { get; set; } = Task.CompletedTask;
+
+    /// <summary>Whether it sends the rest of the file after the <see cref="Break"/> instead.</summary>
+    public bool ContinuesAfterBreak { get; set; }
+
+    /// <summary>Awaited after the first byte of each block.</summary>
+    public Task BlockBreak { get; set; } = Task.CompletedTask;
+
+    public TaskCompletionSource BlockBegun { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Whether it answers no further request.</summary>
+    public bool IsFrozen { get; set; }
+
+    /// <summary>The number of requests for the empty block.</summary>
+    public int Probes => Volatile.Read(ref _probes);
 
     /// <summary>Replaces the responses for files and CARs.</summary>
     public RequestHandler? Respond { get; set; }
@@ -68,6 +83,10 @@ internal sealed class FakeHolder(string name, FakeContent content) : IAsyncDispo
 
     private async ValueTask HandleAsync(RequestContext context)
     {
+        if (IsFrozen)
+            await Task.Delay(Timeout.Infinite, context.Aborted);
+        if (context.Path == "/ipfs/bafkqaaa")
+            Interlocked.Increment(ref _probes);
         var cid = Cid.Parse(context.Path.Split('/')[2]);
         if (!content.Blocks.TryGetValue(cid, out var block) && context.Method == "HEAD")
         {
@@ -89,7 +108,11 @@ internal sealed class FakeHolder(string name, FakeContent content) : IAsyncDispo
         else if (format == "raw")
         {
             context.ResponseHeaders.ContentLength = block.Length;
-            await context.Output.WriteAsync(ReadStored(cid));
+            var start = BlockBreak.IsCompleted ? block.Length : 1;
+            await context.Output.WriteAsync(ReadStored(cid).AsMemory(0, start));
+            BlockBegun.TrySetResult();
+            await BlockBreak.WaitAsync(context.Aborted);
+            await context.Output.WriteAsync(ReadStored(cid).AsMemory(start));
         }
         else
         {
@@ -121,5 +144,7 @@ internal sealed class FakeHolder(string name, FakeContent content) : IAsyncDispo
 
         // A response that ends short of its length makes the server close the connection after the bytes that were written.
         await Break.WaitAsync(context.Aborted);
+        if (ContinuesAfterBreak)
+            await context.Output.WriteAsync(file.AsMemory((int)offset + BreaksAfter, (int)length - BreaksAfter));
     }
 }

@@ -101,7 +101,7 @@ internal sealed class AwsSettings
             var handler = OutgoingHttp.CreateHandler(proxies, trust);
             handler.AllowAutoRedirect = clientConfig.AllowAutoRedirect;
 
-            // The store gives each of its requests a time limit that depends on the size.
+            // The store watches the progress of each of its requests.
             var timeout = clientConfig is AmazonS3Config ? Timeout.InfiniteTimeSpan : SignInTimeout;
             return new(new ProxyPasswordHandler(handler)) { Timeout = timeout };
         }

@@ -7,14 +7,17 @@ using System.Security.Cryptography;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
+using Libp2p.Transfers;
 
 namespace Cluster.Backup;
 
 /// <summary>Keeps backups below a prefix of an S3 bucket.</summary>
 internal sealed class S3Store(AmazonS3Client client, string bucket, string prefix, StoreRetry retry) : IBackupStore
 {
-    /// <summary>A request has a minute, and the time that its bytes take at this rate.</summary>
-    private const int MinBytesPerSecond = 40_000;
+    /// <summary>A request with more bytes is a transfer, and any other is a short call.</summary>
+    private const int MaxShortCallBytes = 64 << 10;
+
+    private static readonly TimeSpan ShortCallTimeout = TimeSpan.FromMinutes(1);
 
     private volatile bool _hasLeftDeleteMarker;
 
@@ -46,7 +49,7 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
         ListObjectsV2Response page;
         do
         {
-            page = await CallAsync("list", folder, 0, token => client.ListObjectsV2Async(request, token), cancellationToken);
+            page = await CallAsync("list", folder, 0, watch => client.ListObjectsV2Async(request, watch.Token), cancellationToken);
 
             // Web consoles create an empty object for a folder.
             foreach (var item in (page.S3Objects ?? []).Where(static item => !item.Key.EndsWith('/')))
@@ -65,14 +68,15 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
     public Task<int> ReadAsync(string name, long offset, Memory<byte> buffer, CancellationToken cancellationToken) =>
         buffer.IsEmpty
             ? Task.FromResult(0)
-            : CallAsync("read", name, buffer.Length, token => ReadRangeAsync(name, offset, buffer, token), cancellationToken);
+            : CallAsync("read", name, buffer.Length, watch => ReadRangeAsync(name, offset, buffer, watch), cancellationToken);
 
     public Task WriteAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
-        CallAsync("write", name, content.Length, token => PutAsync(name, content, token), cancellationToken);
+        CallAsync("write", name, content.Length, watch => PutAsync(name, content, watch), cancellationToken);
 
     public async Task DeleteAsync(string name, CancellationToken cancellationToken)
     {
-        var result = await CallAsync("delete", name, 0, token => client.DeleteObjectAsync(bucket, prefix + name, token), cancellationToken);
+        var result = await CallAsync(
+            "delete", name, 0, watch => client.DeleteObjectAsync(bucket, prefix + name, watch.Token), cancellationToken);
         if (result is { DeleteMarker: "true", VersionId: not "null" })
             _hasLeftDeleteMarker = true;
     }
@@ -80,8 +84,8 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
     public async Task<bool> IsArchivedAsync(string name, CancellationToken cancellationToken)
     {
         // Reading an object of the class Intelligent-Tiering would move it to the dearest tier, so its metadata has to tell.
-        var head =
-            await CallAsync("read", name, 0, token => client.GetObjectMetadataAsync(bucket, prefix + name, token), cancellationToken);
+        var head = await CallAsync(
+            "read", name, 0, watch => client.GetObjectMetadataAsync(bucket, prefix + name, watch.Token), cancellationToken);
         if (head.StorageClass == S3StorageClass.IntelligentTiering)
             return head.ArchiveStatus is not null;
         try
@@ -96,7 +100,7 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
     }
 
     public async Task<bool> KeepsDeletedFilesAsync(CancellationToken cancellationToken) =>
-        _hasLeftDeleteMarker || await CallAsync("ask", string.Empty, 0, HasVersionsAsync, cancellationToken);
+        _hasLeftDeleteMarker || await CallAsync("ask", string.Empty, 0, watch => HasVersionsAsync(watch.Token), cancellationToken);
 
     public void Dispose() => client.Dispose();
 
@@ -141,25 +145,32 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
         }
     }
 
-    private async Task<PutObjectResponse> PutAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
+    private async Task<PutObjectResponse> PutAsync(string name, ReadOnlyMemory<byte> content, TransferWatch watch)
     {
         var bytes = MemoryMarshal.TryGetArray(content, out var segment) ? segment : content.ToArray();
-        using var stream = new MemoryStream(bytes.Array!, bytes.Offset, bytes.Count, writable: false);
+        using var stream = new WatchedContent(bytes, watch);
         var request = new PutObjectRequest { BucketName = bucket, Key = prefix + name, InputStream = stream, UseChunkEncoding = false };
 #pragma warning disable CA5351 // S3 defines this checksum against damage in transit. It protects no secret.
         request.Headers.ContentMD5 = Convert.ToBase64String(MD5.HashData(content.Span));
 #pragma warning restore CA5351
-        return await client.PutObjectAsync(request, cancellationToken);
+        return await client.PutObjectAsync(request, watch.Token);
     }
 
-    private async Task<int> ReadRangeAsync(string name, long offset, Memory<byte> buffer, CancellationToken cancellationToken)
+    private async Task<int> ReadRangeAsync(string name, long offset, Memory<byte> buffer, TransferWatch watch)
     {
         var range = new ByteRange(offset, offset + buffer.Length - 1);
         var request = new GetObjectRequest { BucketName = bucket, Key = prefix + name, ByteRange = range };
         try
         {
-            using var response = await client.GetObjectAsync(request, cancellationToken);
-            return await response.ResponseStream.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellationToken);
+            using var response = await client.GetObjectAsync(request, watch.Token);
+            var length = 0;
+            while (length < buffer.Length && await response.ResponseStream.ReadAsync(buffer[length..], watch.Token) is > 0 and var read)
+            {
+                length += read;
+                watch.Advance();
+            }
+
+            return length;
         }
         catch (AmazonS3Exception error) when (error.StatusCode == HttpStatusCode.RequestedRangeNotSatisfiable)
         {
@@ -168,18 +179,20 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
     }
 
     private Task<T> CallAsync<T>(
-        string verb, string name, int bytes, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
+        string verb, string name, int bytes, Func<TransferWatch, Task<T>> call, CancellationToken cancellationToken)
     {
         var path = $"{Location}/{name}";
         return retry.RunAsync(CallOnceAsync, cancellationToken);
 
         async Task<T> CallOnceAsync()
         {
-            using var limited = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            limited.CancelAfter(TimeSpan.FromSeconds(60 + (bytes / MinBytesPerSecond)));
+            // A bucket is not probed, because its provider charges for each request.
+            using var watch = new TransferWatch(null, retry.Time, cancellationToken);
+            if (bytes <= MaxShortCallBytes)
+                watch.StuckTimeout = ShortCallTimeout;
             try
             {
-                return await call(limited.Token);
+                return await call(watch);
             }
             catch (Exception error) when (error is AmazonServiceException or AmazonClientException or HttpRequestException
                 || IsTransient(error))
@@ -197,6 +210,17 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
             {
                 throw new TransientStoreException($"cannot {verb} {path}: the server did not respond in time", error);
             }
+        }
+    }
+
+    /// <summary>The SDK reads the content as fast as the connection takes it. All its ways to read end in this method.</summary>
+    private sealed class WatchedContent(ArraySegment<byte> bytes, TransferWatch watch)
+        : MemoryStream(bytes.Array!, bytes.Offset, bytes.Count, writable: false)
+    {
+        public override int Read(byte[] buffer, int offset, int count)
+        {
+            watch.Advance();
+            return base.Read(buffer, offset, count);
         }
     }
 }

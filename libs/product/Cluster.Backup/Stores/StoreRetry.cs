@@ -12,6 +12,8 @@ internal sealed class StoreRetry(TimeProvider timeProvider, Action<string> warn)
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan NoteInterval = TimeSpan.FromSeconds(30);
 
+    public TimeProvider Time => timeProvider;
+
     public async Task<T> RunAsync<T>(Func<Task<T>> request, CancellationToken cancellationToken)
     {
         long? firstFailure = null;

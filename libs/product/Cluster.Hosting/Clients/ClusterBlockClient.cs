@@ -4,22 +4,24 @@ using Cluster.Contracts.V1;
 using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
+using Libp2p.Transfers;
 
 namespace Cluster.Hosting.Clients;
 
 /// <summary>Requests hashed blocks from the block reader of the consensus service. Thread-safe.</summary>
-public sealed class ClusterBlockClient(CallInvoker consensus)
+public sealed class ClusterBlockClient(CallInvoker consensus, TimeProvider timeProvider)
 {
     // With blocks of 256 KiB this is 16 MiB, which keeps a link with a round trip of 100 ms busy.
     private const int WideReadAhead = 64;
     private const int NarrowReadAhead = 4;
     private const int MaxWideWalks = 4;
 
-    private static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(10);
-
     private readonly ClusterBlockService.ClusterBlockServiceClient _blocks = new(consensus);
     private readonly ServingService.ServingServiceClient _serving = new(consensus);
     private int _wideWalks;
+
+    /// <summary>The signs of life of the consensus service.</summary>
+    public ILiveness Liveness { get; } = ServiceLiveness.Create(consensus, timeProvider);
 
     /// <summary>Runs a walk of a DAG. Only a few walks at a time read far ahead, which bounds the memory of slow readers.</summary>
     public async Task WalkAsync(BlockBatchSource source, Func<DagReader, Task> walkAsync)
@@ -48,7 +50,6 @@ public sealed class ClusterBlockClient(CallInvoker consensus)
     {
         var request = new FetchBlocksRequest { Pin = pin.ToByteString(), SkipLocal = skipsLocal };
         request.Cids.Add(cids.Select(static cid => cid.ToByteString()));
-        var options = new CallOptions(null, DateTime.UtcNow + CallTimeout, cancellationToken);
         var arrivals = cids
             .Select(static _ => new TaskCompletionSource<(byte[]?, bool)>(TaskCreationOptions.RunContinuationsAsynchronously))
             .ToArray();
@@ -57,8 +58,9 @@ public sealed class ClusterBlockClient(CallInvoker consensus)
 
         async Task ReceiveAsync()
         {
-            using var call = _blocks.FetchBlocks(request, options);
-            await foreach (var response in call.ResponseStream.ReadAllAsync(cancellationToken))
+            var responses = Liveness.ReadAsync(
+                token => _blocks.FetchBlocks(request, cancellationToken: token), timeProvider, cancellationToken);
+            await foreach (var response in responses)
             {
                 foreach (var item in response.Items)
                     arrivals[item.Index].SetResult((TakeArray(item.Data), response.Relayed));
@@ -78,7 +80,8 @@ public sealed class ClusterBlockClient(CallInvoker consensus)
             catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
             {
                 // The consensus service is an older one, in a container of its own.
-                var found = await _serving.SearchBlockAsync(new() { Cid = request.Cids[index], ShardedPin = request.Pin }, options);
+                var search = new SearchBlockRequest { Cid = request.Cids[index], ShardedPin = request.Pin };
+                var found = await _serving.SearchBlockAsync(search, cancellationToken: cancellationToken);
                 return (found.HasData ? found.Data.ToByteArray() : null, !found.Peer.IsEmpty);
             }
         }

@@ -8,9 +8,12 @@ namespace Cluster.Hosting.Clients;
 public static class ServiceLiveness
 {
     /// <summary>Creates the liveness of a service. Keep one for each service, so that its transfers share their probes.</summary>
-    public static ProbedLiveness Create(CallInvoker service, TimeProvider timeProvider)
+    public static ProbedLiveness Create(CallInvoker service, TimeProvider timeProvider) =>
+        Create(new Grpc.Health.V1.Health.HealthClient(service), timeProvider);
+
+    /// <inheritdoc cref="Create(CallInvoker, TimeProvider)"/>
+    public static ProbedLiveness Create(Grpc.Health.V1.Health.HealthClient health, TimeProvider timeProvider)
     {
-        var health = new Grpc.Health.V1.Health.HealthClient(service);
         return new(ProbeAsync, timeProvider);
 
         async Task<bool> ProbeAsync(CancellationToken cancellationToken)

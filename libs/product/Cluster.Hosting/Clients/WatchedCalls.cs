@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using Grpc.Core;
 using Libp2p.Transfers;
 
 namespace Cluster.Hosting.Clients;
@@ -24,6 +26,43 @@ public static class WatchedCalls
         {
             // Each kind of call reports its cancellation in its own way.
             throw createError(watch.Reason);
+        }
+    }
+
+    /// <summary>
+    /// Makes a streaming call that only the silence of the service can end. One message may take very long on a slow link, and only the
+    /// service sees its bytes, so it is left to the service to tell whether its own source is stuck.
+    /// </summary>
+    /// <exception cref="RpcException">The call failed. Its status is DEADLINE_EXCEEDED if the service is silent.</exception>
+    public static async IAsyncEnumerable<T> ReadAsync<T>(
+        this ILiveness service,
+        Func<CancellationToken, AsyncServerStreamingCall<T>> open,
+        TimeProvider timeProvider,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var watch = new TransferWatch(service, timeProvider, cancellationToken) { StuckTimeout = TimeSpan.MaxValue };
+        using var call = open(watch.Token);
+        while (await MoveNextAsync(call.ResponseStream, watch))
+        {
+            watch.Suspend();
+            yield return call.ResponseStream.Current;
+            watch.Resume();
+        }
+    }
+
+    /// <summary>Returns the error of a call whose service is silent.</summary>
+    public static RpcException CreateError(string reason) =>
+        new(new(StatusCode.DeadlineExceeded, $"a service of the peer is frozen: {reason}"));
+
+    private static async ValueTask<bool> MoveNextAsync<T>(IAsyncStreamReader<T> responses, TransferWatch watch)
+    {
+        try
+        {
+            return await responses.MoveNext(watch.Token);
+        }
+        catch (Exception error) when (error is RpcException or OperationCanceledException && watch.HasFailed)
+        {
+            throw CreateError(watch.Reason);
         }
     }
 }

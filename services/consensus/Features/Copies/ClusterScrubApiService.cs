@@ -40,7 +40,7 @@ public sealed class ClusterScrubApiService(IPeerCalls calls, IConsensus consensu
     {
         var block = request.Block ?? new V1.ReadBlockRequest();
         var wanted = new WantedBlock(block.Pin.ToCid(), block.Cid.ToCid());
-        var read = await blocks.ReadOneAsync(wanted, new() { SkipsLocal = true }, context.CancellationToken);
+        var read = await blocks.ReadOneAsync(wanted, new() { SkipsLocal = true, IsBackground = true }, context.CancellationToken);
         return read.Outcome == BlockOutcome.Found ? new() { Data = read.Data } : new();
     }
 

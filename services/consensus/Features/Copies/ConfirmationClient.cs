@@ -37,6 +37,13 @@ public sealed class ConfirmationClient(
         return [.. response.Confirmations.Select(static each => each.HasPinned ? each.Pinned : (bool?)null)];
     }
 
+    /// <inheritdoc/>
+    public async Task<long> ReadHashedBytesAsync(IEnumerable<PeerId> holders, CancellationToken cancellationToken)
+    {
+        var results = await calls.CallAllAsync(holders, HashingHandler.Method, new(), cancellationToken);
+        return long.CreateSaturating(results.Sum(static each => (double)Math.Max(0, each.Result.Value?.Bytes ?? 0)));
+    }
+
     internal static V1.ConfirmCopiesRequest.Types.Copy ToCopy(Pin pin) =>
         new() { Cid = pin.Cid.ToByteString(), Direct = pin.MaxDepth == 0 };
 

@@ -72,6 +72,8 @@ internal static class CopiesRegistration
     {
         services.AddServiceClient(ServiceName.Connector, static channel => new V1.StoredBlockService.StoredBlockServiceClient(channel));
         services.AddServiceClient(ServiceName.Connector, static channel => new V1.HealingService.HealingServiceClient(channel));
+        services.AddServiceClient(ServiceName.Connector, static channel => new Grpc.Health.V1.Health.HealthClient(channel));
+        services.AddSingleton<ConnectorLiveness>();
         services.AddSingleton<StoredBlocksHandler>();
         services.AddPeerHandler(
             StoredBlocksHandler.SingleMethod, static provider => provider.GetRequiredService<StoredBlocksHandler>().HandleSingleAsync);
@@ -97,6 +99,9 @@ internal static class CopiesRegistration
         services.AddSingleton<DisplacementHandler>();
         services.AddPeerHandler(
             DisplacementHandler.Method, static provider => provider.GetRequiredService<DisplacementHandler>().HandleAsync);
+        services.AddServiceClient(ServiceName.Connector, static channel => new V1.HashingService.HashingServiceClient(channel));
+        services.AddSingleton<HashingHandler>();
+        services.AddPeerHandler(HashingHandler.Method, static provider => provider.GetRequiredService<HashingHandler>().HandleAsync);
         services.AddSingleton<UnreportedUploads>();
         services.AddSingleton<IUnreportedUploads>(static provider => provider.GetRequiredService<UnreportedUploads>());
         services.AddPeerHandler(UnreportedUploads.Method, static provider => provider.GetRequiredService<UnreportedUploads>().HandleAsync);

@@ -28,13 +28,14 @@ internal sealed class CopyApiService(
         if (request.Peers.Count == 0)
             throw ApiStatus.InvalidArgument("peers", "name the peers that are to stop");
         var query = new V1.CountCopiesRequest { Stopping = { OperationFields.ParsePeers(request.Peers, "peers") } };
-        var count = await copies.CountAsync(query, context.CancellationToken);
+        var count = await copies.SummarizeAsync(query, context.CancellationToken);
         return new()
         {
             Ok = count.LastCopies == 0,
             LastCopies = count.LastCopies,
             Verifying = count.Verifying,
-            Peers = { CopyMapper.ToMessage(count).Peers },
+            HashedBytes = count.HashedBytes,
+            Peers = { copies.ToApi(count).Peers },
         };
     }
 

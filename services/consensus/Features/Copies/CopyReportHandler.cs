@@ -3,6 +3,7 @@ using Cluster.Consensus.Census;
 using Cluster.Consensus.PeerCalls;
 using Grpc.Core;
 using Libp2p;
+using Libp2p.Transfers;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Copies;
@@ -17,6 +18,7 @@ public sealed class CopyReportHandler(LocalCopyReporter reporter)
         Protocol = "/cluster-micro/census/1.0.0",
         Request = FrameCodec.Of(V1.ReportCopiesRequest.Parser),
         Response = FrameCodec.Of(V1.ReportCopiesResponse.Parser),
+        Class = TrafficClass.Waiting,
         IsStreaming = true,
         MaxRequestBytes = 4 << 20,
         MaxStreamsPerPeer = 64,

@@ -4,6 +4,7 @@ using Cluster.Consensus.Replication;
 using Cluster.Contracts.Api.V1;
 using Grpc.Core;
 using Libp2p;
+using Libp2p.Transfers;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Copies;
@@ -24,6 +25,7 @@ internal sealed class SpareReporter(
         Request = FrameCodec.Of(V1.ReportSpareCopiesRequest.Parser),
         Response = FrameCodec.Of(PeerSpareCopies.Parser),
         MaxStreamsPerPeer = 4,
+        Class = TrafficClass.Waiting,
         Timeout = TimeSpan.FromMinutes(1),
         Refusal = new(NotTrusted, static _ => new() { Error = NotTrusted }, static response => response.Error == NotTrusted),
     };

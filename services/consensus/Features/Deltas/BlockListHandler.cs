@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Cluster.Consensus.PeerCalls;
 using Grpc.Core;
 using Libp2p;
+using Libp2p.Transfers;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Deltas;
@@ -14,6 +15,7 @@ internal sealed class BlockListHandler(V1.BlockListService.BlockListServiceClien
         Protocol = "/cluster-micro/block-lists/1.0.0",
         Request = FrameCodec.Of(V1.BlockListRequest.Parser),
         Response = FrameCodec.Of(V1.BlockList.Parser),
+        Class = TrafficClass.Waiting,
         Timeout = TimeSpan.FromSeconds(30),
         MaxStreamsPerPeer = 16,
         IsStreaming = true,

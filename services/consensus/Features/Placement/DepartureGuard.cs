@@ -18,7 +18,7 @@ public sealed class DepartureGuard(
 
     private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Time for which a removal waits although no further copy gets verified.</summary>
+    /// <summary>Time for which a removal waits although no further copy gets verified and no byte gets hashed.</summary>
     private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(1);
 
     private bool Drains => options is { DisableRepinning: false, FollowerMode: false };
@@ -108,15 +108,16 @@ public sealed class DepartureGuard(
     private async Task VerifyOtherCopiesAsync(PeerId peer, CancellationToken cancellationToken)
     {
         var began = timeProvider.GetTimestamp();
-        var (fewest, progressAt) = (long.MaxValue, began);
+        var (fewest, hashed, progressAt) = (long.MaxValue, 0L, began);
         while (true)
         {
             var check = await CheckStopAsync(peer, timeProvider.GetElapsedTime(began), cancellationToken);
             ThrowIfAny(peer, check.LastCopies - check.Verifying);
             if (check.Verifying == 0)
                 return;
-            if (check.Verifying < fewest)
-                (fewest, progressAt) = (check.Verifying, timeProvider.GetTimestamp());
+            if (check.Verifying < fewest || check.HashedBytes > hashed)
+                progressAt = timeProvider.GetTimestamp();
+            (fewest, hashed) = (Math.Min(fewest, check.Verifying), check.HashedBytes);
             if (timeProvider.GetElapsedTime(progressAt) >= StallTimeout)
             {
                 throw new ClusterException(

@@ -1,21 +1,25 @@
 using System.Runtime.CompilerServices;
+using Cluster.Consensus.Copies;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Contracts;
+using Cluster.Hosting.Clients;
 using Grpc.Core;
 using Libp2p;
+using Libp2p.Transfers;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Serving;
 
 /// <summary>Reads files from the local IPFS daemon for the public API of a peer that has no copy. Thread-safe.</summary>
-internal sealed class FilesHandler(V1.FileService.FileServiceClient connector)
+internal sealed class FilesHandler(V1.FileService.FileServiceClient connector, ConnectorLiveness liveness, TimeProvider timeProvider)
 {
     public static PeerMethod<V1.HolderRead, V1.HolderPart> Method { get; } = new()
     {
         Protocol = "/cluster-micro/files/1.0.0",
         Request = FrameCodec.Of(V1.HolderRead.Parser),
         Response = FrameCodec.Of(V1.HolderPart.Parser),
-        Timeout = TimeSpan.FromMinutes(1),
+        Class = TrafficClass.Waiting,
+        Timeout = TransferWatch.DefaultStuckTimeout,
         MaxStreamsPerPeer = 32,
         IsStreaming = true,
     };
@@ -47,14 +51,16 @@ internal sealed class FilesHandler(V1.FileService.FileServiceClient connector)
     {
         if (request.Read is not null)
         {
-            using var call = connector.ReadFile(request.Read, cancellationToken: cancellationToken);
-            await foreach (var data in call.ResponseStream.ReadAllAsync(cancellationToken))
+            var parts = liveness.ReadAsync(
+                token => connector.ReadFile(request.Read, cancellationToken: token), timeProvider, cancellationToken);
+            await foreach (var data in parts)
                 yield return new() { Read = data };
         }
         else if (request.List is not null)
         {
-            using var call = connector.ListFiles(request.List, cancellationToken: cancellationToken);
-            await foreach (var entry in call.ResponseStream.ReadAllAsync(cancellationToken))
+            var entries = liveness.ReadAsync(
+                token => connector.ListFiles(request.List, cancellationToken: token), timeProvider, cancellationToken);
+            await foreach (var entry in entries)
                 yield return new() { List = entry };
         }
         else

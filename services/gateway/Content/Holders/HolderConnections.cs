@@ -10,6 +10,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using KuboRpc;
 using Libp2p;
+using Libp2p.Transfers;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Gateway.Content.Holders;
@@ -27,7 +28,7 @@ internal sealed class HolderConnections(
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(9);
 
-    private readonly ConcurrentDictionary<ByteString, HttpMessageInvoker> _clients = new();
+    private readonly ConcurrentDictionary<ByteString, (HttpMessageInvoker Http, ProbedLiveness Liveness)> _clients = new();
 
     // Each probe makes such a gateway search the network, so it is not repeated for every reader.
     private readonly ExpiringCache<ByteString, bool> _fetching = new(TimeSpan.FromSeconds(10), timeProvider);
@@ -35,15 +36,22 @@ internal sealed class HolderConnections(
     public bool HasUrl(ContentHolder holder) => !holder.Local && peerGateways.Count > 0 && peerGateways.ContainsKey(holder.Peer.ToPeerId());
 
     /// <summary>Sends a request, and returns when the headers of the response have arrived.</summary>
+    /// <remarks>Read the body as a <see cref="HolderBody"/>.</remarks>
     /// <exception cref="HttpRequestException">The connection failed.</exception>
-    public Task<HttpResponseMessage> SendAsync(ContentHolder holder, HttpRequestMessage request, CancellationToken cancellationToken) =>
-        _clients.GetOrAdd(holder.Peer, static (_, state) => state.Self.CreateClient(state.Holder), (Self: this, Holder: holder))
-            .SendAsync(request, cancellationToken);
+    public Task<HttpResponseMessage> SendAsync(ContentHolder holder, HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        var (http, liveness) = _clients.GetOrAdd(
+            holder.Peer,
+            static (_, state) => (state.Self.CreateClient(state.Holder), state.Self.CreateLiveness(state.Holder)),
+            (Self: this, Holder: holder));
+        request.Options.Set(HolderBody.LivenessKey, liveness);
+        return http.SendAsync(request, cancellationToken);
+    }
 
     public void Dispose()
     {
         foreach (var client in _clients.Values)
-            client.Dispose();
+            client.Http.Dispose();
     }
 
     private static async Task<Stream> ConnectAsync(Uri url, CancellationToken cancellationToken)
@@ -78,6 +86,27 @@ internal sealed class HolderConnections(
         UseProxy = false,
         ActivityHeadersPropagator = null,
     });
+
+    private ProbedLiveness CreateLiveness(ContentHolder holder) => new(token => PingAsync(holder, token), timeProvider);
+
+    /// <summary>
+    /// Probes all the way to the holder's IPFS daemon, because the services between cannot tell an idle tunnel from a stalled one. It takes
+    /// a new connection, whose first bytes overtake the downloads.
+    /// </summary>
+    private async Task<bool> PingAsync(ContentHolder holder, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await using var connection = await OpenAsync(holder, cancellationToken);
+            await KuboGateway.PingAsync(connection, cancellationToken);
+            return true;
+        }
+        catch (Exception error) when (error is IOException or RpcException or AuthenticationException)
+        {
+            // A busy peer refuses further tunnels, which is an answer. If it has gone instead, the running ones break by themselves.
+            return !HasUrl(holder) && !cancellationToken.IsCancellationRequested;
+        }
+    }
 
     private async ValueTask<Stream> OpenProbedAsync(ContentHolder holder, CancellationToken cancellationToken)
     {

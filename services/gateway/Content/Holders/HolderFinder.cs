@@ -39,7 +39,7 @@ internal sealed class HolderFinder
         (_locations, _wholeCopies) = (new(AnswerTtl, timeProvider), new(AnswerTtl, timeProvider));
         _scrubbed = new(TimeSpan.FromHours(1), timeProvider);
         (_timeProvider, _logger) = (timeProvider, logger);
-        Blocks = new(bulk);
+        Blocks = new(bulk, timeProvider);
         Order = new(timeProvider);
         Race = new(Order, timeProvider);
     }

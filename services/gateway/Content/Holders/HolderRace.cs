@@ -16,10 +16,22 @@ internal sealed class HolderRace(HolderOrder order, TimeProvider timeProvider)
     /// <param name="timeout">The time after which the running attempts count as failed.</param>
     /// <param name="openAsync">Makes an attempt, which may throw a <see cref="HolderException"/>. Only losers are cancelled.</param>
     /// <param name="cancellationToken">Cancels the race.</param>
+    public Task<RaceResult<T>> RunAsync<T>(
+        IReadOnlyList<ContentHolder> holders,
+        TimeSpan timeout,
+        Func<ContentHolder, CancellationToken, Task<T>> openAsync,
+        CancellationToken cancellationToken)
+        where T : class, IDisposable => RunAsync(holders, timeout, openAsync, null, cancellationToken);
+
+    /// <summary>
+    /// Does the same for attempts that also read a body. The time limit begins anew while <paramref name="isReceiving"/> says that one of
+    /// them does, because that has a watch of its own.
+    /// </summary>
     public async Task<RaceResult<T>> RunAsync<T>(
         IReadOnlyList<ContentHolder> holders,
         TimeSpan timeout,
         Func<ContentHolder, CancellationToken, Task<T>> openAsync,
+        Func<bool>? isReceiving,
         CancellationToken cancellationToken)
         where T : class, IDisposable
     {
@@ -39,9 +51,11 @@ internal sealed class HolderRace(HolderOrder order, TimeProvider timeProvider)
                 }
 
                 Task any = Task.WhenAny(running.Select(static attempt => attempt.Task));
-                var delay = waiting.Count > 0 && left > NextHolderDelay ? NextHolderDelay : left;
+                var delay = (waiting.Count > 0 || isReceiving is not null) && left > NextHolderDelay ? NextHolderDelay : left;
                 await any.WaitAsync(delay, timeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 cancellationToken.ThrowIfCancellationRequested();
+                if (isReceiving?.Invoke() == true)
+                    started = timeProvider.GetTimestamp();
                 var index = running.FindIndex(static attempt => attempt.Task.IsCompleted);
                 if (index < 0)
                     continue;

@@ -1,4 +1,4 @@
-using Cluster.Hosting.Workers;
+using Cluster.Gateway.Content.Holders;
 using Ipld;
 
 namespace Cluster.Gateway.Content.Reading;
@@ -7,19 +7,21 @@ namespace Cluster.Gateway.Content.Reading;
 /// <remarks>Every failure of the holder, including its silence, is an <see cref="IOException"/>.</remarks>
 internal sealed class CarBody(HttpResponseMessage response, TimeProvider timeProvider) : IDisposable
 {
+    private HolderBody? _body;
     private CarReader? _reader;
 
     /// <summary>The roots in the header, after the first read.</summary>
     public IReadOnlyList<Cid> Roots => _reader?.Roots ?? [];
 
     /// <summary>Returns the next block, whose bytes are valid until the next call; null at the end.</summary>
+    /// <remarks>The token of the first call cancels all calls.</remarks>
     public async ValueTask<(Cid Cid, ReadOnlyMemory<byte> Data)?> ReadAsync(CancellationToken cancellationToken)
     {
-        using var silence = new Deadline(ContentRelay.SilenceTimeout, timeProvider, cancellationToken);
         try
         {
-            _reader ??= await CarReader.OpenAsync(await response.Content.ReadAsStreamAsync(silence.Token), false, silence.Token);
-            return await _reader.ReadBlockAsync(silence.Token);
+            _body ??= await HolderBody.OpenAsync(response, timeProvider, cancellationToken);
+            _reader ??= await CarReader.OpenAsync(_body, false, cancellationToken);
+            return await _reader.ReadBlockAsync(cancellationToken);
         }
         catch (Exception error) when (error is CarException or CidFormatException or HttpRequestException or OperationCanceledException)
         {
@@ -30,6 +32,7 @@ internal sealed class CarBody(HttpResponseMessage response, TimeProvider timePro
 
     public void Dispose()
     {
+        _body?.Dispose();
         response.Dispose();
         _reader?.Dispose();
     }

@@ -5,6 +5,7 @@ using Cluster.Gateway.Http;
 using Cluster.Hosting.Workers;
 using Cluster.Web.Routing;
 using Ipld;
+using Libp2p.Transfers;
 
 namespace Cluster.Gateway.Content.Responses;
 
@@ -101,7 +102,7 @@ internal sealed class KuboAnswers(
 
     private static async Task<string> ReadErrorAsync(Download download, HttpResponseMessage response, TimeProvider timeProvider)
     {
-        using var silence = new Deadline(ContentRelay.SilenceTimeout, timeProvider, download.Context.Aborted);
+        using var silence = new Deadline(TransferWatch.SlowTimeout, timeProvider, download.Context.Aborted);
         try
         {
             var text = new byte[MaxErrorBytes];

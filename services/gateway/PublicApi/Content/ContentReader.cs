@@ -137,7 +137,7 @@ internal sealed class ContentReader(ServiceClients peer)
     }
 
     private StallWatcher Watch(ContentTarget target, CancellationToken cancellationToken) =>
-        new(token => _statuses.ReadAsync(target.Root.ToString(), null, token), peer.Time, cancellationToken);
+        new(token => _statuses.ReadAsync(target.Root.ToString(), null, token), peer.ConnectorLiveness, peer.Time, cancellationToken);
 
     private async Task<V1.Pin?> FindPinAsync(Cid cid, CancellationToken cancellationToken)
     {
@@ -167,7 +167,7 @@ internal sealed class ContentReader(ServiceClients peer)
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var watcher = Watch(target, cancellationToken);
-        var (call, hasMessage) = await watcher.WaitAsync(peer.OpenAsync(name, open, ServiceClients.ListDeadline, watcher.Token));
+        var (call, hasMessage) = await watcher.WaitAsync(peer.OpenAsync(name, open, Timeout.InfiniteTimeSpan, watcher.Token));
         using (call)
         {
             for (; hasMessage; hasMessage = await watcher.WaitAsync(call.ResponseStream.MoveNext(watcher.Token)))

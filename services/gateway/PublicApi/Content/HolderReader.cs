@@ -3,9 +3,11 @@ using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Content;
 using Cluster.Gateway.Content.Holders;
+using Cluster.Hosting.Clients;
 using Cluster.Hosting.Workers;
 using Grpc.Core;
 using Ipld;
+using Libp2p.Transfers;
 
 namespace Cluster.Gateway.PublicApi.Content;
 
@@ -32,11 +34,14 @@ internal sealed class HolderReader(
     // After a longer search, there is no time left to wait for the local IPFS daemon before counting.
     private static readonly TimeSpan QuickFailure = TimeSpan.FromSeconds(2);
 
-    /// <summary>Streams the parts. If the holder fails within a file, another one sends the rest.</summary>
+    private int _alternatives;
+
+    /// <summary>Streams the parts. If the holder fails or is slow within a file, another one sends the rest.</summary>
     public async IAsyncEnumerable<HolderPart> ReadAsync(HolderRead request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var isFile = request.Read is { Car: false, Tar: false };
-        for (var resumes = 0; ; resumes++)
+        var (resumes, switches) = (0, 0);
+        while (true)
         {
             await using var read = await OpenAsync(request, cancellationToken);
             var sent = 0L;
@@ -46,14 +51,16 @@ internal sealed class HolderReader(
                 yield return read.Part;
                 try
                 {
-                    await read.MoveNextAsync(isFile && read.Holder is { Local: false }, cancellationToken);
+                    await read.MoveNextAsync(isFile && read.Holder is { Local: false } && switches < _alternatives, cancellationToken);
                 }
                 catch (RpcException error) when (read.Holder is not null)
                 {
                     cancellationToken.ThrowIfCancellationRequested();
                     holders.Order.MarkFailed(read.Holder);
                     ReportDamage(read.Holder, error);
-                    if (!isFile || resumes >= ContentRelay.MaxResumes)
+                    if (read.WasLeft)
+                        switches++;
+                    else if (!isFile || ++resumes > ContentRelay.MaxResumes)
                         throw;
                     break;
                 }
@@ -85,6 +92,7 @@ internal sealed class HolderReader(
     {
         var started = timeProvider.GetTimestamp();
         var candidates = await LocateAsync(cancellationToken);
+        _alternatives = ContentRelay.CountAlternatives(candidates);
         var result = await holders.Race.RunAsync(
             candidates, OpenTimeout, (holder, token) => OpenAtAsync(holder, request, token), cancellationToken);
         if (result.Value is { } read)
@@ -129,8 +137,11 @@ internal sealed class HolderReader(
     private async IAsyncEnumerable<HolderPart> ReadRemoteAsync(
         ContentHolder holder, HolderRead request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        using var call = holders.Files.ReadFromHolder(new(request) { Peer = holder.Peer }, cancellationToken: cancellationToken);
-        await foreach (var part in call.ResponseStream.ReadAllAsync(cancellationToken))
+        var parts = holders.Blocks.Liveness.ReadAsync(
+            token => holders.Files.ReadFromHolder(new(request) { Peer = holder.Peer }, cancellationToken: token),
+            timeProvider,
+            cancellationToken);
+        await foreach (var part in parts)
             yield return part.Error is { } error ? throw error.ToException() : part;
     }
 
@@ -152,6 +163,9 @@ internal sealed class HolderReader(
 
         public bool HasPart { get; private set; }
 
+        /// <summary>Whether the stream was ended here, and not by its source.</summary>
+        public bool WasLeft => _ended.HasExpired;
+
         public HolderPart Part => _parts.Current;
 
         public static async Task<OpenRead> StartAsync(
@@ -163,7 +177,7 @@ internal sealed class HolderReader(
             var open = new OpenRead(holder, read, timeProvider);
             try
             {
-                await open.MoveNextAsync(limitsSilence: false, cancellationToken);
+                await open.MoveNextAsync(leavesIfSlow: false, cancellationToken);
                 return open;
             }
             catch
@@ -173,9 +187,9 @@ internal sealed class HolderReader(
             }
         }
 
-        public async ValueTask MoveNextAsync(bool limitsSilence, CancellationToken cancellationToken)
+        public async ValueTask MoveNextAsync(bool leavesIfSlow, CancellationToken cancellationToken)
         {
-            _ended.Restart(limitsSilence ? ContentRelay.SilenceTimeout : Timeout.InfiniteTimeSpan);
+            _ended.Restart(leavesIfSlow ? TransferWatch.SlowTimeout : Timeout.InfiniteTimeSpan);
             await using (cancellationToken.Register(() => _ended.Restart(TimeSpan.Zero)))
                 HasPart = await _parts.MoveNextAsync();
             _ended.Suspend();

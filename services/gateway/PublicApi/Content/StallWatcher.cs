@@ -1,23 +1,25 @@
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
+using Cluster.Hosting.Clients;
 using Cluster.Hosting.PublicApi;
 using Grpc.Core;
+using Libp2p.Transfers;
 
 namespace Cluster.Gateway.PublicApi.Content;
 
 /// <summary>
 /// Ends a read that gets no data. An IPFS daemon searches for minutes for a block that no node has, so while it is silent this class
-/// counts the copies of the pin. A read that makes progress costs no count. Not thread-safe.
+/// counts the copies of the pin. A read that makes progress costs no count. While a copy exists, only the silence of the connector ends
+/// the read here, because the connector ends a read whose own source is stuck. Not thread-safe.
 /// </summary>
 internal sealed class StallWatcher(
-    Func<CancellationToken, Task<PinStatus>> countCopiesAsync, TimeProvider timeProvider, CancellationToken cancellationToken)
-    : IDisposable
+    Func<CancellationToken, Task<PinStatus>> countCopiesAsync, ILiveness connector, TimeProvider timeProvider,
+    CancellationToken cancellationToken) : IDisposable
 {
     // A busy peer can miss one count.
     private const int MaxCountsWithoutCopy = 2;
 
     private static readonly TimeSpan CountInterval = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(1);
 
     private readonly CancellationTokenSource _ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
 
@@ -33,16 +35,21 @@ internal sealed class StallWatcher(
     }
 
     /// <summary>Waits for the next step of the read.</summary>
-    /// <exception cref="RpcException">No peer has a copy, or none has sent data for a minute.</exception>
+    /// <exception cref="RpcException">No peer has a copy, or the connector is silent.</exception>
     public async ValueTask<T> WaitAsync<T>(Task<T> step)
     {
-        var (started, countsWithoutCopy) = (timeProvider.GetTimestamp(), 0);
+        if (step.IsCompleted)
+            return await step;
+        using var watch = new TransferWatch(connector, timeProvider, Token) { StuckTimeout = TimeSpan.MaxValue };
+        var countsWithoutCopy = 0;
         while (!step.IsCompleted)
         {
             await ((Task)step).WaitAsync(CountInterval, timeProvider, Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (step.IsCompleted)
                 break;
             Token.ThrowIfCancellationRequested();
+            if (watch.HasFailed)
+                throw WatchedCalls.CreateError(watch.Reason);
             var counting = countCopiesAsync(Token);
             if (await Task.WhenAny(step, counting) == step)
                 break;
@@ -50,8 +57,6 @@ internal sealed class StallWatcher(
             countsWithoutCopy = status.GoodCopies > 0 ? 0 : countsWithoutCopy + 1;
             if (countsWithoutCopy == MaxCountsWithoutCopy)
                 throw CreateNoCopyError(status);
-            if (timeProvider.GetElapsedTime(started) >= StallTimeout)
-                throw CreateStallError(status);
         }
 
         return await step;
@@ -62,12 +67,6 @@ internal sealed class StallWatcher(
         _ended.Cancel();
         _ended.Dispose();
     }
-
-    private static RpcException CreateStallError(PinStatus status) => ApiStatus.Create(
-        StatusCode.DeadlineExceeded,
-        ErrorCause.Unspecified,
-        $"the cluster has a copy of {status.Cid}, but the IPFS daemon of this peer received no data for a minute. "
-        + "Read through a peer that has the copy, and check that the IPFS daemons can connect to each other.");
 
     private static string GetName(PinCopy copy) => $"peer \"{(copy.PeerName.Length > 0 ? copy.PeerName : copy.Peer)}\"";
 

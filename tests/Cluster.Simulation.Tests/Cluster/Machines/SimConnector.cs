@@ -21,9 +21,14 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
     private readonly Machine _machine = process.Machine;
     private DateTimeOffset _since = process.Clock.GetUtcNow();
     private ulong _unpins;
+    private long _hashedBytes;
 
     /// <summary>Returns the services of the connector.</summary>
-    public object[] CreateServices() => [this, OpenUploads, new Verifier(this), new Healer(this), new Lister(this), new BlockReader(this)];
+    public object[] CreateServices() =>
+    [
+        this, OpenUploads, new Verifier(this), new HashCounter(this), new Healer(this), new Lister(this), new BlockReader(this),
+        new HealthCheck(),
+    ];
 
     /// <summary>Reports that the IPFS daemon has stopped or started.</summary>
     public void OnHealthChanged()
@@ -118,6 +123,7 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
         await Task.Delay(_cluster.Random.Seconds(0.01, 0.5), process.Clock, cancellationToken);
         await _cluster.Slowness.UseDiskAsync(process, isDirect ? content.Root.Size : content.Bytes, cancellationToken);
         var repo = OpenRepo();
+        _hashedBytes += content.Bytes;
         if (_machine.IsLying)
             return new() { Bytes = (ulong)content.Bytes, Unpinned = GetPin(content) == DaemonPin.Unpinned };
 
@@ -181,6 +187,20 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
             request.SoundBase.IsEmpty && request.SoundPieces.Count == 0
                 ? connector.VerifyAsync(connector._cluster.FindContent(request.Cid), request.Direct, context.CancellationToken)
                 : connector.VerifyDeltaAsync(request, context.CancellationToken);
+    }
+
+    private sealed class HashCounter(SimConnector connector) : HashingService.HashingServiceBase
+    {
+        public override Task<GetHashedBytesResponse> GetHashedBytes(GetHashedBytesRequest request, ServerCallContext context) =>
+            Task.FromResult(new GetHashedBytesResponse { Bytes = connector._hashedBytes });
+    }
+
+    /// <summary>Answers the probes of transfers.</summary>
+    private sealed class HealthCheck : Grpc.Health.V1.Health.HealthBase
+    {
+        public override Task<Grpc.Health.V1.HealthCheckResponse> Check(
+            Grpc.Health.V1.HealthCheckRequest request, ServerCallContext context) =>
+            Task.FromResult(new Grpc.Health.V1.HealthCheckResponse());
     }
 
     private sealed class Lister(SimConnector connector) : BlockListService.BlockListServiceBase

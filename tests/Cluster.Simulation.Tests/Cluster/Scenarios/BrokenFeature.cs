@@ -304,6 +304,9 @@ internal static class BrokenFeatureRegistration
 
         public Task<IReadOnlyList<bool?>> ProbeAsync(PeerId peer, IReadOnlyList<Pin> pins, CancellationToken cancellationToken) =>
             inner.ProbeAsync(peer, pins, cancellationToken);
+
+        public Task<long> ReadHashedBytesAsync(IEnumerable<PeerId> holders, CancellationToken cancellationToken) =>
+            inner.ReadHashedBytesAsync(holders, cancellationToken);
     }
 
     private sealed class ForgetfulReports(ICopyReportSource inner) : ICopyReportSource

@@ -11,6 +11,8 @@ public sealed class SkippingTimeProvider : TimeProvider
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
+        if (dueTime == Timeout.InfiniteTimeSpan)
+            return System.CreateTimer(callback, state, dueTime, period);
         Elapsed += dueTime;
         return System.CreateTimer(callback, state, TimeSpan.Zero, period);
     }

@@ -11,10 +11,13 @@ public sealed record BlockReadOptions
     /// <summary>Whether the local peer is left out, because its own copy is the one that needs the blocks.</summary>
     public bool SkipsLocal { get; init; }
 
+    /// <summary>Whether the blocks give way to those for which a person waits. Those of a backup always do.</summary>
+    public bool IsBackground { get; init; }
+
     /// <summary>Whether all peers are asked at the same time, which suits a single block whose holders are not known.</summary>
     public bool AsksAllAtOnce { get; init; }
 
-    /// <summary>The time after which the remaining blocks count as unknown. Without it, only each response has a limit.</summary>
+    /// <summary>The time after which the remaining blocks count as unknown. Without it, only a silent or stuck peer is given up.</summary>
     public TimeSpan? Timeout { get; init; }
 
     /// <summary>

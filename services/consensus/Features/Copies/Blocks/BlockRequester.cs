@@ -26,6 +26,9 @@ internal sealed class BlockRequester(IPeerCalls calls, IConsensus consensus, Pee
     /// <summary>The misses that count unless the protocol for single blocks brings the block after all.</summary>
     private readonly List<BlockAnswer> _doubtful = [];
 
+    /// <inheritdoc cref="BlockReadOptions.IsBackground"/>
+    public bool IsBackground { get; init; }
+
     /// <summary>Returns exactly one answer for each block, whatever the peer sends.</summary>
     /// <param name="isBulk">Whether the peer may read the blocks with one export.</param>
     /// <param name="fetches">Whether the local IPFS daemon fetches them.</param>
@@ -37,6 +40,7 @@ internal sealed class BlockRequester(IPeerCalls calls, IConsensus consensus, Pee
         {
             Cids = { blocks.Select(static block => block.Cid.ToByteString()) },
             Bulk = isBulk,
+            Background = IsBackground,
             Fetch = fetches,
             Expected = blocks.Any(block => block.IsSharded || block.IsExpectedAt(peer)),
         };

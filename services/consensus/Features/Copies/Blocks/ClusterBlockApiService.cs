@@ -15,7 +15,10 @@ internal sealed class ClusterBlockApiService(ClusterBlockReader reader, PeerId l
         {
             var pin = request.Pin.ToCid("pin");
             var wanted = request.Cids.Select(cid => new WantedBlock(pin, cid.ToCid())).ToList();
-            await foreach (var reads in reader.ReadAsync(wanted, new() { SkipsLocal = request.SkipLocal }, cancellationToken))
+
+            // Only a peer that fills its own copy skips itself.
+            var options = new BlockReadOptions { SkipsLocal = request.SkipLocal, IsBackground = request.SkipLocal };
+            await foreach (var reads in reader.ReadAsync(wanted, options, cancellationToken))
             {
                 var response = new V1.FetchBlocksResponse();
                 foreach (var read in reads.Where(static read => read.Outcome == BlockOutcome.Found))

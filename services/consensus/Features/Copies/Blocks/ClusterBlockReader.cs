@@ -44,7 +44,7 @@ public sealed class ClusterBlockReader(
                     await attempt.DisposeAsync();
                     running.AddRange(AskNextPeers(attempt.OverdueAt is null ? [] : attempt.Blocks, options, now));
                     if (attempt.Blocks.Where(static block => block.TryBeginFetch()).ToList() is [_, ..] indirect)
-                        running.Add(Ask(calls.LocalPeer, indirect, isBulk: true, fetches: true, now));
+                        running.Add(Ask(calls.LocalPeer, indirect, options with { IsBackup = true }, fetches: true, now));
                 }
                 else if (Accept(attempt.Peer, attempt.TakeAnswers(now)) is [_, ..] found)
                 {
@@ -112,10 +112,13 @@ public sealed class ClusterBlockReader(
     private IEnumerable<BlockAttempt> AskNextPeers(IReadOnlyList<SoughtBlock> blocks, BlockReadOptions options, TimeSpan now) => blocks
         .SelectMany(static block => block.TakeNextPeers(), static (block, peer) => (Block: block, Peer: peer))
         .GroupBy(static next => next.Peer, static next => next.Block)
-        .Select(group => Ask(group.Key, [.. group], options.IsBackup, fetches: false, now));
+        .Select(group => Ask(group.Key, [.. group], options, fetches: false, now));
 
-    private BlockAttempt Ask(PeerId peer, List<SoughtBlock> blocks, bool isBulk, bool fetches, TimeSpan now) =>
-        new(peer, blocks, new BlockRequester(calls, consensus, peer, blocks).AskAsync(isBulk, fetches, CancellationToken.None), now);
+    private BlockAttempt Ask(PeerId peer, List<SoughtBlock> blocks, BlockReadOptions options, bool fetches, TimeSpan now)
+    {
+        var requester = new BlockRequester(calls, consensus, peer, blocks) { IsBackground = options.IsBackground };
+        return new(peer, blocks, requester.AskAsync(options.IsBackup, fetches, CancellationToken.None), now);
+    }
 
     /// <summary>Returns an attempt that has responded or is overdue; null when the time of the read is up.</summary>
     private async Task<BlockAttempt?> WaitAsync(

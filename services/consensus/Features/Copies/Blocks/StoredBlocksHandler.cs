@@ -1,9 +1,9 @@
-using System.Runtime.CompilerServices;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
-using Grpc.Core;
+using Cluster.Hosting.Clients;
 using Libp2p;
+using Libp2p.Transfers;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Copies;
@@ -13,7 +13,9 @@ internal sealed class StoredBlocksHandler(
     PeerId localPeer,
     IConsensus consensus,
     V1.StoredBlockService.StoredBlockServiceClient connector,
-    V1.HealingService.HealingServiceClient healing)
+    V1.HealingService.HealingServiceClient healing,
+    ConnectorLiveness liveness,
+    TimeProvider timeProvider)
 {
     public static PeerMethod<V1.StoredBlocksRequest, V1.StoredBlocks> Method { get; } = new()
     {
@@ -21,7 +23,9 @@ internal sealed class StoredBlocksHandler(
         Request = FrameCodec.Of(V1.StoredBlocksRequest.Parser),
         Response = FrameCodec.Of(V1.StoredBlocks.Parser),
         MaxRequestBytes = 256 << 10,
-        Timeout = TimeSpan.FromSeconds(30),
+        Class = TrafficClass.Waiting,
+        IsBackground = static request => request.Background || request.Bulk,
+        Timeout = TransferWatch.DefaultStuckTimeout,
         MaxStreamsPerPeer = 16,
         IsStreaming = true,
     };
@@ -32,6 +36,7 @@ internal sealed class StoredBlocksHandler(
         Request = FrameCodec.Of(V1.ReadPathsRequest.Parser),
         Response = FrameCodec.Of(V1.ReadPathsResponse.Parser),
         MaxResponseBytes = 2 << 20,
+        Class = TrafficClass.Waiting,
         MaxStreamsPerPeer = 32,
     };
 
@@ -44,6 +49,7 @@ internal sealed class StoredBlocksHandler(
 
         // This is twice the largest block that IPFS daemons exchange.
         MaxResponseBytes = 4 << 20,
+        Class = TrafficClass.Waiting,
         MaxStreamsPerPeer = 4,
         Access = PeerAccess.Anyone,
     };
@@ -63,12 +69,9 @@ internal sealed class StoredBlocksHandler(
         await connector.ReadPathsAsync(request, cancellationToken: cancellationToken);
 
     /// <summary>Streams the stored blocks. Only the local peer can ask the IPFS daemon to fetch those that it lacks.</summary>
-    public async IAsyncEnumerable<V1.StoredBlocks> HandleAsync(
-        PeerId caller, V1.StoredBlocksRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public IAsyncEnumerable<V1.StoredBlocks> HandleAsync(PeerId caller, V1.StoredBlocksRequest request, CancellationToken cancellationToken)
     {
         request.Fetch &= caller == localPeer;
-        using var call = connector.ReadStoredBlocks(request, cancellationToken: cancellationToken);
-        await foreach (var blocks in call.ResponseStream.ReadAllAsync(cancellationToken))
-            yield return blocks;
+        return liveness.ReadAsync(token => connector.ReadStoredBlocks(request, cancellationToken: token), timeProvider, cancellationToken);
     }
 }

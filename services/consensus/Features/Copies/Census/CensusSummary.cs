@@ -12,6 +12,9 @@ public sealed record CensusSummary(IReadOnlyDictionary<PinHealth, long> Pins, lo
     /// <summary>After a <see cref="StopCheck"/>, the number of last copies for which another copy is still being verified.</summary>
     public long Verifying { get; init; }
 
+    /// <summary>After a <see cref="StopCheck"/>, a number that grows while the peers that verify those copies make progress.</summary>
+    public long HashedBytes { get; init; }
+
     /// <summary>The part of the pins on all peers that no volunteer has. Its bytes need <see cref="CensusQuery.SizesFrom"/>.</summary>
     public Contracts.Api.V1.VolunteerCoverage Coverage { get; init; } = new();
 

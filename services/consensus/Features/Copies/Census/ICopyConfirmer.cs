@@ -13,4 +13,7 @@ public interface ICopyConfirmer
 
     /// <summary>Returns for each pin whether the peer has pinned it or uploaded parts of it; null if the peer cannot tell.</summary>
     Task<IReadOnlyList<bool?>> ProbeAsync(PeerId peer, IReadOnlyList<Pin> pins, CancellationToken cancellationToken);
+
+    /// <summary>Returns a sum that grows while any of some peers hashes a copy on request. A peer that cannot tell adds nothing.</summary>
+    Task<long> ReadHashedBytesAsync(IEnumerable<PeerId> holders, CancellationToken cancellationToken);
 }

@@ -22,6 +22,7 @@ public sealed class StopCheck(
     /// <summary>For this time after its damage was found, a copy is expected to be healed.</summary>
     private static readonly TimeSpan HealingTimeout = TimeSpan.FromSeconds(30);
 
+    private readonly HashSet<PeerId> _hashing = [];
     private TimeSpan _waited;
     private long _verifying;
 
@@ -33,7 +34,8 @@ public sealed class StopCheck(
         var summary = await WalkAsync(query, Count, cancellationToken);
         if (lastCopies == 0)
             await WalkMovedAsync(before, query, Count, cancellationToken);
-        return summary with { LastCopies = lastCopies, Verifying = _verifying };
+        var hashed = _verifying > 0 ? await peers.ReadHashedBytesAsync(_hashing, cancellationToken) : 0;
+        return summary with { LastCopies = lastCopies, Verifying = _verifying, HashedBytes = hashed };
 
         ValueTask<bool> Count(PinCensus pin, StopRisk risk)
         {
@@ -68,6 +70,8 @@ public sealed class StopCheck(
             foreach (var (pin, risk) in assessed)
             {
                 _verifying += risk == StopRisk.Verifying ? 1 : 0;
+                if (risk == StopRisk.Verifying && pin.Copies.Any(static copy => copy.IsReliable))
+                    _hashing.Add(ChooseWitness(pin));
                 if (!await visit(pin, risk))
                     return false;
             }

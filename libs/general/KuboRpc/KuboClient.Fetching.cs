@@ -1,0 +1,68 @@
+using Ipld;
+using KuboRpc.Json;
+using Libp2p.Transfers;
+
+namespace KuboRpc;
+
+public sealed partial class KuboClient
+{
+    /// <summary>The wants and answers of a search that finds nothing stay below this in one interval.</summary>
+    private const ulong MinFetchedBytes = 16 << 10;
+
+    private static readonly TimeSpan FetchCheckInterval = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// Returns a block, which the IPFS daemon fetches if need be, or null if it finds none. The daemon shows no progress within a block. So
+    /// after <paramref name="searchTime"/> the wait goes on only while Bitswap receives data, until the block counts as stuck.
+    /// </summary>
+    public async Task<byte[]?> TryFetchBlockAsync(Cid cid, TimeSpan searchTime, CancellationToken cancellationToken)
+    {
+        using var watch = new TransferWatch(Liveness, _time, cancellationToken);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(watch.Token);
+        var fetch = GetBlockAsync(cid, ended.Token);
+        try
+        {
+            ulong? before = null;
+            for (var delay = searchTime - FetchCheckInterval; !await EndsWithinAsync(delay); delay = FetchCheckInterval)
+            {
+                var received = await ReadBitswapBytesAsync(ended.Token);
+                if (received < before + MinFetchedBytes && !fetch.IsCompleted)
+                    return null;
+                before = received;
+            }
+
+            return await fetch;
+        }
+        catch (OperationCanceledException) when (watch.HasFailed)
+        {
+            return null;
+        }
+        finally
+        {
+            await ended.CancelAsync();
+            await ((Task)fetch).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        async Task<bool> EndsWithinAsync(TimeSpan delay)
+        {
+            await ((Task)fetch).WaitAsync(delay, _time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return fetch.IsCompleted;
+        }
+    }
+
+    private async Task<ulong> ReadBitswapBytesAsync(CancellationToken cancellationToken)
+    {
+        using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
+        try
+        {
+            using var response = await _transport.PostAsync($"stats/bw?proto={JsonFields.Escape("/ipfs/bitswap/1.2.0")}", timeout);
+            using var document = await response.ReadDocumentAsync();
+            return JsonFields.Size(document.RootElement, "TotalIn");
+        }
+        catch (KuboResponseException)
+        {
+            // Its bandwidth metrics are switched off, or it is no Kubo.
+            return 0;
+        }
+    }
+}
