@@ -388,7 +388,7 @@ public sealed class Libp2pHost : IAsyncDisposable
     {
         try
         {
-            await _identify.QueryAsync(connection, _stopping.Token);
+            await QueryPatientlyAsync(connection);
             connection.SetIdentified();
             if (connection.IsLimited) return;
             _observers.Notify(o => o.OnIdentified(connection));
@@ -398,6 +398,28 @@ public sealed class Libp2pHost : IAsyncDisposable
         {
             _log.IdentifyFailed(connection.RemotePeer, e.Message);
             connection.SetIdentified();
+        }
+    }
+
+    /// <summary>
+    /// Repeats an identify that was too slow, for as long as the connection lasts. Gossip begins only with the answer, and nothing would replace a connection
+    /// that is open but carries none.
+    /// </summary>
+    private async Task QueryPatientlyAsync(PeerConnection connection)
+    {
+        for (int seconds = 1; ; seconds = Math.Min(2 * seconds, 60))
+        {
+            try
+            {
+                await _identify.QueryAsync(connection, _stopping.Token);
+                return;
+            }
+            catch (Exception e) when (e is OperationCanceledException or TimeoutException or StreamResetException && connection.IsOpen && !_stopping.IsCancellationRequested)
+            {
+                _log.IdentifyFailed(connection.RemotePeer, e.Message);
+                connection.SetIdentified();
+            }
+            await Task.WhenAny(connection.Closed, Task.Delay(TimeSpan.FromSeconds(seconds), _options.Time, _stopping.Token));
         }
     }
 
