@@ -33,8 +33,8 @@ public sealed record LagRule(int Required, TimeSpan SourceTime, TimeSpan Pinning
         if (needed.Count < Required)
             return [];
 
-        // The source and the destinations work at the same time, so this sum is an upper bound.
-        var neededTime = SourceTime + TimeSpan.FromMilliseconds(needed[^1].Value.BusyMillis);
+        // The source and the destinations work at the same time, so the slowest of them would set the speed.
+        var neededTime = TimeSpan.FromMilliseconds(Math.Max(SourceTime.TotalMilliseconds, needed[^1].Value.BusyMillis));
         return [.. destinations.Except(needed).Where(each => !each.Value.Ended && Lags(each.Key, each.Value)).Select(each => each.Key)];
 
         bool Lags(T peer, DestinationProgress progress) =>

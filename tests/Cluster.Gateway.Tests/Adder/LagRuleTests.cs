@@ -6,12 +6,13 @@ namespace Cluster.Gateway.Tests.Adder;
 public sealed class LagRuleTests
 {
     [Theory]
-    [InlineData(1, "2 11", "")]
-    [InlineData(1, "2 12", "1")]
+    [InlineData(1, "2 9", "")]
+    [InlineData(1, "2 10", "1")]
+    [InlineData(1, "0 7", "")]
     [InlineData(1, "12 2 12", "0 2")]
     [InlineData(2, "2 3600", "")]
-    [InlineData(2, "2 100 207", "")]
-    [InlineData(2, "2 100 208", "2")]
+    [InlineData(2, "2 100 205", "")]
+    [InlineData(2, "2 100 206", "2")]
     [InlineData(3, "2 3600", "")]
     public void A_peer_beyond_the_minimum_may_take_twice_as_long_plus_five_seconds(int required, string busySeconds, string dropped)
     {
