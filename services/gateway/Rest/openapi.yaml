@@ -296,6 +296,7 @@ paths:
         - {name: local, in: query, schema: {type: boolean}, description: 'Sends the blocks to the local IPFS daemon only.'}
         - {name: no-pin, in: query, schema: {type: boolean}, description: 'Stores the blocks without a pin.'}
         - {name: progress, in: query, schema: {type: boolean}, description: 'Also reports the bytes that were read.'}
+        - {name: progress-id, in: query, schema: {type: string}, description: 'A random ID for GetUploadProgress.'}
         - {name: stream-channels, in: query, schema: {type: boolean}, description: 'If false, responds with one array at the end.'}
       responses:
         200:

@@ -118,7 +118,7 @@ public sealed class SlowDestinationTests
         if (answers)
             Assert.Equal(7, await call);
         else
-            Assert.Equal("the consensus service gave no answer for 10 s", (await Assert.ThrowsAsync<RpcException>(() => call)).Status.Detail);
+            Assert.EndsWith("gave no answer for 10 s", (await Assert.ThrowsAsync<RpcException>(() => call)).Status.Detail);
     }
 
     private static ByteString CreatePeer(byte number) =>

@@ -92,7 +92,7 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.IgnoresGrace, "check 13")]
     [InlineData(BrokenFeature.IgnoresRetention, "check 13")]
     [InlineData(BrokenFeature.IgnoresUpdates, "check 30")]
-    [InlineData(BrokenFeature.TakesSlowForDead, "check 31")]
+    [InlineData(BrokenFeature.TakesSlowForDead, "check of slowness")]
     public async Task A_broken_feature_fails_within_the_usual_seeds(BrokenFeature feature, string check)
     {
         var (_, lines) = await RunProgramAsync("1", $"{UsualSeeds}", $"{feature}", $"until={check}", "unshrunk");

@@ -23,9 +23,6 @@ public sealed record PeerRpcClientOptions
     /// </summary>
     public TimeSpan CollectTimeout { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>Timeout for an IPFS daemon that accepts no data of a block stream; it may be busy with its disk.</summary>
-    public TimeSpan BlockStall { get; init; } = TimeSpan.FromMinutes(2);
-
     /// <summary>Maximum number of concurrent single calls to one peer; further ones wait until their deadline.</summary>
     public int CallsPerPeer { get; init; } = 64;
 

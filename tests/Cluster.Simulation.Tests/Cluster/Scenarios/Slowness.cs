@@ -12,7 +12,7 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// </summary>
 internal sealed class Slowness(SimCluster cluster)
 {
-    private const string Check = "check 31: with no fault but slowness,";
+    private const string Check = "check of slowness: with no other fault,";
 
     private static readonly TimeSpan FormerTimeout = TimeSpan.FromSeconds(15);
 

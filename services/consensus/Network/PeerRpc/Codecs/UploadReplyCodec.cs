@@ -8,7 +8,7 @@ public enum UploadReply
     /// <summary>The peer has pinned the blocks.</summary>
     Pinned,
 
-    /// <summary>The peer is still at work, or holds the upload back on purpose. Only a sender that has asked for notices gets this.</summary>
+    /// <summary>The peer is still at work, or holds the upload back on purpose. A sender gets this only if it asks.</summary>
     Notice,
 }
 
