@@ -14,6 +14,8 @@ public sealed class ModestWalkTests(ITestOutputHelper output)
 {
     private const int Readers = 6;
 
+    private static readonly TimeSpan MinRound = TimeSpan.FromSeconds(5);
+
     // Only a walk that hangs takes this long.
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
 
@@ -76,10 +78,11 @@ public sealed class ModestWalkTests(ITestOutputHelper output)
         return null;
     }
 
+    /// <summary>Rounds have a minimum length, because work that has become fast would otherwise use all of the processor.</summary>
     private static async Task RepeatAsync(Func<Task> work, Task until)
     {
         do
-            await work();
+            await Task.WhenAll(work(), Task.WhenAny(until, Task.Delay(MinRound)));
         while (!until.IsCompleted);
     }
 
@@ -116,8 +119,8 @@ public sealed class ModestWalkTests(ITestOutputHelper output)
                 moves,
                 RepeatAsync(() => AddAndCheckAsync(1, 4_000_000), moves),
                 RepeatAsync(() => AddAndCheckAsync(60, 3000), moves),
-                .. Enumerable.Range(0, Readers).Select(_ => RepeatAsync(() => ReadSlowlyAsync(small, drained[0]), moves)),
-                .. Enumerable.Range(0, Readers).Select(_ => RepeatAsync(() => ReadSlowlyAsync(home, popular[0]), moves)),
+                .. Enumerable.Range(0, Readers).Select(_ => RepeatAsync(() => ReadAsync(server, small, drained[0]), moves)),
+                .. Enumerable.Range(0, Readers).Select(_ => RepeatAsync(() => ReadAsync(server, home, popular[0]), moves)),
             ]);
 
             Assert.Null(await FindMissingAsync(repaired, small, disk));
@@ -143,10 +146,6 @@ public sealed class ModestWalkTests(ITestOutputHelper output)
             Log($"added {count} files of {length} bytes");
             Assert.Null(await FindMissingAsync([files[0], files[^1]], small, disk));
         }
-
-        // Once a file is near, its readers would otherwise use all of the processor.
-        Task ReadSlowlyAsync(ClusterMember member, StoredFile file) =>
-            Task.WhenAll(ReadAsync(server, member, file), Task.Delay(TimeSpan.FromSeconds(3)));
 
         Task WaitForRepairAsync(StoredFile file) =>
             Eventually.HoldsAsync(Timeout, async () => await disk.Ipfs.HasPinAsync(file.Path.Split('/')[0]) ? null : "not repaired");

@@ -7,10 +7,10 @@ namespace Cluster.Hosting.Lifetime;
 /// <param name="MachineBytes">The memory that is divided.</param>
 public sealed record MemoryBudget(long MachineBytes)
 {
-    /// <summary>The most that one upload keeps in the queues on its way to the IPFS daemons.</summary>
+    /// <summary>The queues of one large upload in one service. An upload to other peers fills those of two services.</summary>
     public const long BytesPerUpload = 6 * MiB;
 
-    /// <summary>The most that one read through the public API keeps in the queues on its way to the client.</summary>
+    /// <summary>The queues of one read through the public API.</summary>
     public const long BytesPerRead = 1536 * KiB;
 
     /// <summary>The bytes of large requests and responses. They decide which requests are too large, so all peers have the same.</summary>
@@ -19,7 +19,7 @@ public sealed record MemoryBudget(long MachineBytes)
     /// <summary>The most uploads that a peer accepts at once, however much memory it has.</summary>
     public const int MaxUploads = 128;
 
-    /// <summary>The batch size that the peer's own Kubo gets. A larger one costs memory and makes an add no faster.</summary>
+    /// <summary>The batch size of the peer's own Kubo. With the default, a large import takes 40 MB more and is no faster.</summary>
     public const long ImportBatchBytes = 4 * MiB;
 
     private const long KiB = 1 << 10;
