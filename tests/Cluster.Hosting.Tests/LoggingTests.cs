@@ -98,6 +98,21 @@ public sealed class LoggingTests
     }
 
     [Fact]
+    public void A_call_that_is_cancelled_before_its_request_is_read_logs_no_error()
+    {
+        using var stream = new MemoryStream();
+        using (var output = new LogOutput([stream], LogFormat.Plain, [], TimeProvider.System))
+        using (var provider = new FacilityLoggerProvider(LogLevels.Default, output))
+        {
+            var logger = provider.CreateLogger("Grpc.AspNetCore.Server.ServerCallHandler");
+            foreach (var error in (Exception[])[new IOException("reset"), new InvalidOperationException("bug")])
+                logger.Log(LogLevel.Error, new(6, "ErrorExecutingServiceMethod"), "failed", error, static (text, _) => text);
+        }
+
+        Assert.Contains("bug", Assert.Single(Encoding.UTF8.GetString(stream.ToArray()).TrimEnd().Split('\n')), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Levels_change_while_the_process_runs()
     {
         var levels = new LogLevelSwitch(LogLevels.Default);

@@ -15,6 +15,7 @@ public sealed class ModestWalkTests(ITestOutputHelper output)
     private const int Readers = 6;
 
     private static readonly TimeSpan MinRound = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan DrainPollInterval = TimeSpan.FromSeconds(1);
 
     // Only a walk that hangs takes this long.
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
@@ -51,20 +52,12 @@ public sealed class ModestWalkTests(ITestOutputHelper output)
         Assert.True(bytes.AsSpan().SequenceEqual(file.Bytes), $"{member} has sent other bytes");
     }
 
-    private static async Task DrainAsync(ClusterMember through, ClusterMember drained, Action<string> log)
+    private static Task WaitForDrainAsync(ClusterMember through, ClusterMember drained) => Eventually.HoldsAsync(Timeout, async () =>
     {
-        string[] arguments = ["--host", $"/ip4/127.0.0.1/tcp/{through.Peer.RestPort}", "peers", "drain", drained.Id, "--wait"];
-        using var command = PublishedPrograms.Start(PublishedPrograms.Ctl, arguments, log, log);
-        try
-        {
-            await command.WaitForExitAsync().WaitAsync(Timeout);
-            Assert.Equal(0, command.ExitCode);
-        }
-        finally
-        {
-            command.Kill();
-        }
-    }
+        await Task.Delay(DrainPollInterval);
+        var report = await through.Peer.CallAsync("JobService/GetDrain", new { peer = drained.Id });
+        return (bool?)report["settled"] == true && report["blockedPins"]?.ToString() is null or "0" ? null : report.ToJsonString();
+    });
 
     /// <summary>Returns a file that one of the members cannot read from its own disk, or null.</summary>
     private static async Task<string?> FindMissingAsync(IEnumerable<StoredFile> files, params ClusterMember[] members)
@@ -107,12 +100,13 @@ public sealed class ModestWalkTests(ITestOutputHelper output)
             var repaired = await AddAsync(server, Allocate(small, doomed), 30, 50_000);
             var popular = await AddAsync(server, Allocate(small), 1, 1_500_000);
             await cluster.SamePinsetAsync(Timeout);
+            await small.Peer.CallAsync("JobService/StartDrain", new { peer = home.Id });
             await Task.WhenAll(doomed.Peer.KillDaemonAsync(), doomed.Ipfs.KillAsync());
             Log("killed the fourth peer");
 
             // The readers of the first file fill the uplink of the peer at home until its drain has moved that file away.
             var moves = Task.WhenAll(
-                TimeAsync("drained", DrainAsync(small, home, Log)),
+                TimeAsync("drained", WaitForDrainAsync(small, home)),
                 TimeAsync("repaired", WaitForRepairAsync(repaired[0])));
             await Task.WhenAll(
             [

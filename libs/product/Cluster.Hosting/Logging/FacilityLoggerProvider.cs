@@ -45,6 +45,9 @@ public sealed class FacilityLoggerProvider : ILoggerProvider
 
         public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
+            // A caller has cancelled before a busy service could read its request. Errors of handlers do not arrive here as this type.
+            if (exception is IOException && eventId.Name == "ErrorExecutingServiceMethod")
+                logLevel = LogLevel.Debug;
             if (!IsEnabled(logLevel))
                 return;
             output.Write(logLevel, facility, LogPlaces.Find(eventId), LogText.Escape(formatter(state, exception), state), Fields(exception, logLevel));
