@@ -696,6 +696,8 @@ export const text = {
     removed: 'Removed',
     remover: 'Removed by',
     spare: 'Copies that wait for deletion',
+    spareEnd: 'Ends',
+    spareEnds: (time: string, command: string) => [time && `in ${time}`, command && `with: ${command}`].filter(Boolean).join(', or '),
     spareUnknown: (peer: string, reason: string) => `${peer} is not counted: ${reason}`,
     selectPage: 'Select all on this page',
     restoreSelected: (count: number) => (count > 0 ? `Restore ${pins(count)}` : 'Restore selected'),

@@ -42,7 +42,7 @@ internal static class ConnectorRegistration
             parts.GetRequiredService<UploadRecords>(),
             parts.GetRequiredService<Deleter>(),
             new PinsetClient(
-                channels.For(ServiceName.Consensus), channels.For(ServiceName.Tracker), parts.GetRequiredService<TimeProvider>()),
+                channels.For(ServiceName.Consensus), channels.For(ServiceName.Tracker), parts.GetRequiredService<TimeProvider>(), logger),
             parts.GetRequiredService<TimeProvider>(),
             logger,
             parts.GetRequiredService<StallGuard>())
@@ -79,6 +79,7 @@ internal static class ConnectorRegistration
                 parts.GetRequiredService<TimeProvider>())
             {
                 PeerName = service.Configuration.Cluster.PeerName,
+                FindHoldAsync = parts.GetRequiredService<PinKeeper>().FindHoldAsync,
                 Slots = new(
                     MemoryBudget.Current,
                     token => parts.GetRequiredService<KuboClient>().ConfigKeyAsync("Import", token),

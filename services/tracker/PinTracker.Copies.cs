@@ -65,6 +65,13 @@ public sealed partial class PinTracker
         Read(core => core.Deletions.ListWaiting(_time.GetUtcNow() - time).Where(each => reasons.Contains(each.Obstacle.Reason)).ToList())
         ?? [];
 
+    /// <summary>Lists the distinct obstacles of spare copies and of settled uploads that name another peer.</summary>
+    internal List<Obstacle> ListAwaitedPeers() => Read(core => core.Deletions.ListObstacles(_time.GetUtcNow())
+        .Where(static obstacle => obstacle.Peer.Length > 0).Distinct().ToList()) ?? [];
+
+    /// <summary>Stores the list of what holds space.</summary>
+    internal void PutSpace(Contracts.V1.SpaceRecord record) => ApplyInput(_ => _index.PutSpace(record));
+
     /// <summary>Lists all spare copies with what they wait for.</summary>
     internal IEnumerable<SpareCopy> ListSpare()
     {
@@ -73,8 +80,16 @@ public sealed partial class PinTracker
             .SelectMany(page => Read(core => Array.ConvertAll(page, pin => Describe(pin, core.Deletions.Explain(pin, needed)))) ?? [])
             .Concat(ListSpareUploads());
 
-        static SpareCopy Describe(TrackedPin pin, Obstacle obstacle) =>
-            new(pin.Cid, pin.Spare == SpareKind.Narrowed ? pin.Created : pin.Since, pin.Size, obstacle);
+        SpareCopy Describe(TrackedPin pin, Obstacle obstacle) =>
+            new(pin.Cid, pin.Spare == SpareKind.Narrowed ? pin.Created : pin.Since, pin.Size, obstacle)
+            {
+                Remaining = obstacle.Reason switch
+                {
+                    SpareReason.Retention => Settings.MinRetention - _index.GetSpareTime(pin.Cid),
+                    SpareReason.Grace => pin.RetryAt - _time.GetUtcNow(),
+                    _ => null,
+                },
+            };
     }
 
     /// <summary>Lists the pins of uploads that the rule keeps, such as those of a failed add while a member is down.</summary>

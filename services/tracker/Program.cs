@@ -16,6 +16,7 @@ public static class Program
         service.MapGrpc<KeptRootApiService>();
         service.MapGrpc<TrackerService>();
         service.MapGrpc<SpareApiService>();
+        service.MapGrpc<Space.SpaceApiService>();
         service.MapGrpc<ScrubApiService>();
         service.MapGrpc<GraceApiService>();
         service.MapGrpc<SizeApiService>();
@@ -25,6 +26,7 @@ public static class Program
         service.Services.AddSingleton(parts.KeptRoots);
         service.Services.AddSingleton(parts.Service);
         service.Services.AddSingleton(parts.Spare);
+        service.Services.AddSingleton(parts.Space);
         service.Services.AddSingleton(parts.Scrubs);
         service.Services.AddSingleton(new GraceApiService(parts.Tracker, parts.Removed));
         service.Services.AddSingleton(new SizeApiService(parts.Tracker));

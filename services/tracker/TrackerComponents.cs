@@ -7,6 +7,7 @@ using Cluster.Tracker.Pinset;
 using Cluster.Tracker.Reconciliation;
 using Cluster.Tracker.Services;
 using Cluster.Tracker.Share;
+using Cluster.Tracker.Space;
 using Grpc.Core;
 
 namespace Cluster.Tracker;
@@ -23,6 +24,8 @@ public sealed class TrackerComponents : IDisposable
     private readonly CheckScheduler _removals;
     private readonly CheckScheduler _moves;
     private readonly CopyVerifier _verifier;
+    private readonly HoldList _holds;
+    private readonly OldBlockOffer _offer;
     private readonly ShareScheduler? _share;
     private readonly CancellationTokenSource _stopping = new();
 
@@ -35,8 +38,13 @@ public sealed class TrackerComponents : IDisposable
         ArgumentNullException.ThrowIfNull(peer);
         var index = PinIndex.OpenOrRebuild(folder, logger);
         index.SetPeer(peer.Id.Span);
+        var space = index.ReadSpace() ?? new() { Origin = OriginRule.Upgrade(index.Position, index.Store, index.RunningTime, settings, time.GetUtcNow()) };
         Tracker = new PinTracker(index, settings, time, logger, operations);
-        _link = new ConnectorConnection(Tracker, new Connector.ConnectorClient(connector), time, logger);
+        _holds = new HoldList(Tracker, space, time);
+        var oldBlocks = new OldBlocks(Tracker, _holds, new Connector.ConnectorClient(connector), time, logger);
+        var holds = new HoldReport(Tracker, _holds, oldBlocks, peer, time);
+        Space = new SpaceApiService(_holds, oldBlocks, time);
+        _link = new ConnectorConnection(Tracker, new Connector.ConnectorClient(connector), time, logger) { InspectStoreAsync = oldBlocks.TryInspectAsync };
         var state = new Contracts.V1.State.StateClient(consensus);
         _unpins = new UnpinReporter(Tracker, state, time, logger);
         var comparison = new PinReconciler(Tracker, _link, time);
@@ -52,18 +60,20 @@ public sealed class TrackerComponents : IDisposable
         Scrubs = new ScrubApiService(Tracker, _link, _verifier, new UploadRuns(Tracker, _verifier, time, _stopping.Token), time);
         var pinset = new PinsetStatuses(Tracker, state, peer);
         Service = new TrackerService(
-            Tracker, statuses, pinset, new LocalStatusListing(Tracker, statuses, pinset, daemon), daemon, _verifier, time, logger, _stopping.Token);
+            Tracker, statuses, pinset, new LocalStatusListing(Tracker, statuses, pinset, daemon), daemon, _verifier, holds, time, logger, _stopping.Token);
         if (settings.Share is { } share)
         {
             _share = new ShareScheduler(Tracker, share, peer, consensus, connector, time, logger);
             _watcher.Handled += _share.Changed.Set;
         }
 
-        KeptRoots = new KeptRootApiService(Tracker, comparison, state, time) { Share = _share };
-        var findings = new FindingsReader(Tracker, consensus, connector, peer) { Share = _share };
+        KeptRoots = new KeptRootApiService(Tracker, comparison, oldBlocks, holds, state, time) { Share = _share };
+        var findings = new FindingsReader(Tracker, _holds, consensus, connector, peer) { Share = _share };
+        _offer = new OldBlockOffer(Tracker, _holds, oldBlocks, _finder, findings, consensus, connector, peer, time, logger);
+        _watcher.Handled += _offer.OnHandled;
         _removals = new CheckScheduler(Tracker, Tracker.Read(static core => core.Deletions.Removals)!, findings, time, logger);
         _moves = new CheckScheduler(Tracker, Tracker.Read(static core => core.Deletions.Moves)!, findings, time, logger);
-        Spare = new SpareApiService(Tracker, findings, time);
+        Spare = new SpareApiService(Tracker, findings, holds, time);
         Copies = new CopyApiService(Tracker, _link, _verifier, time);
         Removed = new RemovedContent(Tracker, new Connector.ConnectorClient(connector), _link, time);
     }
@@ -75,6 +85,8 @@ public sealed class TrackerComponents : IDisposable
     public CopyReportApiService Reports { get; }
 
     public SpareApiService Spare { get; }
+
+    public SpaceApiService Space { get; }
 
     public ScrubApiService Scrubs { get; }
 
@@ -96,7 +108,7 @@ public sealed class TrackerComponents : IDisposable
             _scrubs.RunAsync(ended.Token),
             _finder.RunAsync(ended.Token),
             .. _share is null ? [] : (Task[])[_share.RunAsync(ended.Token)],
-            _unpins.RunAsync(ended.Token),
+            _unpins.RunAsync(ended.Token), _holds.RunAsync(ended.Token), _offer.RunAsync(ended.Token),
             _watcher.RunAsync(ended.Token), _link.RunAsync(ended.Token), _link.WatchHealthAsync(ended.Token), _recovery.RunAsync(ended.Token),
             _removals.RunAsync(ended.Token), _moves.RunAsync(ended.Token), _verifier.RunAsync(ended.Token),
         ];
@@ -116,8 +128,12 @@ public sealed class TrackerComponents : IDisposable
         }
     }
 
-    /// <summary>Ends the long-lived streams of callers before the process stops.</summary>
-    public void CloseStreams() => _stopping.Cancel();
+    /// <summary>Ends the long-lived streams of callers before the process stops, and stores the running time.</summary>
+    public void CloseStreams()
+    {
+        _stopping.Cancel();
+        _holds.SaveRunningTime();
+    }
 
     /// <inheritdoc/>
     public void Dispose()

@@ -57,7 +57,7 @@ internal static class TrackerMetrics
     private static IEnumerable<Measurement<long>> ByReason(SpareApiService spare, Func<IEnumerable<SpareGroup>, long> measure)
     {
         var groups = spare.Count().Groups.ToLookup(static group => group.Reason);
-        return Enum.GetValues<SpareReason>().Where(static reason => reason != SpareReason.Unspecified).Select(reason =>
+        return Enum.GetValues<SpareReason>().Where(static reason => reason is > SpareReason.Unspecified and <= SpareReason.NoRecord).Select(reason =>
             new Measurement<long>(measure(groups[reason]), new KeyValuePair<string, object?>("reason", $"{reason}".ToLowerInvariant())));
     }
 

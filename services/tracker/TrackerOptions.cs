@@ -82,6 +82,18 @@ public sealed record TrackerOptions
     /// <summary>The marks of the datastores of the peer's own Kubo, which tell one disk from another. Empty if there are none.</summary>
     public string StoreMarks { get; init; } = string.Empty;
 
+    /// <summary>Those of the marks that belong to the blocks.</summary>
+    public string BlockMarks { get; init; } = string.Empty;
+
+    /// <summary>Whether an earlier release has held back garbage collection. It matters only for that release's index.</summary>
+    public bool WereCollectionsWithheld { get; init; }
+
+    /// <summary>Running time between two automatic garbage collections; zero if there are none.</summary>
+    public TimeSpan GcInterval { get; init; }
+
+    /// <summary>Interval at which the running time is stored while anything waits for it. A crash loses at most that much.</summary>
+    public TimeSpan RunningTimeInterval { get; init; } = TimeSpan.FromMinutes(1);
+
     /// <summary>The largest step of the time of day that is taken for an inexact reading.</summary>
     public TimeSpan ClockTolerance { get; init; } = TimeSpan.FromSeconds(1);
 

@@ -33,6 +33,13 @@ internal sealed class FakePinset : IPinsetReader
         ? Task.FromResult(new OpenUploads { UploadIds = { open } })
         : throw new RpcException(new Status(StatusCode.Unavailable, "off"));
 
+    public Task<NoteUploadsResponse> NoteUploadsAsync(NoteUploadsRequest request, CancellationToken cancellationToken) =>
+        Task.FromResult(new NoteUploadsResponse());
+
+    public Task NoteCollectionAsync(string failure, CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task<string?> FindHoldAsync(CancellationToken cancellationToken) => Task.FromResult<string?>(null);
+
     public Task<IReadOnlyList<Cid>> JudgeAsync(JudgeUploadsRequest request, CancellationToken cancellationToken) =>
         Task.FromResult<IReadOnlyList<Cid>>(AllowsDeletion ? [.. request.Uploads.Select(static upload => upload.Root.ToCid())] : []);
 }

@@ -217,13 +217,28 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
     }
 
     [KuboFact]
+    public async Task Only_whole_content_is_pinned_from_the_store()
+    {
+        var absent = CidPrefix.V1.Sum(Multicodec.Raw, [1]);
+        var whole = await PutAsync(Multicodec.DagPb, await PutAsync(Multicodec.DagPb, await PutAsync(Multicodec.Raw)));
+        var partial = await PutAsync(Multicodec.DagPb, whole, absent);
+        var request = new Contracts.V1.PinStoredRequest();
+        request.Recursive.Add(new[] { partial, whole, absent }.Select(static cid => Google.Protobuf.ByteString.CopyFrom(cid.Bytes)));
+
+        var response = await CreateKeeper().PinStoredAsync(request, default);
+
+        Assert.Equal(whole.Bytes.ToArray(), Assert.Single(response.Cids).ToByteArray());
+    }
+
+    [KuboFact]
     public async Task A_collection_neither_waits_for_a_running_fetch_nor_deletes_its_blocks()
     {
         var keeper = CreateKeeper();
         var garbage = await PutAsync(Multicodec.Raw);
         var (slow, late, fetching) = await StartFetchAsync(keeper);
 
-        var removed = await keeper.CollectGarbageAsync(default).ToListAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1));
+        using var collection = await keeper.PrepareCollectionAsync(default);
+        var removed = await collection.RunAsync(default).ToListAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1));
 
         Assert.Contains(new RepoGcItem(garbage, ""), removed);
         await FinishFetchAsync(late, fetching);

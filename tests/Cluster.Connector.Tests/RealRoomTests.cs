@@ -24,6 +24,31 @@ public sealed class RealRoomTests
     public void A_disk_has_the_room_that_its_bytes_and_inodes_allow(uint free, uint inodes, uint freeInodes, bool isFlat, uint room) =>
         Assert.Equal(room * MiB, new DiskSpace(1000 * MiB, free * MiB, inodes, freeInodes).GetRoom(isFlat));
 
+    [Theory]
+    [InlineData(100, 100, 10, 130)]
+    [InlineData(100, 120, 10, 130)]
+    [InlineData(100, 140, 10, 140)]
+    [InlineData(100, 100, 90, 100)]
+    [InlineData(40, 40, 10, 40)]
+    public void Deleted_bytes_count_as_free_until_a_late_disk_must_have_shown_them(uint before, uint after, int seconds, uint expected)
+    {
+        var time = new FakeTimeProvider();
+        var corrector = new RoomCorrector(time);
+        corrector.AddLateSpace(new(1000 * MiB, before * MiB, 0, 0), repoSize: 500 * MiB);
+        time.Advance(TimeSpan.FromSeconds(seconds));
+
+        Assert.Equal(expected * MiB, corrector.AddLateSpace(new(1000 * MiB, after * MiB, 0, 0), repoSize: 470 * MiB).FreeBytes);
+    }
+
+    [Fact]
+    public async Task A_count_that_has_wrapped_below_zero_does_not_fill_the_peer()
+    {
+        await using var ipfs = new FakeIpfsDaemon(static _ => Step.Answer(200, """{"RepoSize":18446744073704551616,"StorageMax":5000}"""));
+        await using var kubo = new KuboClient(new KuboOptions { Address = KuboEndpoint.Tcp("127.0.0.1", ipfs.Port) });
+
+        Assert.Equal(5000UL, (await new MeasuredRepository(kubo, TimeProvider.System, new(1), NullLogger.Instance).RepoStatAsync()).Room);
+    }
+
     [MountFact]
     public async Task A_full_disk_counts_only_if_it_has_the_repository_of_the_IPFS_daemon()
     {

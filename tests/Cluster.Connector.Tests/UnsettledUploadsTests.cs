@@ -80,5 +80,24 @@ public sealed class UnsettledUploadsTests : IDisposable
         Assert.Equal(member.ToByteString(), Assert.Single(Open().Get(Root)).Sender);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void After_a_clean_stop_only_the_unsettled_content_waits_for_its_sender(bool isSettled)
+    {
+        var (uploads, other) = (Open(), CidPrefix.V1.Sum(Multicodec.Raw, [1]));
+        uploads.Add(Root, Sender, ByteString.CopyFromUtf8("first"), Mark);
+        uploads.Settle(isSettled ? uploads.GetAll() : []);
+        uploads.Close();
+
+        uploads = Open();
+        Assert.Empty(uploads.Get(other));
+        Assert.Equal(isSettled ? [] : [Mark], uploads.Get(Root).Select(static upload => upload.Mark));
+
+        // The peer crashes during the next series of uploads.
+        uploads.Add(other, Sender, ByteString.CopyFromUtf8("second"), Mark);
+        Assert.Equal(Mark, Assert.Single(Open().Get(other)).Mark);
+    }
+
     private UnsettledUploads Open() => new(new SenderFiles(Folder, NullLogger.Instance), _timeProvider);
 }

@@ -254,6 +254,22 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
         Assert.Equal(3, await CountBlocksAsync());
     }
 
+    [KuboFact]
+    public async Task Blocks_that_arrive_after_the_preparation_are_spared_too_beside_a_CID_that_Kubo_rejects()
+    {
+        var garbage = AnchorBuilder.CreateNode([]);
+        var late = _blocks.First(block => block.Cid != Root);
+        await _kubo.PutBlocksAsync(_blocks.Where(block => block.Cid != late.Cid).Append(garbage).ToAsyncEnumerable()).CountAsync();
+        Commit();
+        _pinset.Records[Cid.Parse("baga6ea4seaqbl57jueukxbfj4uo4w3vajwkofia2yz3gwzxmdavoqxrhtfhgeta")] = _pinset.Records[Root];
+
+        using var collection = await _pins.PrepareCollectionAsync(default);
+        await _kubo.PutBlockAsync(late);
+        await collection.RunAsync(default).CountAsync();
+
+        Assert.Equal([garbage.Cid], await _kubo.FindMissingBlocksAsync(_blocks.Append(garbage).Select(static block => block.Cid), default));
+    }
+
     [KuboTheory]
     [InlineData(2, 0)]
     [InlineData(3, 0)]

@@ -157,6 +157,26 @@ public sealed class TerminalOutputTests
     }
 
     [Theory]
+    [InlineData("""{"error": "down"}""")]
+    [InlineData("""{"keys": [{"error": "could not retrieve links"}]}""")]
+    public async Task A_garbage_collection_that_has_failed_on_a_peer_exits_with_an_error(string result)
+    {
+        await using var peer = new StubPeer(Json($$"""{"peer_map": {"{{One}}": {{result}} } }"""));
+        Assert.Equal(1, (await TerminalRun.InProcessAsync(peer, "ipfs gc", null)).Exit);
+    }
+
+    [Fact]
+    public async Task A_drain_names_the_uploads_that_it_gives_up()
+    {
+        var group = $$"""{"reason": "SPARE_REASON_UPLOAD", "awaitedPeer": "{{One}}", "copies": 1, "cids": ["{{A}}"]}""";
+        await using var peer = new StubPeer(Json($$"""{"peers": [{"peer": {"name": "two"}, "groups": [{{group}}]}]}"""), Json("{}"));
+
+        var run = await TerminalRun.InProcessAsync(peer, $"peers drain --dry-run {One}", null);
+
+        Assert.Matches($"(?s)two keeps 1 upload.*{A}", run.Error);
+    }
+
+    [Theory]
     [InlineData("--version", null, @"^ipfs-cluster-ctl version 1\.1\.6\n$")]
     [InlineData("--version", 80, @"Cluster\.Micro 2\.\d+\.\d+, compatible with IPFS Cluster 1\.1\.6\n$")]
     [InlineData("--help", null, @"VERSION:\n   Cluster\.Micro 2\.")]

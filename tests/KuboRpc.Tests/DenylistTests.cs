@@ -21,8 +21,8 @@ public sealed class DenylistTests
 
         var other = AnchorBuilder.CreateNode([absent]);
         await client.PutBlockAsync(other);
-        var part = Assert.Single(await client.ListStoredPartsAsync([pinned, other.Cid, absent]).ToListAsync());
-        Assert.Equal(Ipld.Cid.CreateV1(Ipld.Multicodec.Raw, other.Cid.Multihash), part);
+        Assert.Equal([other.Cid], await client.FindStoredAsync([pinned, other.Cid, absent]));
+        Assert.Null(await client.ReadStoredNodeAsync(pinned));
 
         Assert.Null(await client.ReadLocalBlockAsync(pinned));
         Assert.Equal(KuboPinStatus.Recursive, await client.CheckPinAsync(pinned, direct: false));

@@ -14,8 +14,10 @@ internal static class HealthSpareCommand
         Description = """
             A copy is spare if its pin was removed or has moved to other peers. Its peer
             deletes it as soon as that is safe. This command shows how many spare copies
-            each peer has, and what they wait for. The size leaves out copies that their
-            peer has not measured.
+            each peer has, what they wait for, and the time or the command that ends the
+            wait. It also shows uploads without a record, and what holds up garbage
+            collection. Times count only while the peer runs, except for a grace. The size
+            leaves out copies that their peer has not measured.
 
             Example:
               ipfs-cluster-ctl health spare --list
@@ -24,6 +26,34 @@ internal static class HealthSpareCommand
         Options = [Option.Boolean("List the CIDs", "list")],
         Action = CtlContext.Command(RunAsync),
     };
+
+    /// <summary>Warns of the content that a drain of some peers gives up or does not move.</summary>
+    public static async Task WarnOfDrainAsync(
+        Invocation invocation, CtlContext context, string[] peers, CancellationToken cancellationToken)
+    {
+        const int MaxCids = 20;
+        var request = new CountSpareCopiesRequest { ListCids = true };
+        var response = await context.CallIfSupportedAsync<CountSpareCopiesResponse>(request, cancellationToken);
+        foreach (var (peer, group) in response?.Peers.SelectMany(static peer => peer.Groups, static (peer, group) => (peer, group)) ?? [])
+        {
+            if (group.Reason == SpareReason.Upload && peers.Contains(group.AwaitedPeer) && IsSilent(group.AwaitedPeer))
+            {
+                await WarnAsync($"{GetName(peer)} keeps {HumanReadable.Count(group.Copies, "upload")} whose record only the drained peer "
+                    + "may have. The drain gives up each that you do not pin with \"pin add\"; \"health spare --list\" names them all:");
+                foreach (var cid in group.Cids.Take(MaxCids))
+                    await invocation.Error.WriteLineAsync("  " + TerminalText.Escape(cid));
+            }
+            else if (group.Reason is SpareReason.Retention or SpareReason.OldBlocks && peers.Contains(peer.Peer.Id))
+            {
+                await WarnAsync($"the drain moves only listed pins, and {GetName(peer)} keeps more: {TerminalText.Escape(group.Message)}");
+            }
+        }
+
+        // A sender that answers settles its uploads by itself.
+        bool IsSilent(string id) => !response!.Peers.Any(peer => peer.Peer.Id == id && peer.Error.Length == 0);
+
+        Task WarnAsync(string text) => invocation.Error.WriteLineAsync("warning: " + text);
+    }
 
     private static async Task RunAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
@@ -44,6 +74,7 @@ internal static class HealthSpareCommand
             text.Append(unknown.Count == 0 ? "No copies wait for deletion.\n" : "No copies wait for deletion on the counted peers.\n");
         else
             text.Append(listsCids ? FormatCids(groups) : FormatCounts(groups, now));
+        text.Append(listsCids ? FormatHolds(groups) : FormatGarbage(response));
         foreach (var peer in unknown)
             text.Append(GetName(peer)).Append(TerminalText.Escape($" is not counted: {PeerErrors.Describe(peer.Error)}")).Append('\n');
         return text.ToString();
@@ -51,15 +82,35 @@ internal static class HealthSpareCommand
 
     // The reason is the point of the command, so it is never shortened to fit the terminal.
     private static string FormatCounts(List<(string Peer, SpareGroup Group)> groups, GoTime now) =>
-        new Table(int.MaxValue, new("PEER"), Number("COPIES"), Number("SIZE"), new("OLDEST"), new("REASON")).Format(
+        new Table(int.MaxValue, new("PEER"), Number("COPIES"), Number("SIZE"), new("OLDEST"), new("REASON"), new("ENDS")).Format(
             groups.Select(each => (string[])
             [
                 each.Peer,
-                $"{each.Group.Copies}",
+                each.Group.Copies > 0 ? $"{each.Group.Copies}" : "-",
                 each.Group.SizeBytes > 0 ? HumanReadable.Bytes((ulong)each.Group.SizeBytes) : "-",
                 HumanReadable.Age(GoTime.FromUnix(each.Group.OldestTime.Seconds), now),
                 each.Group.Message,
+                FormatEnd(each.Group),
             ]));
+
+    private static string FormatEnd(SpareGroup group) => group switch
+    {
+        { HasRemainingSeconds: true, Command.Length: > 0 } => $"{FormatRemaining(group)}, or with: {group.Command}",
+        { HasRemainingSeconds: true } => FormatRemaining(group),
+        _ => group.Command.Length > 0 ? $"with: {group.Command}" : "-",
+    };
+
+    private static string FormatRemaining(SpareGroup group) =>
+        HumanReadable.Age(GoTime.FromUnix(1 + Math.Clamp(group.RemainingSeconds, 1, int.MaxValue)), GoTime.FromUnix(1));
+
+    private static string FormatGarbage(CountSpareCopiesResponse response) => string.Concat(response.Peers
+        .Where(static peer => peer.Garbage is not null).GroupBy(static peer => FormatEnd(peer.Garbage), GetName)
+        .Select(static peers => $"The next garbage collection of {string.Join(", ", peers)} comes {TerminalText.Escape(peers.Key)}\n"));
+
+    /// <summary>Formats the entries that concern a whole store, and so have no CIDs.</summary>
+    private static string FormatHolds(List<(string Peer, SpareGroup Group)> groups) => string.Concat(groups
+        .Where(static each => each.Group.Copies == 0)
+        .Select(static each => $"{each.Peer} collects no garbage, because {TerminalText.Escape(each.Group.Message)}\n"));
 
     private static string FormatCids(List<(string Peer, SpareGroup Group)> groups)
     {

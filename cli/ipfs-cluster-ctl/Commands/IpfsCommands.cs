@@ -5,7 +5,7 @@ using Cluster.Model;
 
 namespace Cluster.Ctl.Commands;
 
-/// <summary><c>ipfs gc</c>.</summary>
+/// <summary><c>ipfs gc</c> and <c>ipfs allow-gc</c>.</summary>
 internal static class IpfsCommands
 {
     // All callers share the figures of the peers for a second, so an earlier request could get those from before the collection.
@@ -23,10 +23,48 @@ internal static class IpfsCommands
                 MaxArguments = 0,
                 Action = CtlContext.Command(CollectAsync),
             },
+            new("allow-gc", "Let a peer collect garbage beside blocks that are older than its records")
+            {
+                Description = """
+                    A peer collects nothing if its IPFS daemon had blocks before the peer had its
+                    pinset, as with a disk that has survived its machine. Such blocks may be the
+                    only copy of something. Run this once the peer is in its cluster and all that
+                    you need is pinned. The peer keeps the blocks of listed pins, and the next
+                    garbage collection deletes the others.
+
+                    Example:
+                      ipfs-cluster-ctl ipfs allow-gc peer3
+
+                    """,
+                Arguments = "<peer ID or name>",
+                MaxArguments = 1,
+                Action = CtlContext.Command(AllowAsync),
+            },
         ],
     };
 
+    private static async Task AllowAsync(Invocation invocation, CtlContext session, CancellationToken cancel)
+    {
+        var request = new AllowCollectionRequest { Peer = $"{await PeerNames.ResolveAsync(session, invocation.Argument(0), cancel)}" };
+        var response = await session.Client.CallAsync<AllowCollectionResponse>(request, cancel);
+        if (session.Json)
+            await JsonOutput.WriteAsync(invocation.Output, response);
+        else if (response.Offering)
+            await invocation.Output.WriteAsync("The peer is still pinning the old blocks of listed pins; see \"health spare\".\n");
+        else
+            await invocation.Output.WriteAsync("The peer may collect garbage now.\n");
+    }
+
     private static async Task CollectAsync(Invocation invocation, CtlContext session, CancellationToken cancel)
+    {
+        var results = (await CollectAndPrintAsync(invocation, session, cancel)).PeerMap ?? [];
+        var failed = results.Select(static peer => peer.Value)
+            .Count(static result => result.Error.Length > 0 || result.Keys?.Any(static key => key.Error.Length > 0) == true);
+        if (failed > 0)
+            throw new CommandException("collecting garbage", $"it has failed on {HumanReadable.Count(failed, "peer")}");
+    }
+
+    private static async Task<GlobalRepoGc> CollectAndPrintAsync(Invocation invocation, CtlContext session, CancellationToken cancel)
     {
         var width = session.GetTableWidth(invocation);
         var before = width is null ? null : await session.CallIfSupportedAsync<ListPeersResponse>(new ListPeersRequest(), cancel);
@@ -34,17 +72,18 @@ internal static class IpfsCommands
         if (session.Json)
         {
             await JsonOutput.WriteAsync(invocation.Output, collected, ApiJsonWriter.Write);
-            return;
+            return collected;
         }
 
         if (width is null || before is null)
         {
             await invocation.Output.WriteAsync(TextOutput.Collected(collected));
-            return;
+            return collected;
         }
 
         await Task.Delay(FiguresTtl, session.Clock, cancel);
         var after = await session.Client.CallAsync<ListPeersResponse>(new ListPeersRequest(), cancel);
         await invocation.Output.WriteAsync(PeerTables.FormatCollection(collected, before.Peers, after.Peers, width.Value));
+        return collected;
     }
 }

@@ -159,6 +159,8 @@ internal static class PlacementCommands
         var names = invocation.Arguments.DefaultIfEmpty(string.Empty);
         var resolved = await PeerNames.ResolveAsync(CtlContext.Get(invocation), names, cancellationToken);
         string[] peers = [.. resolved.Select(peer => peer.ToString())];
+        if (mode != "cancel" && CtlContext.Get(invocation) is { Json: false } context)
+            await HealthSpareCommand.WarnOfDrainAsync(invocation, context, peers, cancellationToken);
         switch (mode)
         {
             case "cancel":

@@ -116,12 +116,6 @@ internal static class DaemonCommand
         }
 
         var record = new StoreRecordFile(run.Folder.Root);
-        if (CollectionRule.IsWithheld(record.Read(), configuration, invocation.Channels.Environment, options.WithIpfs))
-        {
-            environment[CollectionRule.Variable] = "0s";
-            DaemonLog.CollectionWithheld(logger);
-        }
-
         var wasReady = false;
         var exitCode = await peer.RunAsync(
             new PeerStartInfo(run.Folder, configuration)
@@ -215,8 +209,4 @@ internal static partial class DaemonLog
 
     [LoggerMessage(EventId = 8091, Level = LogLevel.Error, Message = "the peer does not start, because {Reason}")]
     public static partial void StoreMissing(ILogger service, string reason);
-
-    [LoggerMessage(EventId = 8092, Level = LogLevel.Warning, Message = "garbage is not collected, because the IPFS repository is not known "
-        + "to be one that this peer has created. If its unpinned content may be deleted, set " + CollectionRule.Variable + "=24h")]
-    public static partial void CollectionWithheld(ILogger service);
 }

@@ -70,13 +70,7 @@ internal static class StoresCommands
             }
 
             replaced.UnionWith(stores.Select(store => file.GetPath(store.Value)));
-            return stores.Aggregate(record, (before, store) => before.WithStore(store.Key, store.Value with
-            {
-                IsReplaced = true,
-
-                // A directory above the pinset may be named for another store, so only the pinset's own one accepts its loss.
-                FollowsLoss = store.Value.FollowsLoss && file.GetPath(store.Value) != Path.TrimEndingDirectorySeparator(path),
-            }));
+            return stores.Aggregate(record, (before, store) => before.WithStore(store.Key, store.Value with { IsReplaced = true }));
         }
     }
 

@@ -43,9 +43,6 @@ internal sealed class PeerSetup(
             RecordInvite(configuration);
         if (!File.Exists(folder.ServiceToken))
             InitCommand.Try("saving the service token", folder.ServiceToken, () => ServiceToken.WriteRandom(folder));
-        var (stores, byDefault) = (new StoreRecordFile(folder.Root), CollectionRule.HasDefault(configuration, environment));
-        InitCommand.Try(
-            "saving the configuration", stores.Location, () => stores.Update(record => record with { CollectsByDefault = byDefault }));
         Write(folder.Configuration, configuration.ToJson());
         notify($"configuration written to {folder.Configuration}.");
     }
@@ -206,7 +203,7 @@ internal sealed class PeerSetup(
         // A repository that exists already may hold unpinned content of its owner, so only a new one has its garbage collected.
         var replicas = options.WithIpfs ? configuration.Replicas with { UnpinGrace = GoDuration.FromHours(24) } : configuration.Replicas;
         if (options.WithIpfs && !new KuboRepository(InitCommand.ApplyEnvironment(configuration, context)).Exists)
-            replicas = replicas with { GcInterval = CollectionRule.DefaultInterval };
+            replicas = replicas with { GcInterval = EarlierCollections.DefaultInterval };
         configuration = configuration with { Cluster = cluster, IpfsHttp = connector, Replicas = replicas };
         if (options.Invite?.Protections is { } protections)
         {

@@ -1,4 +1,4 @@
-import { bytes, number } from '../format';
+import { bytes, duration, number } from '../format';
 import { peerName } from '../state/cluster';
 import { useCall } from '../state/useCall';
 import { text } from '../text';
@@ -24,10 +24,16 @@ export function SpareCopies() {
               rowKey={({ id, reason, awaitedPeer }) => `${id} ${reason} ${awaitedPeer}`}
               columns={[
                 { title: text.columns.peer, cell: ({ name }) => <UserText>{name}</UserText> },
-                { title: text.columns.copies, cell: ({ copies }) => number(copies) },
+                { title: text.columns.copies, cell: ({ copies }) => (Number(copies) > 0 ? number(copies) : '') },
                 { title: text.columns.size, cell: ({ sizeBytes }) => (Number(sizeBytes) > 0 ? bytes(sizeBytes) : '') },
                 { title: text.columns.since, cell: ({ oldestTime }) => <Time isInList value={oldestTime} /> },
                 { title: text.columns.cause, cell: ({ message }) => <UserText>{message}</UserText> },
+                {
+                  title: text.restore.spareEnd,
+                  cell: ({ remainingSeconds, command }) => (
+                    <UserText>{text.restore.spareEnds(remainingSeconds === undefined ? '' : duration(remainingSeconds), command)}</UserText>
+                  ),
+                },
               ]}
             />
           )

@@ -17,8 +17,11 @@ public interface IKuboStore : IKuboRepository
     /// <inheritdoc cref="KuboClient.ReadLocalBlockAsync"/>
     Task<byte[]?> ReadLocalBlockAsync(Cid cid, CancellationToken cancellationToken);
 
-    /// <inheritdoc cref="KuboClient.ListStoredPartsAsync"/>
-    IAsyncEnumerable<Cid> ListStoredPartsAsync(IEnumerable<Cid> roots, CancellationToken cancellationToken);
+    /// <inheritdoc cref="KuboClient.FindStoredAsync"/>
+    Task<Cid[]> FindStoredAsync(Cid[] blocks, CancellationToken cancellationToken);
+
+    /// <inheritdoc cref="KuboClient.ReadStoredNodeAsync"/>
+    Task<StoredNode?> ReadStoredNodeAsync(Cid cid, CancellationToken cancellationToken);
 
     /// <inheritdoc cref="KuboClient.PutBlockAsync"/>
     Task PutBlockAsync(KuboBlock block, CancellationToken cancellationToken);

@@ -7,22 +7,29 @@ namespace KuboRpc;
 public sealed partial class KuboClient
 {
     /// <summary>Returns those of some blocks that the IPFS daemon reports as missing. The others may be stored.</summary>
-    public async Task<HashSet<Cid>> FindMissingBlocksAsync(IEnumerable<Cid> blocks, CancellationToken cancellationToken)
+    public async Task<HashSet<Cid>> FindMissingBlocksAsync(IEnumerable<Cid> blocks, CancellationToken cancellationToken) =>
+        (await LookUpBlocksAsync(blocks, cancellationToken)).Missing;
+
+    private async Task<(HashSet<Cid> Missing, bool HasOtherErrors)> LookUpBlocksAsync(
+        IEnumerable<Cid> blocks, CancellationToken cancellationToken)
     {
         // Unlike the block commands, refs continues after an argument that fails. It prints nothing for a stored raw block.
         var byRawCid = blocks.ToLookup(static block => Cid.CreateV1(Multicodec.Raw, block.Multihash));
         var arguments = string.Concat(byRawCid.Select(static group => $"&arg={group.Key}"));
         using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
         using var response = await _transport.PostAsync($"refs?offline=true{arguments}", timeout);
-        var missing = new HashSet<Cid>();
+        var (missing, hasOtherErrors) = (new HashSet<Cid>(), false);
         await foreach (var value in response.ReadValuesAsync())
         {
             using var line = JsonFields.Parse(value);
-            if (KuboErrorClassifier.FindMissingBlock(JsonFields.Text(line.RootElement, "Err")) is { } raw)
+            var error = JsonFields.Text(line.RootElement, "Err");
+            if (KuboErrorClassifier.FindMissingBlock(error) is { } raw)
                 missing.UnionWith(byRawCid[raw]);
+            else
+                hasOtherErrors |= error.Length > 0;
         }
 
-        return missing;
+        return (missing, hasOtherErrors);
     }
 
     /// <summary>Lists the distinct blocks below some roots. The IPFS daemon reads all of them, and fetches none.</summary>

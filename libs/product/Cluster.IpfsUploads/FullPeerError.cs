@@ -9,13 +9,21 @@ namespace Cluster.IpfsUploads;
 public static class FullPeerError
 {
     /// <summary>Returns the error for a peer and the size of its repository.</summary>
-    public static RpcException Create(string peerName, RepoStat stat) => new Status(
-        StatusCode.ResourceExhausted, $"peer \"{peerName}\" is full: {Describe(stat)}").ToException(ErrorCause.PeerFull);
+    /// <param name="peerName">The name of the peer.</param>
+    /// <param name="stat">The size of its repository.</param>
+    /// <param name="hold">What keeps it from freeing space, with the cure; null if a garbage collection would help.</param>
+    public static RpcException Create(string peerName, RepoStat stat, string? hold = null) => new Status(
+        StatusCode.ResourceExhausted, $"peer \"{peerName}\" is full: {Describe(stat, hold)}").ToException(ErrorCause.PeerFull);
 
-    private static string Describe(RepoStat stat) => stat.IsLimitedByDisk
-        ? "the disk of its IPFS daemon has run out of space or inodes. Free space with \"ipfs-cluster-ctl ipfs gc\", or enlarge the disk"
-        : $"its IPFS daemon uses {Format(stat.RepoSize)} and may use {Format(stat.StorageMax)}. "
-            + "Free space with \"ipfs-cluster-ctl ipfs gc\", or raise its Datastore.StorageMax";
+    private static string Describe(RepoStat stat, string? hold)
+    {
+        var cure = hold is null
+            ? "Free space with \"ipfs-cluster-ctl ipfs gc\", or"
+            : $"It cannot free space, because {hold}. You can also";
+        return stat.IsLimitedByDisk
+            ? $"the disk of its IPFS daemon has run out of space or inodes. {cure} enlarge the disk"
+            : $"its IPFS daemon uses {Format(stat.RepoSize)} and may use {Format(stat.StorageMax)}. {cure} raise its Datastore.StorageMax";
+    }
 
     private static string Format(ulong bytes) => bytes switch
     {

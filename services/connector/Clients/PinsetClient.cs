@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Cluster.Connector.Uploads;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Stores;
 using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
@@ -9,15 +10,20 @@ using Ipld;
 namespace Cluster.Connector.Clients;
 
 /// <summary>Reads the pinset from the consensus service and the tracker.</summary>
-internal sealed class PinsetClient(CallInvoker consensus, CallInvoker tracker, TimeProvider timeProvider) : IPinsetReader
+internal sealed class PinsetClient(CallInvoker consensus, CallInvoker tracker, TimeProvider timeProvider, ILogger logger) : IPinsetReader
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan ListTimeout = TimeSpan.FromHours(1);
+    private static readonly TimeSpan NoteTimeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>The list is read while the blocks of its roots are, which can be the whole store.</summary>
+    private static readonly TimeSpan ListTimeout = TimeSpan.FromDays(7);
 
     private readonly State.StateClient _state = new(consensus);
     private readonly Contracts.V1.Cluster.ClusterClient _cluster = new(consensus);
     private readonly SettlingService.SettlingServiceClient _settling = new(consensus);
     private readonly SpareService.SpareServiceClient _spares = new(tracker);
+    private readonly SpaceService.SpaceServiceClient _space = new(tracker);
+    private readonly Contracts.V1.Tracker.TrackerClient _tracker = new(tracker);
     private ByteString? _localPeer;
 
     /// <inheritdoc/>
@@ -56,6 +62,37 @@ internal sealed class PinsetClient(CallInvoker consensus, CallInvoker tracker, T
         using var call = new KeptRootService.KeptRootServiceClient(tracker).ListUnpinnedRoots(new(), null, deadline, cancellationToken);
         await foreach (var cid in call.ResponseStream.ReadAllAsync(cancellationToken).SelectMany(static page => page.Cids))
             yield return cid.ToCid();
+    }
+
+    /// <inheritdoc/>
+    public async Task<NoteUploadsResponse> NoteUploadsAsync(NoteUploadsRequest request, CancellationToken cancellationToken) =>
+        await TryCallAsync(options => _space.NoteUploadsAsync(request, options), cancellationToken) ?? new();
+
+    /// <inheritdoc/>
+    public Task NoteCollectionAsync(string failure, CancellationToken cancellationToken)
+    {
+        var request = new NoteCollectionRequest { Succeeded = failure.Length == 0, Obstacle = $"the last attempt has failed: {failure}" };
+        return TryCallAsync(options => _space.NoteCollectionAsync(request, options), cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public async Task<string?> FindHoldAsync(CancellationToken cancellationToken) =>
+        (await TryCallAsync(options => _tracker.QueueSizeAsync(new(), options), cancellationToken))?.Holds
+            .Where(HoldText.IsLasting).Select(HoldText.Advise).FirstOrDefault();
+
+    /// <summary>Makes a call to the list of what holds space. No deletion depends on one, so the work goes on if it fails.</summary>
+    private async Task<T?> TryCallAsync<T>(Func<CallOptions, AsyncUnaryCall<T>> call, CancellationToken cancellationToken)
+        where T : class
+    {
+        try
+        {
+            return await call(CreateOptions(cancellationToken).WithDeadline(timeProvider.GetUtcNow().UtcDateTime + NoteTimeout));
+        }
+        catch (RpcException error) when (!cancellationToken.IsCancellationRequested)
+        {
+            ConnectorLog.NotAnswered(logger, "tracker", error.Status.Detail);
+            return null;
+        }
     }
 
     private CallOptions CreateOptions(CancellationToken cancellationToken) =>

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Cluster.Connector.Space;
 using Cluster.Connector.Uploads;
 using Grpc.Core;
 using Ipld;
@@ -6,66 +7,135 @@ using KuboRpc;
 
 namespace Cluster.Connector.Deletion;
 
-// A collection does not trust Kubo's list of pins. An anchor keeps the blocks of the roots that this peer keeps without a pin, because they
+// A collection does not trust Kubo's list of pins. Anchors keep the blocks of the roots that this peer keeps without a pin, because they
 // are being fetched or because the list was lost. A link in Kubo's MFS would be cheaper, but by default Kubo does not sync the new root of
 // its MFS, and it cannot start when a power cut has emptied that block.
 public sealed partial class Deleter
 {
-    private const int MaxLinks = 512;
-
     private Task _lastCollection = Task.CompletedTask;
 
     /// <summary>The number of anchors that collections have unpinned. Unlike other unpins, these leave no garbage.</summary>
     internal ulong CollectionUnpins { get; private set; }
 
-    /// <summary>Runs a collection and streams what it removes. The caller keeps uploads away.</summary>
-    internal async IAsyncEnumerable<RepoGcItem> CollectAsync(
-        IAsyncEnumerable<Cid> unpinnedRoots, [EnumeratorCancellation] CancellationToken cancellationToken)
+    /// <summary>Anchors the blocks that a collection must spare. That can take long, so uploads and fetches go on meanwhile.</summary>
+    /// <exception cref="RpcException">The peer may not collect, or the blocks could not be protected.</exception>
+    internal async Task<Collection> PrepareCollectionAsync(IPinsetReader pinset, CancellationToken cancellationToken)
     {
         // Collections take turns, because one would delete the anchor that another is still building.
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await Interlocked.Exchange(ref _lastCollection, ended.Task);
+        var collection = new Collection(this, client, uploads, pinset, ended, timeProvider);
         try
         {
-            using var pause = await fetches.PauseAsync(cancellationToken);
-            var uploaded = _journal.GetAll().Select(static entry => entry.Pin).Distinct().ToAsyncEnumerable()
-                .Where(async (pin, token) => !await IsPinnedRecursivelyAsync(pin, token));
-            var roots = unpinnedRoots.Concat(uploaded).Concat(pause.Interrupted.ToAsyncEnumerable());
-            var anchor = await PutAnchorAsync(roots, cancellationToken);
-            var items = anchor is { } cid ? CollectUnderAsync(cid, cancellationToken) : client.RepoGcAsync(cancellationToken);
-            await foreach (var item in items)
-                yield return item;
+            await collection.PrepareAsync(cancellationToken);
+            return collection;
         }
-        finally
+        catch
         {
-            ended.SetResult();
+            collection.Dispose();
+            throw;
         }
     }
 
-    private async IAsyncEnumerable<RepoGcItem> CollectUnderAsync(Cid anchor, [EnumeratorCancellation] CancellationToken cancellationToken)
+    /// <summary>A prepared collection. Unless it runs to its end, the sweeper removes its anchors. Not thread-safe.</summary>
+    internal sealed class Collection(
+        Deleter deleter, IKuboStore client, UploadRecords uploads, IPinsetReader pinset, TaskCompletionSource ended,
+        TimeProvider timeProvider) : IDisposable
     {
-        // After a failure or a crash, the sweeper finds the anchor in the journal.
-        var entry = new UploadPin(anchor, Root: default, timeProvider.GetUtcNow()) { IsAbandoned = true };
-        using ((await uploads.Gate.HoldAsync(anchor, cancellationToken)).Hold)
+        private const int MaxLinks = 512;
+
+        private readonly List<UploadPin> _anchors = [];
+        private readonly List<IDisposable> _holds = [];
+        private StoredPartsWalk _walk = new(client);
+
+        public Task PrepareAsync(CancellationToken cancellationToken) =>
+            ProtectAsync(pinset.ListUnpinnedRootsAsync(cancellationToken), isPaused: false, cancellationToken);
+
+        /// <summary>Runs the collection and streams what it removes. All pins pause meanwhile, and the caller keeps uploads away.</summary>
+        public async IAsyncEnumerable<RepoGcItem> RunAsync([EnumeratorCancellation] CancellationToken cancellationToken)
         {
-            _journal.TryAdd(entry);
-            await client.PinAsync(new KuboPinRequest { Cid = anchor }, null, cancellationToken);
+            // Only the blocks that have arrived since the preparation are read now.
+            using var pause = await deleter.Fetches.PauseAsync(cancellationToken);
+            var uploaded = uploads.Journal.GetAll().Select(static entry => entry.Pin).Distinct().ToAsyncEnumerable()
+                .Where(async (pin, token) => !await deleter.IsPinnedRecursivelyAsync(pin, token));
+            var fetched = pause.Interrupted.Concat(_walk.TakeMissing()).ToAsyncEnumerable();
+            var roots = pinset.ListUnpinnedRootsAsync(cancellationToken).Concat(uploaded).Concat(fetched);
+            await ProtectAsync(roots, isPaused: true, cancellationToken);
+
+            var error = string.Empty;
             await foreach (var item in client.RepoGcAsync(cancellationToken))
+            {
+                error = error.Length > 0 ? error : item.Error;
                 yield return item;
+            }
+
+            ReleaseAnchors();
+            foreach (var anchor in _anchors)
+            {
+                if (await deleter.RemoveAnchorAsync(anchor, cancellationToken))
+                    deleter.CollectionUnpins++;
+            }
+
+            await pinset.NoteCollectionAsync(error, cancellationToken);
         }
 
-        if (await RemoveAnchorAsync(entry, cancellationToken))
-            CollectionUnpins++;
-    }
-
-    /// <summary>Stores an anchor of the stored blocks of some roots. Without such a block it writes nothing, and returns null.</summary>
-    private async Task<Cid?> PutAnchorAsync(IAsyncEnumerable<Cid> roots, CancellationToken cancellationToken)
-    {
-        List<Cid> links = [];
-        try
+        public void Dispose()
         {
-            var parts = roots.Chunk(MaxLinks).SelectMany(chunk => client.ListStoredPartsAsync(chunk, cancellationToken));
-            await foreach (var part in parts.WithCancellation(cancellationToken))
+            ReleaseAnchors();
+            ended.TrySetResult();
+        }
+
+        private void ReleaseAnchors()
+        {
+            _holds.ForEach(static hold => hold.Dispose());
+            _holds.Clear();
+        }
+
+        private async Task ProtectAsync(IAsyncEnumerable<Cid> roots, bool isPaused, CancellationToken cancellationToken)
+        {
+            try
+            {
+                var anchor = await PutAnchorAsync(roots, cancellationToken);
+                try
+                {
+                    await PinAsync(anchor, isPaused, cancellationToken);
+                }
+                catch (KuboException error) when (error is { IsDaemonAway: false, Cause: not KuboErrorCause.DiskFull })
+                {
+                    // Kubo may reject a node that our decoder accepts, and any user can upload one.
+                    _walk = new(client, listsSingleBlocks: true);
+                    await PinAsync(await PutAnchorAsync(roots, cancellationToken), isPaused, cancellationToken);
+                }
+            }
+            catch (Exception error) when (error is RpcException or KuboException { IsDaemonAway: false })
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                var reason = error is RpcException { StatusCode: StatusCode.FailedPrecondition } refusal
+                    ? refusal.Status.Detail
+                    : $"content without a pin could not be protected: {(error as RpcException)?.Status.Detail ?? error.Message}";
+                throw new RpcException(new Status(StatusCode.Unknown, $"nothing was collected, because {reason}"));
+            }
+        }
+
+        private async Task PinAsync(Cid? anchor, bool isPaused, CancellationToken cancellationToken)
+        {
+            if (anchor is not { } cid)
+                return;
+
+            // After a failure or a crash, the sweeper finds the anchor in the journal.
+            _holds.Add((await uploads.Gate.HoldAsync(cid, cancellationToken)).Hold);
+            _anchors.Add(new UploadPin(cid, Root: default, timeProvider.GetUtcNow()) { IsAbandoned = true });
+            uploads.Journal.TryAdd(_anchors[^1]);
+            await (isPaused ? PinOnceAsync(cancellationToken) : deleter.Fetches.RunAsync(cid, PinOnceAsync, cancellationToken));
+
+            Task PinOnceAsync(CancellationToken token) => client.PinAsync(new KuboPinRequest { Cid = cid }, null, token);
+        }
+
+        /// <summary>Stores an anchor of the stored blocks of some roots. Without such a block it returns null.</summary>
+        private async Task<Cid?> PutAnchorAsync(IAsyncEnumerable<Cid> roots, CancellationToken cancellationToken)
+        {
+            List<Cid> links = [];
+            await foreach (var part in _walk.ListAsync(roots, cancellationToken))
             {
                 if (links.Count == MaxLinks)
                     links = [await PutNodeAsync()];
@@ -73,20 +143,13 @@ public sealed partial class Deleter
             }
 
             return links.Count > 0 ? await PutNodeAsync() : null;
-        }
-        catch (Exception error) when (error is RpcException or KuboException { IsDaemonAway: false })
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            var reason = (error as RpcException)?.Status.Detail ?? error.Message;
-            throw new RpcException(new Status(
-                StatusCode.Unknown, $"nothing was collected, because content without a pin could not be protected: {reason}"));
-        }
 
-        async Task<Cid> PutNodeAsync()
-        {
-            var node = AnchorBuilder.CreateNode(links);
-            await client.PutBlockAsync(node, cancellationToken);
-            return node.Cid;
+            async Task<Cid> PutNodeAsync()
+            {
+                var node = AnchorBuilder.CreateNode(links);
+                await client.PutBlockAsync(node, cancellationToken);
+                return node.Cid;
+            }
         }
     }
 }

@@ -320,10 +320,45 @@ public sealed class ConnectorService(
     /// <inheritdoc/>
     public override Task RepoGc(Empty request, IServerStreamWriter<RepoGcResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
-        using var collection = await uploads.BeginCollectionAsync(cancelled);
+        using var collection = await pins.PrepareCollectionAsync(cancelled);
+        using var withoutUploads = await uploads.BeginCollectionAsync(cancelled);
         await context.WriteResponseHeadersAsync([]);
+        return await CollectAsync(collection, responseStream, cancelled);
+    });
+
+    /// <inheritdoc/>
+    public override Task Collect(CollectRequest request, IServerStreamWriter<RepoGcResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
+    {
+        using var collection = await pins.PrepareCollectionAsync(cancelled);
+        var (gap, waited) = await uploads.TryBeginCollectionAsync(TimeSpan.FromSeconds(request.MaxWaitSeconds), cancelled);
+        using var withoutUploads = gap;
+        await responseStream.WriteAsync(new RepoGcResponse { PutOff = gap is null, WaitedMs = (ulong)waited.TotalMilliseconds }, CancellationToken.None);
+        return gap is null ? EmptyResponse : await CollectAsync(collection, responseStream, cancelled);
+    });
+
+    /// <inheritdoc/>
+    public override Task<InspectStoreResponse> InspectStore(InspectStoreRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
+    {
+        var response = new InspectStoreResponse { IpfsId = ConnectorMapper.Id(await health.IdAsync(TimeSpan.Zero, cancelled)).Id };
+        try
+        {
+            response.IsEmpty = response.IpfsId != request.KnownIpfsId && await client.IsStoreEmptyAsync(cancelled);
+        }
+        catch (KuboResponseException error) when (!error.IsDaemonAway)
+        {
+            SpaceLog.BlocksUnknown(logger, error.Message);
+        }
+        return response;
+    });
+
+    /// <inheritdoc/>
+    public override Task<PinStoredResponse> PinStored(PinStoredRequest request, ServerCallContext context) =>
+        CallAsync(context, cancelled => pins.PinStoredAsync(request, cancelled));
+
+    private async Task<Empty> CollectAsync(Deletion.Deleter.Collection collection, IServerStreamWriter<RepoGcResponse> responseStream, CancellationToken cancelled)
+    {
         var response = new RepoGcResponse();
-        await foreach (var item in health.ReportCollectionAsync(pins.CollectGarbageAsync(cancelled)))
+        await foreach (var item in health.ReportCollectionAsync(collection.RunAsync(cancelled)))
         {
             response.Keys.Add(new RepoGcKey { Key = item.Key is { } key ? key.ToByteString() : ByteString.Empty, Error = item.Error });
             if (item.UnreadableBlock is { } unreadable)
@@ -336,7 +371,7 @@ public sealed class ConnectorService(
         if (response.Keys.Count > 0)
             await responseStream.WriteAsync(response, CancellationToken.None);
         return EmptyResponse;
-    });
+    }
 
     private async Task ServeCallsAsync(
         IAsyncStreamReader<ConnectorCallBatch> requests, IServerStreamWriter<ConnectorCallResultBatch> responses, CancellationToken cancellationToken)
@@ -502,7 +537,7 @@ public sealed class ConnectorService(
         if (isPaced || await pins.Room.FindFullAsync(cancellationToken) is not { } stat)
             return await session.ClaimAsync(claim, cancellationToken);
         await pins.FailAsync(session, cancellationToken);
-        throw FullPeerError.Create(Admission.PeerName, stat);
+        throw await Admission.DescribeAsync(stat, cancellationToken);
     }
 
     /// <summary>A shutdown of Kubo ends a listing early without an error. A request for any CID then fails.</summary>

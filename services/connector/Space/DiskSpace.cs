@@ -15,6 +15,9 @@ internal readonly partial record struct DiskSpace(ulong Bytes, ulong FreeBytes, 
     // The reserve of a small disk is one part in so many.
     private const ulong ReserveDivisor = 10;
 
+    /// <summary>The free bytes that blocks must not use.</summary>
+    public ulong Reserve => Math.Min(ReservedBytes, Bytes / ReserveDivisor);
+
     /// <summary>Measures the file system of a directory. Returns null if that fails, or if it states no size.</summary>
     public static DiskSpace? Read(string folder) => ReadStatus(folder, out var status) == 0 && status.Blocks > 0
         ? new(status.Blocks * status.BlockSize, status.AvailableBlocks * status.BlockSize, status.Inodes, status.AvailableInodes)

@@ -16,7 +16,9 @@ internal sealed class MeasuredRepository(KuboClient kubo, TimeProvider timeProvi
     private static readonly TimeSpan LayoutTtl = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan SamplingTimeout = TimeSpan.FromSeconds(30);
 
+    private readonly RoomCorrector _corrector = new(timeProvider);
     private volatile Layout? _layout;
+    private volatile bool _hasWrapped;
 
     /// <summary>The directories in which the repository may be. One counts only if it is in use and has the IPFS daemon's ID.</summary>
     public IReadOnlyList<string> Folders { get; init; } = [];
@@ -40,7 +42,16 @@ internal sealed class MeasuredRepository(KuboClient kubo, TimeProvider timeProvi
             stat = stat with { RepoSize = Footprint.GetDiskSize(stat.RepoSize) };
         if (_layout is not { } layout || timeProvider.GetElapsedTime(layout.ReadAt) >= LayoutTtl)
             _layout = layout = await ReadLayoutAsync(cancellationToken);
-        var disk = layout.BlocksFolder is { } folder ? DiskSpace.Read(folder) : null;
+        if (RoomCorrector.HasWrapped(stat.RepoSize))
+        {
+            if (!_hasWrapped)
+                SpaceLog.CountWrapped(logger);
+            (_hasWrapped, stat) = (true, stat with { RepoSize = 0 });
+        }
+
+        DiskSpace? disk = layout.BlocksFolder is { } folder && DiskSpace.Read(folder) is { } measured
+            ? _corrector.AddLateSpace(measured, stat.RepoSize)
+            : null;
         return stat with { DiskRoom = disk?.GetRoom(hasFilePerBlock: !layout.NeedsCompaction), NeedsCompaction = layout.NeedsCompaction };
     }
 

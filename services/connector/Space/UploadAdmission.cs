@@ -25,6 +25,9 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
     /// <summary>The name of this peer, for errors that reach the users of other peers.</summary>
     public string PeerName { get; init; } = "";
 
+    /// <inheritdoc cref="IPinsetReader.FindHoldAsync"/>
+    public Func<CancellationToken, Task<string?>> FindHoldAsync { get; init; } = static _ => Task.FromResult<string?>(null);
+
     /// <summary>Whether this peer collects garbage by itself. Otherwise no upload waits for room.</summary>
     public bool MakesRoom { get; init; }
 
@@ -41,7 +44,7 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
         var upload = new Upload(this, await uploads.BeginAsync(cancellationToken));
         try
         {
-            return await room.FindFullAsync(cancellationToken) is { } stat ? throw FullPeerError.Create(PeerName, stat) : upload;
+            return await room.FindFullAsync(cancellationToken) is { } stat ? throw await DescribeAsync(stat, cancellationToken) : upload;
         }
         catch
         {
@@ -49,6 +52,10 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
             throw;
         }
     }
+
+    /// <summary>Returns the error of this peer when it is full, with the advice that can help it.</summary>
+    public async Task<RpcException> DescribeAsync(RepoStat stat, CancellationToken cancellationToken) =>
+        FullPeerError.Create(PeerName, stat, await FindHoldAsync(cancellationToken));
 
     /// <summary>Fails the uploads that wait for room.</summary>
     public void RejectWaiting() => Interlocked.Increment(ref _rejections);
@@ -58,7 +65,7 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
         if (!isLast)
             await room.RefreshAsync(cancellationToken);
         if (await room.FindFullAsync(cancellationToken) is { } stat)
-            return MakesRoom ? true : throw FullPeerError.Create(PeerName, stat);
+            return MakesRoom ? true : throw await DescribeAsync(stat, cancellationToken);
 
         var hasJustPaused = pausedAt is { } at && timeProvider.GetElapsedTime(at) < MinYieldInterval;
         var holdsUpCollection = uploads.IsCollectionWaiting && room.NeedsRoom;
@@ -83,7 +90,7 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
             {
                 var isRejected = Volatile.Read(ref _rejections) != rejections;
                 if (!MakesRoom || isRejected || timeProvider.GetElapsedTime(started) >= RoomTimeout)
-                    throw FullPeerError.Create(PeerName, stat);
+                    throw await DescribeAsync(stat, cancellationToken);
                 await Task.Delay(RoomCheckInterval, timeProvider, cancellationToken);
             }
         }

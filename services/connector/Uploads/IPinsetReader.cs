@@ -20,6 +20,15 @@ public interface IPinsetReader
 
     /// <summary>Returns the roots whose uploads the deletion rule lets go.</summary>
     Task<IReadOnlyList<Cid>> JudgeAsync(JudgeUploadsRequest request, CancellationToken cancellationToken);
+
+    /// <summary>Puts the uploads with pins of their own on the list of what holds space. Returns no ages if the tracker cannot.</summary>
+    Task<NoteUploadsResponse> NoteUploadsAsync(NoteUploadsRequest request, CancellationToken cancellationToken);
+
+    /// <summary>Notes the end of a garbage collection on that list, with its first error if it had one.</summary>
+    Task NoteCollectionAsync(string failure, CancellationToken cancellationToken);
+
+    /// <summary>Returns what holds space and how to end it, for the error of a full peer. Null if nothing is known to.</summary>
+    Task<string?> FindHoldAsync(CancellationToken cancellationToken);
 }
 
 /// <summary>A record of the pinset.</summary>

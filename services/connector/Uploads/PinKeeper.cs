@@ -87,13 +87,35 @@ public sealed class PinKeeper(
         return AbandonAsync(uploadId, uploadId.IsEmpty ? [] : _journal.GetAll().Where(entry => entry.UploadId == id), cancellationToken);
     }
 
-    /// <summary>Collects garbage. All pins pause meanwhile, because Kubo would wait for them.</summary>
-    public IAsyncEnumerable<RepoGcItem> CollectGarbageAsync(CancellationToken cancellationToken) =>
-        deleter.CollectAsync(pinset.ListUnpinnedRootsAsync(cancellationToken), cancellationToken);
+    /// <inheritdoc cref="IPinsetReader.FindHoldAsync"/>
+    public Task<string?> FindHoldAsync(CancellationToken cancellationToken) => pinset.FindHoldAsync(cancellationToken);
+
+    /// <summary>Pins those of some CIDs whose blocks are all stored, and returns the ones that are pinned afterwards.</summary>
+    public async Task<PinStoredResponse> PinStoredAsync(PinStoredRequest request, CancellationToken cancellationToken)
+    {
+        var response = new PinStoredResponse();
+        foreach (var (cids, maxDepth) in new[] { (request.Recursive, -1), (request.Direct, 0) })
+        {
+            foreach (var chunk in cids.Select(static cid => cid.ToCid()).Chunk(StoredPartsWalk.BlocksPerLookup))
+            {
+                foreach (var cid in await client.FindStoredAsync(chunk, cancellationToken))
+                {
+                    if (await TryPinStoredAsync(new() { Cid = cid, MaxDepth = maxDepth }, cancellationToken))
+                        response.Cids.Add(cid.ToByteString());
+                }
+            }
+        }
+
+        return response;
+    }
 
     /// <summary>Settles uploads and sweeps their pins until it is cancelled.</summary>
     public Task RunAsync(CancellationToken cancellationToken) =>
         TaskGroup.RunAsync([Settler.RunAsync, Sweeper.RunAsync], cancellationToken);
+
+    /// <inheritdoc cref="Deleter.PrepareCollectionAsync"/>
+    internal Task<Deleter.Collection> PrepareCollectionAsync(CancellationToken cancellationToken) =>
+        deleter.PrepareCollectionAsync(pinset, cancellationToken);
 
     /// <summary>Starts an upload.</summary>
     internal UploadSession BeginUpload() => new(client, _journal, uploads.Gate, uploads.Unsettled, timeProvider)
@@ -106,6 +128,37 @@ public sealed class PinKeeper(
     {
         session.Dispose();
         return AbandonAsync(session.UploadId, session.Entries, cancellationToken);
+    }
+
+    private async Task<bool> TryPinStoredAsync(KuboPinRequest request, CancellationToken cancellationToken)
+    {
+        var (cid, walk) = (request.Cid, new StoredPartsWalk(client));
+        var pin = await client.FindPinAsync(cid, request.MaxDepth, cancellationToken);
+        if (pin == KuboPinStatus.Recursive || (pin == KuboPinStatus.Direct && request.MaxDepth == 0))
+            return true;
+
+        // Kubo would search the network for a missing block, even if it is told to stay offline.
+        if (request.MaxDepth != 0)
+        {
+            await walk.ListAsync(new[] { cid }.ToAsyncEnumerable(), cancellationToken).LongCountAsync(cancellationToken);
+            if (!walk.IsWhole(cid))
+                return false;
+        }
+
+        try
+        {
+            await uploads.Gate.PinAsync(cid, interrupted => deleter.Fetches.RunAsync(cid, PinOnceAsync, interrupted), cancellationToken);
+            return true;
+        }
+        catch (KuboException error)
+            when (error is { IsDaemonAway: false, Cause: not (KuboErrorCause.DiskFull or KuboErrorCause.OutOfResources) }
+                and not KuboTimeoutException)
+        {
+            SpaceLog.NotOffered(logger, cid, error.Message);
+            return false;
+        }
+
+        Task PinOnceAsync(CancellationToken interrupted) => client.PinAsync(request, null, interrupted);
     }
 
     private Task AbandonAsync(ByteString uploadId, IEnumerable<UploadPin> entries, CancellationToken cancellationToken)

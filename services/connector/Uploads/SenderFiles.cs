@@ -2,44 +2,81 @@ using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using DurableFiles;
 using Google.Protobuf;
+using Ipld;
 using Libp2p;
 
 namespace Cluster.Connector.Uploads;
 
 /// <summary>
 /// A file for each peer whose uploads may be unsettled, with the first <see cref="PinsetMark"/> among them. Unlike the journal it is
-/// synced, which a whole series of uploads pays for only once. Not thread-safe.
+/// synced, which a whole series of uploads pays for only once. When the series has ended, a file that names the roots which are still
+/// unsettled takes its place. Not thread-safe.
 /// </summary>
 internal sealed class SenderFiles(string folder, ILogger logger)
 {
     private const string Extension = ".sender";
+    private const string RootsExtension = ".roots";
+    private const int MaxRoots = 4096;
 
     private readonly Dictionary<ByteString, PinsetMark?> _marks = [];
     private readonly HashSet<ByteString> _unwritten = [];
 
-    /// <summary>Reads the files that the last run has left.</summary>
-    public Dictionary<ByteString, PinsetMark?> Load()
+    /// <summary>The senders that only have a file of roots, with the number of these.</summary>
+    private readonly Dictionary<ByteString, int> _narrowed = [];
+
+    /// <summary>Reads the files that the last run has left. An undefined root stands for any content.</summary>
+    public List<(Cid Root, ByteString Sender, PinsetMark? Mark)> Load()
     {
-        foreach (var file in (Directory.Exists(folder) ? Directory.GetFiles(folder, "*" + Extension) : []).Order(StringComparer.Ordinal))
+        List<(Cid, ByteString, PinsetMark?)> uploads = [];
+        foreach (var (sender, file) in List(RootsExtension))
         {
-            if (PeerId.TryParse(Path.GetFileNameWithoutExtension(file), out var peer, out _))
-                _marks[peer.ToByteString()] = ReadMark(file);
+            var (mark, roots) = ReadRoots(file);
+            (_marks[sender], _narrowed[sender]) = (mark, roots.Length);
+            uploads.AddRange(roots.Select(root => (root, sender, mark)));
         }
 
-        return new(_marks);
+        foreach (var (sender, file) in List(Extension))
+        {
+            _marks[sender] = _marks.GetValueOrDefault(sender) ?? ReadMark(file);
+            _narrowed.Remove(sender);
+            uploads.Add((default, sender, _marks[sender]));
+        }
+
+        return uploads;
     }
 
     public void Add(ByteString sender, PinsetMark? mark)
     {
-        if (_marks.TryGetValue(sender, out var first) && (first is not null || mark is null))
+        var isWritten = _marks.TryGetValue(sender, out var first) && !_narrowed.Remove(sender);
+        if (isWritten && (first is not null || mark is null))
             return;
-        _marks[sender] = mark;
+        _marks[sender] = first ?? mark;
         Store(sender);
+    }
+
+    /// <summary>Records that only the uploads of some roots are unsettled, so that a restart holds back no other content.</summary>
+    public void Narrow(ByteString sender, IReadOnlyCollection<Cid> roots)
+    {
+        if (roots.Count > MaxRoots || roots.Any(static root => !root.IsDefined) || _narrowed.GetValueOrDefault(sender) == roots.Count)
+            return;
+        var file = GetPath(sender, RootsExtension);
+        try
+        {
+            var awaited = new AwaitedRoots { Mark = _marks[sender], Roots = { roots.Select(static root => root.ToByteString()) } };
+            Write(file, awaited.ToByteArray());
+            _narrowed[sender] = roots.Count;
+            File.Delete(GetPath(sender, Extension));
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            ConnectorLog.SenderNotWritten(logger, file, error.Message);
+        }
     }
 
     public void Remove(ByteString sender)
     {
         _marks.Remove(sender);
+        _narrowed.Remove(sender);
         Store(sender);
     }
 
@@ -47,6 +84,36 @@ internal sealed class SenderFiles(string folder, ILogger logger)
 
     /// <summary>Tries again to create the files that could not be created.</summary>
     public void Retry() => _unwritten.ToList().ForEach(Store);
+
+    private IEnumerable<(ByteString Sender, string File)> List(string extension)
+    {
+        foreach (var file in (Directory.Exists(folder) ? Directory.GetFiles(folder, "*" + extension) : []).Order(StringComparer.Ordinal))
+        {
+            if (PeerId.TryParse(Path.GetFileNameWithoutExtension(file), out var peer, out _))
+                yield return (peer.ToByteString(), file);
+        }
+    }
+
+    private string GetPath(ByteString sender, string extension) => Path.Combine(folder, sender.ToPeerId().ToString() + extension);
+
+    private void Write(string file, byte[] content) =>
+        AtomicFile.Write(file, content, new() { TemporaryPath = Path.Combine(folder, "sender-draft") });
+
+    private (PinsetMark? Mark, Cid[] Roots) ReadRoots(string file)
+    {
+        try
+        {
+            var awaited = AwaitedRoots.Parser.ParseFrom(File.ReadAllBytes(file));
+            return awaited.Roots.Count > 0
+                ? (awaited.Mark, [.. awaited.Roots.Select(static root => Cid.FromBytes(root.Span))])
+                : throw new FormatException("it names no root");
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or FormatException)
+        {
+            ConnectorLog.SenderNotRead(logger, file, error.Message);
+            return (new(), [default]);
+        }
+    }
 
     private PinsetMark? ReadMark(string file)
     {
@@ -65,15 +132,15 @@ internal sealed class SenderFiles(string folder, ILogger logger)
     /// <summary>Writes or deletes the file of a sender. A failure is only logged, so that a full disk rejects no upload here.</summary>
     private void Store(ByteString sender)
     {
-        var file = Path.Combine(folder, sender.ToPeerId().ToString() + Extension);
+        var file = GetPath(sender, Extension);
         var exists = _marks.TryGetValue(sender, out var mark);
         try
         {
             Directory.CreateDirectory(folder);
             if (exists)
-                AtomicFile.Write(file, mark?.ToByteArray() ?? [], new() { TemporaryPath = Path.Combine(folder, "sender-draft") });
+                Write(file, mark?.ToByteArray() ?? []);
             else
-                File.Delete(file);
+                Array.ForEach([GetPath(sender, RootsExtension), file], File.Delete);
             _unwritten.Remove(sender);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)

@@ -6,7 +6,7 @@ using Ipld;
 namespace Cluster.Connector.Uploads;
 
 /// <summary>An upload whose record may still be on its way.</summary>
-/// <param name="Root">Undefined for an upload from before the start, which may concern any content.</param>
+/// <param name="Root">Undefined for an upload from before a crash, which may concern any content.</param>
 /// <param name="Sender">The sender, or a member that must report in its place. Empty for an older peer.</param>
 /// <param name="Id">The sender's name of the upload; null for all of its uploads from before the start.</param>
 /// <param name="Mark">The sender's pinset when the upload began; null for such a member.</param>
@@ -14,8 +14,8 @@ namespace Cluster.Connector.Uploads;
 internal sealed record UnsettledUpload(Cid Root, ByteString Sender, ByteString? Id, PinsetMark? Mark, long ReceivedAt);
 
 /// <summary>
-/// The uploads that forbid a deletion, and the running checks that a new upload voids. Only the senders are stored. After a restart, every
-/// copy therefore counts as an upload from each of them. Thread-safe.
+/// The uploads that forbid a deletion, and the running checks that a new upload voids. While uploads arrive, only their senders are
+/// stored. After a crash at such a time, every copy therefore counts as an upload from each of them. Thread-safe.
 /// </summary>
 internal sealed class UnsettledUploads
 {
@@ -34,8 +34,8 @@ internal sealed class UnsettledUploads
     public UnsettledUploads(SenderFiles files, TimeProvider timeProvider)
     {
         (_files, _timeProvider) = (files, timeProvider);
-        foreach (var (sender, mark) in files.Load())
-            Add(AnyRoot, sender, null, mark);
+        foreach (var (root, sender, mark) in files.Load())
+            Index(new(root, sender, null, mark, timeProvider.GetTimestamp()));
     }
 
     /// <summary>Set when an upload is added.</summary>
@@ -50,20 +50,12 @@ internal sealed class UnsettledUploads
     /// <summary>Adds an entry, unless an equal one is there already.</summary>
     public void Add(UnsettledUpload upload)
     {
-        var (root, sender) = (upload.Root, upload.Sender);
         lock (_lock)
         {
             _files.Retry();
-            if (!sender.IsEmpty)
-            {
-                _files.Add(sender, upload.Mark);
-                _lastUploadBySender[sender] = _timeProvider.GetTimestamp();
-            }
-
-            VoidChecks(root);
-            if (!_byRoot.TryGetValue(root, out var uploads))
-                _byRoot[root] = uploads = [];
-            uploads.Add(upload);
+            if (!upload.Sender.IsEmpty)
+                _files.Add(upload.Sender, upload.Mark);
+            Index(upload);
         }
 
         Added.Set();
@@ -95,25 +87,10 @@ internal sealed class UnsettledUploads
     }
 
     /// <summary>Forgets expired checks and the senders that are done. Returns whether no upload and no sender is left.</summary>
-    public bool Prune()
-    {
-        lock (_lock)
-        {
-            RemoveExpiredChecks();
-            var quiet = _lastUploadBySender.Keys.Where(sender => _timeProvider.GetElapsedTime(_lastUploadBySender[sender]) >= SenderTtl);
-            var awaited = GetAll().Select(static upload => upload.Sender).ToHashSet();
+    public bool Prune() => Prune(SenderTtl);
 
-            // The file of a sender stays until those of the members that must report in its place are written.
-            foreach (var sender in awaited.Any(_files.IsUnwritten) ? [] : quiet.Except(awaited).ToList())
-            {
-                _files.Remove(sender);
-                _lastUploadBySender.Remove(sender);
-            }
-
-            _files.Retry();
-            return _byRoot.Count + _lastUploadBySender.Count == 0;
-        }
-    }
+    /// <summary>Leaves only the uploads that are really unsettled to the next run. A later upload is stored as usual.</summary>
+    public void Close() => Prune(TimeSpan.Zero);
 
     /// <summary>Returns a ticket that allows the deletion of those CIDs whose uploads are all settled now.</summary>
     public ByteString BeginCheck(IEnumerable<Cid> cids)
@@ -141,6 +118,42 @@ internal sealed class UnsettledUploads
     {
         lock (_lock)
             return _checks.TryGetValue(ticket, out var check) && !HasExpired(check.BeganAt) && check.Cids.Contains(cid);
+    }
+
+    private void Index(UnsettledUpload upload)
+    {
+        if (!upload.Sender.IsEmpty)
+            _lastUploadBySender[upload.Sender] = _timeProvider.GetTimestamp();
+        VoidChecks(upload.Root);
+        if (!_byRoot.TryGetValue(upload.Root, out var uploads))
+            _byRoot[upload.Root] = uploads = [];
+        uploads.Add(upload);
+    }
+
+    private bool Prune(TimeSpan minQuietTime)
+    {
+        lock (_lock)
+        {
+            RemoveExpiredChecks();
+            var quiet = _lastUploadBySender.Keys.Where(sender => _timeProvider.GetElapsedTime(_lastUploadBySender[sender]) >= minQuietTime);
+            var awaited = GetAll().ToLookup(static upload => upload.Sender, static upload => upload.Root);
+
+            // The file of a sender stays until those of the members that must report in its place are written.
+            foreach (var sender in awaited.Any(roots => _files.IsUnwritten(roots.Key)) ? [] : quiet.ToList())
+            {
+                if (awaited.Contains(sender))
+                {
+                    _files.Narrow(sender, awaited[sender].ToHashSet());
+                    continue;
+                }
+
+                _files.Remove(sender);
+                _lastUploadBySender.Remove(sender);
+            }
+
+            _files.Retry();
+            return _byRoot.Count + _lastUploadBySender.Count == 0;
+        }
     }
 
     private bool HasExpired(long beganAt) => _timeProvider.GetElapsedTime(beganAt) > CheckTtl;

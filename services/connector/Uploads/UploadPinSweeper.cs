@@ -1,6 +1,8 @@
 using Cluster.Connector.Deletion;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Hosting.PublicApi;
+using Cluster.Hosting.Stores;
 using Grpc.Core;
 using Ipld;
 using KuboRpc;
@@ -16,9 +18,6 @@ internal sealed class UploadPinSweeper(
     /// <summary>Time within which the record of an upload normally arrives.</summary>
     public static readonly TimeSpan RecordDelay = TimeSpan.FromMinutes(1);
 
-    /// <summary>Running time after which blocks without a record are spare.</summary>
-    public static readonly TimeSpan OrphanTtl = TimeSpan.FromHours(1);
-
     private const int RootsPerCheck = 256;
 
     private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(5);
@@ -27,11 +26,17 @@ internal sealed class UploadPinSweeper(
     /// <summary>For each entry, the timestamp of the first sweep after the end of its upload. Each sweep replaces the dictionary.</summary>
     private volatile Dictionary<UploadPin, long> _seenAt = [];
 
+    /// <summary>The ages that the tracker has stored for the uploads of each root, which include the time before a restart.</summary>
+    private volatile Dictionary<(Cid Root, long Arrival), (TimeSpan Listed, TimeSpan Settled)> _ages = [];
+
+    /// <summary>The uploads that the tracker lists; null if that is unknown.</summary>
+    private NoteUploadsRequest? _noted;
+
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         while (true)
         {
-            var delay = uploads.Journal.Count > 0 ? MaxInterval - MinInterval : Timeout.InfiniteTimeSpan;
+            var delay = uploads.Journal.Count > 0 || _noted is not { Uploads: [] } ? MaxInterval - MinInterval : Timeout.InfiniteTimeSpan;
             await uploads.Journal.Added.WhenSet.WaitAsync(delay, timeProvider, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await Task.Delay(MinInterval, timeProvider, cancellationToken);
@@ -41,11 +46,13 @@ internal sealed class UploadPinSweeper(
     }
 
     /// <summary>Sweeps the whole journal.</summary>
-    public Task SweepAsync(CancellationToken cancellationToken)
+    public async Task SweepAsync(CancellationToken cancellationToken)
     {
-        var ended = uploads.Journal.GetAll().Where(entry => !uploads.Gate.IsHeld(entry.Pin)).ToList();
+        var ended = ListEnded();
         _seenAt = ended.Select(GetKey).Distinct().ToDictionary(key => key, GetFirstSeen);
-        return SweepAsync(ended, cancellationToken);
+        await NoteAsync(ended, needsAges: ended.Count > 0, cancellationToken);
+        await SweepAsync(ended, cancellationToken);
+        await NoteAsync(ListEnded(), needsAges: false, cancellationToken);
     }
 
     /// <summary>Notes that no record is expected for some entries any more, and sweeps them.</summary>
@@ -75,7 +82,40 @@ internal sealed class UploadPinSweeper(
 
     private long GetFirstSeen(UploadPin entry) => _seenAt.GetValueOrDefault(GetKey(entry), timeProvider.GetTimestamp());
 
-    private TimeSpan GetAge(UploadPin entry) => timeProvider.GetElapsedTime(GetFirstSeen(entry));
+    private static (Cid Root, long Arrival) GetListKey(UploadPin entry) =>
+        (entry.Root.IsDefined ? entry.Root : entry.Pin, entry.Since.ToUnixTimeSeconds());
+
+    private TimeSpan GetAge(UploadPin entry) => TimeSpan.FromTicks(
+        Math.Max(timeProvider.GetElapsedTime(GetFirstSeen(entry)).Ticks, _ages.GetValueOrDefault(GetListKey(entry)).Listed.Ticks));
+
+    /// <summary>The hour counts from the settling, so that an operator can still pin an upload that a drain has given up.</summary>
+    private bool IsOrphan(UploadPin entry) =>
+        entry.IsAbandoned || (_ages.TryGetValue(GetListKey(entry), out var age) ? age.Settled : GetAge(entry)) >= HoldLimits.OrphanTtl;
+
+    private List<UploadPin> ListEnded() => [.. uploads.Journal.GetAll().Where(entry => !uploads.Gate.IsHeld(entry.Pin))];
+
+    /// <summary>Puts the entries on the tracker's list of what holds space, and reads their ages from it.</summary>
+    private async Task NoteAsync(List<UploadPin> entries, bool needsAges, CancellationToken cancellationToken)
+    {
+        var request = new NoteUploadsRequest();
+        foreach (var entry in entries.OrderBy(static entry => entry.Since).DistinctBy(GetListKey).Take(HoldLimits.MaxUploads))
+        {
+            var (root, arrival) = GetListKey(entry);
+            request.Uploads.Add(new HeldUpload { Root = root.ToByteString(), Arrival = arrival });
+            if (entry.Root.IsDefined && uploads.Unsettled.Get(root) is [{ Sender: var sender }, ..])
+                request.Uploads[^1].AwaitedPeer = sender.IsEmpty ? string.Empty : ApiFields.FormatPeer(sender);
+        }
+
+        if (!needsAges && request.Equals(_noted))
+            return;
+        var listed = await pinset.NoteUploadsAsync(request, cancellationToken);
+        _noted = listed.RunningMs > 0 ? request : null;
+        _ages = listed.Uploads.ToDictionary(
+            static upload => (upload.Root.ToCid(), upload.Arrival),
+            upload => (GetElapsed(upload.ListedMs), upload.HasAwaitedPeer ? TimeSpan.Zero : GetElapsed(upload.SettledMs)));
+
+        TimeSpan GetElapsed(long sinceMs) => TimeSpan.FromMilliseconds(listed.RunningMs - sinceMs);
+    }
 
     private async Task SweepAsync(IReadOnlyList<UploadPin> entries, CancellationToken cancellationToken)
     {
@@ -106,7 +146,7 @@ internal sealed class UploadPinSweeper(
     /// <param name="cancellationToken">Cancels the steps.</param>
     private async Task<UploadPin?> FindSpareAsync(UploadPin entry, List<Cid> queued, CancellationToken cancellationToken)
     {
-        var isOrphan = entry.IsAbandoned || GetAge(entry) >= OrphanTtl;
+        var isOrphan = IsOrphan(entry);
         if (!entry.Root.IsDefined)
         {
             if (isOrphan)

@@ -10,5 +10,9 @@ public sealed class UploadRecords(string folder, TimeProvider timeProvider, ILog
     internal UnsettledUploads Unsettled { get; } = new(new SenderFiles(folder, logger), timeProvider);
 
     /// <inheritdoc/>
-    public void Dispose() => Journal.Dispose();
+    public void Dispose()
+    {
+        Unsettled.Close();
+        Journal.Dispose();
+    }
 }

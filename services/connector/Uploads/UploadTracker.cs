@@ -87,6 +87,21 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
         }
     }
 
+    /// <summary>Does the same for a limited time. Returns no collection if uploads have outlasted it.</summary>
+    public async Task<(IDisposable? Collection, TimeSpan Waited)> TryBeginCollectionAsync(TimeSpan limit, CancellationToken cancellationToken)
+    {
+        var began = time.GetTimestamp();
+        using var deadline = new Deadline(limit, time, cancellationToken);
+        try
+        {
+            return (await BeginCollectionAsync(deadline.Token), time.GetElapsedTime(began));
+        }
+        catch (OperationCanceledException) when (deadline.HasExpired)
+        {
+            return (null, time.GetElapsedTime(began));
+        }
+    }
+
     private async Task<IDisposable> WaitForGapAsync(CancellationToken cancellationToken)
     {
         while (true)

@@ -35,9 +35,6 @@ public sealed record ClusterOptions
     /// <summary>The setting <c>replicas.min_retention</c>.</summary>
     public TimeSpan MinRetention { get; init; }
 
-    /// <summary>The command that accepts a pinset which began empty in place of a lost one; null for any other pinset.</summary>
-    public string? LossAcceptance { get; init; }
-
     /// <summary>The setting <c>replicas.scrub_bytes_per_second</c>.</summary>
     public long ScrubBytesPerSecond { get; init; } = 20_000_000;
 

@@ -37,7 +37,7 @@ internal static class ConsensusRegistration
         var recorder = new PinsetRecorder(service.Context, logger);
         var metrics = new MetricCache(TimeProvider.System);
         var peering = PeeringOptions.From(configuration, identity, service.Context.Options);
-        settings = settings with { JoinAddresses = peering.GetJoinAddresses(identity.Id), LossAcceptance = recorder.LossAcceptance };
+        settings = settings with { JoinAddresses = peering.GetJoinAddresses(identity.Id) };
         settings = settings with { SupervisedNetwork = service.Context.Options.Variable(ServiceOptions.IpfsNetworkVariable) };
         var workers = new WorkerRunner(Failures.IsExpected, AlignedTimeProvider.From(TimeProvider.System), logger);
         var network = new ClusterNetwork(peering, TimeProvider.System, service.Context.Loggers) { Workers = workers };
@@ -90,7 +90,13 @@ internal static class ConsensusRegistration
         AddWorkers(service);
         parts.AddHostedService(p => new StartupWorker(
             consensus, p.GetRequiredService<IIpfsConnector>(), p.GetRequiredService<LocalPeer>(), p.GetRequiredService<Readiness>(),
-            p.GetRequiredService<TimeProvider>(), logger, service.Context.Options.Supervised));
+            p.GetRequiredService<TimeProvider>(), logger, service.Context.Options.Supervised)
+        {
+            // Without a supervisor, the tracker may start at any time.
+            BeforeReady = service.Context.Options.Supervised
+                ? p.GetRequiredService<Copies.CollectionPermission>().RecordOriginAsync
+                : static _ => Task.CompletedTask,
+        });
 
         service.MapGrpc<ClusterService>();
         service.MapGrpc<SetupApiService>();

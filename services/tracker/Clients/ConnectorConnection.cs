@@ -17,6 +17,9 @@ public sealed class ConnectorConnection(
     private volatile ConnectorSession? _session;
     private volatile DaemonHealth? _health;
 
+    /// <summary>Looks at the store of an IPFS daemon that may be a new one. No pin starts before that, because it would add blocks.</summary>
+    public Func<CancellationToken, Task> InspectStoreAsync { get; init; } = static _ => Task.CompletedTask;
+
     /// <summary>The last word on the daemon's health; null when nothing is known.</summary>
     public DaemonHealth? Health => _health;
 
@@ -55,6 +58,7 @@ public sealed class ConnectorConnection(
         using var call = client.Calls(cancellationToken: cancellation);
         // Says nothing, but succeeds only when the connector is there; until then no operation counts as begun.
         await call.RequestStream.WriteAsync(new ConnectorCallBatch(), cancellation);
+        await InspectStoreAsync(cancellation);
         var session = new ConnectorSession(tracker);
         connected();
         TrackerLog.ConnectorHere(logger);
@@ -84,7 +88,10 @@ public sealed class ConnectorConnection(
                 var now = call.ResponseStream.Current;
                 var hasReturned = now.Up && (before is not { Up: true } || before.Id?.Id != now.Id?.Id);
                 if (hasReturned)
+                {
+                    await InspectStoreAsync(cancellation);
                     IpfsRun++;
+                }
                 if (hasReturned || (now.Up && !Equals(before?.Since, now.Since)))
                     tracker.BeginLife(now.Id?.Id ?? string.Empty);
                 _health = now;

@@ -151,6 +151,10 @@ public sealed class DeletionChecks(IPinIndex index, TrackerOptions settings, Ope
     public IEnumerable<(Cid Cid, Obstacle Obstacle)> ListWaiting(DateTimeOffset since) =>
         _waits.Where(wait => wait.Value.Since <= since).Select(static wait => (wait.Key, wait.Value.Obstacle));
 
+    /// <summary>Lists what the last check of each copy and of each upload has found in its way.</summary>
+    internal IEnumerable<Obstacle> ListObstacles(DateTimeOffset now) =>
+        _waits.Values.Select(static wait => wait.Obstacle).Concat(Uploads.List(now).Select(static upload => upload.Obstacle));
+
     internal bool IsInRetention(TrackedPin pin) =>
         settings.MinRetention > TimeSpan.Zero && index.GetSpareTime(pin.Cid) < settings.MinRetention;
 

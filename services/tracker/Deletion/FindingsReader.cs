@@ -4,6 +4,7 @@ using Cluster.Hosting.PublicApi;
 using Cluster.Tracker.Operations;
 using Cluster.Tracker.Pinset;
 using Cluster.Tracker.Share;
+using Cluster.Tracker.Space;
 using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
@@ -12,7 +13,7 @@ namespace Cluster.Tracker.Deletion;
 
 /// <summary>Makes the calls of a check. The caller's token must have the deadline of the check. Thread-safe.</summary>
 /// <remarks>A service of 2.2.0 or earlier has neither tickets nor rounds. Beside one, the check goes on without them.</remarks>
-public sealed class FindingsReader(PinTracker tracker, CallInvoker consensus, CallInvoker connector, LocalPeer peer)
+public sealed class FindingsReader(PinTracker tracker, HoldList holds, CallInvoker consensus, CallInvoker connector, LocalPeer peer)
 {
     private readonly Connector.ConnectorClient _connector = new(connector);
     private readonly RoundService.RoundServiceClient _rounds = new(consensus);
@@ -93,7 +94,7 @@ public sealed class FindingsReader(PinTracker tracker, CallInvoker consensus, Ca
         CallsPerRound = round.Calls;
         var missing = round.Missing.Select(
             static member => new MissingMember(ApiFields.FormatPeer(member.Peer), TimeSpan.FromSeconds(member.SilentSeconds)));
-        return new([.. missing], round.HasMajority);
+        return holds.ContinueSilences(new([.. missing], round.HasMajority));
     }
 
     private async Task<Dictionary<Cid, string?>> ConfirmAsync(Cid[] cids, CancellationToken cancellationToken)

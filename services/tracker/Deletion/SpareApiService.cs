@@ -2,6 +2,7 @@ using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Hosting.Workers;
 using Cluster.Tracker.Operations;
+using Cluster.Tracker.Space;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Ipld;
@@ -10,7 +11,8 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Tracker.Deletion;
 
 /// <summary>The contract <c>SpareService</c>.</summary>
-public sealed class SpareApiService(PinTracker tracker, FindingsReader reader, TimeProvider timeProvider) : V1.SpareService.SpareServiceBase
+public sealed class SpareApiService(PinTracker tracker, FindingsReader reader, HoldReport holds, TimeProvider timeProvider)
+    : V1.SpareService.SpareServiceBase
 {
     private const int MaxCidBytes = 2 << 20;
 
@@ -58,8 +60,9 @@ public sealed class SpareApiService(PinTracker tracker, FindingsReader reader, T
     private PeerSpareCopies Report(long cidBytes, CancellationToken cancellationToken)
     {
         Dictionary<(SpareReason, string), SpareGroup> groups = [];
-        foreach (var (cid, spareSince, size, obstacle) in tracker.ListSpare())
+        foreach (var copy in tracker.ListSpare().Concat(holds.ListUploads()))
         {
+            var (cid, spareSince, size, obstacle) = copy;
             cancellationToken.ThrowIfCancellationRequested();
             var since = new Timestamp { Seconds = spareSince.ToUnixTimeSeconds() };
             if (!groups.TryGetValue((obstacle.Reason, obstacle.Peer), out var group))
@@ -71,12 +74,14 @@ public sealed class SpareApiService(PinTracker tracker, FindingsReader reader, T
             group.Copies++;
             group.SizeBytes += size;
             group.OldestTime = since < group.OldestTime ? since : group.OldestTime;
+            if (copy.Remaining is { } remaining)
+                group.RemainingSeconds = Math.Max(group.RemainingSeconds, (long)remaining.TotalSeconds);
             if (cidBytes <= 0)
                 continue;
             group.Cids.Add(cid.ToString());
             cidBytes -= group.Cids[^1].Length;
         }
 
-        return new() { Groups = { groups.Values.OrderBy(static group => group.Reason) } };
+        return holds.Complete(groups.Values);
     }
 }

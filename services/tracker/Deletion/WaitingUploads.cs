@@ -3,7 +3,11 @@ using Ipld;
 namespace Cluster.Tracker.Deletion;
 
 /// <summary>A copy that waits for its deletion, as reports show it. Its size is 0 if it is unknown.</summary>
-public sealed record SpareCopy(Cid Cid, DateTimeOffset Since, long Size, Obstacle Obstacle);
+public sealed record SpareCopy(Cid Cid, DateTimeOffset Since, long Size, Obstacle Obstacle)
+{
+    /// <summary>The time after which the obstacle ends by itself; null if that is unknown or does not happen.</summary>
+    public TimeSpan? Remaining { get; init; }
+}
 
 /// <summary>Remembers why the rule has kept the pins of uploads, which have no rows. It only serves reports. Not thread-safe.</summary>
 public sealed class WaitingUploads

@@ -17,6 +17,7 @@ public static class TrackerFactory
         ArgumentNullException.ThrowIfNull(context);
         var configuration = context.Configuration;
         var clock = new ClockGuard(time, new ClockFile(context.Folder, context.Logger("pintracker")).Read());
+        var stores = new StoreRecordFile(context.Folder).Read();
         var settings = new TrackerOptions
         {
             ConcurrentPins = configuration.Stateless.ConcurrentPins,
@@ -29,7 +30,15 @@ public static class TrackerFactory
             ClockMayBeAhead = () => clock.MayBeAhead,
             ReleaseDelay = configuration.Replicas.ReleaseDelay.ToTimeSpan(),
             ScrubInterval = configuration.Replicas.ScrubInterval.ToTimeSpan(),
-            StoreMarks = new StoreRecordFile(context.Folder).Read().GetRepositoryMarks(),
+            StoreMarks = stores.GetRepositoryMarks(),
+            BlockMarks = stores.GetBlockMarks(),
+            WereCollectionsWithheld = EarlierCollections.WereWithheld(
+                stores,
+                EarlierCollections.HasDefault(configuration, context.Options.Variable(EarlierCollections.Variable)),
+                withIpfs: !string.IsNullOrEmpty(context.Options.Variable(ServiceOptions.IpfsNetworkVariable))),
+            GcInterval = context.Options.Variable(ServiceOptions.RepoGcClosedVariable) == "1"
+                ? TimeSpan.Zero
+                : configuration.Replicas.GcInterval.ToTimeSpan(),
 
             // Followers may request confirmations only where they are the peers that store the content.
             CopyBeforeRelease = configuration.Replicas.CopyBeforeRelease

@@ -1,6 +1,7 @@
 using Cluster.Storage;
 using Cluster.Tracker.Deletion;
 using Cluster.Tracker.Operations;
+using Google.Protobuf;
 using Ipld;
 
 namespace Cluster.Tracker.Index;
@@ -22,6 +23,18 @@ public sealed partial class PinIndex
     }
 
     private static ReadOnlySpan<byte> RunningTimeKey => "mrunning"u8;
+
+    private static ReadOnlySpan<byte> SpaceKey => "mspace"u8;
+
+    /// <summary>Reads the list of what holds space. Returns null for a new index, and for that of an earlier release.</summary>
+    public Contracts.V1.SpaceRecord? ReadSpace() =>
+        _database.GetBytes(SpaceKey) is { } bytes ? Contracts.V1.SpaceRecord.Parser.ParseFrom(bytes) : null;
+
+    public void PutSpace(Contracts.V1.SpaceRecord record)
+    {
+        _batch.Put(SpaceKey, record.ToByteArray());
+        _dirty = true;
+    }
 
     /// <inheritdoc/>
     public TimeSpan GetSpareTime(Cid cid) => _pendingMarks.Contains(cid) ? TimeSpan.Zero : RunningTime - ReadTime(IndexKeys.Mark(cid));

@@ -1,16 +1,19 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Stores;
 using Cluster.Hosting.Workers;
 using Cluster.Tracker.Operations;
 using Cluster.Tracker.Reconciliation;
 using Cluster.Tracker.Share;
+using Cluster.Tracker.Space;
 using Grpc.Core;
 using Ipld;
 
 namespace Cluster.Tracker.Services;
 
 /// <summary>Tells the connector what a garbage collection must spare, because the IPFS daemon can lose its pins. Thread-safe.</summary>
-public sealed class KeptRootApiService(PinTracker tracker, PinReconciler reconciler, State.StateClient state, TimeProvider timeProvider)
+public sealed class KeptRootApiService(
+    PinTracker tracker, PinReconciler reconciler, OldBlocks oldBlocks, HoldReport holds, State.StateClient state, TimeProvider timeProvider)
     : KeptRootService.KeptRootServiceBase
 {
     private const int CidsPerMessage = 512;
@@ -24,8 +27,10 @@ public sealed class KeptRootApiService(PinTracker tracker, PinReconciler reconci
     public override async Task ListUnpinnedRoots(
         Empty request, IServerStreamWriter<UnpinnedRoots> responseStream, ServerCallContext context)
     {
-        await CatchUpAsync(context.CancellationToken);
-        ThrowIfRetainedCopiesAreUnknown();
+        // A volunteer's wait ends with the catching up.
+        if (Share is null)
+            ThrowIfBlocksAreOld();
+        var pinset = await CatchUpAsync(context.CancellationToken);
 
         // These come first, so that a pin which the volunteer takes meanwhile is found among the rows.
         var pending = Share?.ListPendingAsync(context.CancellationToken) ?? AsyncEnumerable.Empty<Cid>();
@@ -37,9 +42,13 @@ public sealed class KeptRootApiService(PinTracker tracker, PinReconciler reconci
             foreach (var cids in FindUnpinned(pins).Chunk(CidsPerMessage))
                 await responseStream.WriteAsync(new() { Cids = { cids.Select(static cid => cid.ToByteString()) } });
             if (pins.To == ulong.MaxValue)
-                return;
+                break;
             pins = new(PinReconciler.PinsInMemory, pins.To + 1, pins.Seed);
         }
+
+        // The IPFS daemon or the pinset may have been exchanged a moment ago.
+        await oldBlocks.InspectAsync(pinset.Epoch, context.CancellationToken);
+        ThrowIfBlocksAreOld();
     }
 
     /// <summary>The blocks of a first fetch that does not fit are not kept, because they would fill the peer for good.</summary>
@@ -47,14 +56,12 @@ public sealed class KeptRootApiService(PinTracker tracker, PinReconciler reconci
         ? pin.MayBePinned
         : pin.HasHadCopy || pin is not { State: TrackedPinState.PinError or TrackedPinState.PinQueued, LacksSpace: true, MayBeLost: false };
 
-    /// <summary>Only the index lists the removed content that this peer retains, and a new index may have replaced a lost one.</summary>
-    private void ThrowIfRetainedCopiesAreUnknown()
+    private void ThrowIfBlocksAreOld()
     {
-        if (tracker.RunningTime >= tracker.Settings.MinRetention)
+        if (holds.FindOldBlocks() is not { } hold)
             return;
-        const string Text = "this peer keeps all blocks until it has run for its replicas.min_retention, "
-            + "because they may belong to removed content that it has no record of. Try again after that time";
-        throw new RpcException(new Status(StatusCode.FailedPrecondition, Text));
+        oldBlocks.OnRefused();
+        throw new RpcException(new Status(StatusCode.FailedPrecondition, HoldText.Advise(hold)));
     }
 
     private IEnumerable<Cid> FindUnpinned(PinHashSet pins)
@@ -70,33 +77,21 @@ public sealed class KeptRootApiService(PinTracker tracker, PinReconciler reconci
         }
     }
 
-    private async Task CatchUpAsync(CancellationToken cancellationToken)
+    private async Task<StateInfoResponse> CatchUpAsync(CancellationToken cancellationToken)
     {
         using var deadline = new Deadline(CatchUpTimeout, timeProvider, cancellationToken);
         try
         {
-            var sequence = await GetSequenceAsync(deadline.Token);
+            var pinset = await state.CatchUpAsync(new(), cancellationToken: deadline.Token);
 
             // On a full disk the index cannot follow, and only a collection makes room. The index must be a complete one, though.
             if (tracker.DiskSpaceAvailable.IsCompleted || tracker.Sequence.Current == 0)
-                await tracker.Sequence.WaitAsync(sequence, deadline.Token);
+                await tracker.Sequence.WaitAsync(pinset.Sequence, deadline.Token);
+            return pinset;
         }
         catch (Exception error) when (error is RpcException or OperationCanceledException && deadline.HasExpired)
         {
             throw new RpcException(new Status(StatusCode.Unavailable, "this peer is still catching up with the pinset; try again later"));
-        }
-    }
-
-    private async Task<ulong> GetSequenceAsync(CancellationToken cancellationToken)
-    {
-        try
-        {
-            return (await state.CatchUpAsync(new(), cancellationToken: cancellationToken)).Sequence;
-        }
-        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
-        {
-            // The consensus service of the previous release, during an upgrade.
-            return (await state.InfoAsync(new(), cancellationToken: cancellationToken)).Sequence;
         }
     }
 }

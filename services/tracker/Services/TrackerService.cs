@@ -6,7 +6,6 @@ using Cluster.Tracker.Operations;
 using Cluster.Tracker.Reconciliation;
 using Grpc.Core;
 using Ipld;
-using SpareReason = Cluster.Contracts.Api.V1.SpareReason;
 
 namespace Cluster.Tracker.Services;
 
@@ -15,7 +14,7 @@ namespace Cluster.Tracker.Services;
 /// instead of holding the stop up.</param>
 public sealed class TrackerService(
     PinTracker tracker, PinInfoFactory statuses, PinsetStatuses pinset, LocalStatusListing listing, PinStatusVerifier daemon,
-    CopyVerifier verifier, TimeProvider time, ILogger logger, CancellationToken stopping)
+    CopyVerifier verifier, Space.HoldReport report, TimeProvider time, ILogger logger, CancellationToken stopping)
     : Contracts.V1.Tracker.TrackerBase
 {
     private const int RecoverPage = 256;
@@ -72,7 +71,7 @@ public sealed class TrackerService(
     public override Task<QueueSizeResponse> QueueSize(Empty request, ServerCallContext context)
     {
         var counts = tracker.Counts;
-        var delayed = tracker.ListWaiting(TimeSpan.FromHours(1), SpareReason.Member, SpareReason.Upload);
+        var holds = report.ListHolds();
         return Task.FromResult(new QueueSizeResponse
         {
             PinQueued = (ulong)(counts.PriorityQueued + counts.NormalQueued),
@@ -84,7 +83,9 @@ public sealed class TrackerService(
             UnpinErrors = (ulong)tracker.Count(TrackedPinState.UnpinError),
             UnexpectedlyUnpinned = (ulong)tracker.CountContent(TrackedPinState.UnexpectedlyUnpinned),
             Sequence = tracker.Sequence.Current,
-            PeersDelayingDeletion = { delayed.Select(static each => each.Obstacle.Peer).Where(static id => id.Length > 0).Distinct() },
+            PeersDelayingDeletion = { holds.Where(static hold => hold is { NeedsOperator: true, AwaitedPeer.Length: > 0 }).Select(static hold => hold.AwaitedPeer).Distinct() },
+            Holds = { holds },
+            SecondsSinceCollection = (ulong)Math.Max(0, report.TimeSinceCollection.TotalSeconds),
         });
     }
 

@@ -34,6 +34,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         ["scrub"] = ("02 1001", "02 0807", "26 3a24'it does not trust the contacted peer'"),
         ["block"] = ($"14 0a08{Cid} 1208{Cid}", "06 0a04'data'", "00"),
         ["counts"] = ("00", "08 0a020805 12020807", "00"),
+        ["allow-gc"] = ("00", "02 0801", "26 1224'it does not trust the contacted peer'"),
         ["gc-turn"] = ("00", "00", "00"),
         ["site-styles"] = ("00", "00", "00"),
         ["holds"] = ($"0a 1208{Cid}", "02 0801", "1f 0804 121b'it does not trust this peer'"),
@@ -219,6 +220,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
                     .AddSingleton(new V1.StoredBlockService.StoredBlockServiceClient(local))
                     .AddSingleton(new V1.ExposureService.ExposureServiceClient(local))
                     .AddSingleton(new V1.Tracker.TrackerClient(local))
+                    .AddSingleton(new V1.SpaceService.SpaceServiceClient(local))
                     .AddSingleton(new V1.GraceService.GraceServiceClient(local)));
             _peer.Get<Readiness>().SetReady();
         }
@@ -254,6 +256,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
             new V1.BeginCheckResponse { Unsettled = { new V1.BeginCheckResponse.Types.Upload { Sender = ByteString.CopyFromUtf8("id") } } },
             new V1.ScrubResponse { Copies = 7 },
             new V1.GetHashedBytesResponse { Bytes = 7 },
+            new V1.AllowCollectionsResponse { Offering = true },
             new V1.GetLocalCopyResponse { Pinned = true },
             new V1.ReadBlockResponse { Data = ByteString.CopyFromUtf8("data") },
             new V1.ReadPathsResponse { Blocks = { new V1.PathBlock { Data = ByteString.CopyFromUtf8("data") } } },

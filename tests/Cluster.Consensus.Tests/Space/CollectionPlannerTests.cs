@@ -66,6 +66,21 @@ public sealed class CollectionPlannerTests
     }
 
     [Fact]
+    public void Unpins_shorten_the_rest_after_a_futile_collection_unless_they_keep_freeing_nothing()
+    {
+        var (now, rests) = (TimeSpan.Zero, new List<int>());
+        for (var unpins = 0; unpins < 7; unpins++)
+        {
+            _planner.OnCollected(Full with { Unpins = unpins }, Full, Minute, now);
+            var later = Full with { Unpins = unpins + 1 };
+            rests.Add(Enumerable.Range(0, 30).First(rest => _planner.IsCollectionDue(later, now + (Minute * rest))));
+            now += Minute * rests[^1];
+        }
+
+        Assert.Equal([1, 2, 4, 8, 16, 20, 20], rests);
+    }
+
+    [Fact]
     public void A_fetch_that_may_not_fit_ends_no_grace_until_its_blocks_are_collected()
     {
         var fetching = Full with { HasDoubtfulFetch = true };

@@ -17,7 +17,6 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
 
     private readonly TestPeer _peer = new();
     private readonly FakeServices _services = new();
-    private readonly CollectionStatus _status = new();
     private readonly GarbageCollectionWorker _worker;
 
     public GarbageCollectionWorkerTests() => _worker = new(
@@ -25,24 +24,36 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
         new SpaceReader(TestPeer.Self, _peer.Consensus, new(_services), _peer.Clock),
         new CollectionTurn(new FakeLonePeerCalls(), _peer.Consensus, _peer.Metrics),
         new CollectionRunner(new(_services), new(_services), new(_services), _peer.Clock, NullLogger.Instance),
-        new RoomMaker(new(_services), new(_services), new(_services), _peer.Clock, NullLogger.Instance),
-        _status, _peer.Clock, new Random(1), NullLogger.Instance);
+        new RoomMaker(new(_services), new(_services), new(_services), new(_services), _peer.Clock, NullLogger.Instance),
+        _peer.Clock, new Random(1), NullLogger.Instance);
 
     public Task InitializeAsync() => Task.CompletedTask;
 
     public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
 
     [Fact]
-    public async Task A_peer_does_not_collect_before_it_has_a_pinset()
+    public async Task A_peer_with_old_blocks_frees_nothing_and_lets_no_upload_wait_until_it_may_collect()
     {
-        _services.Queue.Sequence = 0;
-        _peer.Clock.Advance(Day);
+        _services.Queue.Holds.Add(new Contracts.Api.V1.SpareGroup { Reason = Contracts.Api.V1.SpareReason.OldBlocks });
+        (_services.Stat.RepoSize, _services.Stat.WaitingUploads) = (1000, 1);
+        await _worker.StepAsync(default);
+        Assert.Equal(["RejectWaitingUploads"], _services.Changes);
+
+        _services.Queue.Holds.Clear();
+        await _worker.StepAsync(default);
+        Assert.Equal(["RejectWaitingUploads", "Collect", "EndOldestGrace"], _services.Changes);
+    }
+
+    [Fact]
+    public async Task The_interval_goes_on_after_a_restart()
+    {
+        _services.Queue.SecondsSinceCollection = (ulong)Day.TotalSeconds - 60;
         await _worker.StepAsync(default);
         Assert.Empty(_services.Changes);
 
-        _services.Queue.Sequence = 1;
+        _peer.Clock.Advance(TimeSpan.FromMinutes(1));
         await _worker.StepAsync(default);
-        Assert.Equal(["RepoGc"], _services.Changes);
+        Assert.Equal(["Collect"], _services.Changes);
     }
 
     [Fact]
@@ -50,7 +61,7 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
     {
         (_services.Stat.RepoSize, _services.Queue.PinQueued) = (1000, 1);
         await _worker.StepAsync(default);
-        Assert.Equal(["RepoGc", "EndOldestGrace"], _services.Changes);
+        Assert.Equal(["Collect", "EndOldestGrace"], _services.Changes);
     }
 
     [Fact]
@@ -63,12 +74,12 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
         await _worker.StepAsync(default);
 
         Assert.EndsWith("could not retrieve some links", error.Message);
-        Assert.Equal(["RepoGc"], _services.Changes);
+        Assert.Equal(["Collect"], _services.Changes);
     }
 
     [Theory]
-    [InlineData(true, 300, "RepoGc EndOldestGrace")]
-    [InlineData(true, 299, "RepoGc")]
+    [InlineData(true, 300, "Collect EndOldestGrace")]
+    [InlineData(true, 299, "Collect")]
     [InlineData(false, 300, "")]
     public async Task A_waiting_pin_ends_graces_only_if_it_is_still_wanted_and_then_fits(bool isListed, ulong removed, string expected)
     {
@@ -93,7 +104,7 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
     {
         (_services.Stat.RepoSize, _services.Stat.WaitingUploads, _services.Removed.Bytes) = (1000, 1, removed);
         await _worker.StepAsync(default);
-        Assert.Equal(["RepoGc", expected], _services.Changes);
+        Assert.Equal(["Collect", expected], _services.Changes);
     }
 
     [Fact]
@@ -102,11 +113,11 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
         (_services.Stat.RepoSize, _services.Stat.WaitingUploads, _services.Removed.Bytes) = (1000, 1, 0);
         _services.Queue.UnpinQueued = 1;
         await _worker.StepAsync(default);
-        Assert.Equal(["RepoGc"], _services.Changes);
+        Assert.Equal(["Collect"], _services.Changes);
 
         _services.Queue.UnpinQueued = 0;
         await _worker.StepAsync(default);
-        Assert.Equal(["RepoGc", "RejectWaitingUploads"], _services.Changes);
+        Assert.Equal(["Collect", "RejectWaitingUploads"], _services.Changes);
     }
 
     [Fact]
@@ -122,17 +133,17 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
 
         _services.Queue.UnpinQueued = 0;
         await _worker.StepAsync(default);
-        Assert.Equal("RepoGc", _services.Changes[0]);
+        Assert.Equal("Collect", _services.Changes[0]);
     }
 
     [Fact]
     public async Task A_block_that_stops_a_collection_is_healed_and_named_until_then()
     {
-        _peer.Clock.Advance(Day);
+        _services.Queue.SecondsSinceCollection = (ulong)Day.TotalSeconds;
         _services.Collected.UnreadableBlocks.Add(Content.ToByteString());
         _services.Healing.Obstacle = "no peer has it";
         await Assert.ThrowsAsync<ClusterException>(() => _worker.StepAsync(default));
-        Assert.Contains($"{Content} to be healed (no peer has it)", _status.Obstacle, StringComparison.Ordinal);
+        Assert.Contains($"{Content} to be healed (no peer has it)", _services.Obstacle, StringComparison.Ordinal);
 
         _services.Healing.Obstacle = "";
         _peer.Clock.Advance(TimeSpan.FromMinutes(1));
@@ -141,8 +152,8 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
         _peer.Clock.Advance(TimeSpan.FromSeconds(10));
         await _worker.StepAsync(default);
 
-        Assert.Equal(["RepoGc", "Scrub", "HealContent", "RepoGc", "HealContent", "RepoGc"], _services.Changes);
-        Assert.Empty(_status.Obstacle);
+        Assert.Equal(["Collect", "Scrub", "HealContent", "Collect", "HealContent", "Collect"], _services.Changes);
+        Assert.Empty(_services.Obstacle);
     }
 
     private async Task AddWaitingPinAsync(ulong bytes, bool isListed)
@@ -168,16 +179,18 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
 
         public V1.HealContentResponse Healing { get; } = new();
 
+        public string Obstacle { get; private set; } = "";
+
         /// <summary>The calls that change something.</summary>
         public List<string> Changes { get; } = [];
 
         public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
             Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) =>
-            new(Task.FromResult((TResponse)Respond(method.Name)), NoHeaders, () => default, () => [], () => { });
+            new(Task.FromResult((TResponse)Respond(method.Name, request)), NoHeaders, () => default, () => [], () => { });
 
         public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
             Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) =>
-            new(new OneMessage<TResponse>((TResponse)Respond(method.Name)), NoHeaders, () => default, () => [], () => { });
+            new(new OneMessage<TResponse>((TResponse)Respond(method.Name, request)), NoHeaders, () => default, () => [], () => { });
 
         public override TResponse BlockingUnaryCall<TRequest, TResponse>(
             Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) => throw new NotSupportedException();
@@ -188,16 +201,18 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
         public override AsyncDuplexStreamingCall<TRequest, TResponse> AsyncDuplexStreamingCall<TRequest, TResponse>(
             Method<TRequest, TResponse> method, string? host, CallOptions options) => throw new NotSupportedException();
 
-        private object Respond(string method)
+        private object Respond(string method, object request)
         {
-            if (method is not ("RepoStat" or "QueueSize" or "MeasureGrace"))
+            if (request is V1.NoteCollectionRequest note)
+                Obstacle = note.Obstacle;
+            else if (method is not ("RepoStat" or "QueueSize" or "MeasureGrace"))
                 Changes.Add(method);
             return method switch
             {
                 "RepoStat" => Stat,
                 "QueueSize" => Queue,
                 "MeasureGrace" => Removed,
-                "RepoGc" => Collected,
+                "Collect" => Collected,
                 "HealContent" => Healing,
                 "Scrub" => new V1.ScrubResponse(),
                 "Recover" => new V1.PinInfo(),

@@ -130,14 +130,13 @@ public sealed partial class MissingDiskTests
         // Kubo has lost its pin too, so nothing protects the blocks. A new upload does not show that the pinset is complete.
         await one.RunAsync($"curl -sf -X POST 'http://127.0.0.1:5001/api/v0/pin/rm?arg={cid}'");
         await one.RunAsync("echo later | ipfs-cluster-ctl add --wait -");
-        var skipped = await one.RunAsync("ipfs-cluster-ctl ipfs gc | cat");
-        Assert.Contains("has lost its pinset", skipped);
+        var skipped = await one.RunAsync("ipfs-cluster-ctl --enc json ipfs gc", exitCode: 1);
+        Assert.Contains("older than its records", skipped);
+        Assert.Contains("ipfs allow-gc", await one.RunAsync("ipfs-cluster-ctl health summary", exitCode: 1));
         var read = $"curl -s -X POST 'http://127.0.0.1:5001/api/v0/cat?offline=true&arg={cid}'";
         Assert.Equal("kept", (await one.RunAsync(read)).Trim());
-        Assert.Equal(0, await one.SignalAsync("TERM"));
 
-        await one.RunAsync(Cure().Match(skipped).Value);
-        await one.StartAsync(WithDisk(spare, Daemon));
+        await one.RunAsync("ipfs-cluster-ctl ipfs allow-gc one");
         await one.RunAsync("ipfs-cluster-ctl ipfs gc");
         Assert.Contains("not found", await one.RunAsync(read));
     }

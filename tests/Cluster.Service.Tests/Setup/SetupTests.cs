@@ -246,13 +246,12 @@ public sealed class SetupTests : IDisposable
     {
         _environment["CLUSTER_KUBO_BINARY"] = Environment.ProcessPath!;
         if (variable.Length > 0)
-            _environment[CollectionRule.Variable] = variable;
+            _environment[EarlierCollections.Variable] = variable;
         File.WriteAllText(Path.Combine(Directory.CreateDirectory(Path.Combine(_folder.Root, "ipfs")).FullName, "config"), "{}");
 
         var configuration = Initialize(Options() with { WithIpfs = true }).Configuration;
 
         Assert.Equal(hours, configuration.Replicas.GcInterval.ToTimeSpan().TotalHours);
-        Assert.False(new StoreRecordFile(_folder.Root).Read().CollectsByDefault);
     }
 
     [KuboFact]
@@ -267,11 +266,12 @@ public sealed class SetupTests : IDisposable
     }
 
     [KuboFact]
-    public async Task The_default_collection_is_withheld_from_any_repository_but_the_own_one()
+    public async Task An_upgrade_holds_up_the_default_collection_in_any_repository_but_the_own_one()
     {
         _environment["CLUSTER_KUBO_FOLDER"] = _elsewhere;
         var (file, options) = (new StoreRecordFile(_folder.Root), Options() with { Network = "local" });
         var config = Path.Combine((await PrepareAsync(options)).Root, "config");
+        file.Update(static record => record with { CollectsByDefault = true });
         Assert.Equal((false, true), (IsWithheld(), IsWithheld(withIpfs: false)));
 
         // The directory of an earlier release has databases, but no record.
@@ -284,11 +284,21 @@ public sealed class SetupTests : IDisposable
         await File.WriteAllTextAsync(config, (await File.ReadAllTextAsync(config)).Replace("\"sync\": true", "\"sync\": false"));
         await PrepareAsync(options);
         Assert.True(IsWithheld());
-        _environment[CollectionRule.Variable] = "24h";
+        _environment[EarlierCollections.Variable] = "24h";
         Assert.False(IsWithheld());
 
-        bool IsWithheld(bool withIpfs = true) =>
-            CollectionRule.IsWithheld(file.Read(), Initialize(options).Configuration, _environment, withIpfs);
+        bool IsWithheld(bool withIpfs = true) => EarlierCollections.WereWithheld(
+            file.Read(),
+            EarlierCollections.HasDefault(Initialize(options).Configuration, _environment.GetValueOrDefault(EarlierCollections.Variable)),
+            withIpfs);
+    }
+
+    [Fact]
+    public void The_limit_of_a_new_repository_includes_the_blocks_that_its_disk_has_already()
+    {
+        var json = new JsonObject();
+        new KuboConfiguration(json).Initialize("local", freeBytes: 50_000_000, storedBytes: 300_000_000);
+        Assert.Equal("340MB", (string)json["Datastore"]!["StorageMax"]!);
     }
 
     [Fact]

@@ -44,42 +44,16 @@ public sealed class StoreRecordTests : IDisposable
         Assert.Null(Fault);
     }
 
-    [Theory]
-    [InlineData("crdt")]
-    [InlineData("raft")]
-    public async Task The_loss_of_a_pinset_outlasts_a_crash_in_the_first_start_until_the_operator_accepts_it(string mode)
-    {
-        await CreateAsync(mode);
-        var pinset = StoreLocation.FromPinset(Configuration);
-        Assert.False(Stores.RecordLoss(pinset));
-        Directory.Move(Pinset, Pinset + ".away");
-        await RunAsync(0, "stores", "replace", Pinset);
-        Assert.True(Stores.RecordLoss(pinset));
-
-        // The start has created its database, but has not recorded it.
-        await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(pinset.Folder).FullName, "CURRENT"), "new");
-        Assert.True(Stores.RecordLoss(pinset));
-
-        // The whole directory is also what an operator names after replacing another of its stores.
-        await RunAsync(0, "stores", "replace", Stores.Folder);
-        Assert.True(Stores.RecordLoss(pinset));
-
-        await RunAsync(0, "stores", "replace", pinset.Folder + "/");
-        Assert.False(Stores.RecordLoss(pinset));
-    }
-
     [Fact]
-    public async Task An_index_that_the_tracker_has_created_first_does_not_hide_the_loss_of_a_Raft_pinset()
+    public async Task The_loss_of_a_pinset_that_the_previous_release_has_noted_outlasts_the_first_start()
     {
-        _environment["CLUSTER_RAFT_DATAFOLDER"] = Path.Combine(_root, "disk");
-        await CreateAsync("raft");
-        Directory.Move(Pinset, Pinset + ".away");
-        await RunAsync(0, "stores", "replace", Pinset);
+        await CreateAsync("crdt");
+        var pinset = StoreLocation.FromPinset(Configuration);
+        Stores.Update(record => record.WithStore(pinset.Name, record.Stores[pinset.Name] with { FollowsLoss = true }));
 
-        var index = Directory.CreateDirectory(DatabaseFolder.Get(Stores.Folder, Configuration, DatabaseFolder.TrackerName));
+        Stores.Remember(pinset, isAdopted: true);
 
-        Assert.Equal(Pinset, index.Parent!.FullName);
-        Assert.True(Stores.RecordLoss(StoreLocation.FromPinset(Configuration)));
+        Assert.True(EarlierCollections.WereWithheld(Stores.Read(), hasDefault: false, withIpfs: false));
     }
 
     [Theory]

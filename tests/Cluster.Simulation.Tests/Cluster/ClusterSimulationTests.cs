@@ -32,6 +32,7 @@ public sealed class ClusterSimulationTests
         "marks of the saboteur", "faults of hours", "faults of days", "lost pin lists", "collections beside a lost pin",
         "overlapping calls", "wishes after an uncertain call", "uploads swept", "unpins of old versions", "lost announcements",
         "machines with rates", "destinations dropped beside others",
+        "new identities", "quick restarts", "offers of old blocks", "permissions to collect",
     ];
 
     [Fact, Trait("Category", "Slow")]

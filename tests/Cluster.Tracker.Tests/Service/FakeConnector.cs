@@ -62,6 +62,12 @@ internal sealed class FakeConnector : Connector.ConnectorBase
         health.TrySetResult();
     }
 
+    /// <summary>Whether the IPFS daemon has blocks, as far as the tracker's inspection is concerned.</summary>
+    public bool HasBlocks { get; set; }
+
+    public override Task<InspectStoreResponse> InspectStore(InspectStoreRequest request, ServerCallContext context) =>
+        Task.FromResult(new InspectStoreResponse { IpfsId = "12D3KooWDaemon", IsEmpty = !HasBlocks });
+
     public override async Task WatchHealth(Empty request, IServerStreamWriter<DaemonHealth> responseStream, ServerCallContext context)
     {
         while (true)

@@ -30,8 +30,9 @@ internal sealed class TrackerFixture : IAsyncDisposable
         Settings = settings ?? new TrackerOptions();
         _state = Server("state", s => s.AddSingleton(State), a => a.MapGrpcService<FakeState>());
         _connector = Server("connector", s => s.AddSingleton(Connector), a => a.MapGrpcService<FakeConnector>());
-        _tracker = Server("tracker", s => s.AddSingleton(_parts!.Service).AddSingleton(_parts.Reports).AddSingleton(_parts.Copies), a =>
+        _tracker = Server("tracker", s => s.AddSingleton(_parts!.Service).AddSingleton(_parts.Reports).AddSingleton(_parts.Copies).AddSingleton(_parts.Space), a =>
         {
+            a.MapGrpcService<Cluster.Tracker.Space.SpaceApiService>();
             a.MapGrpcService<Cluster.Tracker.Services.TrackerService>();
             a.MapGrpcService<Cluster.Tracker.Services.CopyReportApiService>();
             a.MapGrpcService<Cluster.Tracker.Services.CopyApiService>();
@@ -135,6 +136,8 @@ internal sealed class TrackerFixture : IAsyncDisposable
         using var call = new CopyReportService.CopyReportServiceClient(_channels[^1]).ReportCopies(request, deadline: Soon);
         return await call.ResponseStream.ReadAllAsync().SingleAsync();
     }
+
+    public async Task RecordOriginAsync() => await new SpaceService.SpaceServiceClient(_channels[^1]).RecordOriginAsync(new(), deadline: Soon);
 
     public async Task<Confirmation> ProbeAsync(Cid cid)
     {

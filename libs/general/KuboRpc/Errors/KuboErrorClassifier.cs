@@ -61,6 +61,10 @@ public static class KuboErrorClassifier
     internal static Cid? FindMissingBlock(string message) =>
         message.Split("ipld: could not find ") is [_, var text] && Cid.TryParse(text, out var block, out _) ? block : (Cid?)null;
 
+    /// <summary>Returns whether an error of <c>block/get</c> says that the block is not stored.</summary>
+    internal static bool IsMissingBlock(string message) =>
+        message.Contains("not found", StringComparison.Ordinal) || message.Contains("could not find", StringComparison.Ordinal);
+
     /// <summary>Returns the pin that an error of <c>block/rm</c> names as the holder of a block, or null for any other error.</summary>
     internal static Cid? FindHoldingPin(string message, Cid block) => message.Split(' ') switch
     {

@@ -17,7 +17,7 @@ public static class IdempotentMethods
         "grpc.health.v1.Health",
         .. Qualify(Internal, "KeptRootService", "OpenUploadService", "SettlingService"),
         .. Qualify(Internal, "AccessService", "CensusService", "ClusterScrubService", "Connector", "ContentService", "CopyReportService"),
-        .. Qualify(Internal, "RoundService", "SpareService"),
+        .. Qualify(Internal, "RoundService", "SpaceService", "SpareService"),
         .. Qualify(Internal, "CopyService", "FiguresService", "FileService", "HealingService", "JournalService", "Monitor"),
         .. Qualify(Internal, "PeerNetwork", "ReleaseService", "ScrubService", "SearchService", "SeriesService", "ServiceInfo"),
         .. Qualify(Internal, "ReaderService", "SetupService", "SigningService", "SizeService", "State", "Tracker", "HolderService"),

@@ -15,7 +15,7 @@ public sealed record StoreEntry(string Path, string Id)
     /// <summary>Whether the operator has declared it replaced, so that the next start takes whatever it finds.</summary>
     public bool IsReplaced { get; init; }
 
-    /// <summary>Whether it is a pinset that began empty in place of a lost one, so that blocks may have lost their records.</summary>
+    /// <summary>Whether release 2.3.0 has begun this pinset empty in place of a lost one. Only the upgrade reads it.</summary>
     public bool FollowsLoss { get; init; }
 }
 
@@ -35,7 +35,7 @@ public sealed partial record StoreRecord(int Version, IReadOnlyDictionary<string
     /// <summary>Whether the APIs require credentials, even if the pinset does not say so.</summary>
     public bool IsClosed { get; init; }
 
-    /// <summary>Whether <c>daemon --init</c> has turned garbage collection on, as opposed to the operator.</summary>
+    /// <summary>Whether <c>daemon --init</c> of an earlier release has turned garbage collection on. Only the upgrade reads it.</summary>
     public bool CollectsByDefault { get; init; }
 
     /// <summary>The network in which the peer's own Kubo has last run; null if it has not run.</summary>
@@ -68,6 +68,9 @@ public sealed partial record StoreRecord(int Version, IReadOnlyDictionary<string
     public string GetRepositoryMarks() => string.Join(' ', Stores
         .Where(static store => store.Key.Split('/')[0] == StoreLocation.RepositoryName)
         .Select(static store => store.Value.Id).Order(StringComparer.Ordinal));
+
+    /// <summary>Returns a text that changes whenever the blocks are exchanged. Kubo's list of pins usually has another datastore.</summary>
+    public string GetBlockMarks() => Stores.GetValueOrDefault(StoreLocation.RepositoryName + "/blocks")?.Id ?? GetRepositoryMarks();
 
     public string ToJson() => JsonSerializer.Serialize(this, RecordJson.Default.StoreRecord) + "\n";
 

@@ -52,37 +52,19 @@ public sealed class StoreRecordFile(string configurationFolder)
     }
 
     /// <summary>Marks an existing directory, and records it as the store. A store that is recorded already keeps its origin.</summary>
-    public void Remember(StoreLocation store, bool isAdopted, bool followsLoss = false)
+    public void Remember(StoreLocation store, bool isAdopted)
     {
         var id = DirectoryMark.GetOrCreate(store.Folder);
         var path = StoreLocation.IsWithin(store.Folder, Folder) ? Path.GetRelativePath(Folder, store.Folder) : store.Folder;
-        Update(record => record.WithStore(store.Name, new(path, id)
-        {
-            IsAdopted = record.Stores.GetValueOrDefault(store.Name) is { } known && known.Id == id ? known.IsAdopted : isAdopted,
-            FollowsLoss = followsLoss,
-        }));
+        Update(record => record.WithStore(
+            store.Name,
+            record.Stores.GetValueOrDefault(store.Name) is { } known && known.Id == id
+                ? known with { Path = path, IsReplaced = false }
+                : new(path, id) { IsAdopted = isAdopted }));
     }
 
     /// <summary>Returns the absolute path at which a store was last seen.</summary>
     public string GetPath(StoreEntry entry) => StoreLocation.Normalize(Path.Combine(Folder, entry.Path));
-
-    /// <summary>Returns whether a pinset follows a lost one. Call it before that is opened, so that a crash cannot hide the loss.</summary>
-    /// <exception cref="StartupException">The record cannot be read or written.</exception>
-    public bool RecordLoss(StoreLocation pinset)
-    {
-        if (Read().Stores.GetValueOrDefault(pinset.Name) is not { } entry || !StoreRule.FollowsLoss(entry, pinset.HasData))
-            return false;
-        try
-        {
-            Update(record => record.WithStore(pinset.Name, entry with { FollowsLoss = true }));
-            return true;
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            var reason = $"{error.Message.TrimEnd('.')}. The peer must record the loss of its pinset, so make the file writable";
-            throw new StartupException($"writing {Location}", reason, error);
-        }
-    }
 
     /// <summary>Returns a command line for this peer that the operator can paste into a shell.</summary>
     public string FormatCommand(params IEnumerable<string> arguments) =>

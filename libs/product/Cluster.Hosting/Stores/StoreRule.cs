@@ -28,8 +28,4 @@ public static class StoreRule
         : found.Id == recorded.Id ? StoreVerdict.Same
         : found.HasData ? StoreVerdict.Other
         : StoreVerdict.Missing;
-
-    /// <summary>Returns whether a store began empty in place of a lost one. Only the operator ends that.</summary>
-    public static bool FollowsLoss(StoreEntry? recorded, bool hasData) =>
-        recorded is { FollowsLoss: true } || (recorded is { IsReplaced: true } && !hasData);
 }

@@ -38,10 +38,13 @@ public sealed partial class KuboConfiguration(JsonNode? root)
     /// <summary>
     /// Completes what <c>ipfs init</c> wrote: with the profile <c>server</c> in the public network, else with <c>test</c>.
     /// </summary>
-    public void Initialize(string network, long freeBytes)
+    /// <param name="network">One of <see cref="IpfsNetworks"/>.</param>
+    /// <param name="freeBytes">The free space of the disk for blocks.</param>
+    /// <param name="storedBytes">The blocks that the disk has from an earlier repository.</param>
+    public void Initialize(string network, long freeBytes, long storedBytes = 0)
     {
         // The rest is for the pinset, the logs and the file system's overhead.
-        Set("Datastore.StorageMax", Invariant($"{Math.Max(1, freeBytes / 5 * 4 / 1_000_000)}MB"));
+        Set("Datastore.StorageMax", Invariant($"{Math.Max(1, (storedBytes + (freeBytes / 5 * 4)) / 1_000_000)}MB"));
         foreach (var store in Datastores.FlatStores.ToList())
             store["sync"] = true;
         Set("Addresses.Gateway", "/ip4/127.0.0.1/tcp/8080");

@@ -53,7 +53,7 @@ public sealed class KuboRepository(ClusterConfiguration peer)
         var profile = network == IpfsNetworks.Public ? "server" : "test";
         await RunAsync("creating the IPFS repository", binary, ["init", $"--profile={profile}"], cancellationToken);
         var configuration = ReadConfiguration();
-        configuration.Initialize(network, FreeBytes);
+        configuration.Initialize(network, FreeBytes, ReadStoredBytes());
         if (network == IpfsNetworks.Public)
             configuration.AdmitMembers(AddressFilters.FromMachine());
         Write(configuration);
@@ -139,6 +139,14 @@ public sealed class KuboRepository(ClusterConfiguration peer)
             throw new StartupException(Reading, ConfigurationFile.Reason(path, error), error);
         }
     }
+
+    /// <summary>Reads Kubo's count of the bytes in <c>blocks/</c>. It writes that file whenever it has opened the directory.</summary>
+    private long ReadStoredBytes() => Path.Combine(Root, "blocks", "diskUsage.cache") is var path && File.Exists(path)
+        ? Read(path, static text =>
+            (JsonNode.Parse(text) as JsonObject)?["diskUsage"] is JsonValue used && used.TryGetValue(out long size) && size > 0
+                ? size
+                : 0)
+        : 0;
 
     /// <summary>Begins a flatfs store on a disk that has only entries such as <c>lost+found</c>, which Kubo would reject.</summary>
     private void PrepareNewDisk(string path, string sharding)

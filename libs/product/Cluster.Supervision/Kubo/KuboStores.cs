@@ -60,7 +60,7 @@ internal sealed class KuboStores(ClusterConfiguration configuration, IReadOnlyDi
             || (record.Stores.Count == 0 && _repository.ReadConfiguration().LooksInitialized);
         try
         {
-            if (isUpgrade && CollectionRule.HasDefault(configuration, environment))
+            if (isUpgrade && EarlierCollections.HasDefault(configuration, environment.GetValueOrDefault(EarlierCollections.Variable)))
                 _file.Update(static before => before with { CollectsByDefault = true });
             foreach (var store in ListDatastores().Where(static store => store.HasData).Prepend(root))
                 _file.Remember(store, isAdopted: !isOwn);

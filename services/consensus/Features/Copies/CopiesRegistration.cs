@@ -108,6 +108,9 @@ internal static class CopiesRegistration
         services.AddGrpcService<ReleaseApiService>();
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.SpareService.SpareServiceClient(channel));
         services.AddSingleton<SpareReporter>();
+        services.AddServiceClient(ServiceName.Tracker, static channel => new V1.SpaceService.SpaceServiceClient(channel));
+        services.AddSingleton<CollectionPermission>();
+        services.AddPeerHandler(CollectionPermission.Method, static parts => parts.GetRequiredService<CollectionPermission>().HandleAsync);
         services.AddSingleton<CoverageSizer>();
         services.AddPeerHandler(SpareReporter.Method, static provider => provider.GetRequiredService<SpareReporter>().HandleAsync);
         services.AddSingleton<IpfsLinkWorker>();

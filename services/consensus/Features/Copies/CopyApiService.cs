@@ -11,8 +11,8 @@ namespace Cluster.Consensus.Copies;
 
 /// <summary>The handlers of <see cref="CopyService"/>.</summary>
 internal sealed class CopyApiService(
-    CopyQueries copies, ClusterScrubApiService scrubs, SpareReporter spare, CoverageSizer sizer, IConsensus consensus)
-    : CopyService.CopyServiceBase
+    CopyQueries copies, ClusterScrubApiService scrubs, SpareReporter spare, CollectionPermission permission, CoverageSizer sizer,
+    IConsensus consensus) : CopyService.CopyServiceBase
 {
     public override async Task<CountCopiesResponse> CountCopies(CountCopiesRequest request, ServerCallContext context)
     {
@@ -68,6 +68,9 @@ internal sealed class CopyApiService(
 
     public override Task<CountSpareCopiesResponse> CountSpareCopies(CountSpareCopiesRequest request, ServerCallContext context) =>
         spare.CountAsync(request.ListCids, context.CancellationToken);
+
+    public override Task<AllowCollectionResponse> AllowCollection(AllowCollectionRequest request, ServerCallContext context) =>
+        permission.GiveAsync(ApiFields.ParsePeer(request.Peer, "peer").ToPeerId(), context.CancellationToken);
 
     public override Task<ScrubReport> StartScrub(StartScrubRequest request, ServerCallContext context) =>
         ScrubAsync(request.Cid, request.Peer, start: true, context);

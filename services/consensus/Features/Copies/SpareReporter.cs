@@ -2,6 +2,7 @@ using Cluster.Consensus.Metrics;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts.Api.V1;
+using Cluster.Hosting.Stores;
 using Grpc.Core;
 using Libp2p;
 using Libp2p.Transfers;
@@ -42,8 +43,8 @@ internal sealed class SpareReporter(
                 ? await RequestAsync(peer.Key, request, cancellationToken)
                 : new PeerSpareCopies { Error = "it sends no pings" };
             report.Peer = peer.Value;
-            foreach (var group in report.Groups)
-                group.Message = Describe(group, peers.Values.FirstOrDefault(other => other.Id == group.AwaitedPeer)?.Name);
+            foreach (var group in report.Groups.Append(report.Garbage).OfType<SpareGroup>())
+                group.Message = HoldText.Describe(group, peers.Values.FirstOrDefault(other => other.Id == group.AwaitedPeer)?.Name);
             return report;
         }));
         return new() { Peers = { reports.OrderBy(static report => report.Peer.Name, StringComparer.Ordinal) } };
@@ -59,22 +60,6 @@ internal sealed class SpareReporter(
         {
             return new() { Error = error.Status.Detail };
         }
-    }
-
-    private static string Describe(SpareGroup group, string? peerName)
-    {
-        var peer = string.IsNullOrEmpty(peerName) ? group.AwaitedPeer : peerName;
-        return group.Reason switch
-        {
-            SpareReason.Retention => "the minimum retention has not passed",
-            SpareReason.Grace => "the grace has not passed",
-            SpareReason.Update => "an unfinished update may need the blocks",
-            SpareReason.Upload => peer.Length > 0 ? $"an upload is not settled until {peer} answers" : "an upload is not settled",
-            SpareReason.Member => $"member {peer} has not answered",
-            SpareReason.Checking => group.Message.Length > 0 ? $"the check has failed: {group.Message}" : "the deletion is under way",
-            SpareReason.Failed => $"the unpin has failed: {group.Message}",
-            _ => group.Message,
-        };
     }
 
     private PeerName GetName(PeerId peer)

@@ -65,6 +65,19 @@ public sealed class PeerFiguresReader(
     }
 
     // The texts of one peer must not make the response too large for all.
+    /// <summary>A peer that is short of space cannot afford the hour after which a wait for another peer is reported anyway.</summary>
+    private static void WarnOfHolds(V1.QueueSizeResponse queue, V1.RepoStatResponse? space)
+    {
+        var (size, max) = (long.CreateSaturating(space?.RepoSize ?? 0), long.CreateSaturating(space?.StorageMax ?? 0));
+        if (new Space.RepoSpace(size, max).IsShort)
+        {
+            var awaited = queue.Holds.Where(static hold => hold.AwaitedPeer.Length > 0 && Hosting.Stores.HoldText.IsLasting(hold));
+            queue.PeersDelayingDeletion.Add(awaited.Select(static hold => hold.AwaitedPeer));
+        }
+
+        queue.Holds.Clear();
+    }
+
     private static string Cut(string text) => text.Length > MaxTextLength ? text[..MaxTextLength] : text;
 
     private async Task<HashSet<PeerId>> GetPeersAsync(Dictionary<PeerId, DateTimeOffset> lastSeen, CancellationToken cancellationToken)
@@ -94,6 +107,7 @@ public sealed class PeerFiguresReader(
             (scrub.Error, scrub.Damage) = (Cut(scrub.Error), string.Empty);
         if (figures.Counts is { } counts)
         {
+            WarnOfHolds(counts.Queue, figures.Space);
             counts.CollectionObstacle = Cut(counts.CollectionObstacle);
             (counts.ClockJump, counts.IpfsReplacement) = (Cut(counts.ClockJump), Cut(counts.IpfsReplacement));
         }

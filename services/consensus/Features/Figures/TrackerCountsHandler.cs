@@ -1,5 +1,5 @@
 using Cluster.Consensus.PeerCalls;
-using Cluster.Consensus.Space;
+using Cluster.Hosting.Stores;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
@@ -7,8 +7,7 @@ namespace Cluster.Consensus.Figures;
 
 /// <summary>Returns the counts of the local tracker to a peer that collects the figures of the cluster. Thread-safe.</summary>
 public sealed class TrackerCountsHandler(
-    V1.Tracker.TrackerClient tracker, V1.ScrubService.ScrubServiceClient scrubs, CollectionStatus collection, PeerNotices notices,
-    ClusterOptions options)
+    V1.Tracker.TrackerClient tracker, V1.ScrubService.ScrubServiceClient scrubs, PeerNotices notices, ClusterOptions options)
 {
     public static PeerMethod<V1.TrackerCountsRequest, V1.TrackerCounts> Method { get; } = new()
     {
@@ -20,16 +19,20 @@ public sealed class TrackerCountsHandler(
             "it does not trust the contacted peer", static _ => new(), static counts => counts.Queue is null || counts.Scrub is null),
     };
 
-    public async Task<V1.TrackerCounts> HandleAsync(
-        PeerId caller, V1.TrackerCountsRequest request, CancellationToken cancellationToken) => new()
+    public async Task<V1.TrackerCounts> HandleAsync(PeerId caller, V1.TrackerCountsRequest request, CancellationToken cancellationToken)
+    {
+        var queue = await tracker.QueueSizeAsync(new V1.Empty(), cancellationToken: cancellationToken);
+        var obstacle = queue.Holds.FirstOrDefault(static hold => hold.NeedsOperator && HoldText.StopsCollections(hold));
+        return new()
         {
-            Queue = await tracker.QueueSizeAsync(new V1.Empty(), cancellationToken: cancellationToken),
+            Queue = queue,
             Scrub = await scrubs.ScrubAsync(new V1.ScrubRequest(), cancellationToken: cancellationToken),
-            CollectionObstacle = collection.Obstacle,
+            CollectionObstacle = obstacle is null ? "" : HoldText.Advise(obstacle),
             ClockJump = Format(notices.ClockJump),
             IpfsReplacement = Format(notices.IpfsReplacement),
             GatewayAccess = request.WithGatewayAccess ? (int)options.GatewayAccess : 0,
         };
+    }
 
     private static string Format(V1.Finding? finding) => finding is { IsNote: false } ? $"{finding.Description} {finding.Cure}" : "";
 }

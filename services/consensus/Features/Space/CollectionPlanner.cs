@@ -30,10 +30,19 @@ public sealed class CollectionPlanner(TimeSpan interval)
     /// <summary>The end of the part of the rest that even a waiting upload does not cut short.</summary>
     private TimeSpan _minRestUntil;
 
+    /// <summary>The end of the rest if something is unpinned meanwhile.</summary>
+    private TimeSpan _restAfterUnpinsUntil;
+
+    /// <summary>The number of collections in a row that have followed unpins, and have gained little nevertheless.</summary>
+    private int _futileUnpins;
+
     private TimeSpan _unpinsDueUntil;
     private bool _awaitsCollection = true;
     private bool _hasFailed;
     private int _graceRounds;
+
+    /// <summary>Lets the interval go on from where the last run of the peer has left it.</summary>
+    public void Resume(TimeSpan sinceCollection, TimeSpan now) => _lastEnd = now - sinceCollection;
 
     /// <summary>Returns whether there is a reason to collect, now or after the rest.</summary>
     public bool NeedsCollection(RepoSpace space, TimeSpan now)
@@ -45,8 +54,8 @@ public sealed class CollectionPlanner(TimeSpan interval)
     }
 
     /// <summary>Returns whether to collect now.</summary>
-    public bool IsCollectionDue(RepoSpace space, TimeSpan now) =>
-        now >= (space.HasWaitingUploads ? _minRestUntil : _restUntil) && NeedsCollection(space, now);
+    public bool IsCollectionDue(RepoSpace space, TimeSpan now) => NeedsCollection(space, now)
+        && (now >= (space.HasWaitingUploads ? _minRestUntil : _restUntil) || (HasNewUnpins(space) && now >= _restAfterUnpinsUntil));
 
     /// <summary>Returns whether graces have just ended, so that a collection is in vain until the tracker has unpinned.</summary>
     public bool ExpectsUnpins(TimeSpan now) => now < _unpinsDueUntil;
@@ -54,14 +63,19 @@ public sealed class CollectionPlanner(TimeSpan interval)
     /// <summary>Records a completed collection.</summary>
     public void OnCollected(RepoSpace before, RepoSpace after, TimeSpan duration, TimeSpan now)
     {
+        var wasUseful = before.Size - after.Size >= after.MinGain;
+        _futileUnpins = !wasUseful && HasNewUnpins(before) ? Math.Min(_futileUnpins + 1, MaxDoublings) : 0;
+
         // What was unpinned while the collection ran may still be there.
         _afterLast = after with { Unpins = before.Unpins, HasDoubtfulFetch = before.HasDoubtfulFetch || after.HasDoubtfulFetch };
         (_lastEnd, _unpinsDueUntil, _awaitsCollection, _hasFailed) = (now, now, false, false);
         _graceRounds = after.IsShort ? _graceRounds : 0;
 
         // Even a useful collection is followed by a rest of its own length, in which adds go on and other peers get their turn.
-        var wasUseful = before.Size - after.Size >= after.MinGain;
         _minRestUntil = now + LimitRest(duration);
+
+        // A futile collection says nothing about later unpins, unless the earlier ones have freed as little.
+        _restAfterUnpinsUntil = now + LimitRest(duration * Math.Min(FutileRestFactor, 1 << _futileUnpins));
 
         // The blocks of a paused upload are pinned. If it is rejected now, the peer stays full until the next collection.
         _restUntil = now + LimitRest(wasUseful || after.HasWaitingUploads ? duration : duration * FutileRestFactor);
@@ -71,17 +85,24 @@ public sealed class CollectionPlanner(TimeSpan interval)
     public void OnFailed(TimeSpan duration, TimeSpan now)
     {
         (_awaitsCollection, _hasFailed) = (true, true);
-        _restUntil = _minRestUntil = now + Max(MinRestAfterFailure, duration * FutileRestFactor);
+        _restUntil = _minRestUntil = _restAfterUnpinsUntil = now + Max(MinRestAfterFailure, duration * FutileRestFactor);
     }
 
     /// <summary>Records a collection that could not begin because of an upload. If that upload comes to wait, it is no obstacle.</summary>
-    public void OnPutOff(TimeSpan now) => (_awaitsCollection, _minRestUntil, _restUntil) = (true, now, now + MinRestAfterFailure);
+    public void OnPutOff(TimeSpan duration, TimeSpan now)
+    {
+        (_awaitsCollection, _minRestUntil) = (true, now);
+        _restUntil = _restAfterUnpinsUntil = now + Max(MinRestAfterFailure, LimitRest(duration * FutileRestFactor));
+    }
+
+    /// <summary>Records that no collection may run at present. No grace ends meanwhile, and uploads do not wait for room.</summary>
+    public void OnForbidden() => (_awaitsCollection, _hasFailed) = (true, true);
 
     /// <summary>Records a collection that has failed on blocks which have been replaced since.</summary>
     public void OnHealed(TimeSpan duration, TimeSpan now)
     {
         (_awaitsCollection, _hasFailed) = (true, false);
-        _restUntil = _minRestUntil = now + LimitRest(duration);
+        _restUntil = _minRestUntil = _restAfterUnpinsUntil = now + LimitRest(duration);
     }
 
     /// <summary>Returns whether space is still short after a collection, so that only removed content can make room.</summary>
@@ -136,6 +157,8 @@ public sealed class CollectionPlanner(TimeSpan interval)
         && (_hasFailed || !(_awaitsCollection || MayHaveGarbage(space)));
 
     private static TimeSpan Max(TimeSpan first, TimeSpan second) => first > second ? first : second;
+
+    private bool HasNewUnpins(RepoSpace space) => _afterLast is { } last && space.Unpins != last.Unpins;
 
     private TimeSpan LimitRest(TimeSpan rest) => Max(MinRest, rest < interval ? rest : interval);
 

@@ -42,7 +42,7 @@ public sealed class CollectionRunner(
     private const int MaxUnreadableBlocks = 1024;
 
     /// <summary>The connector first waits for open uploads. A long one must not keep the turn from the other peers.</summary>
-    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(1);
+    private const uint MaxWaitSeconds = 60;
 
     private static readonly TimeSpan HealingTimeout = TimeSpan.FromMinutes(10);
 
@@ -56,16 +56,13 @@ public sealed class CollectionRunner(
     /// <exception cref="RpcException">The connector or the IPFS daemon is away.</exception>
     public async Task<CollectionResult> RunAsync(RepoSpace space, CancellationToken cancellationToken)
     {
-        // Once it has begun, the connector limits the collection by repogc_timeout.
-        using var deadline = new Deadline(StartTimeout, timeProvider, cancellationToken);
-        using var call = connector.RepoGc(new V1.Empty(), cancellationToken: deadline.Token);
-        if (!await WaitForStartAsync(call, deadline))
-            return new(CollectionOutcome.PutOff, TimeSpan.Zero, "it waits for a long upload, which pauses when no room is left");
-
+        // The connector limits each of its requests to the IPFS daemon, and the collection itself by repogc_timeout.
         var began = timeProvider.GetTimestamp();
-        SpaceLog.Collecting(logger, space.Size, space.Max);
-        var (error, unreadable) = await ReadErrorsAsync(call.ResponseStream, cancellationToken);
-        var duration = timeProvider.GetElapsedTime(began);
+        using var call = connector.Collect(new() { MaxWaitSeconds = MaxWaitSeconds }, cancellationToken: cancellationToken);
+        var (error, unreadable, start) = await ReadAsync(call.ResponseStream, space, cancellationToken);
+        var duration = timeProvider.GetElapsedTime(began) - TimeSpan.FromMilliseconds((long)start.WaitedMs);
+        if (start.PutOff)
+            return new(CollectionOutcome.PutOff, duration, "it waits for a long upload, which pauses when no room is left");
         if (unreadable.Count > 0)
             return await HealAsync(unreadable, duration, cancellationToken);
 
@@ -75,29 +72,18 @@ public sealed class CollectionRunner(
             : new(CollectionOutcome.Failed, duration, $"the last attempt has failed: {error}");
     }
 
-    private static async Task<bool> WaitForStartAsync(AsyncServerStreamingCall<V1.RepoGcResponse> call, Deadline deadline)
+    /// <summary>Reads a collection to its end, and returns its first error, the unreadable blocks and its first message.</summary>
+    private async Task<(string Error, List<Cid> Unreadable, V1.RepoGcResponse Start)> ReadAsync(
+        IAsyncStreamReader<V1.RepoGcResponse> responses, RepoSpace space, CancellationToken cancellationToken)
     {
-        try
-        {
-            await call.ResponseHeadersAsync;
-            deadline.Suspend();
-            return true;
-        }
-        catch (Exception error) when (error is RpcException or OperationCanceledException && deadline.HasExpired)
-        {
-            return false;
-        }
-    }
-
-    /// <summary>Reads a collection to its end, and returns its first error and the blocks that it could not read.</summary>
-    private static async Task<(string Error, List<Cid> Unreadable)> ReadErrorsAsync(
-        IAsyncStreamReader<V1.RepoGcResponse> responses, CancellationToken cancellationToken)
-    {
-        var (error, unreadable) = (string.Empty, new List<Cid>());
+        var (error, unreadable, start) = (string.Empty, new List<Cid>(), default(V1.RepoGcResponse));
         try
         {
             await foreach (var response in responses.ReadAllAsync(cancellationToken))
             {
+                if (start is null && !response.PutOff)
+                    SpaceLog.Collecting(logger, space.Size, space.Max);
+                start ??= response;
                 error = error.Length > 0 ? error : response.Keys.FirstOrDefault(static key => key.Error.Length > 0)?.Error ?? "";
                 unreadable.AddRange(response.UnreadableBlocks.Take(MaxUnreadableBlocks - unreadable.Count).Select(block => block.ToCid()));
             }
@@ -107,7 +93,7 @@ public sealed class CollectionRunner(
             error = failure.Status.Detail;
         }
 
-        return (error, unreadable);
+        return (error, unreadable, start ?? new());
     }
 
     private async Task<CollectionResult> HealAsync(List<Cid> blocks, TimeSpan duration, CancellationToken cancellationToken)

@@ -9,7 +9,6 @@ public sealed class GarbageCollectionWorker(
     CollectionTurn turn,
     CollectionRunner runner,
     RoomMaker room,
-    CollectionStatus status,
     TimeProvider timeProvider,
     Random random,
     ILogger logger) : IWorker
@@ -23,6 +22,8 @@ public sealed class GarbageCollectionWorker(
     private readonly CollectionPlanner _planner = new(options.GcInterval);
     private readonly long _created = timeProvider.GetTimestamp();
     private TimeSpan _nextMeasuring;
+    private bool _hasResumed;
+    private bool _hasObstacle;
 
     /// <inheritdoc/>
     public string Name => "garbage-collection";
@@ -32,10 +33,13 @@ public sealed class GarbageCollectionWorker(
     /// <inheritdoc/>
     public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
+        if (!_hasResumed)
+            _planner.Resume(await room.GetTimeSinceCollectionAsync(cancellationToken), Now);
+        _hasResumed = true;
         var space = await reader.ReadAsync(cancellationToken);
         if (!_planner.NeedsCollection(space, Now))
-            status.Obstacle = string.Empty;
-        var isDue = _planner.IsCollectionDue(space, Now) && !await MustWaitForTrackerAsync(space, cancellationToken);
+            await NoteObstacleAsync(string.Empty, cancellationToken);
+        var isDue = _planner.IsCollectionDue(space, Now) && !await MustWaitForTrackerAsync(cancellationToken);
 
         // The random pause separates peers that have claimed the turn at the same moment.
         if (isDue && !await turn.TryRunAsync(async () => space = await CollectAsync(space, cancellationToken), cancellationToken))
@@ -54,13 +58,21 @@ public sealed class GarbageCollectionWorker(
 
     private static TimeSpan GetInterval(RepoSpace space) => space.IsShort ? ShortCheckInterval : CheckInterval;
 
-    private async Task<bool> MustWaitForTrackerAsync(RepoSpace space, CancellationToken cancellationToken)
+    private async Task<bool> MustWaitForTrackerAsync(CancellationToken cancellationToken)
     {
-        if (_planner.ExpectsUnpins(Now))
-            return await room.HasQueuedUnpinsAsync(cancellationToken);
+        if (!await room.HasOldBlocksAsync(cancellationToken))
+            return _planner.ExpectsUnpins(Now) && await room.HasQueuedUnpinsAsync(cancellationToken);
 
-        // A peer that was set up again beside its old blocks looks like a new cluster until it meets another peer.
-        return space is { Unpins: 0, HasWaitingUploads: false } && !await room.HasPinsetAsync(cancellationToken);
+        // The tracker would refuse the collection.
+        _planner.OnForbidden();
+        return true;
+    }
+
+    private async Task NoteObstacleAsync(string obstacle, CancellationToken cancellationToken)
+    {
+        if (_hasObstacle || obstacle.Length > 0)
+            await room.NoteObstacleAsync(obstacle, cancellationToken);
+        _hasObstacle = obstacle.Length > 0;
     }
 
     /// <returns>The space after the collection.</returns>
@@ -70,7 +82,7 @@ public sealed class GarbageCollectionWorker(
 
         // With enough room, a collection that waits for an upload is no problem.
         var isHarmless = result.Outcome == CollectionOutcome.PutOff && !before.IsShort;
-        status.Obstacle = isHarmless ? string.Empty : result.Obstacle;
+        await NoteObstacleAsync(isHarmless ? string.Empty : result.Obstacle, cancellationToken);
         switch (result.Outcome)
         {
             case CollectionOutcome.Collected:
@@ -82,7 +94,7 @@ public sealed class GarbageCollectionWorker(
                 _planner.OnHealed(result.Duration, Now);
                 return before;
             case CollectionOutcome.PutOff:
-                _planner.OnPutOff(Now);
+                _planner.OnPutOff(result.Duration, Now);
                 throw new ClusterException(ClusterErrorKind.Unavailable, "garbage collection is put off until a long upload has ended");
             default:
                 _planner.OnFailed(result.Duration, Now);

@@ -1,4 +1,5 @@
 using Cluster.Contracts;
+using Cluster.Contracts.Api.V1;
 using Cluster.Hosting.Workers;
 using V1 = Cluster.Contracts.V1;
 
@@ -8,14 +9,27 @@ namespace Cluster.Consensus.Space;
 public sealed class RoomMaker(
     V1.Tracker.TrackerClient tracker,
     V1.GraceService.GraceServiceClient grace,
+    V1.SpaceService.SpaceServiceClient holds,
     V1.Connector.ConnectorClient connector,
     TimeProvider timeProvider,
     ILogger logger)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(1);
 
-    /// <summary>Returns whether the tracker has ever received a change of the pinset.</summary>
-    public async Task<bool> HasPinsetAsync(CancellationToken cancellationToken) => (await ReadQueueAsync(cancellationToken)).Sequence > 0;
+    /// <summary>Returns whether the IPFS daemon has blocks that are older than this peer's records, which forbids collections.</summary>
+    public async Task<bool> HasOldBlocksAsync(CancellationToken cancellationToken) =>
+        (await ReadQueueAsync(cancellationToken)).Holds.Any(static hold => hold.Reason == SpareReason.OldBlocks);
+
+    /// <summary>Returns the running time since the last collection, which includes that of earlier runs.</summary>
+    public async Task<TimeSpan> GetTimeSinceCollectionAsync(CancellationToken cancellationToken) =>
+        TimeSpan.FromSeconds(uint.CreateSaturating((await ReadQueueAsync(cancellationToken)).SecondsSinceCollection));
+
+    /// <summary>Records in the list of what holds space why a needed collection waits. An empty text says that none does.</summary>
+    public async Task NoteObstacleAsync(string obstacle, CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(CallTimeout, timeProvider, cancellationToken);
+        await holds.NoteCollectionAsync(new() { Obstacle = obstacle }, cancellationToken: deadline.Token);
+    }
 
     /// <summary>Returns whether the tracker has unpins to make or to complete.</summary>
     public async Task<bool> HasQueuedUnpinsAsync(CancellationToken cancellationToken) =>

@@ -10,7 +10,6 @@ internal static class SpaceRegistration
 {
     public static void AddSpace(this IServiceCollection services, ClusterOptions options)
     {
-        services.AddSingleton<CollectionStatus>();
         services.AddServiceClient(ServiceName.Gateway, static channel => new V1.OpenUploadService.OpenUploadServiceClient(channel));
         services.AddGrpcService<SettlingApiService>();
         services.AddPeerHandler(SettlingApiService.Method, static parts => parts.GetRequiredService<SettlingApiService>().HandleAsync);

@@ -21,6 +21,9 @@ public sealed class StartupWorker(
 
     private const int InitialRetries = 10;
 
+    /// <summary>A step that needs the IPFS daemon, and must precede the first client.</summary>
+    public Func<CancellationToken, Task> BeforeReady { get; init; } = static _ => Task.CompletedTask;
+
     /// <inheritdoc/>
     public override Task StartAsync(CancellationToken cancellationToken)
     {
@@ -40,6 +43,7 @@ public sealed class StartupWorker(
             readiness.SetWaitingFor("IPFS");
             ClusterLog.WaitingForIpfs(logger);
             ClusterLog.IpfsIsReady(logger, await WaitForDaemonAsync(stoppingToken));
+            await BeforeReady(stoppingToken);
             readiness.SetReady();
             if (!supervised)
                 ClusterLog.Ready(logger);

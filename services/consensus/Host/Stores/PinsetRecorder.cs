@@ -24,7 +24,6 @@ internal sealed partial class PinsetRecorder
         _pinset = StoreLocation.FromPinset(context.Configuration);
         (_hadData, _isCovered) = (Directory.Exists(_pinset.Folder), StoreCheck.CoversPinset(context.Configuration));
         WasClosed = _isCovered && File.Read().IsClosed;
-        LossAcceptance = File.RecordLoss(_pinset) ? File.FormatCommand("stores", "replace", _pinset.Folder) : null;
     }
 
     public StoreRecordFile File { get; }
@@ -32,9 +31,6 @@ internal sealed partial class PinsetRecorder
     public StoreCheck Check { get; }
 
     public bool WasClosed { get; }
-
-    /// <inheritdoc cref="ClusterOptions.LossAcceptance"/>
-    public string? LossAcceptance { get; }
 
     /// <summary>Records the pinset after it has been opened, and before it takes a write.</summary>
     public void RecordOpened(PinStore state)
@@ -64,7 +60,7 @@ internal sealed partial class PinsetRecorder
     public void Record()
     {
         if (_isCovered && !_isRecorded)
-            File.Remember(_pinset, isAdopted: _hadData, followsLoss: LossAcceptance is not null);
+            File.Remember(_pinset, isAdopted: _hadData);
         _isRecorded = true;
     }
 

@@ -48,5 +48,8 @@ internal sealed class Content(string name, SimBlock root, SimBlock leaf, params 
     /// <summary>Whether a node outside the cluster offers the blocks.</summary>
     public bool IsPublished { get; set; }
 
+    /// <summary>Whether the IPFS daemons reject its root, although the product can decode it.</summary>
+    public bool IsUnpinnable { get; set; }
+
     public override string ToString() => name;
 }

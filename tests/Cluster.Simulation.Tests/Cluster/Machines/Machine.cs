@@ -19,12 +19,12 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
 
     public SimCluster Cluster => cluster;
 
-    public Identity Identity => identity;
+    public Identity Identity { get; private set; } = identity;
 
-    public PeerId Id { get; } = identity.Id;
+    public PeerId Id { get; private set; } = identity.Id;
 
     /// <summary>The peer ID as gRPC messages carry it.</summary>
-    public ByteString Peer { get; } = identity.Id.ToByteString();
+    public ByteString Peer { get; private set; } = identity.Id.ToByteString();
 
     /// <summary>The peer ID of the IPFS daemon, which belongs to its repository.</summary>
     public string IpfsId =>
@@ -127,6 +127,9 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
         // Only the index knew of the damage, so it is again rot that no scrub has found.
         Repo.ForgetFailedChecks(static _ => true);
     }
+
+    /// <summary>Makes it a new peer, which has the IPFS daemon's disk of the former one. The disk of the peer must be blank.</summary>
+    public void TakeIdentity(Identity next) => (Identity, Id, Peer) = (next, next.Id, next.Id.ToByteString());
 
     public void Dispose() => _database?.Dispose();
 

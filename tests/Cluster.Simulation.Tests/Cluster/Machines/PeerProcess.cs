@@ -1,5 +1,6 @@
 using Cluster.Consensus;
 using Cluster.Consensus.Clients;
+using Cluster.Consensus.Copies;
 using Cluster.Consensus.CrdtReplication;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.PeerCalls;
@@ -50,6 +51,8 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
             _cluster.Settings.Tracker.Break(_cluster.BrokenFeature) with
             {
                 CopyBeforeRelease = !machine.ReleasesAtOnce,
+                GcInterval = GcInterval,
+                RunningTimeInterval = TimeSpan.FromSeconds(10),
                 Share = machine.IsVolunteer ? new(machine.Budget, Path.Combine(machine.Folder, "share"), machine.Peer) : null,
             },
             new Tracker.LocalPeer(machine.Id.ToBytes(), machine.ToString()),
@@ -60,7 +63,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         object[] trackerServices =
         [
             _tracker.Service, _tracker.KeptRoots, _tracker.Reports, _tracker.Scrubs, _tracker.Copies, _tracker.Spare,
-            new GraceApiService(_tracker.Tracker, _tracker.Removed), new SizeApiService(_tracker.Tracker),
+            _tracker.Space, new GraceApiService(_tracker.Tracker, _tracker.Removed), new SizeApiService(_tracker.Tracker),
         ];
         foreach (var service in trackerServices.Concat(Connector.CreateServices()))
             Server.Add(service);
@@ -99,6 +102,8 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
 
     CancellationToken IHostApplicationLifetime.ApplicationStopped => CancellationToken.None;
 
+    private TimeSpan GcInterval => Machine.IsVolunteer ? TimeSpan.FromSeconds(30) : _cluster.Settings.Cluster.GcInterval;
+
     public T Get<T>()
         where T : notnull => _services.GetRequiredService<T>();
 
@@ -118,6 +123,9 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
     public bool HasTaken(Content content) => FindRow(content) is { IsAllocated: true };
 
     public Tracker.Operations.TrackedPin? FindRow(Content content) => _tracker.Tracker.View(content.Root.Cid).Pin;
+
+    /// <summary>Returns the list of what holds space, as <c>health spare</c> counts it.</summary>
+    public Contracts.Api.V1.PeerSpareCopies CountHolds() => _tracker.Spare.Count();
 
     public void MarkSpare(Content content) => _tracker.Tracker.MarkSpare(content.Root.Cid);
 
@@ -184,7 +192,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         services.AddSingleton<INetworkView>(links).AddSingleton<IClosureWatcher>(links);
         services.AddSingleton<IPinTracker>(new SimTrackerClient(Channel)).AddSingleton<IIpfsConnector>(new IpfsConnectorClient(Channel));
         var options = _cluster.Settings.Cluster with { PeerName = Machine.ToString(), FollowerMode = Machine.IsFollower };
-        services.AddFeatures(Machine.Identity, Machine.IsVolunteer ? options with { GcInterval = TimeSpan.FromSeconds(30) } : options);
+        services.AddFeatures(Machine.Identity, options with { GcInterval = GcInterval });
         if (_cluster.Rules.IsActive)
             services.WatchWrites(operations => _cluster.Rules.CheckWrite(Machine, operations));
         services.Break(_cluster.BrokenFeature);
@@ -214,6 +222,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
 
         while (!Machine.IsIpfsUp)
             await Task.Delay(TimeSpan.FromSeconds(1), Clock, Killed);
+        await Get<CollectionPermission>().RecordOriginAsync(Killed);
         readiness.SetReady();
         await workers.Completion.WaitAsync(Killed);
     }

@@ -45,6 +45,12 @@ internal enum RunFeature
     /// <summary>A disk with a rotten copy returns after another one has stood in for it.</summary>
     ReturningDisk,
 
+    /// <summary>After the other faults, a machine dies and a new peer starts with its blocks. Not together with followers.</summary>
+    NewIdentity,
+
+    /// <summary>One peer is restarted every few seconds.</summary>
+    Restarts,
+
     /// <summary>
     /// The only actions are adds and partitions. Nearly everything else gives a copy a reason to move, and so hides the moves that have
     /// none.
@@ -77,6 +83,7 @@ internal static class RunFeatures
         RunFeature.OnlyPartitions or RunFeature.OnlyRot => 20,
         RunFeature.Followers or RunFeature.Retention => 15,
         RunFeature.Limits or RunFeature.ReturningDisk or RunFeature.Volunteers or RunFeature.Queues => 10,
+        RunFeature.NewIdentity or RunFeature.Restarts => 10,
         RunFeature.DirectPins or RunFeature.Shards => 7,
         _ => 5,
     };

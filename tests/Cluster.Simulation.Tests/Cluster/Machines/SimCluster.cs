@@ -64,6 +64,7 @@ internal sealed class SimCluster : IDisposable
         Updates = new UpdateOracle(this);
         Scrubs = new ScrubOracle(this);
         Graces = new GraceOracle(this);
+        Space = new SpaceOracle(this);
         Claims = new ClaimOracle(this);
         Sites = new SiteOracle(this);
         Fetches = new FetchOracle(this);
@@ -114,7 +115,7 @@ internal sealed class SimCluster : IDisposable
     /// <summary>Those of them that are no followers.</summary>
     public IEnumerable<Machine> Members => Machines.Where(machine => !machine.IsFollower);
 
-    public IReadOnlyList<PeerId> TrustedPeers { get; }
+    public List<PeerId> TrustedPeers { get; }
 
     public IReadOnlyList<Content> Contents { get; }
 
@@ -142,6 +143,8 @@ internal sealed class SimCluster : IDisposable
     public ScrubOracle Scrubs { get; }
 
     public GraceOracle Graces { get; }
+
+    public SpaceOracle Space { get; }
 
     public ClaimOracle Claims { get; }
 
@@ -171,6 +174,14 @@ internal sealed class SimCluster : IDisposable
     public IEnumerable<string> History => _history.Select(entry => entry.Text);
 
     public bool Has(RunFeature feature) => _features.Contains(feature);
+
+    /// <summary>Returns an identity that no machine has had, and trusts it.</summary>
+    public Identity AddIdentity()
+    {
+        var identity = Identities.First(each => !TrustedPeers.Contains(each.Id) && !Machines.Exists(machine => machine.Id == each.Id));
+        TrustedPeers.Add(identity.Id);
+        return identity;
+    }
 
     public Content FindContent(ByteString cid) => AllContents.First(content => content.Cid == cid);
 

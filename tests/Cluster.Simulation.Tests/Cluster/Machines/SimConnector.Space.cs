@@ -65,11 +65,26 @@ internal sealed partial class SimConnector : IKuboRepository
         };
     }
 
-    public override async Task RepoGc(Empty request, IServerStreamWriter<RepoGcResponse> responseStream, ServerCallContext context)
+    public override Task RepoGc(Empty request, IServerStreamWriter<RepoGcResponse> responseStream, ServerCallContext context) =>
+        Collect(new() { MaxWaitSeconds = 3600 }, responseStream, context);
+
+    public override Task Collect(CollectRequest request, IServerStreamWriter<RepoGcResponse> responseStream, ServerCallContext context) =>
+        MapErrorsAsync(CollectAsync(TimeSpan.FromSeconds(request.MaxWaitSeconds), responseStream, context.CancellationToken));
+
+    public override Task<InspectStoreResponse> InspectStore(InspectStoreRequest request, ServerCallContext context) =>
+        Task.FromResult(new InspectStoreResponse
+        {
+            IpfsId = _machine.IpfsId,
+            IsEmpty = !OpenRepo().Blocks.Any() || _cluster.BrokenFeature == BrokenFeature.CollectsOldBlocks,
+        });
+
+    public override async Task<PinStoredResponse> PinStored(PinStoredRequest request, ServerCallContext context)
     {
-        using var withoutUploads = await Uploads.BeginCollectionAsync(context.CancellationToken);
-        await MapErrorsAsync(Keeper.CollectGarbageAsync(context.CancellationToken).CountAsync().AsTask());
-        _cluster.Count("automatic collections");
+        var pinning = Keeper.PinStoredAsync(request, context.CancellationToken);
+        await MapErrorsAsync(pinning);
+        foreach (var content in (await pinning).Cids.Select(_cluster.FindContent))
+            _cluster.Note("offers of old blocks", $"  {_machine} offers its old blocks of {content}", content);
+        return await pinning;
     }
 
     public override Task<MeasurePinResponse> MeasurePin(MeasurePinRequest request, ServerCallContext context)
@@ -103,6 +118,8 @@ internal sealed partial class SimConnector : IKuboRepository
     async Task<KuboPinOutcome> IKuboRepository.PinAsync(
         KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
     {
+        if (ReachRepo().UnpinnableNodes.Contains(request.Cid) || FindOrNull(request.Cid) is { IsUnpinnable: true })
+            throw new InvalidKuboResponseException("pin: the block cannot be decoded");
         if (FindOrNull(request.Cid) is null)
         {
             ReachRepo().Anchors[request.Cid] = GetBlocks(request.Cid);
@@ -149,6 +166,18 @@ internal sealed partial class SimConnector : IKuboRepository
         ReachRepo().Pins.Add(content);
         _cluster.Oracle.OnPinned(_machine, content);
         return KuboPinOutcome.Added;
+    }
+
+    private async Task CollectAsync(TimeSpan maxWait, IServerStreamWriter<RepoGcResponse> responses, CancellationToken cancellationToken)
+    {
+        using var collection = await Keeper.PrepareCollectionAsync(cancellationToken);
+        var (gap, waited) = await Uploads.TryBeginCollectionAsync(maxWait, cancellationToken);
+        using var withoutUploads = gap;
+        await responses.WriteAsync(new() { PutOff = gap is null, WaitedMs = (ulong)waited.TotalMilliseconds });
+        if (gap is null)
+            return;
+        await collection.RunAsync(cancellationToken).CountAsync(cancellationToken);
+        _cluster.Count("automatic collections");
     }
 
     private Content Find(Cid cid) => _cluster.FindContent(cid.ToByteString());

@@ -14,18 +14,28 @@ internal sealed partial class SimConnector : IKuboStore
     Task<KuboPinStatus> IKuboStore.FindPinAsync(Cid cid, int maxDepth, CancellationToken cancellationToken) =>
         Task.FromResult(FindPin(cid));
 
-    IAsyncEnumerable<Cid> IKuboStore.ListStoredPartsAsync(IEnumerable<Cid> roots, CancellationToken cancellationToken) =>
-        roots.Where(cid => GetBlocks(cid).Any(ReachRepo().Has)).ToAsyncEnumerable();
+    Task<Cid[]> IKuboStore.FindStoredAsync(Cid[] blocks, CancellationToken cancellationToken) =>
+        Task.FromResult(Array.FindAll(blocks, IsStored));
+
+    Task<StoredNode?> IKuboStore.ReadStoredNodeAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        var below = GetBlocks(cid).Where(block => block.Cid != cid);
+        return Task.FromResult(IsStored(cid) ? new StoredNode([.. below.Select(block => AsRaw(block.Cid))]) : null);
+    }
 
     Task IKuboStore.PutBlockAsync(KuboBlock block, CancellationToken cancellationToken)
     {
-        ReachRepo().Nodes[block.Cid] = [.. DagPbNode.Decode(block.Data.Span).Links.SelectMany(link => GetBlocks(link.Cid))];
+        var links = DagPbNode.Decode(block.Data.Span).Links.Select(link => link.Cid).ToList();
+        ReachRepo().Nodes[block.Cid] = [.. links.SelectMany(GetBlocks)];
+        if (links.Exists(link => FindOrNull(link) is { IsUnpinnable: true }))
+            ReachRepo().UnpinnableNodes.Add(block.Cid);
         return Task.CompletedTask;
     }
 
     IAsyncEnumerable<RepoGcItem> IKuboStore.RepoGcAsync(CancellationToken cancellationToken)
     {
-        _cluster.Deletions.CheckCollection(_machine, () => ReachRepo().CollectGarbage(fetching: []));
+        _cluster.Space.CheckCollection(
+            _machine, () => _cluster.Deletions.CheckCollection(_machine, () => ReachRepo().CollectGarbage(fetching: [])));
         return AsyncEnumerable.Empty<RepoGcItem>();
     }
 
@@ -45,6 +55,7 @@ internal sealed partial class SimConnector : IKuboStore
         }
 
         _cluster.Graces.OnUnpinning(_machine, content);
+        _cluster.Space.OnGivenUp(_machine, content);
         _cluster.Uploads.OnUnpinning(_machine, content);
         _cluster.Volunteers.OnUnpinning(_machine, content);
         RemovePin(content);
@@ -62,6 +73,8 @@ internal sealed partial class SimConnector : IKuboStore
         var entry = Records.Journal.GetAll().FirstOrDefault(each => each.Pin == cid);
         var content = FindOrNull(entry?.Root ?? cid);
         var wasKept = content is not null && repo.Secures(content);
+        if (content is not null)
+            _cluster.Space.OnGivenUp(_machine, content);
         _unpins++;
         repo.Anchors.Remove(cid);
         repo.Pins.RemoveWhere(each => each.Root.Cid == cid);
@@ -84,11 +97,19 @@ internal sealed partial class SimConnector : IKuboStore
     Task<IReadOnlyList<(Cid Block, Cid? Pin)>> IKuboStore.RemoveBlocksAsync(IEnumerable<Cid> blocks, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 
+    private static Cid AsRaw(Cid cid) => Cid.CreateV1(Multicodec.Raw, cid.Multihash);
+
+    private bool IsStored(Cid cid) => ReachRepo().Nodes.ContainsKey(cid) || FindStoredBlock(cid) is not null;
+
+    private SimBlock? FindStoredBlock(Cid cid) => ReachRepo().Blocks.FirstOrDefault(block => block.Cid.Multihash == cid.Multihash);
+
     private Content? FindOrNull(Cid cid) => _cluster.AllContents.FirstOrDefault(content => content.Root.Cid == cid);
 
     /// <summary>Returns the blocks below a CID. The anchors of a disk that was replaced are unknown.</summary>
     private SimBlock[] GetBlocks(Cid cid) => ReachRepo().Nodes.GetValueOrDefault(cid) ?? FindOrNull(cid)?.Blocks
-        ?? (cid.Codec == Multicodec.Raw ? [_cluster.FindBlock(cid)] : []);
+        ?? (cid.Codec == Multicodec.Raw && !IsAnchorNode(cid) ? [_cluster.FindBlock(cid)] : []);
+
+    private bool IsAnchorNode(Cid raw) => ReachRepo().Nodes.ContainsKey(Cid.CreateV1(Multicodec.DagPb, raw.Multihash));
 
     private KuboPinStatus FindPin(Cid cid) =>
         ReachRepo().Anchors.ContainsKey(cid) || ReachRepo().Pins.Any(content => content.Root.Cid == cid) ? KuboPinStatus.Recursive

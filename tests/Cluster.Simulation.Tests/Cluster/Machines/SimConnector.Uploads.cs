@@ -22,7 +22,7 @@ internal sealed partial class SimConnector
         this,
         Records,
         new Deleter(this, Records, new(), process.Clock, new SimLogger(process)),
-        new PinsetClient(process.CreateGatewayChannel(), process.CreateGatewayChannel(), process.Clock),
+        new PinsetClient(process.CreateGatewayChannel(), process.CreateGatewayChannel(), process.Clock, new SimLogger(process)),
         process.Clock,
         new SimLogger(process));
 

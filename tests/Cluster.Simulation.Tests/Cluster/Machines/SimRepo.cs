@@ -34,6 +34,11 @@ internal sealed class SimRepo
     /// <summary>The pins that were on this disk while it was absent, and that the tracker has not made again since.</summary>
     public HashSet<Content> Leftovers { get; } = [];
 
+    /// <summary>The anchors that cannot be pinned, because they link a root that the IPFS daemon rejects.</summary>
+    public HashSet<Cid> UnpinnableNodes { get; } = [];
+
+    public IEnumerable<SimBlock> Blocks => _isWhole.Keys;
+
     private IEnumerable<SimBlock> Anchored => Importing.Concat(Anchors.Values).SelectMany(blocks => blocks);
 
     public long Bytes => _isWhole.Keys.Sum(block => block.Size);

@@ -142,7 +142,7 @@ internal sealed class GraceOracle(SimCluster cluster)
         var hasMajority = 2 * cluster.Members.Count(member => !cluster.Oracle.IsDisturbed(member)) > cluster.Settings.Peers;
         var wouldFit = machine.Repo.Bytes - machine.Repo.GetBytesKeptOnlyBy([.. removed]) < machine.Disk.StorageMax;
         var couldDelete = hasMajority && facts.LastBehind < Now - ReactionTime && !cluster.Oracle.IsDisturbed(machine);
-        if (wouldFit && couldDelete && Retention == TimeSpan.Zero)
+        if (wouldFit && couldDelete && Retention == TimeSpan.Zero && !SpaceOracle.ListsOldBlocks(machine))
             cluster.Fail($"check 14: {machine} has ended an upload that would have had room without its removed content");
     }
 

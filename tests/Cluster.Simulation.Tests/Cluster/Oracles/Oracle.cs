@@ -232,7 +232,7 @@ internal sealed class Oracle(SimCluster cluster)
             if (ledger.IsWanted && CountPossibleCopies(wanted) is var needed && copies > 0 && copies < needed)
                 return (content, $"{content} has {copies} of {needed} copies");
 
-            // The real connector removes the pin of an upload whose record never arrives.
+            // The pin of an upload without a record stays for an hour, so the check of space covers it.
             var holder = cluster.Machines.Find(machine => machine.Repo is var repo && !repo.Leftovers.Contains(content)
                 && (repo.DirectPins.Contains(content) || (repo.Pins.Contains(content) && !repo.Uploads.Contains(content)))
                 && !WaitsForFollower(machine, content) && !WaitsForRoom(machine, content));

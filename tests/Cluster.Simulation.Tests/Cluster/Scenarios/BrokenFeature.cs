@@ -109,6 +109,9 @@ public enum BrokenFeature
     /// <summary>A collection spares only what the IPFS daemon pins, even if that has lost its list of pins.</summary>
     CollectionsTrustPinList,
 
+    /// <summary>A peer with new records takes the blocks that it finds for its own garbage.</summary>
+    CollectsOldBlocks,
+
     /// <summary>An upload whose record has not arrived within an hour is deleted without a check.</summary>
     SweepsUploadsByAge,
 

@@ -178,11 +178,22 @@ internal sealed class ClusterScenario
         Plan([new Saboteur(_cluster).MarkAsync], 12, CallsBegin, FaultsEnd);
         if (_cluster.HasOnlyRot)
             Plan([_coincidences.RotAndLowerFactorAsync], 30, CallsBegin, FaultsEnd);
+        if (_cluster.Has(RunFeature.Restarts) && !_cluster.HasOnlyPartitions && !_cluster.HasOnlyRot)
+            _steps.Add((FaultsBegin, _faults.RestartOftenAsync));
         await RunStepsAsync();
         while (_cluster.Machines.Exists(machine => machine.IsClaimed))
             await _scheduler.DelayAsync(Tick);
+        if (_cluster.Has(RunFeature.NewIdentity) && _cluster.Settings.Followers == 0 && _cluster.Machines.Count == _cluster.Settings.Peers)
+        {
+            await _faults.StartNewIdentityAsync(_cluster.Choices.Pick(_cluster.Machines));
+            await _operators.DrainDestroyedAsync();
+        }
+
         if (_cluster.HasSmallDisks)
+        {
+            await _cluster.Space.CheckListedAsync();
             await _faults.EnlargeDisksAsync();
+        }
 
         _cluster.Note("ends of all faults", "all faults have ended");
         _cluster.IsRecovering = true;
@@ -204,12 +215,15 @@ internal sealed class ClusterScenario
         await _users.RemoveAllRequestsAsync();
         await _users.RemoveSiteAsync();
         await CheckSettledAsync();
-        if (_cluster.Machines.TrueForAll(machine => _cluster.Uploads.FindPiece(machine) is null))
-            return;
-        _cluster.Count("runs with abandoned pieces");
-        _cluster.Leap(LeapPastPieces);
-        _cluster.Uploads.HavePiecesExpired = true;
-        await CheckSettledAsync();
+        if (_cluster.Machines.Exists(machine => _cluster.Uploads.FindPiece(machine) is not null))
+        {
+            _cluster.Count("runs with abandoned pieces");
+            _cluster.Leap(LeapPastPieces);
+            _cluster.Uploads.HavePiecesExpired = true;
+            await CheckSettledAsync();
+        }
+
+        await _cluster.Space.CheckFreedAsync();
     }
 
     private async Task PublishTwiceAsync()

@@ -1,5 +1,3 @@
-using Grpc.Core;
-
 namespace Cluster.Simulation.Tests.Clusters;
 
 // The faults that take blocks away.
@@ -76,6 +74,7 @@ internal sealed partial class Faults
         await StopAsync(machine, "lost pin lists", isWhole ? "loses everything but its blocks" : "loses its list of pins", () =>
         {
             cluster.Deletions.OnLosingPinList(machine);
+            cluster.Space.OnLosingPinList(machine);
             _oracle.OnIpfsDiskFailing(machine);
             machine.SetIpfs(false);
             machine.Repo.LosePinList();
@@ -83,18 +82,24 @@ internal sealed partial class Faults
                 ErasePeer(machine);
         });
         await cluster.Scheduler.DelayAsync(_random.Seconds(0, 0.1));
-        if (machine.Process is not { } peer)
-            return;
-        try
-        {
-            var connector = new Contracts.V1.Connector.ConnectorClient(peer.Channel);
-            using var collection = connector.RepoGc(new(), deadline: DateTime.UtcNow.AddSeconds(20));
-            await collection.ResponseStream.ReadAllAsync().CountAsync();
-        }
-        catch (RpcException error)
-        {
-            cluster.Trace($"ipfs gc fails on {machine}: {error.Status.Detail}");
-        }
+        await cluster.Space.TryCollectAsync(machine);
+    }
+
+    /// <summary>Replaces a machine by a new peer that has only its blocks, and tells that to collect garbage.</summary>
+    public async Task StartNewIdentityAsync(Machine machine)
+    {
+        cluster.Note("new identities", $"{machine} dies, and a new peer starts with its blocks");
+        _oracle.OnDisturbed(cluster.Machines);
+        cluster.Space.OnLosingPinList(machine);
+        _oracle.OnIpfsDiskFailing(machine);
+        machine.SetIpfs(false);
+        machine.Repo.LosePinList();
+        ErasePeer(machine);
+        machine.TakeIdentity(cluster.AddIdentity());
+        await cluster.Scheduler.DelayAsync(_random.Seconds(1, 10));
+        Boot(machine);
+        await cluster.Scheduler.DelayAsync(_random.Seconds(0, 5));
+        await cluster.Space.TryCollectAsync(machine);
     }
 
     public Task RotAsync()

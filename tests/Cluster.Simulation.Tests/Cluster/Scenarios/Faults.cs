@@ -41,6 +41,24 @@ internal sealed partial class Faults(SimCluster cluster)
         machine.SetIpfs(_random.OneIn(3));
     });
 
+    /// <summary>Kills the peer of a machine and starts it again at once, several times.</summary>
+    public async Task RestartOftenAsync()
+    {
+        var machine = PickMachine();
+        _oracle.OnDisturbed([machine]);
+        for (var left = 6; left > 0; left--)
+        {
+            await cluster.Scheduler.DelayAsync(_random.Seconds(3, 10));
+            if (machine.IsClaimed || !cluster.Machines.Contains(machine))
+                continue;
+            machine.IsClaimed = true;
+            cluster.Note("quick restarts", $"{machine} is restarted");
+            machine.KillPeer();
+            await cluster.Scheduler.DelayAsync(_random.Seconds(0.2, 1));
+            Restart(machine);
+        }
+    }
+
     public Task StopIpfsAsync()
     {
         var machine = PickMachine();

@@ -11,6 +11,13 @@ public sealed class ScriptTests
         Assert.All(Enum.GetValues<Script>(), script => Assert.Contains($"{script}: passed", lines));
     }
 
+    [Fact, Trait("Category", "Long")]
+    public async Task A_new_peer_that_takes_old_blocks_for_garbage_fails_its_script()
+    {
+        var (_, lines) = await ClusterSimulationTests.RunProgramAsync("scripts", $"{BrokenFeature.CollectsOldBlocks}");
+        Assert.Contains(lines, line => line.StartsWith($"{Script.NewIdentityFindsOldBlocks}: check 31"));
+    }
+
     [Fact]
     public async Task A_disk_that_inherits_the_hashes_of_its_stand_in_fails_its_script()
     {

@@ -1,10 +1,12 @@
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Replication;
 using Grpc.Core;
+using Api = Cluster.Contracts.Api.V1;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
-// The histories in which a peer that has lost its records is told to collect garbage.
+// The histories in which a garbage collection must spare blocks, or in which space must come back.
 internal sealed partial class ScriptedScenario
 {
     /// <summary>A peer that has kept only its blocks starts while it is cut off, accepts a pin, and is told to collect.</summary>
@@ -23,8 +25,9 @@ internal sealed partial class ScriptedScenario
         await PutAsync(CreatePin(cluster.Contents[1], holder));
 
         var error = await Assert.ThrowsAsync<RpcException>(CollectAsync);
-        Assert.Contains("may lack the pins of its cluster", error.Status.Detail);
+        Assert.Contains($"ipfs allow-gc {holder.Id}", error.Status.Detail);
         holder.Side = 0;
+        await AllowCollectionAsync();
         await CollectAsync();
         await UntilAsync(() => holder.Repo.Keeps(Subject));
     }
@@ -32,16 +35,152 @@ internal sealed partial class ScriptedScenario
     /// <summary>A peer with a minimum retention has lost all but its blocks, so no record names the removed content among them.</summary>
     private async Task RetainUnknownBlocksAsync()
     {
-        await PutAsync(CreatePin(cluster.Contents[1], cluster.Machines[1]));
-        Array.ForEach(Subject.Blocks, Peer.Machine.Repo.Put);
+        // It began with an empty store, so it need not wait at first.
+        await CollectAsync();
+        var holder = Peer.Machine;
+        holder.KillPeer();
+        holder.ErasePeerDisk();
+        Array.ForEach(Subject.Blocks, holder.Repo.Put);
+        await PassAsync(1);
+        holder.StartPeer();
+        await PassAsync(10);
 
-        var error = await Assert.ThrowsAsync<RpcException>(CollectAsync);
-        Assert.Contains("until it has run for its replicas.min_retention", error.Status.Detail);
-        Assert.True(Peer.Machine.Repo.Has(Subject.Root));
+        foreach (var command in (Func<Task>[])[AllowCollectionAsync, CollectAsync])
+            Assert.Contains("run for its replicas.min_retention", (await Assert.ThrowsAsync<RpcException>(command)).Status.Detail);
+        Assert.True(holder.Repo.Has(Subject.Root));
         cluster.Leap(TimeSpan.FromHours(2));
         await PassAsync(5);
+        await AllowCollectionAsync();
         await CollectAsync();
-        Assert.False(Peer.Machine.Repo.Has(Subject.Root));
+        Assert.False(holder.Repo.Has(Subject.Root));
+    }
+
+    /// <summary>The only holder dies, and a new peer gets its blocks. The pin stays allocated to the dead identity.</summary>
+    private async Task StartBesideOldBlocksAsync()
+    {
+        var (holder, garbage) = (Peer.Machine, cluster.Contents[1]);
+        Array.ForEach([.. Subject.Blocks, .. garbage.Blocks], holder.Repo.Put);
+        await PutAsync(CreatePin(Subject, holder));
+        await PassAsync(5);
+
+        await new Faults(cluster).StartNewIdentityAsync(holder);
+        await UntilAsync(() => Peer.FindRow(Subject) is { HasCopy: true, IsAllocated: false });
+        Assert.True(holder.Repo.Has(garbage.Root));
+        await AllowCollectionAsync();
+        await CollectAsync();
+        await PassAsync(60);
+
+        Assert.Equal((true, false), (holder.Repo.Keeps(Subject), holder.Repo.Has(garbage.Root)));
+    }
+
+    /// <summary>The retired peers never answer again, although the last one still has their addresses.</summary>
+    private async Task RetireAllButOneAsync()
+    {
+        var (last, retired) = (Peer.Machine, cluster.Machines[1..]);
+        await HoldAndWaitAsync(last);
+        var jobs = new Api.JobService.JobServiceClient(Peer.Channel);
+        foreach (var machine in retired)
+            await jobs.StartDrainAsync(new() { Peer = $"{machine.Id}" });
+        await PassAsync(10);
+        retired.ForEach(machine => machine.KillPeer());
+        await PassAsync(60);
+        foreach (var machine in retired)
+            await jobs.CancelDrainAsync(new() { Peer = $"{machine.Id}" });
+        await RestartAsync(last);
+
+        await Peer.Consensus.CommitAsync([StateOperation.Remove(Subject.Root.Cid)], default);
+        await UntilAsync(() => !last.Repo.Pins.Contains(Subject));
+        await CollectAsync();
+        Assert.False(last.Repo.Has(Subject.Root));
+    }
+
+    /// <summary>The holder never runs for an hour. The day for a silent member and the interval of collections pass nevertheless.</summary>
+    private async Task RestartEveryHourAsync()
+    {
+        var holder = Peer.Machine;
+        await HoldAndWaitAsync(holder);
+        cluster.Machines[2].KillPeer();
+        await Peer.Consensus.CommitAsync([StateOperation.Remove(Subject.Root.Cid)], default);
+        await PassAsync(30);
+
+        var began = cluster.Scheduler.Now;
+        while (holder.Repo.Has(Subject.Root))
+        {
+            Assert.True(cluster.Scheduler.Now - began < TimeSpan.FromHours(30), "the removed content is still stored");
+            await RestartAsync(holder);
+            cluster.Leap(TimeSpan.FromMinutes(55));
+            await PassAsync(4);
+        }
+
+        Assert.True(cluster.Scheduler.Now - began >= TimeSpan.FromHours(24), "the silent member was not awaited for a day");
+    }
+
+    private async Task CollectBesideUnpinnableAsync()
+    {
+        var (holder, garbage) = (Peer.Machine, cluster.Contents[1]);
+        Subject.IsUnpinnable = true;
+        Array.ForEach([.. Subject.Blocks, .. garbage.Blocks], holder.Repo.Put);
+        await PutAsync(CreatePin(Subject, holder));
+        await PassAsync(5);
+
+        await CollectAsync();
+
+        Assert.Equal(Subject.Blocks, holder.Repo.Blocks);
+    }
+
+    /// <summary>The list names an upload without a record, and the drain of its sender leaves an hour in which to pin it.</summary>
+    private async Task ListUnsettledUploadAsync()
+    {
+        await UploadUnheardAsync();
+        await PassAsync(30);
+        cluster.Leap(TimeSpan.FromHours(2));
+        await PassAsync(30);
+        await RestartAsync(Holder);
+        var group = await ReadListAsync();
+        Assert.Equal(($"{Subject.Root.Cid}", $"ipfs-cluster-ctl peers drain {Sender.Id}"), (Assert.Single(group.Cids), group.Command));
+        Assert.True(group.NeedsOperator);
+
+        await DrainAsync(Sender);
+        await DrainAsync(Witness);
+        await PassAsync(60);
+        Assert.Equal(Api.SpareReason.NoRecord, (await ReadListAsync()).Reason);
+        for (var halfHours = 0; halfHours < 2; halfHours++)
+        {
+            Assert.True(Holder.Repo.Secures(Subject));
+            cluster.Leap(TimeSpan.FromMinutes(31));
+            await PassAsync(1);
+            await RestartAsync(Holder);
+        }
+
+        await UntilAsync(() => !Holder.Repo.Secures(Subject));
+
+        async Task<Api.SpareGroup> ReadListAsync()
+        {
+            var tracker = new V1.SpareService.SpareServiceClient(Holder.Process!.Channel);
+            return Assert.Single((await tracker.ReportSpareCopiesAsync(new() { CidBytes = 1000 })).Groups);
+        }
+    }
+
+    private async Task HoldAndWaitAsync(Machine holder)
+    {
+        Array.ForEach(Subject.Blocks, holder.Repo.Put);
+        await PutAsync(CreatePin(Subject, holder));
+        await PassAsync(5);
+        Assert.True(holder.Repo.Keeps(Subject));
+    }
+
+    private async Task RestartAsync(Machine machine)
+    {
+        machine.KillPeer();
+        await PassAsync(1);
+        machine.StartPeer();
+        await PassAsync(8);
+    }
+
+    private async Task AllowCollectionAsync()
+    {
+        var copies = new Api.CopyService.CopyServiceClient(Peer.Channel);
+        Assert.False((await copies.AllowCollectionAsync(new() { Peer = $"{Peer.Machine.Id}" })).Offering);
     }
 
     private async Task CollectAsync()

@@ -28,16 +28,22 @@ internal sealed partial class ScriptedScenario
     private async Task LoseAllBlocksAsync()
     {
         await StoreOnFollowerAsync(cluster.Contents);
-        await DeleteLeavesAsync();
+        Follower.Repo.DeleteLeaves();
+
+        // Each trusted peer takes its own samples, and any of them can be the first to miss a block.
+        await UntilAsync(() => cluster.Members.Any(HasMissed));
+        var peer = cluster.Members.First(HasMissed).Process!;
         for (var seconds = 0; seconds < 60; seconds++)
         {
-            var summary = await Peer.Get<ICopyCensus>().TakeAsync(new(), null, default);
+            var summary = await peer.Get<ICopyCensus>().TakeAsync(new(), null, default);
             Assert.Equal(cluster.Contents.Count, summary.Pins[V1.PinHealth.Unavailable]);
             await PassAsync(1);
         }
 
-        var counted = await Peer.Get<ICopyCensus>().CountAsync(cluster.Contents.Select(content => content.Root.Cid), default);
+        var counted = await peer.Get<ICopyCensus>().CountAsync(cluster.Contents.Select(content => content.Root.Cid), default);
         Assert.All(counted.Values, pin => Assert.Equal(V1.CopyState.Damaged, pin.Copies.Single().State));
+
+        bool HasMissed(Machine member) => member.Process!.Get<SampleMisses>().IsFailing(Follower.Id);
     }
 
     /// <summary>Versions with few common blocks exceed a volunteer's budget. It must not fetch the displaced ones again.</summary>

@@ -54,6 +54,8 @@ internal sealed partial class ScriptedScenario
         Assert.Equal(Witness.Peer, Assert.Single((await BeginCheckAsync()).Unsettled).Sender);
 
         await DrainAsync(Witness);
+        await PassAsync(60);
+        cluster.Leap(TimeSpan.FromHours(1));
         await UntilAsync(() => !Holder.Repo.Secures(Subject));
     }
 

@@ -63,6 +63,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
     private static ClusterOptions CreateOptions(Script script) => new()
     {
         DisableRepinning = script != Script.LimitedUserLosesHolder,
+        GcInterval = script == Script.WaitsOutlastRestarts ? TimeSpan.FromHours(3) : TimeSpan.Zero,
         StateSyncInterval = TimeSpan.FromSeconds(15),
         PinOnlyOnUntrustedPeers = script is Script.LastPublisherIsDrained or Script.FollowerHasGapOfLostPeer,
     };
@@ -96,6 +97,11 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.NewWriteSpreadsLostContent => RewriteAfterDeathAsync(isOnAllPeersFirst: false),
             Script.NewWriteNamesHoldersOfLostContent => RewriteAfterDeathAsync(isOnAllPeersFirst: true),
             Script.RetentionOutlastsLostRecords => RetainUnknownBlocksAsync(),
+            Script.NewIdentityFindsOldBlocks => StartBesideOldBlocksAsync(),
+            Script.LonePeerCollects => RetireAllButOneAsync(),
+            Script.WaitsOutlastRestarts => RestartEveryHourAsync(),
+            Script.UnpinnableCidStopsNoCollection => CollectBesideUnpinnableAsync(),
+            Script.UnsettledUploadIsListed => ListUnsettledUploadAsync(),
             Script.DamagedDiskReturns => ReturnDamagedDiskAsync(),
             Script.VersionsOutgrowBudget => OutgrowBudgetAsync(),
             Script.SenderLosesPinset => LoseSendersPinsetAsync(restartsHolder: false),

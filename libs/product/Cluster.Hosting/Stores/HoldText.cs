@@ -1,0 +1,46 @@
+using Cluster.Contracts.Api.V1;
+
+namespace Cluster.Hosting.Stores;
+
+/// <summary>Puts the entries of a peer's list of what holds space into words, so that all reports say the same.</summary>
+public static class HoldText
+{
+    /// <summary>Returns whether an entry keeps the peer from collecting any garbage.</summary>
+    public static bool StopsCollections(SpareGroup hold) => hold.Reason is SpareReason.OldBlocks or SpareReason.Collection;
+
+    /// <summary>Returns whether an entry is more than the moment for which any deletion can wait for another peer.</summary>
+    public static bool IsLasting(SpareGroup hold) => StopsCollections(hold) || hold.WaitedSeconds >= 5;
+
+    /// <summary>Returns the reason as a clause.</summary>
+    /// <param name="hold">The entry as the tracker reports it, with only the details in its message.</param>
+    /// <param name="peerName">The name of the awaited peer, if it is known.</param>
+    public static string Describe(SpareGroup hold, string? peerName = null)
+    {
+        var peer = string.IsNullOrEmpty(peerName) ? hold.AwaitedPeer : peerName;
+        return hold.Reason switch
+        {
+            SpareReason.Retention => "the minimum retention has not passed",
+            SpareReason.Grace => "the grace has not passed",
+            SpareReason.Update => "an unfinished update may need the blocks",
+            SpareReason.Upload => peer.Length > 0 ? $"an upload is not settled until {peer} answers" : "an upload is not settled",
+            SpareReason.Member => $"member {peer} has not answered",
+            SpareReason.Checking => hold.Message.Length > 0 ? $"the check has failed: {hold.Message}" : "the deletion is under way",
+            SpareReason.Failed => $"the unpin has failed: {hold.Message}",
+            SpareReason.NoRecord => "the pinset has no record of the upload",
+            SpareReason.OldBlocks => "its IPFS daemon has blocks that are older than its records"
+                + (hold.Message.Length > 0 ? $" ({hold.Message})" : ""),
+            SpareReason.Garbage => "blocks without a pin stay until a garbage collection",
+            _ => hold.Message,
+        };
+    }
+
+    /// <summary>Returns the reason followed by what an operator can do about it, without a final full stop.</summary>
+    public static string Advise(SpareGroup hold) => Describe(hold) + hold switch
+    {
+        { Command.Length: 0 } => "",
+        { Reason: SpareReason.OldBlocks } =>
+            $". Once the peer is in its cluster and all that you need is pinned, run \"{hold.Command}\", which gives up the other blocks",
+        { AwaitedPeer.Length: > 0 } => $". Start that peer, or run \"{hold.Command}\" if it is gone for good",
+        _ => "",
+    };
+}

@@ -1,0 +1,118 @@
+using Cluster.Contracts;
+using Cluster.Contracts.Api.V1;
+using Cluster.Hosting.PublicApi;
+using Cluster.Hosting.Stores;
+using Cluster.Tracker.Deletion;
+using Cluster.Tracker.Operations;
+using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
+
+namespace Cluster.Tracker.Space;
+
+/// <summary>Reads the <see cref="HoldList"/>, and gives each entry the time or the command that ends it. Thread-safe.</summary>
+public sealed class HoldReport(PinTracker tracker, HoldList holds, OldBlocks oldBlocks, LocalPeer peer, TimeProvider timeProvider)
+{
+    private const string Program = "ipfs-cluster-ctl";
+
+    /// <summary>A reboot of another peer takes less, and needs no operator.</summary>
+    private static readonly TimeSpan MaxOrdinaryWait = TimeSpan.FromHours(1);
+
+    public TimeSpan TimeSinceCollection => holds.GetAge(holds.Record.CollectedMs);
+
+    /// <summary>Lists the entries that wait for an operator or for another peer. It reads no row, so they have no counts.</summary>
+    public List<SpareGroup> ListHolds() =>
+    [
+        .. ListCollectionHolds(),
+        .. holds.ListAwaitedPeers().Select(obstacle => AddEnd(new() { Reason = obstacle.Reason, AwaitedPeer = obstacle.Peer })),
+    ];
+
+    /// <summary>Lists the uploads that keep blocks, and that the deletion rule has not judged yet.</summary>
+    public IEnumerable<SpareCopy> ListUploads()
+    {
+        var listed = tracker.ListSpareUploads().Select(static upload => upload.Cid).ToHashSet();
+        foreach (var upload in holds.Record.Uploads.Reverse())
+        {
+            // A row that has a copy or wants one speaks for the same blocks.
+            var root = upload.Root.ToCid();
+            if (!listed.Add(root) || tracker.View(root).Pin is { State: not (TrackedPinState.Remote or TrackedPinState.Sharded) })
+                continue;
+            var since = timeProvider.GetUtcNow() - holds.GetAge(upload.ListedMs);
+            yield return upload.HasAwaitedPeer
+                ? new(root, since, 0, new(SpareReason.Upload, upload.AwaitedPeer))
+                : new(root, since, 0, new(SpareReason.NoRecord)) { Remaining = HoldLimits.OrphanTtl - holds.GetAge(upload.SettledMs) };
+        }
+    }
+
+    /// <summary>Returns the whole list, given the counted copies.</summary>
+    public PeerSpareCopies Complete(IEnumerable<SpareGroup> copies)
+    {
+        holds.ListAwaitedPeers();
+        var counted = copies.OrderBy(static group => group.Reason).Select(AddEnd);
+        var report = new PeerSpareCopies { Groups = { counted, ListCollectionHolds() } };
+        if (report.Groups.Any(HoldText.StopsCollections))
+            return report;
+        report.Garbage = Create(SpareReason.Garbage, holds.Record.CollectedMs, $"{Program} ipfs gc");
+        if (tracker.Settings.GcInterval > TimeSpan.Zero)
+            report.Garbage.RemainingSeconds = ToSeconds(tracker.Settings.GcInterval - TimeSinceCollection);
+        return report;
+    }
+
+    /// <summary>Returns the entry for the blocks that are older than the records; null if there are none.</summary>
+    public SpareGroup? FindOldBlocks()
+    {
+        if (oldBlocks.Holding is not { } origin)
+            return null;
+        var isManual = !tracker.IsVolunteer && !origin.IsAllowed;
+        var id = ApiFields.FormatPeer(ByteString.CopyFrom(peer.Id.Span));
+        var hold = Create(SpareReason.OldBlocks, origin.FoundMs, isManual ? $"{Program} ipfs allow-gc {id}" : "");
+
+        // A peer that never collects loses nothing by the wait.
+        hold.NeedsOperator = isManual && (origin.HasRefused || tracker.Settings.GcInterval > TimeSpan.Zero);
+        if (oldBlocks.GetRemainingRetention(origin) > TimeSpan.Zero)
+            (hold.Message, hold.NeedsOperator) = ("it keeps them until it has run for its replicas.min_retention", false);
+        else if (tracker.IsVolunteer)
+            hold.Message = "it waits for the pinset";
+        else if (origin.IsAllowed)
+            hold.Message = "it is still pinning those of listed pins" + (oldBlocks.OfferError is { } error ? $": {error}" : "");
+        return hold;
+    }
+
+    private static long ToSeconds(TimeSpan time) => Math.Max(0, (long)time.TotalSeconds);
+
+    private IEnumerable<SpareGroup> ListCollectionHolds()
+    {
+        if (FindOldBlocks() is { } old)
+        {
+            yield return old;
+        }
+        else if (holds.Record is { CollectionObstacle.Length: > 0 } record)
+        {
+            var failure = Create(SpareReason.Collection, record.FailingSinceMs, $"{Program} ipfs gc");
+            (failure.Message, failure.NeedsOperator) = (record.CollectionObstacle, true);
+            yield return failure;
+        }
+    }
+
+    private SpareGroup Create(SpareReason reason, long sinceMs, string command) => new()
+    {
+        Reason = reason,
+        Command = command,
+        WaitedSeconds = ToSeconds(holds.GetAge(sinceMs)),
+        OldestTime = new Timestamp { Seconds = Math.Max(0, (timeProvider.GetUtcNow() - holds.GetAge(sinceMs)).ToUnixTimeSeconds()) },
+    };
+
+    private SpareGroup AddEnd(SpareGroup group)
+    {
+        if (group.Reason == SpareReason.Grace)
+            group.Command = $"{Program} pin purge CID";
+        if (group.AwaitedPeer.Length == 0)
+            return group;
+        group.Command = $"{Program} peers drain {group.AwaitedPeer}";
+        if (holds.Record.Waits.FirstOrDefault(each => each.Peer == group.AwaitedPeer) is { } wait)
+            group.WaitedSeconds = ToSeconds(holds.GetAge(wait.SinceMs));
+        group.NeedsOperator = group.WaitedSeconds >= MaxOrdinaryWait.TotalSeconds;
+        if (group.Reason == SpareReason.Member && holds.HasMajority && holds.FindSilence(group.AwaitedPeer) is { } silence)
+            group.RemainingSeconds = ToSeconds(DeletionRule.MaxSilence - silence);
+        return group;
+    }
+}

@@ -1,0 +1,192 @@
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Hosting.Workers;
+using Cluster.Tracker.Deletion;
+using Cluster.Tracker.Operations;
+using Cluster.Tracker.Pinset;
+using Cluster.Tracker.Reconciliation;
+using Google.Protobuf;
+using Grpc.Core;
+using Ipld;
+
+namespace Cluster.Tracker.Space;
+
+/// <summary>
+/// Offers the blocks that are older than the records to the pins of other peers. Each such pin that is whole in the store is pinned, and
+/// becomes a copy that has moved away. It then counts, other peers can fetch it, and only the deletion rule gives it up.
+/// </summary>
+internal sealed class OldBlockOffer(
+    PinTracker tracker, HoldList holds, OldBlocks oldBlocks, CopyFinder finder, FindingsReader reader, CallInvoker consensus,
+    CallInvoker connector, LocalPeer peer, TimeProvider timeProvider, ILogger logger)
+{
+    private const int PinsPerPage = 2048;
+    private const int PinsPerCall = 128;
+
+    /// <summary>An adopted repository can keep its old blocks for good, so offers take at most one part in so many of the time.</summary>
+    private const int RestFactor = 100;
+
+    private static readonly TimeSpan MinRest = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxRest = TimeSpan.FromMinutes(30);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(1);
+
+    private readonly State.StateClient _state = new(consensus);
+    private readonly Connector.ConnectorClient _connector = new(connector);
+    private ReadOnlyMemory<byte> _epoch;
+
+    /// <summary>Has the store inspected if the pinset is another one. Called after each change of the pinset.</summary>
+    public void OnHandled()
+    {
+        var epoch = tracker.Position.Epoch;
+        if (epoch.Span.SequenceEqual(_epoch.Span))
+            return;
+        _epoch = epoch;
+        oldBlocks.Changed.Set();
+    }
+
+    /// <summary>Runs until it is cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        for (var rest = Timeout.InfiniteTimeSpan; ;)
+        {
+            await oldBlocks.Changed.WhenSet.WaitAsync(rest, timeProvider, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellationToken.ThrowIfCancellationRequested();
+            var (began, hasChanged) = (timeProvider.GetTimestamp(), oldBlocks.Changed.TryReset());
+            try
+            {
+                await StepAsync(mustInspect: hasChanged || oldBlocks.OfferError is not null, cancellationToken);
+                oldBlocks.OfferError = null;
+            }
+            catch (Exception error) when (error is RpcException or OperationCanceledException)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                oldBlocks.OfferError = (error as RpcException)?.Status.Detail ?? "a service has not answered in time";
+                SpaceLog.OfferFailed(logger, oldBlocks.OfferError);
+            }
+
+            var ticks = Math.Clamp(timeProvider.GetElapsedTime(began).Ticks * RestFactor, MinRest.Ticks, MaxRest.Ticks);
+            rest = oldBlocks.OfferError is not null && holds.Record.Origin is not { HasOldBlocks: true, IsAllowed: false } ? MinRest
+                : oldBlocks.Holding is null ? Timeout.InfiniteTimeSpan
+                : TimeSpan.FromTicks(ticks);
+        }
+    }
+
+    private async Task StepAsync(bool mustInspect, CancellationToken cancellationToken)
+    {
+        var isLast = oldBlocks.Holding is { IsAllowed: true };
+        var pinset = await CallAsync(
+            token => (isLast ? _state.CatchUpAsync(new(), null, null, token) : _state.InfoAsync(new(), null, null, token)).ResponseAsync,
+            cancellationToken);
+        if (mustInspect)
+            await oldBlocks.InspectAsync(pinset.Epoch, cancellationToken);
+
+        // A volunteer chooses its share anew, and finds the blocks by itself.
+        if (oldBlocks.Holding is not { } origin || tracker.IsVolunteer || origin.IsAllowed != isLast
+            || (!isLast && pinset.Sequence <= origin.OfferedSequence))
+        {
+            return;
+        }
+
+        var (sequence, after) = (origin.OfferAfter.IsEmpty ? pinset.Sequence : origin.OfferSequence, origin.OfferAfter);
+        while (await CallAsync(token => ReadPageAsync(after, token), cancellationToken) is [.., var last] page)
+        {
+            foreach (var pins in page.Where(IsCandidate).Chunk(PinsPerCall))
+            {
+                if (await OfferAsync(await SelectNewAsync(pins, origin, cancellationToken), cancellationToken)
+                    && !TryUpdate(origin, stored => (stored.OfferSequence, stored.OfferAfter) = (sequence, pins[^1].Cid)))
+                {
+                    return;
+                }
+            }
+
+            after = last.Cid;
+            if (page.Count < PinsPerPage)
+                break;
+        }
+
+        var isStored = TryUpdate(origin, stored =>
+            (stored.OfferedSequence, stored.OfferAfter, stored.HasOldBlocks) = (sequence, ByteString.Empty, !isLast));
+        if (isStored && isLast)
+            SpaceLog.CollectionsAllowed(logger);
+    }
+
+    private bool IsCandidate(Pin pin) =>
+        pin.IsRemote(peer.Id.Span, isVolunteer: false) && tracker.View(pin.Cid.ToCid()).Pin is null or { State: TrackedPinState.Remote };
+
+    private async Task<List<Pin>> ReadPageAsync(ByteString after, CancellationToken cancellationToken)
+    {
+        var request = new StateListRequest { After = after, KnownBy = ByteString.CopyFrom(peer.Id.Span), KnownSequence = long.MaxValue };
+        using var call = _state.List(request, cancellationToken: cancellationToken);
+        return await call.ResponseStream.ReadAllAsync(cancellationToken).SelectMany(static response => response.Pins)
+            .Take(PinsPerPage).ToListAsync(cancellationToken);
+    }
+
+    /// <summary>
+    /// Selects the pins that have not had the offer. A released copy keeps its blocks, and must not be taken again and again. Pins that are
+    /// younger than the find get the offer only at the end, because their holders are probably still fetching.
+    /// </summary>
+    private async Task<List<Pin>> SelectNewAsync(Pin[] pins, StoreOrigin origin, CancellationToken cancellationToken)
+    {
+        var isYounger = pins.ToLookup(pin => pin.Timestamp.ToDateTimeOffset().ToUnixTimeSeconds() > origin.FoundTime);
+        List<Pin> selected = origin.IsAllowed ? [.. isYounger[true]] : [];
+        for (var cids = isYounger[false].Select(static pin => pin.Cid).ToArray(); cids.Length > 0;)
+        {
+            var request = new StateGetRequest { Cids = { cids }, MinSequence = origin.OfferedSequence + 1, Paged = true };
+            var response = await CallAsync(token => _state.GetAsync(request, cancellationToken: token).ResponseAsync, cancellationToken);
+            selected.AddRange(response.Pins);
+            cids = cids[^(int)response.Remaining..];
+        }
+
+        return selected;
+    }
+
+    /// <returns>Whether the store has any of the pins.</returns>
+    private async Task<bool> OfferAsync(List<Pin> pins, CancellationToken cancellationToken)
+    {
+        if (pins.Count == 0)
+            return false;
+        var request = new PinStoredRequest();
+        pins.ForEach(pin => (pin.MaxDepth == 0 ? request.Direct : request.Recursive).Add(pin.Cid));
+
+        // The IPFS daemon reads all their blocks, so only the connector can tell a slow request from a dead one.
+        var response = await _connector.PinStoredAsync(request, cancellationToken: cancellationToken);
+        Cid[] pinned = [.. response.Cids.Select(static cid => cid.ToCid())];
+        if (pinned.Length == 0)
+            return false;
+        SpaceLog.Offered(logger, pinned.Length);
+        tracker.Apply(static (core, _) => core.Omitted.NoteOmitted(0));
+        finder.Signal();
+
+        // The search gives rows only to listed pins, so one that was removed meanwhile would stay for good.
+        var records = await CallAsync(token => reader.ReadRecordsAsync(pinned, token), cancellationToken);
+        foreach (var cid in pinned.Except(records.Keys))
+        {
+            tracker.Apply((core, now) =>
+            {
+                if (core.View(cid).Pin is null)
+                    core.Marks.MarkRemoved(null, cid, now);
+            });
+        }
+
+        return true;
+    }
+
+    /// <summary>Stores the progress of an offer, unless the store has changed or a permission has arrived since it began.</summary>
+    private bool TryUpdate(StoreOrigin begun, Action<StoreOrigin> change)
+    {
+        var isSame = false;
+        holds.Update(record =>
+        {
+            isSame = (record.Origin.FoundMs, record.Origin.IsAllowed) == (begun.FoundMs, begun.IsAllowed);
+            if (isSame)
+                change(record.Origin);
+        });
+        return isSame;
+    }
+
+    private async Task<T> CallAsync<T>(Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(CallTimeout, timeProvider, cancellationToken);
+        return await call(deadline.Token);
+    }
+}

@@ -1,0 +1,128 @@
+using Cluster.Contracts.V1;
+using Cluster.Hosting.Workers;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace Cluster.Tracker.Space;
+
+/// <summary>
+/// Keeps the one fact on which garbage collection depends: whether the store has blocks that are older than this peer's records. Such
+/// blocks may be the only copy of anything, so nothing is collected until an operator allows it. Thread-safe.
+/// </summary>
+public sealed class OldBlocks(
+    PinTracker tracker, HoldList holds, Connector.ConnectorClient connector, TimeProvider timeProvider, ILogger logger)
+{
+    private static readonly TimeSpan InspectionTimeout = TimeSpan.FromSeconds(30);
+
+    private Task _lastInspection = Task.CompletedTask;
+
+    /// <summary>Set when the blocks may have to be offered.</summary>
+    public Signal Changed { get; } = new();
+
+    /// <summary>The reason why the last offer of the blocks has failed; null if it has not.</summary>
+    public string? OfferError { get; set; }
+
+    /// <summary>The origin of the store while it forbids collections; otherwise null.</summary>
+    /// <remarks>
+    /// A volunteer has no operator, and its IPFS daemon has nothing of its owner. It cannot write pins, so any pinset that it has is that
+    /// of its cluster.
+    /// </remarks>
+    public StoreOrigin? Holding => holds.Record.Origin is { HasOldBlocks: true } origin
+        && !(tracker.IsVolunteer && tracker.Sequence.Current > 0 && GetRemainingRetention(origin) <= TimeSpan.Zero) ? origin : null;
+
+    /// <summary>Old blocks may belong to removed content, so a minimum retention covers them from the time when they were found.</summary>
+    public TimeSpan GetRemainingRetention(StoreOrigin origin) => tracker.Settings.MinRetention - holds.GetAge(origin.FoundMs);
+
+    /// <summary>Looks at the store if it is another one, or if the records are, and stores what it finds.</summary>
+    /// <param name="epoch">The present epoch of the pinset; empty if the caller cannot wait for it.</param>
+    /// <param name="cancellationToken">Cancels the request.</param>
+    /// <exception cref="RpcException">The connector or the IPFS daemon is away.</exception>
+    public async Task InspectAsync(ByteString epoch, CancellationToken cancellationToken)
+    {
+        // Inspections take turns, because a later one could see the blocks of pins that the first one has let begin.
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await Interlocked.Exchange(ref _lastInspection, ended.Task);
+        try
+        {
+            var knownId = OriginRule.GetKnownId(holds.Record.Origin, tracker.Settings.BlockMarks, epoch);
+            var store = await RequestAsync(knownId ?? string.Empty, cancellationToken);
+            var isKnown = knownId is not null && (knownId.Length == 0 || knownId == store.IpfsId);
+            var before = holds.Record.Origin;
+            holds.Update(record =>
+            {
+                record.Origin = isKnown ? record.Origin : CreateOrigin(hasOldBlocks: !store.IsEmpty);
+                record.Origin.IpfsId = store.IpfsId;
+                record.Origin.Epoch = epoch.IsEmpty ? record.Origin.Epoch : epoch;
+            });
+            if (!isKnown && !store.IsEmpty)
+                SpaceLog.OldBlocksFound(logger);
+            if (!isKnown || before.Epoch != holds.Record.Origin.Epoch)
+                Changed.Set();
+        }
+        finally
+        {
+            ended.SetResult();
+        }
+    }
+
+    /// <summary>Inspects the store if the IPFS daemon answers. Otherwise that is left to its return, or to the next collection.</summary>
+    public async Task TryInspectAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await InspectAsync(ByteString.Empty, cancellationToken);
+        }
+        catch (RpcException error) when (!cancellationToken.IsCancellationRequested)
+        {
+            SpaceLog.OfferFailed(logger, error.Status.Detail);
+        }
+    }
+
+    /// <summary>Notes that the old blocks have kept a collection from running.</summary>
+    public void OnRefused() => holds.Update(static record => record.Origin.HasRefused = true);
+
+    /// <summary>Notes an operator's permission. It takes effect when the blocks have been offered once more.</summary>
+    /// <returns>The reason for a refusal; null if there is none.</returns>
+    public string? Allow()
+    {
+        if (Holding is not { IsAllowed: false } origin)
+            return null;
+        if (GetRemainingRetention(origin) is { Ticks: > 0 } remaining)
+        {
+            return "this peer keeps its old blocks until it has run for its replicas.min_retention, because they may belong to removed "
+                + FormattableString.Invariant($"content. Repeat the command in {Math.Ceiling(remaining.TotalHours)}h of running time");
+        }
+
+        if (tracker.IsVolunteer)
+            return "this peer is a volunteer, which collects garbage as soon as it has the pinset";
+        holds.Update(static record => (record.Origin.IsAllowed, record.Origin.OfferAfter) = (true, ByteString.Empty));
+        Changed.Set();
+        return null;
+    }
+
+    private StoreOrigin CreateOrigin(bool hasOldBlocks) => new()
+    {
+        Marks = tracker.Settings.BlockMarks,
+        HasOldBlocks = hasOldBlocks,
+        FoundMs = holds.Now,
+        FoundTime = timeProvider.GetUtcNow().ToUnixTimeSeconds(),
+    };
+
+    private async Task<InspectStoreResponse> RequestAsync(string knownId, CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(InspectionTimeout, timeProvider, cancellationToken);
+        try
+        {
+            return await connector.InspectStoreAsync(new() { KnownIpfsId = knownId }, cancellationToken: deadline.Token);
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
+        {
+            // The connector of the previous release cannot tell whether the store is empty.
+            return new() { IpfsId = knownId };
+        }
+        catch (Exception error) when (error is RpcException or OperationCanceledException && deadline.HasExpired)
+        {
+            throw new RpcException(new Status(StatusCode.Unavailable, "the IPFS daemon has not listed its blocks in time"));
+        }
+    }
+}

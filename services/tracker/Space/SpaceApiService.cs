@@ -1,0 +1,47 @@
+using Cluster.Contracts.V1;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace Cluster.Tracker.Space;
+
+/// <summary>The contract <c>SpaceService</c>.</summary>
+public sealed class SpaceApiService(HoldList holds, OldBlocks oldBlocks, TimeProvider timeProvider) : SpaceService.SpaceServiceBase
+{
+    private const int MaxObstacleLength = 1000;
+
+    /// <summary>The last offer of a small pinset ends within this time, so that a collection can follow the permission at once.</summary>
+    private static readonly TimeSpan OfferTimeout = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan OfferPollInterval = TimeSpan.FromMilliseconds(100);
+
+    /// <inheritdoc/>
+    public override async Task<Empty> RecordOrigin(Empty request, ServerCallContext context)
+    {
+        await oldBlocks.InspectAsync(ByteString.Empty, context.CancellationToken);
+        return new();
+    }
+
+    /// <inheritdoc/>
+    public override async Task<AllowCollectionsResponse> AllowCollections(Empty request, ServerCallContext context)
+    {
+        if (oldBlocks.Allow() is { } refusal)
+            return new() { Error = refusal };
+        var began = timeProvider.GetTimestamp();
+        while (oldBlocks.Holding is not null && timeProvider.GetElapsedTime(began) < OfferTimeout)
+            await Task.Delay(OfferPollInterval, timeProvider, context.CancellationToken);
+        return new() { Offering = oldBlocks.Holding is not null };
+    }
+
+    /// <inheritdoc/>
+    public override Task<Empty> NoteCollection(NoteCollectionRequest request, ServerCallContext context)
+    {
+        holds.NoteCollection(request.Succeeded, request.Obstacle[..Math.Min(request.Obstacle.Length, MaxObstacleLength)]);
+        return Task.FromResult(new Empty());
+    }
+
+    /// <inheritdoc/>
+    public override Task<NoteUploadsResponse> NoteUploads(NoteUploadsRequest request, ServerCallContext context) =>
+        request.Uploads.All(static upload => Ipld.Cid.TryFromBytes(upload.Root.Span, out _, out _))
+            ? Task.FromResult(holds.NoteUploads(request.Uploads))
+            : throw new RpcException(new Status(StatusCode.InvalidArgument, "the root of an upload is no CID"));
+}

@@ -1,0 +1,68 @@
+using Cluster.Contracts.V1;
+using Cluster.Hosting.Stores;
+using Cluster.Tracker.Evidence;
+using Cluster.Tracker.Index;
+using Cluster.Tracker.Space;
+using Google.Protobuf;
+using SpareReason = Cluster.Contracts.Api.V1.SpareReason;
+
+namespace Cluster.Tracker.Tests.Service;
+
+public sealed class OldBlocksTests
+{
+    private static readonly ByteString Epoch = ByteString.CopyFromUtf8("epoch");
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Only_the_blocks_of_the_first_start_hold_up_collections_also_after_a_restart(bool beginsEmpty)
+    {
+        await using var peer = new TrackerFixture(new() { GcInterval = TimeSpan.FromDays(1) });
+        peer.Connector.HasBlocks = !beginsEmpty;
+        await peer.StartAsync();
+        await peer.RecordOriginAsync();
+
+        peer.Connector.HasBlocks = beginsEmpty;
+        await peer.StopTrackerAsync();
+        await peer.StartTrackerAsync();
+        await peer.RecordOriginAsync();
+
+        var holds = (await peer.Client.QueueSizeAsync(new())).Holds;
+        Assert.Equal(beginsEmpty ? [] : [(SpareReason.OldBlocks, true)], holds.Select(static hold => (hold.Reason, hold.NeedsOperator)));
+        Assert.All(holds, static hold => Assert.Contains("ipfs-cluster-ctl ipfs allow-gc", HoldText.Advise(hold)));
+    }
+
+    [Theory]
+    [InlineData("marks", "epoch", "id")]
+    [InlineData("marks", "", "id")]
+    [InlineData("other", "epoch", null)]
+    [InlineData("marks", "other", null)]
+    public void An_origin_holds_for_one_store_and_one_life_of_the_pinset(string marks, string epoch, string? expected)
+    {
+        var origin = new StoreOrigin { IpfsId = "id", Marks = "marks", Epoch = Epoch };
+        Assert.Equal(expected, OriginRule.GetKnownId(origin, marks, ByteString.CopyFromUtf8(epoch)));
+    }
+
+    [Theory]
+    [InlineData(7, "id a b", false, 0, false)]
+    [InlineData(7, "", false, 0, false)]
+    [InlineData(7, "id a b", true, 0, true)]
+    [InlineData(7, "id a b", false, 2, false)]
+    [InlineData(7, "id a b", false, 4, true)]
+    [InlineData(7, "id a c", false, 0, null)]
+    [InlineData(0, "id a b", false, 0, null)]
+    public void An_upgraded_peer_collects_only_if_it_did_before(uint sequence, string store, bool wasWithheld, int retention, bool? waits)
+    {
+        var options = new TrackerOptions
+        {
+            StoreMarks = "a b",
+            WereCollectionsWithheld = wasWithheld,
+            MinRetention = TimeSpan.FromHours(retention),
+        };
+        var position = new WatchPosition(sequence, Epoch.Memory, 1);
+
+        var origin = OriginRule.Upgrade(position, new KnownStore(store), TimeSpan.FromHours(3), options, DateTimeOffset.UnixEpoch);
+
+        Assert.Equal(waits, origin?.HasOldBlocks);
+    }
+}
