@@ -2,7 +2,6 @@ using Cluster.Hosting.Lifetime;
 using Cluster.Hosting.Server;
 using Cluster.Hosting.Workers;
 using Microsoft.AspNetCore.Connections.Features;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Cluster.Hosting.Tests;
 
