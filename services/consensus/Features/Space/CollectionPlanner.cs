@@ -142,7 +142,11 @@ public sealed class CollectionPlanner(TimeSpan interval)
         // Pins share blocks, so half of their size is enough to show that the compaction has happened.
         _compaction = space.NeedsCompaction ? (space.Size - (bytes / 2), now + CompactionTimeout) : null;
         if (bytes < space.MinGain)
+        {
+            // These unpins are known to free little, so they do not shorten the rest.
+            _restAfterUnpinsUntil = Max(_restAfterUnpinsUntil, _restUntil);
             return;
+        }
 
         // A database that has not shrunk may just be late, which is no reason to give up more at once.
         _graceRounds += space.NeedsCompaction ? 0 : 1;
