@@ -19,6 +19,18 @@ internal static class FollowerConfiguration
         [ServiceOptions.RepoGcClosedVariable] = "1",
     };
 
+    /// <summary>Returns a line for each key and variable that has no effect.</summary>
+    /// <param name="configuration">The result of <see cref="Create"/>.</param>
+    /// <param name="given">The variables of the user.</param>
+    public static string[] DescribeIgnored(ClusterConfiguration configuration, IReadOnlyDictionary<string, string> given) =>
+    [
+        .. IneffectiveSettings.Describe(configuration),
+        .. IneffectiveSettings.DescribeVariables(configuration, given.ExceptBy(Environment.Keys, static each => each.Key).ToDictionary()),
+        .. from forced in Environment
+           where given.TryGetValue(forced.Key, out var value) && !value.Equals(forced.Value, StringComparison.OrdinalIgnoreCase)
+           select $"{forced.Key} has no effect: a follower sets it itself",
+    ];
+
     /// <summary>Returns the configuration of the follower.</summary>
     /// <exception cref="StartupException">The cluster does not use CRDT consensus.</exception>
     public static ClusterConfiguration Create(ClusterConfiguration published, Follower follower)

@@ -69,6 +69,23 @@ public sealed class FetchedConfigurationTests : IDisposable
         Assert.Empty((await FollowAsync($"127.0.0.1:{server.Port}")).Pebble.Folder);
     }
 
+    [Theory]
+    [InlineData("CLUSTER_FOLLOWERMODE", "true", null)]
+    [InlineData("CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS", "/ip4/127.0.0.1/tcp/1", null)]
+    [InlineData("CLUSTER_METRICS_ENABLESTATS", "true", "CLUSTER_METRICS_ENABLESTATS has no effect: a follower sets it itself")]
+    [InlineData("CLUSTER_PEERNAEM", "mine", "CLUSTER_PEERNAEM has no effect: there is no such variable")]
+    [InlineData("CLUSTER_IPFSPROXY_LOGFILE", "log", "CLUSTER_IPFSPROXY_LOGFILE has no effect: this peer does not run api.ipfsproxy")]
+    public void A_follower_names_a_variable_without_effect(string variable, string value, string? expected)
+    {
+        var given = new Dictionary<string, string> { [variable] = value };
+        var follower = Follower.Find(_folder, "mine", given)!;
+        var published = ConfigurationLoader.LoadFetched(Publish("cluster.peername", "origin"), "source", follower.CreateContext());
+
+        var lines = FollowerConfiguration.DescribeIgnored(FollowerConfiguration.Create(published, follower), given);
+
+        Assert.Equal(expected is null ? [] : [expected], lines.Select(static line => line.Split(". ")[0]));
+    }
+
     [Fact]
     public async Task A_gateway_on_localhost_is_followed_to_its_subdomain()
     {

@@ -275,6 +275,7 @@ public sealed class SettingEffectsTests
     [InlineData("CLUSTER_CRDT_TRUSTED", "there is no such variable")]
     [InlineData("CLUSTER_SECRTE", "there is no such variable. Did you mean CLUSTER_SECRET?")]
     [InlineData("CLUSTER_MIN_RETENTION", "there is no such variable. Did you mean CLUSTER_REPLICAS_MINRETENTION?")]
+    [InlineData("CLUSTER_REPLICAS_MINRETENTON", "there is no such variable. Did you mean CLUSTER_REPLICAS_MINRETENTION?")]
     [InlineData("CLUSTER_IP", null)]
     [InlineData("CLUSTER_SERVICE_HOST", null)]
     [InlineData("CLUSTER_BOOTSTRAP", null)]

@@ -103,6 +103,10 @@ internal static class RunCommand
             configuration = volunteer?.AddTag(configuration) ?? configuration;
             var variables = FollowerConfiguration.Environment.ToDictionary();
             variables[Volunteers.BudgetVariable] = FormattableString.Invariant($"{volunteer?.Budget}");
+            var ignored = FollowerConfiguration.DescribeIgnored(configuration, invocation.Channels.Environment);
+            variables[IgnoredInputNotes.Variable] = IgnoredInputNotes.Format(ignored);
+            foreach (var text in ignored)
+                ConfigurationLogWriter.Write(loggers, new("WARN", "config", text), alreadySaid: false);
 
             // A volunteer's IPFS daemon has nothing of its owner, and must collect garbage to stay within the budget.
             if (volunteer is not null)

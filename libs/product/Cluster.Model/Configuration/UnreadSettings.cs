@@ -72,10 +72,10 @@ internal static class UnreadSettings
                 yield return Describe(variable, reason);
             else if (spellings[Squeeze(variable)].FirstOrDefault() is { } right)
                 yield return Describe(variable, $"the variable is {right}");
-            else if (ComponentList.Schemas.Any(schema => schema.Section != "cluster" && variable.StartsWith(schema.EnvironmentPrefix + "_", StringComparison.Ordinal)))
-                yield return Describe(variable, "there is no such variable");
             else if (FindMeantVariable(variable, known) is { } meant)
                 yield return Describe(variable, $"there is no such variable. Did you mean {meant}?");
+            else if (ComponentList.Schemas.Any(schema => schema.Section != "cluster" && variable.StartsWith(schema.EnvironmentPrefix + "_", StringComparison.Ordinal)))
+                yield return Describe(variable, "there is no such variable");
         }
     }
 
