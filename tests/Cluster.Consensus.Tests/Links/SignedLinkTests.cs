@@ -93,6 +93,23 @@ public sealed class SignedLinkTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_latest_link_outlasts_a_repetition_after_an_import_has_dropped_the_first_timestamp()
+    {
+        var administrator = Alice with { Role = UserRole.Admin };
+        await _peer.ForceAsync(administrator.ToPin());
+        await administrator.PinAsync(_peer, 3);
+        _peer.Clock.Advance(TimeSpan.FromSeconds(1));
+        await administrator.PinAsync(_peer, 3);
+        var token = await CreateAsync(_issuer, content: 3);
+
+        await _peer.ForceAsync(_peer.State.Find(TestPeer.Cid(3))! with { FirstTimestamp = default });
+        _peer.Clock.Advance(TimeSpan.FromSeconds(1));
+        await administrator.PinAsync(_peer, 3);
+
+        Assert.True(await IsValidAsync(token));
+    }
+
+    [Fact]
     public void The_first_timestamp_is_replicated_and_is_not_restored_with_a_removed_pin()
     {
         var (first, now) = (GoTime.FromUnix(100), GoTime.FromUnix(300));

@@ -34,7 +34,11 @@ public static class RestoreRule
         if (isKept)
             return new RestorePlan(ClaimRule.MarkAsRequested(removed) with { Timestamp = now }, IsClaim: false, live);
         if (isNamed)
-            return new(RequestedContent.Unmark(removed) with { Timestamp = now, FirstTimestamp = default, Basis = null }, IsClaim: true, []);
+        {
+            var named = RequestedContent.Unmark(removed) with { Timestamp = now, FirstTimestamp = default, Basis = null };
+            return new RestorePlan(named, IsClaim: true, []);
+        }
+
         return new RestorePlan(removed, IsClaim: false, []) { Skipped = own is null && requests.Count == 0 ? Unclaimed : Expired };
     }
 
