@@ -108,7 +108,8 @@ internal sealed class JobRunner(Invocation invocation, CtlContext context)
         (_totalPins, _totalBytes) = (0, 0);
 
         // The bar of a single pin stands still until the end, so a terminal gets the notices of a move too.
-        var notices = !context.Json && (!invocation.Channels.IsErrorTerminal || query is GetMoveRequest) ? new WaitNotices(context.Clock) : null;
+        var hasNotices = !context.Json && (!invocation.Channels.IsErrorTerminal || query is GetMoveRequest);
+        var notices = hasNotices ? new WaitNotices(context.Clock) : null;
         PeerNames? names = null;
         long? blockedAt = null;
         MoveReport report;
