@@ -69,6 +69,21 @@ public sealed class VolunteerTests : IDisposable
         Assert.DoesNotContain("now runs", run.Output);
     }
 
+    [Theory]
+    [InlineData(false, "was removed again")]
+    [InlineData(true, "stays installed")]
+    public async Task A_service_that_does_not_start_stays_only_if_it_was_installed_before(bool wasInstalled, string text)
+    {
+        if (wasInstalled)
+            await InstallAsync("200GB");
+        WriteProgram("systemctl", $"echo \"$@\" >>{_home}/calls; test \"$2\" != restart");
+
+        Assert.Contains(text, (await InstallAsync("200GB")).Error);
+        var calls = await File.ReadAllTextAsync(Path.Combine(_home, "calls"));
+        Assert.Equal(!wasInstalled, calls.Contains("disable --now ipfs-cluster-follow-photos.service", StringComparison.Ordinal));
+        Assert.Equal(wasInstalled, File.Exists(Path.Combine(_home, ".config/systemd/user/ipfs-cluster-follow-photos.service")));
+    }
+
     [Fact]
     public void The_unit_waits_for_the_start_and_keeps_proxies_and_authorities()
     {

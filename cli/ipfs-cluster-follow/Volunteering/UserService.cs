@@ -18,6 +18,7 @@ internal static class UserService
         var home = environment.GetValueOrDefault("HOME") ?? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
         var settings = environment.GetValueOrDefault("XDG_CONFIG_HOME") is { Length: > 0 } set ? set : Path.Combine(home, ".config");
         var path = Path.Combine(settings, "systemd", "user", unit);
+        var isNew = !File.Exists(path);
         Commands.InitCommand.Write(path, () =>
         {
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
@@ -46,7 +47,12 @@ internal static class UserService
             string[] journal = ["journalctl", "--user", "--unit", unit, "--lines", "10", "--output", "cat", "--no-pager"];
             var log = await RunAsync(journal, environment, cancellationToken);
             var reason = log is { Succeeded: true, Text.Length: > 0 } ? $"Its log ends:\n{log.Text}" : start.Text;
-            return await invocation.FailAsync($"The follower has not started, and systemd goes on trying. {reason}\n{commands}");
+
+            // A follower that has never run would fail every 30 seconds and after each boot. A slow one may still succeed.
+            var isRemoved = isNew && !start.HasTimedOut && await TryRemoveAsync(path, environment, cancellationToken);
+            return await invocation.FailAsync(isRemoved
+                ? $"The follower has not started, so its service was removed again. {reason}\nCorrect that, and repeat this command."
+                : $"The follower has not started, and its service stays installed. {reason}\n{commands}");
         }
 
         await invocation.SayAsync($"The follower now runs as a service, which {path} describes.\n{commands}\n");
@@ -55,13 +61,22 @@ internal static class UserService
             : 0;
     }
 
-    /// <returns>The output of a command that has succeeded, and otherwise its error.</returns>
-    private static async Task<(bool Succeeded, string Text)> RunAsync(
+    private static async Task<bool> TryRemoveAsync(
+        string path, IReadOnlyDictionary<string, string> environment, CancellationToken cancellationToken)
+    {
+        string[] disable = ["systemctl", "--user", "disable", "--now", Path.GetFileName(path)];
+        if (await RunAsync(disable, environment, cancellationToken) is { Succeeded: false })
+            return false;
+        Commands.InitCommand.Write(path, () => File.Delete(path));
+        return true;
+    }
+
+    private static async Task<Outcome> RunAsync(
         string[] command, IReadOnlyDictionary<string, string> environment, CancellationToken cancellationToken)
     {
         var folders = environment.GetValueOrDefault("PATH", "").Split(':', StringSplitOptions.RemoveEmptyEntries);
         if (folders.Select(folder => Path.Combine(folder, command[0])).FirstOrDefault(File.Exists) is not { } program)
-            return (false, $"{command[0]} was not found");
+            return new(false, $"{command[0]} was not found");
         try
         {
             var start = new ProcessStartInfo(program, command[1..]) { RedirectStandardOutput = true, RedirectStandardError = true };
@@ -70,11 +85,14 @@ internal static class UserService
                 process.StandardOutput.ReadToEndAsync(cancellationToken), process.StandardError.ReadToEndAsync(cancellationToken));
             var texts = await reading.WaitAsync(CommandTimeout, cancellationToken);
             await process.WaitForExitAsync(cancellationToken);
-            return process.ExitCode == 0 ? (true, texts[0].Trim()) : (false, texts[1].Trim());
+            return process.ExitCode == 0 ? new(true, texts[0].Trim()) : new(false, texts[1].Trim());
         }
         catch (Exception error) when (error is Win32Exception or TimeoutException)
         {
-            return (false, error.Message);
+            return new(false, error.Message, HasTimedOut: error is TimeoutException);
         }
     }
+
+    /// <summary>The result of a command. The text is its output if it has succeeded, and otherwise its error.</summary>
+    private sealed record Outcome(bool Succeeded, string Text, bool HasTimedOut = false);
 }
