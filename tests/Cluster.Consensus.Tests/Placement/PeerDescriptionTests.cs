@@ -38,6 +38,14 @@ public sealed class PeerDescriptionTests : IAsyncLifetime
     }
 
     [Fact]
+    public void A_peer_whose_tags_have_not_arrived_yet_is_not_said_to_lack_one()
+    {
+        Assert.Equal("has no valid metric tag:group", Peers.Describe(Id(1)).Reason);
+        _moves.Pass(TimeSpan.FromSeconds(70));
+        Assert.Equal(Api.PeerObstacle.MissingTag, Peers.Describe(Id(1)).Obstacle);
+    }
+
+    [Fact]
     public async Task A_description_tells_a_drain_from_an_outage()
     {
         await _moves.Peer.ForceAsync(new ClusterJob(ClusterJobType.Drain, Id(0)).ToPin());

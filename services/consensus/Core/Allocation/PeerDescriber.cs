@@ -24,7 +24,7 @@ public sealed class PeerDescriber(
     public PeerDescription Describe(PeerId peer)
     {
         var missing = options.AllocateBy.Where(name => !metrics.Has(peer, name)).ToList();
-        var missingTags = missing.Where(IsTag).Select(static name => name[TagPrefix.Length..]).ToList();
+        var missingTags = missing.Where(IsTag).Select(static name => name[TagPrefix.Length..]).Where(tag => Lacks(peer, tag)).ToList();
         var (isTrusted, (obstacle, reason)) = (consensus.IsTrusted(peer), FindObstacle(peer, missing, missingTags));
         return new(peer, metrics.GetDisplayName(peer))
         {
@@ -38,6 +38,10 @@ public sealed class PeerDescriber(
     }
 
     private static bool IsTag(string metric) => metric.StartsWith(TagPrefix, StringComparison.Ordinal);
+
+    /// <summary>A peer publishes its tags together. While it has no valid one, they may all be on their way, as after its start.</summary>
+    private bool Lacks(PeerId peer, string missingTag) =>
+        metrics.FindTag(peer, missingTag).Value is "" || metrics.ListTags(peer).Keys.Any(tag => metrics.FindTag(peer, tag).IsCurrent);
 
     private (PeerObstacle, string) FindObstacle(PeerId peer, List<string> missing, List<string> missingTags)
     {
