@@ -17,6 +17,9 @@ public sealed partial class ApiMethodTests
 
         // It only waits, which must outlast a restart of consensus.
         .. In("PinService", "BatchWaitPins"),
+
+        // It reports on a stream of content that the gateway is sending.
+        .. In("UploadService", "GetUploadProgress"),
     ];
 
     /// <summary>The simulated cluster does not run the gateway, so it tests only what the features of consensus decide.</summary>
