@@ -26,7 +26,7 @@ public sealed class ClusterSimulationTests
         "pins without room", "pins that met a full disk", "graces ended early", "uploads resumed", "uploads without room",
         "deltas", "pieces", "uploads continued", "runs with abandoned pieces", "publications of uploads", "repeated uploads",
         "whole uploads after a delta", "blocks healed by an upload", "pins saved", "restores of backups", "absent disks",
-        "writes under a rule", "changes of tags", "broken rules that were reported", "shares that have shrunk",
+        "writes under a rule", "changes of tags", "broken rules that were reported", "shares that have shrunk", "displaced copies",
         "lying followers", "followers that failed a sample", "followers that passed their samples",
         "unpins of needed bases", "versions that share their charge", "restores of sharded backups",
         "marks of the saboteur", "faults of hours", "faults of days", "lost pin lists", "collections beside a lost pin",
