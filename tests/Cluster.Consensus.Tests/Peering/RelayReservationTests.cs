@@ -1,5 +1,6 @@
 using Libp2p;
 using Libp2p.Relay;
+using Libp2p.Transport;
 
 namespace Cluster.Consensus.Tests.Peering;
 
@@ -43,6 +44,28 @@ public sealed class RelayReservationTests : IAsyncLifetime
         await first.DisconnectAsync(client.Id);
         await UsesAsync(client, second, third);
         Assert.False(client.Unprotect(first.Id, "another tag"));
+    }
+
+    [Fact]
+    public async Task A_peer_that_is_no_longer_reached_asks_for_a_relay_again()
+    {
+        var relay = await StartRelayAsync();
+        var client = await StartAsync(new()
+        {
+            Key = PrivateKey.GenerateEd25519(),
+            Listen = [Multiaddr.Parse("/ip4/127.0.0.1/tcp/0")],
+            Transports = [new PublicTransport(), new TcpTransport()],
+            Relay = true,
+        });
+        var visitor = await StartAsync(new() { Key = PrivateKey.GenerateEd25519() });
+        await ConnectAsync(visitor, client);
+        await Eventually.HoldsAsync(() => client.Reachability.IsPublic);
+        await ConnectAsync(client, relay);
+        Assert.Equal(0, client.Reachability.DesiredReservations);
+
+        await visitor.DisconnectAsync(client.Id);
+
+        await UsesAsync(client, relay);
     }
 
     // A host has no signal for a change of its own addresses.

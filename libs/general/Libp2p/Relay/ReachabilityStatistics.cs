@@ -46,7 +46,7 @@ public sealed class ReachabilityStatistics
     /// <summary>Whether the host uses relays at all.</summary>
     public bool UsesRelays { get; }
 
-    /// <summary>Whether a peer of the public network has connected to the host directly. It needs no relays then.</summary>
+    /// <summary>Whether a peer of the public network has connected to the host directly. It needs no relays until the last such connection ends.</summary>
     public bool IsPublic
     {
         get => _isPublic;

@@ -3,7 +3,7 @@ using Libp2p.Hosting;
 namespace Libp2p.Relay;
 
 /// <summary>
-/// Keeps places at relays while no other peer has reached this host from the public network, so that peers which cannot dial it have a way to begin. Any
+/// Keeps places at relays while no peer of the public network is connected to this host by its own dial, so that peers which cannot dial it have a way to begin. Any
 /// connected peer that offers to relay will do.
 /// </summary>
 internal sealed class RelayReservations : IHostObserver, IAsyncDisposable
@@ -47,6 +47,18 @@ internal sealed class RelayReservations : IHostObserver, IAsyncDisposable
     }
 
     public void OnUpdated(PeerConnection connection) => OnIdentified(connection);
+
+    /// <summary>Being reached proves nothing beyond the connection: a machine moves, and a router forgets a forwarded port.</summary>
+    public void OnDisconnected(PeerConnection connection, bool last)
+    {
+        if (!connection.ProvesReachability || IsReached()) return;
+        _host.Reachability.IsPublic = false;
+        // Another connection may have arrived since the first look.
+        if (IsReached()) _host.Reachability.IsPublic = true;
+        else FindRelays();
+
+        bool IsReached() => _host.Connections.Any(static other => other.ProvesReachability);
+    }
 
     /// <summary>Uses a relay, and gives its place to another as soon as it is lost or refuses.</summary>
     private async Task UseAsync(PeerConnection relay)
