@@ -44,7 +44,9 @@ internal static class PinStatusWaiter
                     && (status.PeerMap ?? []).Any(peer => peer.Value.Status == TrackerStatus.Sharded);
                 if (isSharded ? await HasAllShardsAsync(session, cid, limit, limited.Token) : HasReachedStatus(status, target, limit))
                     return status;
-                silentSince = AwaitsOnlySilentPeers(status, target) ? silentSince ?? session.Clock.GetTimestamp() : null;
+
+                // The status of a sharded root does not tell which peers its shards are waiting for.
+                silentSince = !isSharded && AwaitsOnlySilentPeers(status, target) ? silentSince ?? session.Clock.GetTimestamp() : null;
                 if (timeout is null && silentSince is { } since && session.Clock.GetElapsedTime(since) >= SilenceTimeout)
                     throw new CommandException(doing, DescribeSilence(status, target));
             }
