@@ -28,9 +28,10 @@ internal static class InviteAddress
             return null;
         var protocol = uri.HostNameType switch
         {
-            UriHostNameType.IPv4 => "ip4",
+            // Uri reads "9096" and "203.0.113" as other addresses, and "203.0.113.256" as a name.
+            UriHostNameType.IPv4 when text.Split(':')[0] == uri.Host => "ip4",
             UriHostNameType.IPv6 => "ip6",
-            UriHostNameType.Dns => "dns",
+            UriHostNameType.Dns when !uri.Host.All(static c => char.IsAsciiDigit(c) || c == '.') => "dns",
             _ => null,
         };
         var port = uri.Port < 0 ? defaultPort : uri.Port;
