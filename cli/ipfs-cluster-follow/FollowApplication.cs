@@ -1,6 +1,7 @@
 using Cluster.CommandLine;
 using Cluster.Follow.Commands;
 using Cluster.Hosting;
+using Cluster.Hosting.Configuration;
 
 namespace Cluster.Follow;
 
@@ -55,7 +56,7 @@ internal static class FollowApplication
             [
                 Create("info", InfoCommand.RunAsync),
                 Create("init", InitCommand.RunAsync) with { Options = [InitCommand.GatewayOption] },
-                Create("run", RunCommand.RunAsync) with
+                Create("run", RunAsOwnerAsync) with
                 {
                     Options =
                     [
@@ -90,6 +91,15 @@ internal static class FollowApplication
         {
             return await invocation.FailAsync($"{error.Reason}\n{error.Operation}");
         }
+    }
+
+    /// <summary>Of all commands, only <c>run</c> writes into the folder of a follower that exists.</summary>
+    private static Task<int> RunAsOwnerAsync(Invocation invocation, Follower follower, CancellationToken cancellationToken)
+    {
+        PeerOwner.Assume(follower.Folder, invocation.Error.WriteLine);
+        return PeerOwner.IsAssumed && invocation.Boolean("install")
+            ? invocation.FailAsync("--install needs a login of the user who owns this follower, not root, su or sudo")
+            : RunCommand.RunAsync(invocation, follower, cancellationToken);
     }
 
     private static string DefaultFolder()

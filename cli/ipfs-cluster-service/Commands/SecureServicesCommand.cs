@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using Cluster.CommandLine;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
-using Cluster.Service.Configuration;
 
 namespace Cluster.Service.Commands;
 

@@ -1,7 +1,6 @@
 using Cluster.CommandLine;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
-using Cluster.Service.Configuration;
 using Cluster.Service.State;
 using Cluster.Storage;
 using Microsoft.Extensions.Logging;

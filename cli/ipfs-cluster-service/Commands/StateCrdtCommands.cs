@@ -4,7 +4,6 @@ using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Pinset;
 using Cluster.Pinset.CrdtStore;
-using Cluster.Service.Configuration;
 using Cluster.Service.State;
 using Cluster.Storage;
 using Crdt;

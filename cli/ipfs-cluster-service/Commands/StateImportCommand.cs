@@ -2,7 +2,7 @@ using Cluster.CommandLine;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Pinset.Transfer;
-using Cluster.Service.Configuration;
+using Cluster.Service.Setup;
 using Cluster.Service.State;
 using Cluster.Storage;
 using Libp2p;
@@ -59,6 +59,7 @@ internal static class StateImportCommand
             var counted = new CountingStream(input, done => progress?.Report(done), () => progress?.Dispose());
             count = await StateManager.ImportAsync(peer, counted, options, logger, cancellationToken);
             peer.RecordReplacement();
+            PeerSetup.CancelJoin(run.Folder);
         }
         catch (Exception error) when (error is FormatException or IOException or StorageException or UnauthorizedAccessException)
         {

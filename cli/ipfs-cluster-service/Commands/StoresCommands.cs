@@ -2,7 +2,6 @@ using Cluster.CommandLine;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Hosting.Stores;
-using Cluster.Service.Configuration;
 
 namespace Cluster.Service.Commands;
 

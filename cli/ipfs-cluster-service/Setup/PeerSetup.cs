@@ -28,7 +28,7 @@ internal sealed class PeerSetup(
 
     // The addresses of an invite stay here until the peer was ready once. Before that, a Raft peer without them would found a
     // cluster. Later, a Raft peer with them would put its data aside once those members have left.
-    private string JoiningPath => Path.Combine(folder.Root, "joining");
+    private string JoiningPath => GetJoiningPath(folder);
 
     /// <summary>Writes <c>service.json</c> unless it exists.</summary>
     public void CreateConfiguration()
@@ -75,6 +75,11 @@ internal sealed class PeerSetup(
         !File.Exists(JoiningPath) ? null : _invite is { } invite ? FormatAddresses(invite, ',') : File.ReadAllText(JoiningPath);
 
     public void CompleteJoin() => File.Delete(JoiningPath);
+
+    /// <summary>Gives up a join that has never succeeded, because a Raft peer would go on with it in place of an imported pinset.</summary>
+    public static void CancelJoin(ConfigurationFolder folder) => File.Delete(GetJoiningPath(folder));
+
+    private static string GetJoiningPath(ConfigurationFolder folder) => Path.Combine(folder.Root, "joining");
 
     private static string FormatAddresses(Invite invite, char separator) =>
         string.Join(separator, invite.Addresses.Select(static bytes => Multiaddr.FromBytes(bytes.Span)));

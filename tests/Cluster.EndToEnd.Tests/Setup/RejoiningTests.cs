@@ -67,9 +67,10 @@ public sealed class RejoiningTests
         const string Peer = Service + " --config peer";
         await using var network = await MachineFixture.CreateNetworkAsync("one");
         await using var one = new MachineFixture(network, "one", PublishedPrograms.Out);
-        await one.RunAsync("chmod 755 .; install -d -m 700 -o 4321 -g 4321 peer; install -d -m 700 private");
+        await one.RunAsync("chmod 755 .; install -d -m 700 -o 4321 -g 4321 peer; install -d -m 700 private hidden hidden/work");
 
-        await one.StartAsync($"{Peer} daemon --init --with-ipfs --ipfs-network local");
+        // The owner cannot reach root's working directory.
+        await one.StartAsync($"env -C hidden/work {Service} --config ../../peer daemon --init --with-ipfs --ipfs-network local");
         await one.RunAsync("echo kept >file; ipfs-cluster-ctl add file");
         Assert.Equal(0, await one.SignalAsync("TERM"));
         await one.RunAsync($"""
@@ -83,5 +84,32 @@ public sealed class RejoiningTests
             """);
 
         Assert.Equal("private/pins.json", (await one.RunAsync("find peer private/* ! -user 4321")).Trim());
+    }
+
+    [MachineFact]
+    public async Task Root_stays_root_in_its_own_directory_with_the_identity_of_another_user()
+    {
+        await using var network = await MachineFixture.CreateNetworkAsync("one");
+        await using var one = new MachineFixture(network, "one", PublishedPrograms.Out);
+        await one.RunAsync($"chmod 755 .; {Service} --config peer init; chmod 755 peer; chown 4321:4321 peer/identity.json");
+
+        await one.RunAsync($"{Service} --config peer secure-services");
+
+        Assert.Equal("peer/identity.json", (await one.RunAsync("find peer ! -user 0 -o ! -group 0")).Trim());
+    }
+
+    [MachineFact]
+    public async Task Root_runs_a_follower_as_its_owner()
+    {
+        const string Follow = "ipfs-cluster-follow --config followers photos";
+        await using var network = await MachineFixture.CreateNetworkAsync("one");
+        await using var one = new MachineFixture(network, "one", PublishedPrograms.Out);
+        await one.RunAsync($"chmod 755 .; {Follow} init http://127.0.0.1:1/photos.json; chown -R 4321:4321 followers");
+
+        // The budget is saved before the start fails.
+        await one.RunAsync($"CLUSTER_KUBO_BINARY=missing {Follow} run --max-size 1GB", exitCode: 1);
+
+        Assert.Equal("4321\n4321\n4321", (await one.RunAsync("stat -c %u followers/photos/*")).Trim());
+        Assert.Contains("needs a login of the user", await one.RunAsync($"{Follow} run --install", exitCode: 1));
     }
 }

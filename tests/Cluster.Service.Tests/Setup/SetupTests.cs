@@ -106,6 +106,10 @@ public sealed class SetupTests : IDisposable
         await RunAsync(0, "state", "cleanup", "--force");
         Assert.Contains("remove CLUSTER_INVITE", Assert.Throws<StartupException>(() => Initialize(Options(outdated))).Message);
         Assert.Equal(InviteTests.Address, Initialize(Options(invite)).Setup.FindPendingJoin());
+
+        // Nobody has answered, so the operator falls back on the export.
+        await RunAsync(0, "state", "import", "--force", pins);
+        Assert.Null(Initialize(Options(invite)).Setup.FindPendingJoin());
     }
 
     [Theory]

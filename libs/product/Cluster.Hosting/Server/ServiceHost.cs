@@ -123,7 +123,8 @@ public static class ServiceHost
     internal static async Task<WebApplication> BuildAsync(
         ServiceOptions options, LogOutput output, Func<ServiceBuilder, Task> configure, CancellationToken cancellationToken)
     {
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        // The default is the working directory, which the peer's user may not read if root has started the peer.
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
         var levels = new LogLevelSwitch(options.LogLevels);
         builder.Logging.SetMinimumLevel(LogLevel.Trace).AddProvider(new FacilityLoggerProvider(levels, output));
         // RunAsync reports what the host would log: why it cannot start, and which part failed.

@@ -1,22 +1,26 @@
 using System.ComponentModel;
 using System.Runtime.InteropServices;
-using Cluster.Hosting;
-using Cluster.Hosting.Configuration;
 using Cluster.Hosting.Stores;
 
-namespace Cluster.Service.Configuration;
+namespace Cluster.Hosting.Configuration;
 
 /// <summary>
 /// Lets root's commands work as the user that a peer runs as. Whatever root created in the peer's directory, even a log file of a database
 /// that was only read, would otherwise keep the service from starting. The change applies to the whole process and to its children.
 /// </summary>
-internal static partial class PeerOwner
+public static partial class PeerOwner
 {
     private const int CurrentFolder = -100;
     private const uint OwnerAndGroup = 0x8 | 0x10;
     private const uint Unchanged = uint.MaxValue;
+    private const int MayRead = 4;
+    private const int MayWrite = 2;
+    private const int MayEnter = 1;
 
     private static uint? _user;
+
+    /// <summary>Whether this process has changed to the owner of a peer.</summary>
+    public static bool IsAssumed => _user is not null;
 
     /// <summary>Continues as the owner of the peer, if this process is root's and the peer is not.</summary>
     public static void Assume(ConfigurationFolder folder, Action<string> notify)
@@ -25,15 +29,20 @@ internal static partial class PeerOwner
             return;
         try
         {
+            var callersGroup = GetEffectiveGroupId();
             var name = JoinGroups(owner);
 
             // The saved ID stays root's for AsCaller. A child process does not inherit it.
             Check(SetUserIds(owner.User, owner.User, 0));
 
-            // The owner cannot run a peer that it cannot reach, such as a copy in root's home directory.
-            if (!Directory.Exists(folder.Root))
+            // The owner cannot run a peer in a directory of root's, such as a copy in root's home or a volume with a mounted identity.
+            var canRunPeer = Access(folder.Root, MayWrite | MayEnter) == 0;
+            if (!canRunPeer || Access(AppContext.BaseDirectory, MayRead | MayEnter) != 0)
             {
                 Check(SetUserIds(0, 0, 0));
+                Check(SetGroupId(callersGroup));
+                if (canRunPeer)
+                    Warn($"that user may not read the programs in {AppContext.BaseDirectory}");
                 return;
             }
 
@@ -45,9 +54,11 @@ internal static partial class PeerOwner
         }
         catch (Win32Exception error)
         {
-            notify($"could not change to the user {owner.User}, who owns this peer ({error.Message}). "
-                + $"Before that user starts it, run: chown -R {owner.User} {folder.Root}");
+            Warn(error.Message);
         }
+
+        void Warn(string reason) => notify($"could not change to the user {owner.User}, who owns this peer ({reason}). "
+            + $"Before that user starts it, run: chown -R {owner.User} {folder.Root}");
     }
 
     /// <summary>Creates a file that the command line names. Outside the peer's directory, it belongs to the caller.</summary>
@@ -119,6 +130,14 @@ internal static partial class PeerOwner
     [LibraryImport("libc", EntryPoint = "geteuid")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial uint GetEffectiveUserId();
+
+    [LibraryImport("libc", EntryPoint = "getegid")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial uint GetEffectiveGroupId();
+
+    [LibraryImport("libc", EntryPoint = "access", StringMarshalling = StringMarshalling.Utf8)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int Access(string path, int mode);
 
     [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
