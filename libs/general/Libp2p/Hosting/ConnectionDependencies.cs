@@ -35,4 +35,7 @@ internal sealed record SecuredConnection(Stream Stream, Multiaddr Local, Multiad
 
     /// <inheritdoc cref="RawConnection.ReadCounters"/>
     public Func<Transport.LinkCounters?>? ReadCounters { get; init; }
+
+    /// <inheritdoc cref="RawConnection.OnSpeedChanged"/>
+    public Action<bool>? OnSpeedChanged { get; init; }
 }

@@ -72,6 +72,7 @@ internal sealed class ConnectionUpgrader
             return new SecuredConnection(channel.Stream, raw.Local, raw.Remote, channel.RemoteKey, name, muxer, raw.Limit is not null)
             {
                 ReadCounters = raw.ReadCounters,
+                OnSpeedChanged = raw.OnSpeedChanged,
             };
         }
         catch (PeerMismatchException e)

@@ -353,6 +353,7 @@ public sealed class Libp2pHost : IAsyncDisposable
             throw new ResourceLimitException(refusal);
         }
         var session = new YamuxSession(secured.Stream, client: !inbound, _options.Yamux, _ledger.MemoryOf(peer), _options.Time, secured.ReadCounters);
+        session.Output.OnSpeedChanged = secured.OnSpeedChanged;
         var connection = new PeerConnection(_services, session, secured, inbound);
         var pool = connection.IsLimited ? _limited : _pool;
         pool.Add(connection);

@@ -22,12 +22,14 @@ internal sealed class BatchSize(int initialBytes, TimeProvider timeProvider)
 
     public int Bytes { get; private set; } = initialBytes;
 
-    /// <summary>Records a write that began at a timestamp and has just ended.</summary>
-    public void Record(int bytes, long started)
+    public bool IsFast => Bytes == MaxBytes;
+
+    /// <summary>Records a write that has just ended. One that was slow without being blocked has only waited for a processor.</summary>
+    public void Record(int bytes, long started, bool wasBlocked)
     {
         var now = timeProvider.GetTimestamp();
         var duration = timeProvider.GetElapsedTime(started, now);
-        if (duration > MaxWriteTime)
+        if (wasBlocked && duration > MaxWriteTime)
         {
             Bytes = (int)Math.Clamp(bytes * (MaxWriteTime / duration), MinBytes, Bytes);
             (_periodStarted, _periodBytes) = (now, 0);

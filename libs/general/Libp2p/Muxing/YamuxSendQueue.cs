@@ -38,6 +38,9 @@ internal sealed class YamuxSendQueue(Stream transport, TimeProvider timeProvider
     /// <summary>Largest payload of a frame.</summary>
     public int MaxPayload { get; init; } = (64 * 1024) - YamuxHeader.Size;
 
+    /// <inheritdoc cref="RawConnection.OnSpeedChanged"/>
+    public Action<bool>? OnSpeedChanged { get; set; }
+
     private bool IsEmpty => _length == 0 && _waiting.Count == 0;
 
     /// <summary>Appends the start of a stream's data as one frame, if that is fair to the other streams.</summary>
@@ -216,13 +219,16 @@ internal sealed class YamuxSendQueue(Stream transport, TimeProvider timeProvider
             (batch, size) = (_buffer, _length);
             (_buffer, _length) = ([], 0);
             // On a fast link the streams get their turns a batch ahead, so that they produce more while this one is written.
-            if (_batch.Bytes == BatchSize.MaxBytes) TakeTurns();
+            if (_batch.IsFast) TakeTurns();
         }
         long started = timeProvider.GetTimestamp();
+        bool wasBlocked;
         try
         {
             Volatile.Write(ref _writeStarted, Math.Max(1, started));
-            await transport.WriteAsync(batch.AsMemory(0, size));
+            var writing = transport.WriteAsync(batch.AsMemory(0, size));
+            wasBlocked = !writing.IsCompleted;
+            await writing;
             await transport.FlushAsync();
         }
         catch (Exception e)
@@ -234,7 +240,9 @@ internal sealed class YamuxSendQueue(Stream transport, TimeProvider timeProvider
         }
         Volatile.Write(ref _writeStarted, 0);
         Volatile.Write(ref _written, _written + size);
-        _batch.Record(size, started);
+        bool wasFast = _batch.IsFast;
+        _batch.Record(size, started, wasBlocked);
+        if (_batch.IsFast != wasFast) OnSpeedChanged?.Invoke(_batch.IsFast);
         if (batch.Length > 0) ArrayPool<byte>.Shared.Return(batch);
     }
 

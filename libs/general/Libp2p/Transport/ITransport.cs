@@ -54,6 +54,9 @@ public sealed record RawConnection(Stream Stream, Multiaddr Local, Multiaddr Rem
 
     /// <summary>Reads the counters of the link, if the transport has them.</summary>
     internal Func<Transport.LinkCounters?>? ReadCounters { get; init; }
+
+    /// <summary>Tells the transport whether the link has proved to be fast, so that it may queue more.</summary>
+    internal Action<bool>? OnSpeedChanged { get; init; }
 }
 
 /// <summary>Why a transport did not connect.</summary>

@@ -10,6 +10,9 @@ internal static class TcpLink
     private const int TcpNotSentLowWater = 25;
     private const int MaxUnsentBytes = 32 * 1024;
 
+    // A fast link would run dry between two writes with less, and it sends this much in a few milliseconds.
+    private const int MaxUnsentBytesIfFast = 512 * 1024;
+
     // Offsets in struct tcp_info, which has had these fields since Linux 4.19.
     private const int BytesAcked = 120;
     private const int BytesReceived = 128;
@@ -20,17 +23,18 @@ internal static class TcpLink
     private const int InfoLength = 216;
 
     /// <summary>Keeps unsent data out of the kernel, where megabytes would wait in one queue that no heartbeat can overtake.</summary>
-    public static void LimitUnsentBytes(Socket socket)
+    public static void LimitUnsentBytes(Socket socket, bool isFast)
     {
         if (!OperatingSystem.IsLinux())
             return;
         try
         {
-            socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, TcpNotSentLowWater, BitConverter.GetBytes(MaxUnsentBytes));
+            var limit = BitConverter.GetBytes(isFast ? MaxUnsentBytesIfFast : MaxUnsentBytes);
+            socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, TcpNotSentLowWater, limit);
         }
-        catch (SocketException)
+        catch (Exception error) when (error is SocketException or ObjectDisposedException)
         {
-            // Some sandboxes lack the option. The connection works without it, but is less fair.
+            // The connection has ended, or a sandbox lacks the option. It works without it, but is less fair.
         }
     }
 

@@ -95,13 +95,14 @@ public sealed class TcpTransport : ITransport
 
     private static RawConnection Wrap(Socket socket)
     {
-        TcpLink.LimitUnsentBytes(socket);
+        TcpLink.LimitUnsentBytes(socket, isFast: false);
         return new(
             new NetworkStream(socket, ownsSocket: true),
             Multiaddr.FromEndPoint((IPEndPoint)socket.LocalEndPoint!),
             Multiaddr.FromEndPoint((IPEndPoint)socket.RemoteEndPoint!))
         {
             ReadCounters = () => TcpLink.ReadCounters(socket),
+            OnSpeedChanged = isFast => TcpLink.LimitUnsentBytes(socket, isFast),
         };
     }
 
