@@ -81,7 +81,7 @@ public sealed class SlowLinkTests : IAsyncLifetime
     public async Task A_fast_link_that_becomes_slow_ends_neither_the_connection_nor_a_transfer()
     {
         _network.Conditions = LinkConditions.Perfect;
-        await EchoAsync(TrafficClass.Waiting, 200_000, times: 8);
+        await _time.PassUntilAsync(EchoAsync(TrafficClass.Waiting, 200_000, times: 8), Step);
         _network.Conditions = new() { BytesPerSecond = 2000 };
         using var watch = (await FloodAsync(0, TrafficClass.Waiting)).Watch(CancellationToken.None);
 
@@ -194,8 +194,9 @@ public sealed class SlowLinkTests : IAsyncLifetime
         stream.Class = trafficClass;
         for (var round = 0; round < times; round++)
         {
-            await stream.Output.WriteAsync(new byte[bytes]);
-            await stream.AsStream().ReadExactlyAsync(new byte[bytes]);
+            // The echo stops reading while its own window is full, so both directions must run at once.
+            var writing = stream.Output.WriteAsync(new byte[bytes]).AsTask();
+            await Task.WhenAll(writing, stream.AsStream().ReadExactlyAsync(new byte[bytes]).AsTask());
         }
     }
 
