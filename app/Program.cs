@@ -15,7 +15,7 @@ var programs = new SortedDictionary<string, Func<string[], Task<int>>>(StringCom
     ["ipfs-cluster-service"] = Cluster.Service.Program.Main,
 };
 
-Cluster.CommandLine.Platform.StandardFile.ReplaceConsoleWriters();
+Cluster.CommandLine.Platform.StandardStream.ReplaceConsoleWriters();
 Cluster.Hosting.Release.Commit = BuildStamp.Commit;
 try
 {

@@ -35,9 +35,9 @@ public sealed record StandardStreams(TextWriter Output, TextWriter Error, TextRe
             OperatingSystem.IsWindows() ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal);
         foreach (System.Collections.DictionaryEntry variable in System.Environment.GetEnvironmentVariables())
             environment[(string)variable.Key] = (string?)variable.Value ?? string.Empty;
-        var (input, output) = (StandardFile.OpenInput(), StandardFile.OpenOutput(onBrokenPipe));
-        TextWriter outputWriter = new StreamWriter(output, StandardFile.Utf8, 16 * 1024);
-        TextWriter errorWriter = new StreamWriter(StandardFile.OpenError(onBrokenPipe), StandardFile.Utf8, 4096) { AutoFlush = true };
+        var (input, output) = (StandardStream.OpenInput(), StandardStream.OpenOutput(onBrokenPipe));
+        TextWriter outputWriter = new StreamWriter(output, StandardStream.Utf8, 16 * 1024);
+        TextWriter errorWriter = new StreamWriter(StandardStream.OpenError(onBrokenPipe), StandardStream.Utf8, 4096) { AutoFlush = true };
         return new(
             Console.IsOutputRedirected ? outputWriter : new EscapingWriter(outputWriter),
             Console.IsErrorRedirected ? errorWriter : new EscapingWriter(errorWriter),
@@ -52,7 +52,7 @@ public sealed record StandardStreams(TextWriter Output, TextWriter Error, TextRe
             OutputWidth = Console.IsOutputRedirected ? null : GetColumns() is > 0 and var width ? width : HelpWrapper.MaxWidth,
         };
 
-        static int GetColumns() => OperatingSystem.IsWindows() ? Console.WindowWidth : UnixCalls.GetColumns(StandardFile.OutputDescriptor);
+        static int GetColumns() => OperatingSystem.IsWindows() ? Console.WindowWidth : UnixCalls.GetColumns(StandardStream.OutputDescriptor);
     }
 }
 

@@ -1,6 +1,8 @@
 namespace Libp2p.Transfers;
 
-/// <summary>The signs of life of a neighbour, which is the next peer, service or daemon. All its transfers share them. Thread-safe.</summary>
+/// <summary>
+/// The signs of life of a neighbour, which is the next peer, service or daemon. All its transfers share them. Thread-safe.
+/// </summary>
 public interface ILiveness
 {
     /// <summary>The time since the last sign of life.</summary>

@@ -19,7 +19,7 @@ public sealed class HiddenTyping : IDisposable
         _input = input;
         if (OperatingSystem.IsWindows())
             return;
-        if (UnixCalls.GetTerminalSettings(StandardFile.InputDescriptor, _original) != 0 || !TryHide())
+        if (UnixCalls.GetTerminalSettings(StandardStream.InputDescriptor, _original) != 0 || !TryHide())
             throw new IOException("the terminal cannot hide what is typed, so give it through a pipe");
 
         // The shell has put its own settings back after Ctrl-Z.
@@ -34,7 +34,7 @@ public sealed class HiddenTyping : IDisposable
         if (_continued is null)
             return;
         _continued.Dispose();
-        _ = UnixCalls.SetTerminalSettings(StandardFile.InputDescriptor, Now, _original);
+        _ = UnixCalls.SetTerminalSettings(StandardStream.InputDescriptor, Now, _original);
     }
 
     private bool TryHide()
@@ -42,6 +42,6 @@ public sealed class HiddenTyping : IDisposable
         // The local flags are the fourth field. Fields have 64 bits on macOS, and 32 on Linux.
         byte[] settings = [.. _original];
         settings[3 * (OperatingSystem.IsMacOS() ? sizeof(ulong) : sizeof(uint))] &= unchecked((byte)~Echo);
-        return UnixCalls.SetTerminalSettings(StandardFile.InputDescriptor, Now, settings) == 0;
+        return UnixCalls.SetTerminalSettings(StandardStream.InputDescriptor, Now, settings) == 0;
     }
 }

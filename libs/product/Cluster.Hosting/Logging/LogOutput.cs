@@ -56,7 +56,7 @@ public sealed class LogOutput : IDisposable
         var terminal = false;
         foreach (var kind in standard)
         {
-            streams.Add(kind == "stderr" ? StandardFile.OpenError() : StandardFile.OpenOutput());
+            streams.Add(kind == "stderr" ? StandardStream.OpenError() : StandardStream.OpenOutput());
             terminal |= kind == "stderr" ? !Console.IsErrorRedirected : !Console.IsOutputRedirected;
         }
 

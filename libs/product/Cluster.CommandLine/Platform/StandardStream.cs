@@ -7,7 +7,7 @@ namespace Cluster.CommandLine.Platform;
 /// Standard input, output or error. On Unix, the streams of .NET's console switch the terminal to application mode and leave it so, replace
 /// its line editing, and hide that a pipe has lost its reader. This stream uses the descriptor directly, and never closes it.
 /// </summary>
-public sealed class StandardFile : Stream
+public sealed class StandardStream : Stream
 {
     internal const int InputDescriptor = 0;
     internal const int OutputDescriptor = 1;
@@ -17,7 +17,7 @@ public sealed class StandardFile : Stream
     private readonly Stream? _windows;
     private readonly Action? _onBrokenPipe;
 
-    private StandardFile(int descriptor, Action? onBrokenPipe)
+    private StandardStream(int descriptor, Action? onBrokenPipe)
     {
         (_descriptor, _onBrokenPipe) = (descriptor, onBrokenPipe);
         _windows = !OperatingSystem.IsWindows() ? null : descriptor switch
@@ -40,13 +40,13 @@ public sealed class StandardFile : Stream
 
     internal static Encoding Utf8 { get; } = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
 
-    public static StandardFile OpenInput() => new(InputDescriptor, null);
+    public static StandardStream OpenInput() => new(InputDescriptor, null);
 
     /// <summary>Opens standard output. Once its reader has gone, each write is dropped and calls <paramref name="onBrokenPipe"/>.</summary>
-    public static StandardFile OpenOutput(Action? onBrokenPipe = null) => new(OutputDescriptor, onBrokenPipe);
+    public static StandardStream OpenOutput(Action? onBrokenPipe = null) => new(OutputDescriptor, onBrokenPipe);
 
     /// <summary>Opens standard error in the same way as <see cref="OpenOutput"/>.</summary>
-    public static StandardFile OpenError(Action? onBrokenPipe = null) => new(ErrorDescriptor, onBrokenPipe);
+    public static StandardStream OpenError(Action? onBrokenPipe = null) => new(ErrorDescriptor, onBrokenPipe);
 
     /// <summary>Makes <see cref="Console.Out"/> and <see cref="Console.Error"/> write through this class.</summary>
     public static void ReplaceConsoleWriters()
