@@ -132,7 +132,7 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
     private Dictionary<Cid, long> GetSizes() =>
         Meter is { } meter ? Roots.Index().DistinctBy(root => root.Item).ToDictionary(root => root.Item, root => meter.GetSize(root.Index)) : [];
 
-    private ValueTask<BlockStreamer> OpenAsync(IReadOnlyList<ByteString> peers, CancellationToken cancellationToken)
+    private ValueTask<BlockStreamer> OpenAsync(List<ByteString> peers, CancellationToken cancellationToken)
     {
         // Without a pin, no peer would fetch what it has missed.
         int required = parameters.NoPin ? peers.Count : CreateGoal(parameters.Local, isWhole: true).Required;

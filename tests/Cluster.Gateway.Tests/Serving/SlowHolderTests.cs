@@ -85,14 +85,22 @@ public sealed class SlowHolderTests
     }
 
     /// <summary>Moves the clock until the holder has answered some probes, which are at least two seconds apart.</summary>
+    /// <remarks>
+    /// Bytes that were still on their way start the two seconds again, and the test cannot see when they arrive. From the third second on
+    /// it therefore gives a probe real time to arrive, and then moves the clock further.
+    /// </remarks>
     private async Task PassProbesAsync(FakeHolder holder, int count)
     {
         for (var target = holder.Probes + count; holder.Probes < target;)
         {
             var before = holder.Probes;
-            for (var second = 0; second < 3 && holder.Probes == before; second++)
+            for (var second = 1; holder.Probes == before; second++)
+            {
+                Assert.True(second <= 30, "the gateway does not probe the holder");
                 await PassSecondAsync();
-            await Eventually.HoldsAsync(() => holder.Probes > before);
+                for (var polls = 0; second >= 3 && polls < 300 && holder.Probes == before; polls++)
+                    await Task.Delay(10);
+            }
         }
     }
 
