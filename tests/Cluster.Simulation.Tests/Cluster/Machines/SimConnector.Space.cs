@@ -173,7 +173,7 @@ internal sealed partial class SimConnector : IKuboRepository
         using var collection = await Keeper.PrepareCollectionAsync(cancellationToken);
         var (gap, waited) = await Uploads.TryBeginCollectionAsync(maxWait, cancellationToken);
         using var withoutUploads = gap;
-        await responses.WriteAsync(new() { PutOff = gap is null, WaitedMs = (ulong)waited.TotalMilliseconds });
+        await responses.WriteAsync(new() { PutOff = gap is null, WaitedMs = (ulong)waited.TotalMilliseconds }, CancellationToken.None);
         if (gap is null)
             return;
         await collection.RunAsync(cancellationToken).CountAsync(cancellationToken);
