@@ -85,7 +85,8 @@ public sealed class EndpointTests
             services);
         var files = (await AskAsync(new() { FileContainingSymbol = "ipfscluster.v1.Tracker.Status" })).FileDescriptorResponse.FileDescriptorProto
             .Select(FileDescriptorProto.Parser.ParseFrom).ToArray();
-        Assert.Equal(["ipfscluster/v1/tracker.proto", "ipfscluster/v1/types.proto"], files.Select(f => f.Name));
+        Assert.Equal("ipfscluster/v1/tracker.proto", files[0].Name);
+        Assert.Equal(files.SelectMany(f => f.Dependency).Distinct().Order(), files[1..].Select(f => f.Name).Order());
         Assert.Contains(files[0].Service[0].Method, m => m is { Name: "Calls", ClientStreaming: true, ServerStreaming: true });
         // Imports are returned once per stream, the requested file always.
         Assert.Single((await AskAsync(new() { FileByFilename = "ipfscluster/v1/tracker.proto" })).FileDescriptorResponse.FileDescriptorProto);

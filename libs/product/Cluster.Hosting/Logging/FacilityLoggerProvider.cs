@@ -46,7 +46,7 @@ public sealed class FacilityLoggerProvider : ILoggerProvider
         public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
             // A caller has cancelled before a busy service could read its request. Errors of handlers do not arrive here as this type.
-            if (exception is IOException && eventId.Name == "ErrorExecutingServiceMethod")
+            if (exception is IOException and not Google.Protobuf.InvalidProtocolBufferException && eventId.Name == "ErrorExecutingServiceMethod")
                 logLevel = LogLevel.Debug;
             if (!IsEnabled(logLevel))
                 return;
