@@ -124,6 +124,20 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
         Scheduler.StartNext(now);
     }
 
+    /// <summary>Handles a pin of other peers that was just made here. The search skips it if it has a row, as an update does.</summary>
+    public void NoteOffered(Cid cid, DateTimeOffset now)
+    {
+        Omitted.NoteOmitted(0);
+        if (!index.TryGet(cid, out var pin) || pin.State != TrackedPinState.Remote)
+            return;
+
+        // A lookup that is running may have been answered before the pin.
+        Deletions.Void(cid);
+        Scheduler.Cancel(Scheduler.Find(cid), now);
+        QueueLookup(pin, pin, now);
+        Scheduler.StartNext(now);
+    }
+
     /// <summary>Queues a failed or missing item again, also a failed unpin, which v1.1.6 cannot. Returns false if there is nothing to do.</summary>
     public bool Recover(Cid cid, DateTimeOffset now)
     {

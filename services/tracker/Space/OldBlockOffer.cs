@@ -154,7 +154,7 @@ internal sealed class OldBlockOffer(
         if (pinned.Length == 0)
             return false;
         SpaceLog.Offered(logger, pinned.Length);
-        tracker.Apply(static (core, _) => core.Omitted.NoteOmitted(0));
+        tracker.Apply((core, now) => Array.ForEach(pinned, cid => core.NoteOffered(cid, now)));
         finder.Signal();
 
         // The search gives rows only to listed pins, so one that was removed meanwhile would stay for good.

@@ -61,6 +61,20 @@ public sealed class RetentionTests
     }
 
     [Fact]
+    public void An_offered_copy_of_an_update_is_retained_although_it_had_a_row()
+    {
+        _peer.Update(3, 2, here: false);
+        _peer.Complete(2);
+        Assert.Equal(TrackedPinState.Remote, _peer.State(2));
+
+        _peer.Tracker.NoteOffered(CidOf(2), _peer.Now);
+        _peer.Take();
+        _peer.Complete(_peer.RequestOf(2), isPinned: true);
+
+        Assert.Equal(TrackedPinState.Retained, _peer.State(2));
+    }
+
+    [Fact]
     public void An_unpin_releases_a_copy()
     {
         _peer.Untrack(1);
