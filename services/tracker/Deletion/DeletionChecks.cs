@@ -142,6 +142,8 @@ public sealed class DeletionChecks(IPinIndex index, TrackerOptions settings, Ope
     public Obstacle Explain(TrackedPin pin, HashSet<Cid> needed) => FindKeeper(pin, needed) ?? pin switch
     {
         { Error.Length: > 0 } => new(SpareReason.Failed, Detail: pin.Error),
+        { KeepsRecursivePin: true } =>
+            new(SpareReason.Confirmation, Detail: "its holders keep only the root block, so the other blocks stay until you unpin it"),
         _ when _waits.TryGetValue(pin.Cid, out var wait) => wait.Obstacle,
         { Spare: { } kind } when _waits.Count == MaxWaits && _overflow.TryGetValue(kind, out var common) => common,
         _ => new(SpareReason.Checking),

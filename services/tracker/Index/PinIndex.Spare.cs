@@ -45,9 +45,13 @@ public sealed partial class PinIndex
     /// <summary>Lists the committed rows of all spare copies. For any thread.</summary>
     public IEnumerable<TrackedPin> ListSpare()
     {
-        using var rows = Read([TrackedPinState.Retained, .. TrackedPin.RemovedStates], after: null);
+        using var rows = Read([TrackedPinState.Retained, TrackedPinState.Remote, .. TrackedPin.RemovedStates], after: null);
         while (rows.MoveNext())
-            yield return rows.Current;
+        {
+            if (rows.Current is { Spare: not null } or { KeepsRecursivePin: true })
+                yield return rows.Current;
+        }
+
         using var retries = _database.CreateCursor(CursorRange.Prefix(IndexKeys.Retries));
         while (retries.MoveNext())
         {

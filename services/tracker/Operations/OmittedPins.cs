@@ -59,7 +59,7 @@ public sealed class OmittedPins(IPinIndex index, PinsetSnapshot snapshot)
     /// <summary>Stores a row, or drops it if it says no more than the pinset.</summary>
     internal void StoreOrOmit(TrackedPin? before, TrackedPin row)
     {
-        var isOmitted = row is { State: TrackedPinState.Remote, MayBePinned: false, NeededVersions: [] };
+        var isOmitted = row is { State: TrackedPinState.Remote, MayBePinned: false, NeededVersions: [], KeepsRecursivePin: false };
         if (isOmitted)
             index.Omissions = index.Omissions with { HasAny = true };
         index.Replace(before, isOmitted ? null : row);

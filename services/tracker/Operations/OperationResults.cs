@@ -84,8 +84,13 @@ public sealed class OperationResults(
             return;
         }
 
+        // The release of a direct pin leaves a recursive one alone.
+        var isWider = pin is { MaxDepth: 0, State: not TrackedPinState.Sharded }
+            && (found == IpfsPinStatus.Recursive || (isDeleted && pin.Stage == SpareStage.Due));
         var row = (pin.IsSatisfiedBy(found) ? pin : WithoutCopy(pin)) with
         {
+            Stage = isWider ? SpareStage.Due : SpareStage.None,
+
             // A retained row describes the copy, so that a root block does not count as all of a recursive pin.
             MaxDepth = found == IpfsPinStatus.Direct ? 0 : pin.MaxDepth,
             MayBePinned = false,

@@ -265,9 +265,11 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
         Scheduler.Cancel(operation, now);
 
         // An add may have pinned the content before it wrote the record again. A meta pin was never pinned.
-        var wasAbsent = before is { State: TrackedPinState.Remote or TrackedPinState.Sharded, MayBePinned: false };
+        var wasAbsent = before is { State: TrackedPinState.Remote or TrackedPinState.Sharded, MayBePinned: false }
+            and { KeepsRecursivePin: false };
+        var isWider = wanted.MaxDepth == 0 && before is not null && (before.MaxDepth != 0 || MayHaveRecursivePin(before));
         if (!isMeta && operation is null && before is { HasCopy: true } && (before.MaxDepth != 0 || wanted.MaxDepth == 0))
-            Marks.MarkMoved(before, row);
+            Marks.MarkMoved(before, row with { Stage = isWider ? SpareStage.Due : SpareStage.None });
         else if (isMeta ? wasAbsent || before is null : wasAbsent && InSnapshot)
             Omitted.StoreOrOmit(before, row);
         else

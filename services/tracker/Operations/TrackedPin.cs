@@ -106,6 +106,9 @@ public sealed record TrackedPin
 
     public SpareStage Stage { get; init; }
 
+    /// <summary>Whether a recursive pin has outlived the release of the copy, because the holders keep only the root block.</summary>
+    public bool KeepsRecursivePin => this is { State: TrackedPinState.Remote, MaxDepth: 0, Stage: SpareStage.Due };
+
     public bool IsInGrace => State == TrackedPinState.InGrace || (Spare == SpareKind.Narrowed && Stage == SpareStage.None);
 
     /// <summary>The earlier versions whose blocks this item may still need: the sources of all updates since it was last whole.</summary>

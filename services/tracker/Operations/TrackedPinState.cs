@@ -38,7 +38,7 @@ public enum SpareStage : byte
 {
     None = 0,
 
-    /// <summary>Its grace is over. On a queued direct pin, it means that the IPFS daemon may still have a recursive one.</summary>
+    /// <summary>Its grace is over. On a queued or remote direct pin, the IPFS daemon may still have a recursive one.</summary>
     Due = 1,
 
     /// <summary>It was purged, or its space is needed.</summary>

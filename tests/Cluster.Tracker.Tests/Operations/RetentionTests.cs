@@ -74,6 +74,31 @@ public sealed class RetentionTests
         Assert.Equal(TrackedPinState.Retained, _peer.State(2));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_recursive_pin_keeps_its_row_beside_direct_ones_on_other_peers_until_it_is_unpinned(bool isLookedUp)
+    {
+        if (isLookedUp)
+        {
+            _peer.Confirm(_peer.RequestConfirmations());
+            _peer.Complete(1);
+        }
+
+        _peer.Track(1, here: false, depth: 0);
+        if (isLookedUp)
+            _peer.Complete(_peer.RequestOf(1), isPinned: true);
+        _peer.Confirm(_peer.RequestConfirmations());
+        Assert.True(Assert.IsType<StartUnpin>(Assert.Single(_peer.Requests).Value).DirectOnly);
+        _peer.Complete(1);
+
+        var row = Assert.Single(_peer.Index.Rows);
+        Assert.True(row.KeepsRecursivePin);
+        Assert.Contains("until you unpin it", _peer.Tracker.Deletions.Explain(row, []).Detail);
+        _peer.Untrack(1);
+        Assert.False(Assert.IsType<StartUnpin>(Assert.Single(_peer.Requests).Value).DirectOnly);
+    }
+
     [Fact]
     public void An_unpin_releases_a_copy()
     {
