@@ -327,7 +327,10 @@ internal sealed class Simulation
             }
             else if (!pin.Here)
             {
-                Assert.True(_bench.View(number).Pin is null or { State: TrackedPinState.Remote, NeededVersions.Count: > 0 });
+                // A real IPFS daemon keeps a recursive pin when a direct one is released, and the tracker keeps a row for that.
+                var row = _bench.View(number).Pin;
+                Assert.True(row is null or { State: TrackedPinState.Remote, NeededVersions.Count: > 0 }
+                    || (pin.Depth == 0 && row.KeepsRecursivePin));
                 Assert.Equal(IpfsPinStatus.Unpinned, inDaemon);
             }
             else
