@@ -22,6 +22,8 @@ public sealed class PinMapperTests
         ExpireAt = GoTime.FromUnix(4_000_000_000, 5),
         Metadata = Metadata.From([new("k", "v"), new("l", "")]),
         PinUpdate = Content,
+        Base = Content,
+        BaseName = "earlier",
         Origins = [Multiaddr.Parse($"/ip4/192.0.2.1/tcp/4001/p2p/{Peer}")],
     };
 
