@@ -1,7 +1,6 @@
 using Cluster.Connector.Volunteering;
 using Ipld;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Cluster.Connector.Tests;
 

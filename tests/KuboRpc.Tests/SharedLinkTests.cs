@@ -1,5 +1,4 @@
 using KuboRpc.Http;
-using Microsoft.Extensions.Time.Testing;
 
 namespace KuboRpc.Tests;
 

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Cluster.Hosting.Lifetime;
 using Cluster.Hosting.Workers;
 using KuboRpc;
-using Microsoft.Extensions.Logging;
 
 namespace Cluster.Connector.Uploads;
 

@@ -12,7 +12,6 @@ using Google.Protobuf;
 using Grpc.Core;
 using KuboRpc;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Cluster.Gateway.Tests.Adder;
 

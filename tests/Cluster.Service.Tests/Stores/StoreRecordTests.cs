@@ -2,7 +2,6 @@ using System.Text;
 using Cluster.CommandLine;
 using Cluster.Fuzzing;
 using Cluster.Hosting;
-using Cluster.Hosting.Configuration;
 using Cluster.Hosting.Stores;
 using Cluster.Model.Configuration;
 using Cluster.Service.Commands;

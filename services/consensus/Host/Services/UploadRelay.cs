@@ -5,7 +5,6 @@ using Cluster.Contracts;
 using Google.Protobuf;
 using Grpc.Core;
 using Libp2p;
-using Microsoft.Extensions.Logging;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Services;
