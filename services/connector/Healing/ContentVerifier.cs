@@ -16,7 +16,7 @@ public sealed class ContentVerifier(KuboClient client, IBlockRepository reposito
 
     private long _unthrottledBytes;
 
-    /// <summary>The bytes that were hashed for the checks that somebody waits for.</summary>
+    /// <summary>The bytes that were hashed for the checks that a caller waits for.</summary>
     public long UnthrottledBytes => Volatile.Read(ref _unthrottledBytes);
 
     /// <summary>Verifies a copy.</summary>

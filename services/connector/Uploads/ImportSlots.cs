@@ -10,7 +10,7 @@ namespace Cluster.Connector.Uploads;
 /// </summary>
 /// <remarks>
 /// An upload that has begun must not fail for lack of memory, so imports take turns and never time out here. While others wait, an import
-/// yields its slot when its sender is idle or its turn is over. A slow client therefore keeps nobody out, and two uploads that each hold a
+/// yields its slot when its sender is idle or its turn is over. A slow client therefore blocks no other, and two uploads that each hold a
 /// slot on one peer and wait for one on the other cannot deadlock.
 /// </remarks>
 /// <param name="memory">The budget of this machine.</param>

@@ -15,7 +15,7 @@ public sealed record LagRule(int Required, TimeSpan SourceTime, TimeSpan Pinning
     /// <summary>The delay that a destination may always cause. Fetching the blocks afterwards costs more than receiving them.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
 
-    /// <summary>The same for a peer that was dropped recently. Otherwise each piece or shard of a file would wait for it anew.</summary>
+    /// <summary>The same for a peer that was dropped recently. Otherwise each piece or shard of a file would wait for it again.</summary>
     public static readonly TimeSpan ShortGrace = TimeSpan.FromSeconds(1);
 
     /// <summary>A destination that has stood still for longer may be about to fail, so no other is given up in its favour.</summary>

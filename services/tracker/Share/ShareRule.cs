@@ -17,7 +17,7 @@ public sealed class ShareRule
 
     private readonly List<ShareEntry> _unsized = [];
 
-    /// <summary>The required pins that cannot fit. The tracker tries them in vain, so nothing is given up for them.</summary>
+    /// <summary>The required pins that cannot fit. The tracker's attempts will fail, so nothing is given up for them.</summary>
     private readonly HashSet<ShareEntry> _oversized = [];
 
     private readonly TimeSpan _now;

@@ -80,7 +80,7 @@ internal sealed class OldBlockOffer(
         if (mustInspect)
             await oldBlocks.InspectAsync(pinset.Epoch, cancellationToken);
 
-        // A volunteer chooses its share anew, and finds the blocks by itself.
+        // A volunteer chooses its share again, and finds the blocks by itself.
         if (oldBlocks.Holding is not { } origin || tracker.IsVolunteer || origin.IsAllowed != isLast
             || (!isLast && pinset.Sequence <= origin.OfferedSequence))
         {

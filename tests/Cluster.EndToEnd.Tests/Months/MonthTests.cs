@@ -100,7 +100,7 @@ public sealed partial class MonthTests(ITestOutputHelper output) : IAsyncLifetim
         _cids[file] = (string)JsonNode.Parse(response)![0]!["cid"]!;
     }
 
-    /// <summary>Changes a byte of a block that nobody reads. Only the routine scrub can find that.</summary>
+    /// <summary>Changes a byte of a block that no client reads. Only the routine scrub can find that.</summary>
     private async Task RotAsync(string name)
     {
         await _cluster.WaitAsync(name, $"curl -fs 127.0.0.1:9094/pins/{_cids[Rotting]}?local=true | grep -q '\"pinned\"'");

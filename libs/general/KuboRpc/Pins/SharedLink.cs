@@ -4,12 +4,12 @@ namespace KuboRpc;
 
 /// <summary>
 /// Gives fetches more time while they share a full link. The IPFS daemon reports only whole blocks, so a fetch that waits for its turn
-/// looks like one whose content nobody has. When another fetch receives blocks after a long wait, the timeouts of all begin again.
+/// looks like one whose content no node has. When another fetch receives blocks after a long wait, the timeouts of all begin again.
 /// Thread-safe.
 /// </summary>
 internal sealed class SharedLink(TimeSpan pinTimeout, GarbageCollectionGate timeouts, TimeProvider timeProvider)
 {
-    /// <summary>Content that nobody has must still be reported, even if the link is always full.</summary>
+    /// <summary>Content that no node has must still be reported, even if the link is always full.</summary>
     private const int MaxTimeouts = 5;
 
     private static readonly TimeSpan MinLongWait = TimeSpan.FromSeconds(5);

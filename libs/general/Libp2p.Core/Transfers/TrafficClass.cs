@@ -9,6 +9,6 @@ public enum TrafficClass
     /// <summary>Work for which a person waits, such as an upload or a download.</summary>
     Waiting,
 
-    /// <summary>Work for which nobody waits, such as a repair or a backup. It gets every fifth turn on a full connection.</summary>
+    /// <summary>Work for which no person waits, such as a repair or a backup. It gets every fifth turn on a full connection.</summary>
     Background,
 }

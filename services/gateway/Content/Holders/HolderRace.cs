@@ -24,7 +24,7 @@ internal sealed class HolderRace(HolderOrder order, TimeProvider timeProvider)
         where T : class, IDisposable => RunAsync(holders, timeout, openAsync, null, cancellationToken);
 
     /// <summary>
-    /// Does the same for attempts that also read a body. The time limit begins anew while <paramref name="isReceiving"/> says that one of
+    /// Does the same for attempts that also read a body. The time limit restarts while <paramref name="isReceiving"/> says that one of
     /// them does, because that has a watch of its own.
     /// </summary>
     public async Task<RaceResult<T>> RunAsync<T>(

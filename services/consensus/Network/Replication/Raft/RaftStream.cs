@@ -47,7 +47,7 @@ internal sealed class RaftStream : Stream
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        // A member that waits for the next request waits for nobody in particular.
+        // A member that waits for the next request waits for no particular peer.
         if (!_stream.IsInbound || _isInRequest)
             _watch.Resume();
         var length = await _stream.AsStream().ReadAsync(buffer, cancellationToken);
