@@ -70,27 +70,29 @@ internal static class ConnectorRegistration
             parts.GetRequiredService<ConnectorObserver>(),
             parts.GetRequiredService<UploadTracker>(),
             parts.GetRequiredService<PinKeeper>(),
+            CreateUploadKeeper(service, parts, logger),
             logger,
-            parts.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping)
+            parts.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping));
+    }
+
+    private static UploadKeeper CreateUploadKeeper(ServiceBuilder service, IServiceProvider parts, ILogger logger)
+    {
+        var (pins, timeProvider) = (parts.GetRequiredService<PinKeeper>(), parts.GetRequiredService<TimeProvider>());
+        var client = parts.GetRequiredService<KuboClient>();
+        var admission = new UploadAdmission(parts.GetRequiredService<UploadTracker>(), pins.Room, timeProvider)
         {
-            Admission = new(
-                parts.GetRequiredService<UploadTracker>(),
-                parts.GetRequiredService<PinKeeper>().Room,
-                parts.GetRequiredService<TimeProvider>())
-            {
-                PeerName = service.Configuration.Cluster.PeerName,
-                FindHoldAsync = parts.GetRequiredService<PinKeeper>().FindHoldAsync,
-                Slots = new(
-                    MemoryBudget.Current,
-                    token => parts.GetRequiredService<KuboClient>().ConfigKeyAsync("Import", token),
-                    parts.GetRequiredService<TimeProvider>(),
-                    logger),
-                MakesRoom = service.Configuration.Replicas.GcInterval.ToTimeSpan() > TimeSpan.Zero
-                    && service.Context.Options.Variable(ServiceOptions.RepoGcClosedVariable) != "1",
-            },
-            Healer = parts.GetRequiredService<UploadHealer>(),
+            PeerName = service.Configuration.Cluster.PeerName,
+            FindHoldAsync = pins.FindHoldAsync,
+            Slots = new(MemoryBudget.Current, token => client.ConfigKeyAsync("Import", token), timeProvider, logger),
+            MakesRoom = service.Configuration.Replicas.GcInterval.ToTimeSpan() > TimeSpan.Zero
+                && service.Context.Options.Variable(ServiceOptions.RepoGcClosedVariable) != "1",
+        };
+        return new(admission, pins, parts.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping)
+        {
+            Healer = parts.GetRequiredService<UploadHealer>().HealAsync,
             Damage = parts.GetRequiredService<KnownDamage>(),
-        });
+            Observer = parts.GetRequiredService<ConnectorObserver>(),
+        };
     }
 
     private static KuboOptions Options(Model.Configuration.IpfsHttpSection section)

@@ -58,11 +58,15 @@ internal sealed class ConnectorFixture : IAsyncDisposable
         var parts = new KeeperFixture(kubo, journal);
         pins ??= parts.CreateKeeper();
         var uploads = new UploadTracker(kubo.IsPinnedAsync, TimeProvider.System);
-        var service = new ConnectorService(kubo, health, observer, uploads, pins, NullLogger.Instance, stopping.Token)
+        var keeper = new UploadKeeper(new(uploads, pins.Room, TimeProvider.System), pins, stopping.Token)
+        {
+            Healer = heals ? CreateHealer(kubo, new(kubo, uploads, parts.Deleter), journal, meter).HealAsync : null,
+            Damage = damage,
+            Observer = observer,
+        };
+        var service = new ConnectorService(kubo, health, observer, uploads, pins, keeper, NullLogger.Instance, stopping.Token)
         {
             ResolveTimeout = resolveTimeout ?? TimeSpan.FromSeconds(50),
-            Healer = heals ? CreateHealer(kubo, new(kubo, uploads, parts.Deleter), journal, meter) : null,
-            Damage = damage,
         };
         var server = await GrpcTestServer.StartAsync(service);
         return new ConnectorFixture(kubo, observer, health, server, stopping, meter) { JournalFolder = journal, Pins = pins };

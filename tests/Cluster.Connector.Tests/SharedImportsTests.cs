@@ -1,5 +1,5 @@
 using System.Threading.Channels;
-using Cluster.Connector.Uploads;
+using Cluster.IpfsUploads;
 using Grpc.Core;
 using Ipld;
 using KuboRpc;

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Cluster.Connector.Healing;
-using Cluster.Connector.Uploads;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Batching;
@@ -224,14 +223,55 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
                 await kubo.PutBlockAsync(block, default);
             if (pinned is { } index)
                 await kubo.PinAsync(new KuboPinRequest { Cid = blocks[index].Cid }, null, default);
-            var files = Directory.GetFiles(Path.Combine(daemon.Repository, "blocks"), "*.data", SearchOption.AllDirectories);
-            await File.WriteAllTextAsync(files.Single(file => blocks[corrupt].Data.Span.SequenceEqual(File.ReadAllBytes(file))), "rotten");
+            await CorruptAsync(daemon, blocks[corrupt]);
 
             await send(blocks, CreateUpload(blocks));
 
             Assert.True(await kubo.IsPinnedAsync(blocks[2].Cid) && await kubo.IsPinnedAsync(blocks[pinned ?? 2].Cid));
             Assert.Equal(blocks[corrupt].Data.ToArray(), await kubo.ReadLocalBlockAsync(blocks[corrupt].Cid, default));
         }
+    }
+
+    [KuboTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_upload_that_names_no_root_heals_a_corrupt_block_on_either_route(bool isDirect)
+    {
+        var address = KuboEndpoint.Parse(ipfs.Daemon.ApiMultiaddress);
+        await using var connector = await ConnectorFixture.StartAsync(address, heals: true);
+        var blocks = await CreateFileAsync();
+        await _kubo.PutBlockAsync(blocks[1], default);
+        await CorruptAsync(ipfs.Daemon, blocks[1]);
+
+        if (isDirect)
+        {
+            var kubo = new KuboClient(new KuboOptions { Address = address });
+            await using var sender = new LocalIpfsDaemon(kubo, connector.Client, TimeProvider.System, NullLogger.Instance);
+            await sender.ImportAsync(blocks.ToAsyncEnumerable(), static () => null, default);
+        }
+        else
+        {
+            using var call = connector.Client.PutBlocks();
+            await call.RequestStream.WriteAsync(new(CreateUpload(blocks)) { End = null });
+            await call.RequestStream.CompleteAsync();
+            await call.ResponseStream.ReadAllAsync().ToListAsync();
+        }
+
+        Assert.Equal(blocks[1].Data.ToArray(), await _kubo.ReadLocalBlockAsync(blocks[1].Cid, default));
+    }
+
+    [KuboFact]
+    public async Task A_direct_stream_costs_one_import_after_the_IPFS_daemon_was_probed()
+    {
+        var (requests, data) = (new RecordingObserver(), RandomNumberGenerator.GetBytes(SmallUploadLimits.MaxBytes + 1));
+        KuboBlock[] blocks = [new(CidPrefix.V1.Sum(Multicodec.Raw, data), data)];
+        var direct = new KuboClient(new KuboOptions { Address = KuboEndpoint.Parse(ipfs.Daemon.ApiMultiaddress) }, requests);
+        await using var sender = new LocalIpfsDaemon(direct, _connector.Client, TimeProvider.System, NullLogger.Instance);
+        Assert.True(await direct.CanImportAsync());
+        requests.Commands.Clear();
+
+        await sender.ImportAsync(blocks.ToAsyncEnumerable(), () => CreateUpload(blocks).End, default);
+        Assert.Single(requests.Commands, "dag/import");
     }
 
     [Theory]
@@ -254,6 +294,12 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
         await importer.RunAsync(parts.ToAsyncEnumerable(), default);
         var root = sink.Blocks.First(block => block.Cid == importer.Roots[0]);
         return [.. sink.Blocks.Take(2), root];
+    }
+
+    private static Task CorruptAsync(IpfsDaemon daemon, KuboBlock block)
+    {
+        var files = Directory.GetFiles(Path.Combine(daemon.Repository, "blocks"), "*.data", SearchOption.AllDirectories);
+        return File.WriteAllTextAsync(files.Single(file => block.Data.Span.SequenceEqual(File.ReadAllBytes(file))), "rotten");
     }
 
     private static PutBlocksRequest CreateUpload(KuboBlock[] blocks) => new()

@@ -60,6 +60,7 @@ public sealed partial class KuboClient
             // A file without blocks and roots: older versions refuse it, others respond with statistics or not.
             using var limit = _transport.Limit(_options.RequestTimeout, cancellationToken);
             await PostImportAsync(static writer => writer.BeginFileAsync([]).AsTask(), pins: false, expectedBlocks: () => 0, limit);
+            _imports = true;
             return true;
         }
         catch (Exception failure) when (failure is KuboResponseException or InvalidKuboResponseException)
@@ -77,7 +78,7 @@ public sealed partial class KuboClient
         IAsyncEnumerable<KuboBlock> blocks, PinSelector selectPins, IImportPacer? pacer = null,
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        _lacksImport = !_imports && !(_imports = await CanImportAsync(cancellationToken));
+        _lacksImport = !_imports && !await CanImportAsync(cancellationToken);
         if (_lacksImport)
         {
             await foreach (var written in PutAndPinAsync(blocks, selectPins, cancellationToken))

@@ -15,7 +15,7 @@ public sealed record KuboId(PeerId Id, IReadOnlyList<string> Addresses);
 /// Thread-safe. Errors are <see cref="KuboException"/>; cancellation by the caller is <see cref="OperationCanceledException"/> and stops the IPFS
 /// daemon's work.
 /// </summary>
-public sealed partial class KuboClient : IKuboStore, IAsyncDisposable
+public sealed partial class KuboClient : IKuboStore, IKuboImporter, IAsyncDisposable
 {
     /// <summary>Timeout of <c>diag/healthy</c>.</summary>
     private static readonly TimeSpan HealthTimeout = TimeSpan.FromSeconds(2);

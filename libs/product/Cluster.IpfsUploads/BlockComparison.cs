@@ -18,7 +18,7 @@ namespace Cluster.IpfsUploads;
 /// Kubo cannot pin anything above a block that it fails to decode or hash. The import therefore pins only an anchor, in which the spare
 /// stands for the corrupt block. After the healing, a second import of those blocks makes the wanted pins.
 /// </remarks>
-public sealed class BlockComparison(KuboClient client, TimeProvider timeProvider)
+public sealed class BlockComparison(IKuboImporter client, TimeProvider timeProvider)
 {
     /// <summary>Maximum number of spares of an upload, whose CIDs must fit into one message. Repeating the upload heals more.</summary>
     public const int MaxSpares = 16_384;
@@ -68,8 +68,8 @@ public sealed class BlockComparison(KuboClient client, TimeProvider timeProvider
         foreach (var (block, spare) in _spares)
         {
             // A garbage collection leaves the spare if an anchor was pinned, and the healed block if its root had a pin already.
-            if (!await client.TryReadLocalBlockAsync(spare, _stored, cancellationToken)
-                && !await client.TryReadLocalBlockAsync(block, _stored, cancellationToken))
+            if (await client.InspectLocalBlockAsync(spare, _stored, cancellationToken) != LocalBlockState.Read
+                && await client.InspectLocalBlockAsync(block, _stored, cancellationToken) != LocalBlockState.Read)
             {
                 throw new InvalidKuboResponseException($"the IPFS daemon has lost block {block} while it was healed: add it once more");
             }
@@ -95,11 +95,11 @@ public sealed class BlockComparison(KuboClient client, TimeProvider timeProvider
     }
 
     /// <summary>Returns the request that makes the stored copies whole after the import; null if nothing speaks against them.</summary>
-    /// <param name="end">The end of the upload; null if it was not reached.</param>
+    /// <param name="end">The end of the upload.</param>
     /// <param name="knownRoots">The roots that the IPFS daemon had pinned before the upload.</param>
-    public HealUploadRequest? CreateRequest(UploadEnd? end, IEnumerable<Cid> knownRoots)
+    public HealUploadRequest? CreateRequest(UploadEnd end, IEnumerable<Cid> knownRoots)
     {
-        if (end is null || (_spares.Count == 0 && (_isUnsupported || !_hasMissingBlocks)))
+        if (_spares.Count == 0 && (_isUnsupported || !_hasMissingBlocks))
             return null;
 
         // A pinned copy that lacked blocks was damaged, and its tracker must learn whether it is whole now.
@@ -116,7 +116,7 @@ public sealed class BlockComparison(KuboClient client, TimeProvider timeProvider
         return request.Roots.Count > 0 ? request : null;
     }
 
-    /// <summary>Returns false for a temporary failure, which must fail the upload because its blocks would stay unchecked.</summary>
+    /// <summary>Returns false for a temporary failure, which must fail the upload because its blocks would not be compared.</summary>
     private static bool IsRefusal(KuboException error) =>
         error is KuboResponseException { Status: HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden }
             or ({ IsDaemonAway: false, Cause: not KuboErrorCause.OutOfResources } and not KuboTimeoutException);

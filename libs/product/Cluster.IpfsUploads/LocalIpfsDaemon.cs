@@ -17,11 +17,11 @@ namespace Cluster.IpfsUploads;
 /// </summary>
 public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient connector, TimeProvider time, ILogger logger) : IAsyncDisposable
 {
-    private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan ValidTime = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
 
-    // Where no response comes, each check delays an upload by its timeout.
+    // Where no response comes, each probe delays an upload by its timeout.
     private static readonly TimeSpan SilenceRetryInterval = TimeSpan.FromMinutes(5);
 
     private sealed record Verdict(string? Obstacle, TimeSpan Valid, long Time);
@@ -33,6 +33,9 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
 
     /// <summary>The signs of life of the connector. By default it never counts as silent.</summary>
     public ILiveness ConnectorLiveness { get; init; } = new ProbedLiveness(static _ => Task.FromResult(true), time);
+
+    private UploadImporter Importer =>
+        field ??= new(client, new UploadKeeperClient(connector, ConnectorLiveness, time, logger), time, CancellationToken.None);
 
     /// <summary>Creates a client with the address in the configuration; null if that is invalid. The connector does not start then, and says why.</summary>
     /// <param name="context">The service that sends blocks.</param>
@@ -76,7 +79,7 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
         }
         catch (Exception error) when (error is KuboException or RpcException)
         {
-            // The IPFS daemon is checked again before the next add.
+            // The IPFS daemon is probed again before the next add.
             Volatile.Write(ref _verdict, null);
             throw;
         }
@@ -111,11 +114,9 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
         return await upload.TryReadWholeAsync(getEnd).ConfigureAwait(false) is { } whole
             && await TryStoreAsync(whole, cancellationToken).ConfigureAwait(false)
             ? whole.Blocks.Count
-            : await StreamAsync(upload.ReadAllAsync(CancellationToken.None), getEnd, cancellationToken).ConfigureAwait(false);
+            : await Importer.ImportAsync(upload.ReadAllAsync(CancellationToken.None), getEnd, reportWritten: null, cancellationToken)
+                .ConfigureAwait(false);
     }
-
-    private Task<T> CallConnectorAsync<T>(Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken) =>
-        ConnectorLiveness.WatchAsync("connector", call, time, cancellationToken);
 
     /// <summary>Sends a small upload to the connector. Returns false if it must be streamed after all.</summary>
     private async Task<bool> TryStoreAsync(PutBlocksRequest upload, CancellationToken cancellationToken)
@@ -123,7 +124,8 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
         var call = new ConnectorCall { StoreUpload = upload };
         try
         {
-            await CallConnectorAsync(async token => await _calls.CallAsync(call, token), cancellationToken).ConfigureAwait(false);
+            await ConnectorLiveness.WatchAsync("connector", async token => await _calls.CallAsync(call, token), time, cancellationToken)
+                .ConfigureAwait(false);
             return true;
         }
         catch (RpcException error) when (error.StatusCode is StatusCode.InvalidArgument or StatusCode.Aborted or StatusCode.Unavailable)
@@ -134,57 +136,9 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
         }
     }
 
-    private async Task<long> StreamAsync(IAsyncEnumerable<KuboBlock> blocks, Func<UploadEnd?> getEnd, CancellationToken cancellationToken)
-    {
-        var comparison = new BlockComparison(client, time);
-        var claims = new UploadClaims(() => comparison.LimitPinning(getEnd()));
-        var compared = comparison.ObserveAsync(claims.ObserveAsync(blocks, cancellationToken), cancellationToken);
-        using var reporter = new UploadReporter(connector, ConnectorLiveness, time, logger);
-        long count = await SendAsync(compared, claims, reporter, cancellationToken).ConfigureAwait(false);
-        if (comparison.CreateRequest(reporter.End, reporter.KnownRoots) is { } healing)
-        {
-            await CallConnectorAsync(token => connector.HealUploadAsync(healing, null, null, token).ResponseAsync, cancellationToken)
-                .ConfigureAwait(false);
-        }
-
-        if (comparison.HasSpares)
-        {
-            using var second = new UploadReporter(connector, ConnectorLiveness, time, logger);
-            var wanted = new UploadClaims(() => getEnd() ?? reporter.End);
-            await SendAsync(comparison.ReadSparesAsync(cancellationToken), wanted, second, cancellationToken).ConfigureAwait(false);
-        }
-
-        return count;
-    }
-
-    private async Task<long> SendAsync(
-        IAsyncEnumerable<KuboBlock> blocks, UploadClaims claims, UploadReporter reporter, CancellationToken cancellationToken)
-    {
-        await reporter.BeginAsync(cancellationToken).ConfigureAwait(false);
-        KuboImportResult? stored = null;
-        try
-        {
-            stored = await client.ImportAsync(
-                blocks,
-                (anchor, isLast, token) => reporter.ClaimAsync(claims.Create(anchor, isLast), token),
-                reporter,
-                cancellationToken).ConfigureAwait(false);
-            return stored.Value.Blocks;
-        }
-        catch (KuboException error) when (error.Cause == KuboErrorCause.DiskFull)
-        {
-            reporter.FullDiskError = error.Message;
-            throw;
-        }
-        finally
-        {
-            await reporter.EndAsync(stored).ConfigureAwait(false);
-        }
-    }
-
     private async Task<(string? Obstacle, bool IsSilent)> FindObstacleAsync(CancellationToken cancellationToken)
     {
-        using var deadline = new Deadline(CheckTimeout, time, cancellationToken);
+        using var deadline = new Deadline(ProbeTimeout, time, cancellationToken);
         try
         {
             Task<IpfsId> expected = connector.IdAsync(new ConnectorIdRequest { MaxAgeMs = (uint)ValidTime.TotalMilliseconds }, cancellationToken: deadline.Token).ResponseAsync;
@@ -196,7 +150,7 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
         }
         catch (Exception error) when (!cancellationToken.IsCancellationRequested && error is KuboException or RpcException or OperationCanceledException)
         {
-            return deadline.HasExpired ? ($"no response within {CheckTimeout.TotalSeconds} s", true) : (error.Message, false);
+            return deadline.HasExpired ? ($"no response within {ProbeTimeout.TotalSeconds} s", true) : (error.Message, false);
         }
     }
 }

@@ -16,6 +16,12 @@ public sealed class UploadClaims(Func<UploadEnd?> getEnd)
     private readonly RootCandidates _candidates = new();
     private readonly KeepUploadRequest.Types.Claim _claim = new();
 
+    /// <summary>The end that the sender has named, or a guess at its roots; null before the last claim.</summary>
+    public UploadEnd? End => _claim.End;
+
+    /// <summary>The number and the size of the blocks that <see cref="ObserveAsync"/> has passed on.</summary>
+    public KuboImportResult Observed { get; private set; }
+
     /// <summary>Returns the only claim of an upload whose blocks are all at hand.</summary>
     public static KeepUploadRequest.Types.Claim CreateForWhole(IEnumerable<KuboBlock> blocks, UploadEnd? end, Cid anchor)
     {
@@ -32,6 +38,7 @@ public sealed class UploadClaims(Func<UploadEnd?> getEnd)
         await foreach (var block in blocks.WithCancellation(cancellationToken))
         {
             _candidates.Add(block.Cid);
+            Observed = new(Observed.Blocks + 1, Observed.Bytes + block.Data.Length);
             yield return block;
         }
     }

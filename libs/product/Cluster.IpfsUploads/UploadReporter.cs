@@ -14,7 +14,7 @@ namespace Cluster.IpfsUploads;
 /// journalled, and its blocks are counted.
 /// </summary>
 internal sealed class UploadReporter(Connector.ConnectorClient connector, ILiveness liveness, TimeProvider time, ILogger logger)
-    : IImportPacer, IDisposable
+    : IAdmittedUpload
 {
     private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(5);
 
@@ -22,14 +22,8 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, ILiven
     private Task _exchange = Task.CompletedTask;
     private bool _isOpen;
 
-    /// <summary>The end of the upload, once it has been claimed.</summary>
-    public UploadEnd? End { get; private set; }
-
-    /// <summary>The roots that the IPFS daemon had pinned before the upload.</summary>
-    public IReadOnlyList<Cid> KnownRoots { get; private set; } = [];
-
-    /// <summary>The error of a failed upload if the disk is full, which the connector would not learn otherwise.</summary>
-    public string FullDiskError { get; set; } = "";
+    /// <inheritdoc/>
+    public IReadOnlyCollection<Cid> KnownRoots { get; private set; } = [];
 
     /// <summary>Waits until the blocks may be sent.</summary>
     public async Task BeginAsync(CancellationToken cancellationToken)
@@ -46,7 +40,8 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, ILiven
     }
 
     /// <summary>Returns the CIDs to pin. A claim describes the whole upload, so that a restarted connector can continue with it.</summary>
-    public async Task<IReadOnlyList<Cid>> ClaimAsync(KeepUploadRequest.Types.Claim claim, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<Cid>> ClaimAsync(
+        KeepUploadRequest.Types.Claim claim, bool isNewContent, CancellationToken cancellationToken)
     {
         var request = new KeepUploadRequest { Claim = claim };
         KeepUploadResponse response;
@@ -61,7 +56,6 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, ILiven
             response = await SendAsync(request, cancellationToken).ConfigureAwait(false);
         }
 
-        End = claim.End;
         KnownRoots = [.. response.KnownRoots.Select(static root => root.ToCid())];
         return [.. response.Pins.Select(static pin => pin.ToCid())];
     }
@@ -80,12 +74,18 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, ILiven
     /// <inheritdoc/>
     public Task PauseAsync(CancellationToken cancellationToken) => TrySendAsync(new() { Pause = new() }, cancellationToken);
 
-    /// <summary>Reports the stored blocks, or with null that the upload has failed or was cancelled.</summary>
-    public async Task EndAsync(KuboImportResult? result)
+    /// <inheritdoc/>
+    public Task CompleteAsync(KuboImportResult stored) =>
+        EndAsync(new() { Stored = new() { Blocks = (uint)Math.Min(stored.Blocks, uint.MaxValue), Bytes = (ulong)stored.Bytes } });
+
+    /// <inheritdoc/>
+    public Task FailAsync(string fullDiskError) => EndAsync(new() { Failed = new(), FullDiskError = fullDiskError });
+
+    /// <inheritdoc/>
+    public void Dispose() => _call?.Dispose();
+
+    private async Task EndAsync(KeepUploadRequest request)
     {
-        var request = result is { } stored
-            ? new KeepUploadRequest { Stored = new UploadReport { Blocks = (uint)Math.Min(stored.Blocks, uint.MaxValue), Bytes = (ulong)stored.Bytes } }
-            : new KeepUploadRequest { Failed = new Empty(), FullDiskError = FullDiskError };
         using var timeout = new Deadline(EndTimeout, time, CancellationToken.None);
         try
         {
@@ -103,9 +103,6 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, ILiven
             UploadLog.NotReported(logger, error.Message);
         }
     }
-
-    /// <inheritdoc/>
-    public void Dispose() => _call?.Dispose();
 
     /// <summary>Returns whether the connector may only be restarting. One that is frozen would hold up each further step as well.</summary>
     private static bool MayGoOn(RpcException error, CancellationToken cancellationToken) =>

@@ -1,4 +1,3 @@
-using Cluster.Connector.Healing;
 using Cluster.Connector.HostedServices;
 using Cluster.Connector.Space;
 using Cluster.Connector.Uploads;
@@ -17,8 +16,9 @@ namespace Cluster.Connector.Services;
 
 /// <summary>The contract <c>Connector</c>.</summary>
 /// <param name="stopping">Cancelled when the process stops: streams end then with UNAVAILABLE instead of holding the stop up.</param>
-public sealed class ConnectorService(
-    KuboClient client, IpfsHealthWatcher health, ConnectorObserver observer, UploadTracker uploads, PinKeeper pins, ILogger logger, CancellationToken stopping)
+public sealed partial class ConnectorService(
+    KuboClient client, IpfsHealthWatcher health, ConnectorObserver observer, UploadTracker uploads, PinKeeper pins, UploadKeeper keeper,
+    ILogger logger, CancellationToken stopping)
     : Contract.ConnectorBase
 {
     private const int PinsOfOneMessage = 512;
@@ -28,20 +28,8 @@ public sealed class ConnectorService(
     private static readonly Empty EmptyResponse = new();
     private static readonly Cid AnyContent = Cid.CreateV1(Multicodec.Raw, Multihash.Create(MultihashCode.Identity, []));
 
-    private readonly SharedImports _imports = new(client.ImportAtOnceAsync, stopping);
-    private readonly SharedBlockLookups _lookups = new(blocks => client.FindMissingBlocksAsync(blocks, stopping));
-
     /// <summary>Timeout for resolving a path. Callers wait a minute, and would not know the reason.</summary>
     public TimeSpan ResolveTimeout { get; init; } = TimeSpan.FromSeconds(50);
-
-    /// <summary>Decides when streamed uploads may send blocks.</summary>
-    public UploadAdmission Admission { get; init; } = new(uploads, pins.Room, TimeProvider.System);
-
-    /// <summary>Heals the damaged copies that uploads meet; null without healing.</summary>
-    public UploadHealer? Healer { get; init; }
-
-    /// <summary>Without it, every upload looks for existing pins of its roots.</summary>
-    public KnownDamage? Damage { get; init; }
 
     /// <inheritdoc/>
     public override Task<IpfsId> Id(ConnectorIdRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
@@ -122,91 +110,6 @@ public sealed class ConnectorService(
             throw new RpcException(new Status(
                 StatusCode.DeadlineExceeded, $"could not resolve {request.Path}: the IPFS daemon found no blocks for it within {ResolveTimeout.TotalSeconds} s"));
         }
-    });
-
-    /// <inheritdoc/>
-    public override Task PutBlocks(
-        IAsyncStreamReader<PutBlocksRequest> requestStream, IServerStreamWriter<PutBlocksResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
-    {
-        var end = await client.WatchAsync(token => StoreAndHealAsync(requestStream, responseStream, token), TimeProvider.System, cancelled);
-        if (end is not null)
-            await responseStream.WriteAsync(new PutBlocksResponse { Pinned = true }, CancellationToken.None);
-        return EmptyResponse;
-    });
-
-    /// <inheritdoc/>
-    public override Task KeepUpload(
-        IAsyncStreamReader<KeepUploadRequest> requestStream, IServerStreamWriter<KeepUploadResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
-    {
-        // A call that breaks removes no pin: the upload goes on without it.
-        using var upload = await Admission.BeginAsync(cancelled);
-        using var session = pins.BeginUpload();
-        observer.BlockStreamOpened();
-        try
-        {
-            await responseStream.WriteAsync(new KeepUploadResponse(), CancellationToken.None);
-            await foreach (var request in requestStream.ReadAllAsync(cancelled))
-            {
-                if (request.FullDiskError.Length > 0)
-                    pins.Room.OnDiskFull(request.FullDiskError);
-                var response = new KeepUploadResponse();
-                if (request.Claim is { } claim)
-                    response.Pins.Add((await ClaimAsync(session, claim, upload.IsPaced, cancelled)).Select(pin => pin.ToByteString()));
-                else if (request.Check is not null || request.Pause is not null)
-                    response.MustPause = await PaceAsync(upload, session, request, cancelled);
-                else if (request.BeginRequest is not null)
-                    await upload.BeginRequestAsync(cancelled);
-                else if (request.Stored is { } stored)
-                    observer.BlocksWritten(stored.Blocks, (long)stored.Bytes);
-                else if (request.Failed is not null)
-                    await pins.FailAsync(session, cancelled);
-                if (request.Claim is { End: not null })
-                    response.KnownRoots.Add(session.KnownRoots.Select(static root => root.ToByteString()));
-                await responseStream.WriteAsync(response, CancellationToken.None);
-            }
-        }
-        finally
-        {
-            observer.BlockStreamEnded();
-        }
-        return EmptyResponse;
-    });
-
-    /// <inheritdoc/>
-    public override Task<Empty> AbortUpload(AbortUploadRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
-    {
-        await pins.AbortAsync(request.UploadId, cancelled);
-        return EmptyResponse;
-    });
-
-    /// <inheritdoc/>
-    public override Task<Empty> HealUpload(HealUploadRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
-    {
-        await HealAsync(request, cancelled);
-        return EmptyResponse;
-    });
-
-    /// <inheritdoc/>
-    public override Task TrackUpload(
-        IAsyncStreamReader<UploadReport> requestStream, IServerStreamWriter<Empty> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
-    {
-        using var upload = await uploads.BeginAsync(cancelled);
-        observer.BlockStreamOpened();
-        try
-        {
-            await responseStream.WriteAsync(EmptyResponse, CancellationToken.None);
-            await foreach (var report in requestStream.ReadAllAsync(cancelled))
-            {
-                observer.BlocksWritten(report.Blocks, (long)report.Bytes);
-                if (!report.UnpinnedRoot.IsEmpty)
-                    upload.Add(report.UnpinnedRoot.ToCid());
-            }
-        }
-        finally
-        {
-            observer.BlockStreamEnded();
-        }
-        return EmptyResponse;
     });
 
     /// <inheritdoc/>
@@ -296,7 +199,7 @@ public sealed class ConnectorService(
             WantedBytes = pins.Room.WantedBytes,
             Unpins = observer.Unpins - pins.Deleter.CollectionUnpins,
             WaitingPins = { pins.Room.WaitingPins.GetAll().Select(ConnectorMapper.WaitingPin) },
-            WaitingUploads = (uint)Admission.WaitingUploads,
+            WaitingUploads = (uint)keeper.Admission.WaitingUploads,
         };
     });
 
@@ -313,7 +216,7 @@ public sealed class ConnectorService(
     /// <inheritdoc/>
     public override Task<Empty> RejectWaitingUploads(Empty request, ServerCallContext context)
     {
-        Admission.RejectWaiting();
+        keeper.Admission.RejectWaiting();
         return Task.FromResult(EmptyResponse);
     }
 
@@ -383,161 +286,6 @@ public sealed class ConnectorService(
 
         ValueTask<ConnectorCallResult> HandleAsync(ConnectorCall call, Action<ConnectorCallResult> sendInterim, CancellationToken token) =>
             call.StoreUpload is { } upload ? StoreUploadAsync(upload, token) : handler.HandleAsync(call, sendInterim, token);
-    }
-
-    /// <returns>The end that the sender has named.</returns>
-    private async Task<UploadEnd?> StoreAndHealAsync(
-        IAsyncStreamReader<PutBlocksRequest> requests, IServerStreamWriter<PutBlocksResponse> responses, CancellationToken cancelled)
-    {
-        UploadEnd? end = null;
-        var comparison = new BlockComparison(client, TimeProvider.System);
-        var claims = new UploadClaims(() => comparison.LimitPinning(end));
-        var blocks = claims.ObserveAsync(ReadBlocksAsync(requests, received => end = received, cancelled), cancelled);
-        var knownRoots = await StoreBlocksAsync(comparison.ObserveAsync(blocks, cancelled), claims, responses, cancelled);
-        await HealAsync(comparison.CreateRequest(end, knownRoots), cancelled);
-        if (comparison.HasSpares)
-        {
-            var wanted = new UploadClaims(() => end);
-            await StoreBlocksAsync(wanted.ObserveAsync(comparison.ReadSparesAsync(cancelled), cancelled), wanted, null, cancelled);
-        }
-
-        return end;
-    }
-
-    /// <returns>The roots that the IPFS daemon had pinned before.</returns>
-    private async Task<IReadOnlyCollection<Cid>> StoreBlocksAsync(
-        IAsyncEnumerable<KuboBlock> blocks, UploadClaims claims, IServerStreamWriter<PutBlocksResponse>? responses,
-        CancellationToken cancelled)
-    {
-        using var upload = await Admission.BeginAsync(cancelled);
-        using var session = pins.BeginUpload();
-        try
-        {
-            var storing = client.StoreBlocksAsync(
-                blocks,
-                (anchor, isLast, token) => ClaimAsync(session, claims.Create(anchor, isLast), upload.IsPaced, token),
-                upload,
-                cancelled);
-            await foreach (var written in storing)
-            {
-                if (responses is not null)
-                    await responses.WriteAsync(new PutBlocksResponse { Written = (uint)written }, CancellationToken.None);
-            }
-        }
-        catch
-        {
-            await pins.FailAsync(session, stopping);
-            throw;
-        }
-        return session.KnownRoots;
-    }
-
-    /// <summary>Heals the copies that an ended upload has met. The upload fails, and loses its pins, if one stays damaged.</summary>
-    private async Task HealAsync(HealUploadRequest? request, CancellationToken cancellationToken)
-    {
-        if (request is null || Healer is null || await Healer.HealAsync(request, cancellationToken) is not { } damage)
-            return;
-        await pins.AbortAsync(request.UploadId, cancellationToken);
-        throw damage;
-    }
-
-    private async ValueTask<ConnectorCallResult> StoreUploadAsync(PutBlocksRequest request, CancellationToken cancellationToken)
-    {
-        var small = SmallUpload.Parse(request);
-        using var place = _imports.Reserve();
-        try
-        {
-            await HealAsync(await ImportAsync(small, cancellationToken), cancellationToken);
-            return new ConnectorCallResult { Done = EmptyResponse };
-        }
-        catch (KuboException error)
-        {
-            // The error does not mark the peer as full, as that of a larger upload does not: adds work again as soon as the disk has room.
-            throw GrpcErrors.Rpc(error);
-        }
-    }
-
-    /// <returns>The healing that the stored copies need, or null.</returns>
-    private async Task<HealUploadRequest?> ImportAsync(SmallUpload small, CancellationToken cancellationToken)
-    {
-        using var upload = await uploads.BeginAsync(cancellationToken);
-        using var session = pins.BeginUpload();
-        observer.BlockStreamOpened();
-        try
-        {
-            // Even content without a pin may be stored, because the blocks of a removed pin stay until a garbage collection.
-            var comparison = new BlockComparison(client, TimeProvider.System) { Lookups = _lookups };
-            await comparison.AddAsync(small.Blocks, cancellationToken);
-
-            // A pin of content that has no stored block keeps nothing. It matters only if the tracker has to hear of its healing.
-            session.SkipsPinLookups = small.IsWhole && comparison.AreAllMissing && Damage?.IsAbsent() == true;
-            var import = small.CreateImport(await ClaimAsync(session, small.Claim, isPaced: false, cancellationToken));
-            if (comparison.HasSpares)
-                throw new RpcException(new Status(StatusCode.Aborted, "a stored block of this upload is corrupt: stream it"));
-            if (small.CanShareImport)
-                await _imports.ImportAsync(import, cancellationToken);
-            else
-                await _imports.ImportAloneAsync(import, cancellationToken);
-            observer.BlocksWritten(small.BlockCount, small.Bytes);
-            return comparison.CreateRequest(small.Claim.End, session.KnownRoots);
-        }
-        catch
-        {
-            observer.BlockStreamFailed();
-            await pins.FailAsync(session, stopping);
-            throw;
-        }
-        finally
-        {
-            observer.BlockStreamEnded();
-        }
-    }
-
-    private static async IAsyncEnumerable<KuboBlock> ReadBlocksAsync(
-        IAsyncStreamReader<PutBlocksRequest> requests,
-        Action<UploadEnd> ended,
-        [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        await foreach (var request in requests.ReadAllAsync(cancellationToken))
-        {
-            foreach (var block in request.Blocks)
-                yield return new KuboBlock(block.Cid.ToCid(), block.Data.Memory);
-            if (request.End is { } end)
-                ended(end);
-        }
-    }
-
-    /// <summary>Handles a check or a pause, and returns whether the upload must pause. One that gets no room loses its pins.</summary>
-    private async Task<bool> PaceAsync(
-        UploadAdmission.Upload upload, UploadSession session, KeepUploadRequest request, CancellationToken cancellationToken)
-    {
-        try
-        {
-            if (request.Check is { Idle: true })
-                return await upload.MustPauseWhileIdleAsync(cancellationToken);
-            if (request.Check is { } check)
-                return await upload.MustPauseAsync(check.Last, cancellationToken);
-            await upload.PauseAsync(cancellationToken);
-            return false;
-        }
-        catch (RpcException)
-        {
-            await pins.FailAsync(session, cancellationToken);
-            throw;
-        }
-    }
-
-    /// <summary>
-    /// Returns the CIDs that an upload must pin now. An upload that has filled the repository fails, and loses its pins, unless it is
-    /// paced and so can wait for room.
-    /// </summary>
-    private async Task<IReadOnlyList<Cid>> ClaimAsync(
-        UploadSession session, KeepUploadRequest.Types.Claim claim, bool isPaced, CancellationToken cancellationToken)
-    {
-        if (isPaced || await pins.Room.FindFullAsync(cancellationToken) is not { } stat)
-            return await session.ClaimAsync(claim, cancellationToken);
-        await pins.FailAsync(session, cancellationToken);
-        throw await Admission.DescribeAsync(stat, cancellationToken);
     }
 
     /// <summary>A shutdown of Kubo ends a listing early without an error. A request for any CID then fails.</summary>

@@ -11,7 +11,7 @@ namespace Cluster.Connector.Space;
 /// </summary>
 public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeProvider timeProvider)
 {
-    private static readonly TimeSpan RoomCheckInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RoomPollInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Ends the wait if <c>consensus</c> neither makes room nor says that it cannot.</summary>
     private static readonly TimeSpan RoomTimeout = TimeSpan.FromMinutes(10);
@@ -53,6 +53,10 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
         }
     }
 
+    /// <summary>Admits a small upload without asking for room, because its only claim follows at once and does that.</summary>
+    public async Task<Upload> BeginSmallAsync(CancellationToken cancellationToken) =>
+        new(this, await uploads.BeginAsync(cancellationToken));
+
     /// <summary>Returns the error of this peer when it is full, with the advice that can help it.</summary>
     public async Task<RpcException> DescribeAsync(RepoStat stat, CancellationToken cancellationToken) =>
         FullPeerError.Create(PeerName, stat, await FindHoldAsync(cancellationToken));
@@ -91,7 +95,7 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
                 var isRejected = Volatile.Read(ref _rejections) != rejections;
                 if (!MakesRoom || isRejected || timeProvider.GetElapsedTime(started) >= RoomTimeout)
                     throw await DescribeAsync(stat, cancellationToken);
-                await Task.Delay(RoomCheckInterval, timeProvider, cancellationToken);
+                await Task.Delay(RoomPollInterval, timeProvider, cancellationToken);
             }
         }
         finally
@@ -116,11 +120,11 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
 
         /// <inheritdoc/>
         public ValueTask<bool> MustPauseAsync(bool isLast, CancellationToken cancellationToken) =>
-            CheckAsync(isLast, isIdle: false, cancellationToken);
+            IsPauseDueAsync(isLast, isIdle: false, cancellationToken);
 
         /// <inheritdoc/>
         public ValueTask<bool> MustPauseWhileIdleAsync(CancellationToken cancellationToken) =>
-            CheckAsync(isLast: false, isIdle: true, cancellationToken);
+            IsPauseDueAsync(isLast: false, isIdle: true, cancellationToken);
 
         /// <inheritdoc/>
         public async Task BeginRequestAsync(CancellationToken cancellationToken)
@@ -148,7 +152,7 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
             _open.Dispose();
         }
 
-        private async ValueTask<bool> CheckAsync(bool isLast, bool isIdle, CancellationToken cancellationToken)
+        private async ValueTask<bool> IsPauseDueAsync(bool isLast, bool isIdle, CancellationToken cancellationToken)
         {
             IsPaced = true;
             var pausesForRoom = await _admission.MustPauseAsync(isLast, _pausedAt, cancellationToken);

@@ -24,7 +24,7 @@ internal sealed class UploadSession(
 {
     private const int MaxJournalEntries = 500_000;
     private const int MaxUploadIdLength = 64;
-    private const int MaxConcurrentChecks = 8;
+    private const int MaxConcurrentRoots = 8;
 
     /// <summary>The root of a journal entry for an anchor whose upload has not named its roots yet.</summary>
     private static Cid UnknownRoot => default;
@@ -102,14 +102,14 @@ internal sealed class UploadSession(
         if (end.Pinning == UploadPinning.Unspecified)
         {
             // The user wants no pin. Holding the roots still restarts any pin that waits for these blocks, so that it finds them.
-            foreach (var chunk in roots.Chunk(MaxConcurrentChecks))
+            foreach (var chunk in roots.Chunk(MaxConcurrentRoots))
                 await Task.WhenAll(chunk.Select(root => HoldAsync(root, cancellationToken)));
             journal.Update(_entries, static entry => entry with { IsAbandoned = true });
             return [];
         }
 
         var pins = new List<Cid?>();
-        foreach (var chunk in roots.Chunk(MaxConcurrentChecks))
+        foreach (var chunk in roots.Chunk(MaxConcurrentRoots))
             pins.AddRange(await Task.WhenAll(chunk.Select(root => ClaimRootAsync(root, anchors, end, cancellationToken))));
 
         // The anchors of the earlier requests now have an entry for each root, which replaces the one without a root.

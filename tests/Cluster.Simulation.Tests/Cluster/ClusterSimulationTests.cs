@@ -28,7 +28,7 @@ public sealed class ClusterSimulationTests
         "whole uploads after a delta", "blocks healed by an upload", "pins saved", "restores of backups", "absent disks",
         "writes under a rule", "changes of tags", "broken rules that were reported", "shares that have shrunk", "displaced copies",
         "lying followers", "followers that failed a sample", "followers that passed their samples",
-        "unpins of needed bases", "versions that share their charge", "restores of sharded backups",
+        "unpins of needed bases", "versions that share their charge", "restores of sharded backups", "small uploads",
         "marks of the saboteur", "faults of hours", "faults of days", "lost pin lists", "collections beside a lost pin",
         "overlapping calls", "wishes after an uncertain call", "uploads swept", "unpins of old versions", "lost announcements",
         "machines with rates", "destinations dropped beside others",
@@ -69,6 +69,8 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.EndsGraceInVain, "check 13")]
     [InlineData(BrokenFeature.UploadsGetNoRoom, "check 14")]
     [InlineData(BrokenFeature.UploadsKeepOldHolders, "check 16")]
+    [InlineData(BrokenFeature.ImportsBeforeClaim, "check")]
+    [InlineData(BrokenFeature.UploadsSkipHealing, "check 16")]
     [InlineData(BrokenFeature.DeltasTrustBase, "check 16")]
     [InlineData(BrokenFeature.DeltasForgetBase, "check 16")]
     [InlineData(BrokenFeature.VersionsShareNoCharge, "check 17")]

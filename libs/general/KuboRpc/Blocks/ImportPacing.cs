@@ -6,19 +6,19 @@ namespace KuboRpc.Blocks;
 /// <param name="timeProvider">Measures the intervals.</param>
 internal sealed class ImportPacing(PeekableBlockSource source, IImportPacer? pacer, TimeProvider timeProvider)
 {
-    private const long CheckBytes = 8 << 20;
+    private const long PollBytes = 8 << 20;
 
     // Even the smallest block takes this much of a disk.
     private const int MinBlockBytes = 4096;
 
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
-    private long _checkedAt = timeProvider.GetTimestamp();
-    private long _uncheckedBytes;
+    private long _polledAt = timeProvider.GetTimestamp();
+    private long _bytesSincePoll;
     private bool _isPauseDue;
 
     /// <summary>Counts a block that has been sent.</summary>
-    public void OnSent(int bytes) => _uncheckedBytes += Math.Max(bytes, MinBlockBytes);
+    public void OnSent(int bytes) => _bytesSincePoll += Math.Max(bytes, MinBlockBytes);
 
     /// <summary>Waits between two requests until a block or the end of the blocks has arrived, and pauses whenever that is due.</summary>
     public async Task WaitBetweenRequestsAsync(CancellationToken cancellationToken)
@@ -35,7 +35,7 @@ internal sealed class ImportPacing(PeekableBlockSource source, IImportPacer? pac
                 await pacer.PauseAsync(cancellationToken);
             _isPauseDue = false;
         }
-        while (!await source.PeekAsync(CheckInterval) && !source.HasEnded);
+        while (!await source.PeekAsync(PollInterval) && !source.HasEnded);
         await pacer.BeginRequestAsync(cancellationToken);
     }
 
@@ -47,7 +47,7 @@ internal sealed class ImportPacing(PeekableBlockSource source, IImportPacer? pac
         var started = timeProvider.GetTimestamp();
         while (!await IsPauseDueAsync(cancellationToken))
         {
-            if (await source.PeekAsync(CheckInterval))
+            if (await source.PeekAsync(PollInterval))
                 return true;
             if (source.HasEnded || timeProvider.GetElapsedTime(started) >= timeout)
                 break;
@@ -67,13 +67,13 @@ internal sealed class ImportPacing(PeekableBlockSource source, IImportPacer? pac
 
     private async ValueTask<bool> IsPauseDueAsync(CancellationToken cancellationToken)
     {
-        var isCheckDue = _uncheckedBytes >= CheckBytes || timeProvider.GetElapsedTime(_checkedAt) >= CheckInterval;
-        if (_isPauseDue || !isCheckDue)
+        var isPollDue = _bytesSincePoll >= PollBytes || timeProvider.GetElapsedTime(_polledAt) >= PollInterval;
+        if (_isPauseDue || !isPollDue)
             return _isPauseDue;
-        _isPauseDue = _uncheckedBytes == 0 && !source.IsReady && !source.HasEnded
+        _isPauseDue = _bytesSincePoll == 0 && !source.IsReady && !source.HasEnded
             ? await pacer!.MustPauseWhileIdleAsync(cancellationToken)
             : await pacer!.MustPauseAsync(isLast: false, cancellationToken);
-        (_checkedAt, _uncheckedBytes) = (timeProvider.GetTimestamp(), 0);
+        (_polledAt, _bytesSincePoll) = (timeProvider.GetTimestamp(), 0);
         return _isPauseDue;
     }
 }

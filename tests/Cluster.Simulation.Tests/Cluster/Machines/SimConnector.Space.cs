@@ -12,8 +12,6 @@ namespace Cluster.Simulation.Tests.Clusters;
 // The product's classes decide which pins and uploads fit, and when they pause for a collection. This class is their IPFS daemon.
 internal sealed partial class SimConnector : IKuboRepository
 {
-    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
-
     private RoomGuard Room => Keeper.Room;
 
     private UploadTracker Uploads => field ??= new(((IKuboRepository)this).IsPinnedAsync, process.Clock);
@@ -26,29 +24,6 @@ internal sealed partial class SimConnector : IKuboRepository
 
     /// <summary>Returns the size of the repository as the monitor is told it. The IPFS daemon must be up.</summary>
     public Task<RepoStat> GetStatAsync() => Room.GetStatAsync(CancellationToken.None);
-
-    /// <summary>Imports the blocks of an upload. The caller keeps them from garbage collection.</summary>
-    private async Task ImportAsync(SimBlock[] blocks)
-    {
-        var maxDelay = !_cluster.HasSmallDisks ? 0 : _cluster.Random.OneIn(6) ? 15 : 0.5;
-        using var upload = await Admission.BeginAsync(process.Killed);
-        foreach (var block in blocks)
-        {
-            for (var delay = _cluster.Random.Seconds(0, maxDelay); delay > TimeSpan.Zero; delay -= Second)
-            {
-                await Task.Delay(delay < Second ? delay : Second, process.Clock, process.Killed);
-                await PauseIfDueAsync(upload, isLast: false);
-            }
-
-            await _cluster.Slowness.UseDiskAsync(process, block.Size, process.Killed);
-            Store(block);
-        }
-
-        while (await PauseIfDueAsync(upload, isLast: true))
-        {
-            // The import makes one more request, only for its pin.
-        }
-    }
 
     public override async Task<RepoStatResponse> RepoStat(Empty request, ServerCallContext context)
     {
@@ -200,23 +175,5 @@ internal sealed partial class SimConnector : IKuboRepository
             throw new InvalidKuboResponseException(DiskFull);
         if (!(_machine.IsLying && block.IsLeaf))
             repo.Put(block);
-    }
-
-    private async Task<bool> PauseIfDueAsync(UploadAdmission.Upload upload, bool isLast)
-    {
-        try
-        {
-            if (!await upload.MustPauseAsync(isLast, process.Killed))
-                return false;
-            _cluster.Note("pauses of uploads", $"  an upload pauses on {_machine}");
-            await upload.PauseAsync(process.Killed);
-            _cluster.Note("uploads resumed", $"  an upload goes on on {_machine}");
-            return true;
-        }
-        catch (RpcException)
-        {
-            _cluster.Graces.OnUploadEnded(_machine);
-            throw;
-        }
     }
 }

@@ -5,14 +5,17 @@ using Cluster.Connector.Uploads;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Adder;
+using Cluster.IpfsUploads;
 using Grpc.Core;
 using KuboRpc;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
-// The product's classes decide what an upload pins, settle it, and sweep its pins. Their files are on the disk of the peer.
+// The product's classes import an upload, settle it, and sweep its pins. Their files are on the disk of the peer.
 internal sealed partial class SimConnector
 {
+    private readonly List<SimBlock[]> _receiving = [];
+
     /// <summary>The uploads that the gateway of this peer may still commit.</summary>
     public OpenUploadList OpenUploads { get; } = new();
 
@@ -25,6 +28,12 @@ internal sealed partial class SimConnector
         new PinsetClient(process.CreateGatewayChannel(), process.CreateGatewayChannel(), process.Clock, new SimLogger(process)),
         process.Clock,
         new SimLogger(process));
+
+    private UploadImporter Importer => field ??= new(
+        this,
+        new SimUploadKeeper(new UploadKeeper(Admission, Keeper, process.Killed) { Healer = HealFromSparesAsync }, process),
+        process.Clock,
+        process.Killed);
 
     private ConnectorCallHandler Handler => field ??= new(Keeper, static (error, _) => Task.FromResult(error.IsDaemonAway));
 
@@ -52,34 +61,24 @@ internal sealed partial class SimConnector
         return new();
     }
 
-    /// <summary>Stores and pins the blocks of an upload. Each replaces a rotten copy of itself, as in the real connector.</summary>
+    /// <summary>Hands an upload to the product's importer, and tells the oracles if that acknowledges it.</summary>
     public async Task ReceiveAsync(IReadOnlyList<Block> sent, UploadEnd end, CancellationToken cancellationToken)
     {
-        var (root, repo) = (_cluster.FindOrAddPiece(end.Roots.Single(), sent), OpenRepo());
+        var root = _cluster.FindOrAddPiece(end.Roots.Single(), sent);
         SimBlock[] blocks = [.. sent.Select(block => root.Blocks.Single(each => each.Bytes == block.Data))];
-        repo.Importing.Add(blocks);
+        OpenRepo();
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, process.Killed);
+        _receiving.Add(blocks);
         try
         {
-            await ImportAsync(blocks);
-            cancellationToken.ThrowIfCancellationRequested();
-            using var session = Keeper.BeginUpload();
-            var anchor = AnchorBuilder.CreateNode([]).Cid;
-            ReachRepo().Nodes[anchor] = blocks;
-            var pins = await session.ClaimAsync(new() { Anchors = { anchor.ToByteString() }, End = end }, cancellationToken);
-            if (ReachRepo() != repo)
-                throw new KuboUnreachableException(Away);
-            foreach (var block in blocks.Where(block => repo.Has(block) && !repo.HasWhole(block)))
+            var isSmall = SmallUploadLimits.Allow(blocks.Length, blocks.Sum(block => block.Size), end.Roots.Count);
+            if (!isSmall || !await TryImportSmallAsync(new() { Blocks = { sent }, End = end }, ended.Token))
             {
-                repo.Replace(block);
-                _cluster.Note("blocks healed by an upload", $"  an upload heals {root} on {_machine}", root);
+                var stream = sent.Select(block => new KuboBlock(block.Cid.ToCid(), block.Data.Memory)).ToAsyncEnumerable();
+                await Importer.ImportAsync(stream, () => end, reportWritten: null, ended.Token);
             }
 
-            if (pins.Contains(anchor))
-                repo.Anchors[anchor] = blocks;
-            if (pins.Contains(root.Root.Cid) && repo.Pins.Add(root))
-                repo.Uploads.Add(root);
             _cluster.Uploads.OnReceived(root, end.UploadId.ToBase64());
-            _cluster.Oracle.OnBlocksChanged();
             _cluster.Graces.OnReceived(_machine, root, _cluster.Machines.Find(machine => machine.Peer == end.Sender));
             _cluster.Note("uploads received", $"  {_machine} receives {blocks.Length} blocks of {root}", root);
         }
@@ -89,11 +88,43 @@ internal sealed partial class SimConnector
         }
         finally
         {
-            repo.Importing.Remove(blocks);
+            _receiving.Remove(blocks);
         }
     }
 
+    /// <summary>Returns whether a block belongs to a running upload, which may have compared it already.</summary>
+    public bool IsReceiving(SimBlock block) => _receiving.Exists(blocks => blocks.Contains(block));
+
     public Task RunAsync() => Keeper.RunAsync(process.Killed);
+
+    private async Task<bool> TryImportSmallAsync(PutBlocksRequest upload, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await Importer.ImportSmallAsync(upload, cancellationToken);
+            _cluster.Count("small uploads");
+            return true;
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.Aborted)
+        {
+            _cluster.Count("small uploads that were streamed");
+            return false;
+        }
+    }
+
+    /// <summary>Replaces only the blocks that the importer has found corrupt. The steps of that have a simulation of their own.</summary>
+    private Task<RpcException?> HealFromSparesAsync(HealUploadRequest request, CancellationToken cancellationToken)
+    {
+        var root = _cluster.FindContent(request.Roots.Single());
+        foreach (var spare in request.Spares)
+        {
+            ReachRepo().Replace(_spares[spare.StoredAs.ToCid()]);
+            _cluster.Note("blocks healed by an upload", $"  an upload heals {root} on {_machine}", root);
+        }
+
+        _cluster.Oracle.OnBlocksChanged();
+        return Task.FromResult<RpcException?>(null);
+    }
 
     private static UploadRecords OpenRecords(PeerProcess peer)
     {

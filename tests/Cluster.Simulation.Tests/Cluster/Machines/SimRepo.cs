@@ -22,8 +22,8 @@ internal sealed class SimRepo
     /// <summary>The pins that were damaged when this disk returned, and that no hashing has read since.</summary>
     public HashSet<Content> UnreadDamage { get; } = [];
 
-    /// <summary>The blocks of each upload that is running. They are kept as if they were pinned.</summary>
-    public List<SimBlock[]> Importing { get; } = [];
+    /// <summary>The blocks of each open request of an import. They are kept as if they were pinned.</summary>
+    public List<IReadOnlyList<SimBlock>> Importing { get; } = [];
 
     /// <summary>The anchors that the connector has stored, with the blocks below each.</summary>
     public Dictionary<Cid, SimBlock[]> Nodes { get; } = [];

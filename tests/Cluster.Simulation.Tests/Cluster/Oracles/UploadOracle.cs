@@ -50,9 +50,10 @@ internal sealed class UploadOracle(SimCluster cluster)
     {
         foreach (var run in _runs)
             run.Faults.UnionWith(run.Content.Blocks.Where(each => block is null || each == block).Select(each => (machine, each)));
+        var isBeingReceived = block is not null && machine.Process?.Connector.IsReceiving(block) == true;
         foreach (var (content, attempt) in _attempts)
         {
-            if ((block is null || content.Blocks.Contains(block)) && MayVouch(machine, content))
+            if ((block is null || content.Blocks.Contains(block)) && (isBeingReceived || MayVouch(machine, content)))
                 attempt.Excused.Add(machine);
         }
     }

@@ -61,6 +61,12 @@ public enum BrokenFeature
     /// <summary>An upload of content that is pinned already leaves the pin with its old holders, even with dead ones.</summary>
     UploadsKeepOldHolders,
 
+    /// <summary>An upload imports and pins its root, and only then makes its claim.</summary>
+    ImportsBeforeClaim,
+
+    /// <summary>An upload that has met a corrupt block is acknowledged without healing it.</summary>
+    UploadsSkipHealing,
+
     /// <summary>A delta is acknowledged as soon as its root is pinned, although no holder has hashed the blocks of its base.</summary>
     DeltasTrustBase,
 

@@ -1,7 +1,7 @@
 using Grpc.Core;
 using KuboRpc;
 
-namespace Cluster.Connector.Uploads;
+namespace Cluster.IpfsUploads;
 
 /// <summary>
 /// Joins the imports of concurrent small uploads into one request, which Kubo handles faster than many. An import never waits for company:

@@ -1,12 +1,11 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
-using Cluster.IpfsUploads;
 using Grpc.Core;
 using Ipld;
 using KuboRpc;
 using Claim = Cluster.Contracts.V1.KeepUploadRequest.Types.Claim;
 
-namespace Cluster.Connector.Uploads;
+namespace Cluster.IpfsUploads;
 
 /// <summary>An upload that has arrived in one message. No I/O.</summary>
 internal sealed class SmallUpload
