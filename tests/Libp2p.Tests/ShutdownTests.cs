@@ -56,15 +56,17 @@ public sealed class ShutdownTests
         var torn = await connection.NewStreamAsync("/hold/1.0.0", TestHosts.Deadline());
         torn.Output.Write(TestHosts.Pattern((int)YamuxOptions.InitialWindow + 1000));
         var left = torn.Output.FlushAsync(CancellationToken.None).AsTask();
-        await Assert.ThrowsAsync<InvalidOperationException>(async () => await torn.DisposeAsync());
+        await torn.DisposeAsync();
         Assert.Equal(0, connection.StreamCount);
         await Assert.ThrowsAsync<StreamResetException>(() => left);
         release.SetResult();
         await Eventually.HoldsAsync(() => b.ConnectionsTo(a.Id)[0].StreamCount == 0, "a stream is left at the other host");
     }
 
-    [Fact]
-    public async Task A_handler_that_leaves_a_write_behind_has_its_stream_reset()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_handler_that_leaves_a_write_behind_has_its_stream_reset(bool buffered)
     {
         await using var a = await TestHosts.StartAsync();
         await using var b = await TestHosts.StartAsync();
@@ -74,8 +76,11 @@ public sealed class ShutdownTests
         {
             // A reset could overtake the response to the proposal.
             await agreed.Task.WaitAsync(token);
-            stream.Output.Write(TestHosts.Pattern((int)YamuxOptions.InitialWindow + 1000));
-            left = stream.Output.FlushAsync(CancellationToken.None).AsTask();
+            var data = TestHosts.Pattern((int)YamuxOptions.InitialWindow + 1000);
+            if (buffered) stream.Output.Write(data);
+            left = buffered
+                ? stream.Output.FlushAsync(CancellationToken.None).AsTask()
+                : stream.Output.WriteAsync(data, CancellationToken.None).AsTask();
         });
         var connection = await a.DialAsync(b.Address(), TestHosts.Deadline());
         await using var stream = await connection.NewStreamAsync("/careless/1.0.0", TestHosts.Deadline());

@@ -23,6 +23,9 @@ internal sealed class YamuxPipeWriter(YamuxStream stream) : PipeWriter
     private bool _torn;
     private volatile bool _canceled;
 
+    // A flush or a write is under way. It owns the buffer and the stream's place in the session's queue.
+    private bool _sending;
+
     public bool IsFlushCanceled => _canceled;
 
     public override bool CanGetUnflushedBytes => true;
@@ -58,9 +61,17 @@ internal sealed class YamuxPipeWriter(YamuxStream stream) : PipeWriter
     {
         if (_length > 0)
         {
-            await stream.SendAsync(_buffer.AsMemory(_sent, _length - _sent), cancellationToken);
-            if (TakeCancel()) return new FlushResult(isCanceled: true, isCompleted: false);
-            Release();
+            BeginSending();
+            try
+            {
+                await stream.SendAsync(_buffer.AsMemory(_sent, _length - _sent), cancellationToken);
+                if (TakeCancel()) return new FlushResult(isCanceled: true, isCompleted: false);
+                Release();
+            }
+            finally
+            {
+                Volatile.Write(ref _sending, false);
+            }
         }
         return default;
     }
@@ -77,6 +88,7 @@ internal sealed class YamuxPipeWriter(YamuxStream stream) : PipeWriter
         }
         var first = await FlushAsync(cancellationToken);
         if (first.IsCanceled) return first;
+        BeginSending();
         try
         {
             await stream.SendAsync(source, cancellationToken);
@@ -85,8 +97,15 @@ internal sealed class YamuxPipeWriter(YamuxStream stream) : PipeWriter
         {
             _torn |= _sent > 0 && _sent < source.Length;
             _sent = 0;
+            Volatile.Write(ref _sending, false);
         }
         return new FlushResult(TakeCancel(), isCompleted: false);
+    }
+
+    private void BeginSending()
+    {
+        if (Interlocked.Exchange(ref _sending, true))
+            throw new InvalidOperationException("Two calls write at the same time; a stream has one writer.");
     }
 
     private void Release()
@@ -114,11 +133,12 @@ internal sealed class YamuxPipeWriter(YamuxStream stream) : PipeWriter
     {
         if (_completed) return;
         _completed = true;
-        if (exception is not null || _torn)
+        bool sending = Volatile.Read(ref _sending);
+        if (exception is not null || sending || _torn)
         {
             // A FIN would pass what was sent for the whole.
             stream.Reset(StreamErrorCode.None);
-            Release();
+            if (!sending) Release();
             return;
         }
         if (_length == 0) stream.CloseWrite();
@@ -128,7 +148,7 @@ internal sealed class YamuxPipeWriter(YamuxStream stream) : PipeWriter
     public override async ValueTask CompleteAsync(Exception? exception = null)
     {
         if (_completed) return;
-        if (exception is not null || _torn || _length == 0)
+        if (exception is not null || Volatile.Read(ref _sending) || _torn || _length == 0)
         {
             Complete(exception);
             return;
