@@ -111,6 +111,21 @@ public sealed class ServingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_search_waits_for_a_block_that_takes_a_minute_to_arrive()
+    {
+        _members.Members.IntersectWith([TestPeer.Id(0), TestPeer.Id(1)]);
+        var arrival = new TaskCompletionSource();
+        (_calls.Blocks[TestPeer.Id(1)], _calls.Arrival) = ("hello world", arrival.Task);
+
+        var search = SearchAsync(Block);
+        await Eventually.HoldsAsync(() => _calls.Asked.Contains(TestPeer.Id(1)), "the other peer is not asked");
+        _peer.Clock.Advance(TimeSpan.FromMinutes(1));
+        arrival.SetResult();
+
+        Assert.Equal("hello world", (await search).Data.ToStringUtf8());
+    }
+
+    [Fact]
     public async Task Searches_past_the_rate_are_throttled_until_the_next_second()
     {
         for (var number = 0; number < SearchLimiter.MaxSearchesPerSecond; number++)
@@ -148,12 +163,17 @@ public sealed class ServingTests : IAsyncLifetime
 
         public PeerId Silent { get; set; }
 
-        public override Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
+        /// <summary>Completes when the bytes of a block have crossed the link.</summary>
+        public Task Arrival { get; set; } = Task.CompletedTask;
+
+        public override async Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
             PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
         {
             Asked.Enqueue(peer);
             var block = Blocks.TryGetValue(peer, out var text) ? new V1.ReadBlockResponse { Data = ByteString.CopyFromUtf8(text) } : new();
-            return Task.FromResult(peer == Silent ? new(PeerError.TimedOut) : new PeerResult<TResponse>((TResponse)(object)block));
+            if (text is not null)
+                await Arrival.WaitAsync(cancellationToken);
+            return peer == Silent ? new(PeerError.TimedOut) : new PeerResult<TResponse>((TResponse)(object)block);
         }
 
         public override IAsyncEnumerable<PeerResult<TResponse>> StreamAsync<TRequest, TResponse>(

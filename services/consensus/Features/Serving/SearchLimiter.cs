@@ -22,8 +22,9 @@ internal sealed class SearchLimiter(
 {
     public const int MaxSearchesPerSecond = 200;
 
+    // A near peer that is slow only widens the search, which asks it again and waits for as long as its bytes arrive.
     private static readonly BlockReadOptions NearRead = new() { Timeout = TimeSpan.FromSeconds(2) };
-    private static readonly BlockReadOptions WideRead = new() { Timeout = TimeSpan.FromSeconds(6), AsksAllAtOnce = true };
+    private static readonly BlockReadOptions WideRead = new() { AsksAllAtOnce = true };
 
     private readonly ExpiringCache<Cid, bool> _misses = new(TimeSpan.FromSeconds(10), timeProvider);
     private readonly Lock _lock = new();
