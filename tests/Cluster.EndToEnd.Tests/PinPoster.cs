@@ -18,9 +18,6 @@ internal sealed class PinPoster(PeerProcess peer, int family, int connections, i
     /// <summary>Receives the acknowledged files by their CID. If it is set, every other pin is made by uploading a small file.</summary>
     public ConcurrentDictionary<string, byte[]>? Uploads { get; init; }
 
-    /// <summary>Whether each pin is followed by a pause, so that the IPFS daemons keep up.</summary>
-    public bool IsPaced { get; init; }
-
     public ConcurrentBag<string> Refusals { get; } = [];
 
     /// <summary>Released for every acknowledged pin, so that a test can wait for some before it kills.</summary>
@@ -41,7 +38,6 @@ internal sealed class PinPoster(PeerProcess peer, int family, int connections, i
         for (int number; !stop.IsCancellationRequested && (number = Interlocked.Increment(ref next)) < limit;)
         {
             while (!stop.IsCancellationRequested && !await TryPostAsync(client, number, stop)) await PauseAsync(stop);
-            if (IsPaced) await PauseAsync(stop);
         }
     }
 

@@ -14,6 +14,13 @@ public sealed class GuideTests
     public static TheoryData<string> GetQuickGuides(int share) =>
         [.. Guide.List(GuidePart.Quick).Where((_, index) => index % Shares == share).Select(static guide => guide.Name)];
 
+    /// <summary>Returns one share of the guides that have quick or slow commands.</summary>
+    public static TheoryData<string> GetGuides(int share) =>
+    [
+        .. Guide.List(GuidePart.Quick).Concat(Guide.List(GuidePart.Slow)).Select(static guide => guide.Name).Distinct()
+            .Where((_, index) => index % Shares == share),
+    ];
+
     [MachineTheory]
     [Trait("Category", "Long")]
     [MemberData(nameof(SlowGuides))]
@@ -47,23 +54,16 @@ public sealed class GuideTests
         Assert.Equal(0, reader.MemoryKills);
     }
 
-    public sealed class OnModestMachines
-    {
-        public static TheoryData<string> Guides =>
-            [.. Guide.List(GuidePart.Quick).Concat(Guide.List(GuidePart.Slow)).Select(static guide => guide.Name).Distinct()];
-
-        [MachineTheory]
-        [Trait("Category", "Long")]
-        [MemberData(nameof(Guides))]
-        public Task The_commands_of_a_guide_print_what_it_shows(string page) =>
-            FollowAsync(page, GuidePart.Slow, MachineLimits.StandardProfile);
-    }
-
     public sealed class FirstShare
     {
         [MachineTheory]
         [MemberData(nameof(GetQuickGuides), 0, MemberType = typeof(GuideTests))]
         public Task The_commands_of_a_guide_print_what_it_shows(string page) => FollowAsync(page, GuidePart.Quick);
+
+        [MachineTheory]
+        [Trait("Category", "Long")]
+        [MemberData(nameof(GetGuides), 0, MemberType = typeof(GuideTests))]
+        public Task A_guide_works_on_modest_machines(string page) => FollowAsync(page, GuidePart.Slow, MachineLimits.StandardProfile);
     }
 
     public sealed class SecondShare
@@ -71,6 +71,11 @@ public sealed class GuideTests
         [MachineTheory]
         [MemberData(nameof(GetQuickGuides), 1, MemberType = typeof(GuideTests))]
         public Task The_commands_of_a_guide_print_what_it_shows(string page) => FollowAsync(page, GuidePart.Quick);
+
+        [MachineTheory]
+        [Trait("Category", "Long")]
+        [MemberData(nameof(GetGuides), 1, MemberType = typeof(GuideTests))]
+        public Task A_guide_works_on_modest_machines(string page) => FollowAsync(page, GuidePart.Slow, MachineLimits.StandardProfile);
     }
 
     public sealed class ThirdShare
@@ -78,5 +83,10 @@ public sealed class GuideTests
         [MachineTheory]
         [MemberData(nameof(GetQuickGuides), 2, MemberType = typeof(GuideTests))]
         public Task The_commands_of_a_guide_print_what_it_shows(string page) => FollowAsync(page, GuidePart.Quick);
+
+        [MachineTheory]
+        [Trait("Category", "Long")]
+        [MemberData(nameof(GetGuides), 2, MemberType = typeof(GuideTests))]
+        public Task A_guide_works_on_modest_machines(string page) => FollowAsync(page, GuidePart.Slow, MachineLimits.StandardProfile);
     }
 }

@@ -52,11 +52,7 @@ public sealed partial class RollingUpgradeTests(ReleasedProgramsFixture released
     private async Task<IEnumerable<string>> UpgradeUnderLoadAsync(PeerProcess upgraded)
     {
         var family = _peers.IndexOf(upgraded) * _peers.Count;
-
-        // An upload that needs a peer of 2.2.0 as a substitute times out behind its queued pins, so only the last step builds a backlog.
-        var isPaced = upgraded != _peers[^1];
-        var posters = _peers.ToDictionary(
-            peer => peer, peer => new PinPoster(peer, family++, connections: 1, limit: int.MaxValue) { IsPaced = isPaced });
+        var posters = _peers.ToDictionary(peer => peer, peer => new PinPoster(peer, family++, connections: 1, limit: int.MaxValue));
         var uploaders = _peers.ToDictionary(peer => peer, peer => new UploadingClient(peer));
         using var stop = new CancellationTokenSource();
         var posting = Task.WhenAll(posters.Values.Select(poster => poster.RunAsync(stop.Token)));
