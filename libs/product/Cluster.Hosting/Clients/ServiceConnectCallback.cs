@@ -76,7 +76,9 @@ internal sealed class ServiceConnectCallback(ServiceEndpoint endpoint, ConsulAge
         try
         {
             await socket.ConnectAsync(remote, cancellationToken);
-            return new NetworkStream(socket, ownsSocket: true);
+            return endpoint is ServiceEndpoint.Tcp { Tls: true }
+                ? new NetworkStream(socket, ownsSocket: true)
+                : new FrameBatchingStream(socket, TimeProvider.System);
         }
         catch
         {

@@ -5,7 +5,7 @@ namespace Cluster.Hosting.Server;
 
 /// <summary>
 /// Memory for the connections of Kestrel. A connection receives one block at a time, and Kestrel's own have 4 KiB: an upload spends more time on these
-/// calls than on its hashes. Idle connections hold no block. Thread-safe.
+/// calls than on its hashes. Idle connections of the HTTP APIs hold no block. Thread-safe.
 /// </summary>
 public sealed class ConnectionMemoryPool : MemoryPool<byte>, IMemoryPoolFactory<byte>
 {

@@ -15,6 +15,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -162,6 +163,8 @@ public static class ServiceHost
 
         // A lone call spends most of its time on changes of threads. Streams of HTTP/2 run on the thread pool all the same, so that no service holds up a connection.
         builder.WebHost.UseSockets(static sockets => sockets.UnsafePreferInlineScheduling = true);
+        // Waiting for data before taking a buffer doubles the system calls. It saves little, because a service has few connections.
+        builder.Services.Configure<SocketTransportOptions>(static sockets => sockets.WaitForDataBeforeAllocatingBuffer = false);
         var listener = new ServiceListener(options.Service, endpoint, endpoints, tls, loggers.CreateLogger("service"));
         builder.WebHost.UseKestrelCore().ConfigureKestrel(listener.Configure);
         builder.Services.AddSingleton<IMemoryPoolFactory<byte>>(ConnectionMemoryPool.Shared);
