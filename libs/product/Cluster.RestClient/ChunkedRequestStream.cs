@@ -6,7 +6,12 @@ namespace Cluster.RestClient;
 /// <summary>A request body of unknown length: collects what is written and sends it in chunks.</summary>
 internal sealed class ChunkedRequestStream(Stream connection) : Stream
 {
-    private readonly byte[] _buffer = new byte[64 * 1024];
+    private const int MaxChunkBytes = 64 * 1024;
+
+    // The data has room for its length before it and for the line end after it, so that a chunk takes one write instead of three.
+    private const int DataStart = 8;
+
+    private readonly byte[] _buffer = new byte[DataStart + MaxChunkBytes + 2];
     private int _used;
 
     /// <summary>Whether the connection took no more: what fails otherwise is the body's own.</summary>
@@ -30,11 +35,11 @@ internal sealed class ChunkedRequestStream(Stream connection) : Stream
     {
         while (!buffer.IsEmpty)
         {
-            var count = Math.Min(buffer.Length, _buffer.Length - _used);
-            buffer[..count].CopyTo(_buffer.AsMemory(_used));
+            var count = Math.Min(buffer.Length, MaxChunkBytes - _used);
+            buffer[..count].CopyTo(_buffer.AsMemory(DataStart + _used));
             _used += count;
             buffer = buffer[count..];
-            if (_used == _buffer.Length)
+            if (_used == MaxChunkBytes)
                 await FlushAsync(cancellationToken);
         }
     }
@@ -46,9 +51,11 @@ internal sealed class ChunkedRequestStream(Stream connection) : Stream
     {
         if (_used == 0)
             return;
-        await SendAsync(Encoding.ASCII.GetBytes(_used.ToString("x", CultureInfo.InvariantCulture) + "\r\n"), cancellationToken);
-        await SendAsync(_buffer.AsMemory(0, _used), cancellationToken);
-        await SendAsync("\r\n"u8.ToArray(), cancellationToken);
+        var head = _used.ToString("x", CultureInfo.InvariantCulture) + "\r\n";
+        var chunk = _buffer.AsMemory(DataStart - head.Length, head.Length + _used + 2);
+        Encoding.ASCII.GetBytes(head, chunk.Span);
+        "\r\n"u8.CopyTo(chunk.Span[^2..]);
+        await SendAsync(chunk, cancellationToken);
         _used = 0;
     }
 
