@@ -31,6 +31,8 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
     private readonly ConcurrentDictionary<Cid, QueuedCheck> _queued = new();
     private readonly ContentService.ContentServiceClient _content = new(connector);
     private readonly HealingService.HealingServiceClient _healing = new(connector);
+    private readonly StoredBlockService.StoredBlockServiceClient _store = new(connector);
+    private readonly Connector.ConnectorClient _pins = new(connector);
     private volatile Tuple<Cid, string>? _lastError;
 
     /// <summary>The copies that this verifier has healed.</summary>
@@ -91,6 +93,15 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
             CopyLog.NotVerified(logger, request.Cid.ToCid(), error.Status.Detail);
             return false;
         }
+    }
+
+    /// <summary>Returns whether the IPFS daemon has yet to pin a CID, and hashes the blocks that it reads for a pin.</summary>
+    /// <exception cref="RpcException">The connector cannot tell.</exception>
+    internal async Task<bool> WillHashForPinAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        var options = new CallOptions(cancellationToken: cancellationToken);
+        return await _store.DescribeStoreAsync(new(), options) is { HashesReads: true }
+            && await _pins.PinStatusAsync(new() { Cid = cid.ToByteString(), MaxDepth = -1 }, options) is { Pin: DaemonPin.Unpinned };
     }
 
     /// <summary>Checks a copy of a scrub queue, and heals it first if it is damaged. After an error it stays in its queue.</summary>

@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Tracker.Evidence;
 using Cluster.Tracker.Operations;
 using Google.Protobuf;
 using Ipld;
@@ -9,7 +11,7 @@ namespace Cluster.Tracker.Copies;
 /// <summary>
 /// Proves the local copy of an upload during one run of its client. It hashes the base and the pieces as soon as it hears of them, and at
 /// the end only the other blocks of the root. In any doubt it has the whole root checked, which also records and heals damage.
-/// Its methods must not be called concurrently.
+/// An <see cref="AnnouncedPiece"/> needs no hash besides that of its pin. The methods must not be called concurrently.
 /// </summary>
 internal sealed class RunProver(
     PinTracker tracker, CopyVerifier verifier, bool trustsBase, TimeProvider timeProvider, CancellationToken stopping) : IDisposable
@@ -27,8 +29,16 @@ internal sealed class RunProver(
     private readonly CancellationTokenSource _ended = CancellationTokenSource.CreateLinkedTokenSource(stopping);
     private readonly TimeSpan _startedAt = tracker.Apply(static (core, _) => core.Checks.Life.Monotonic);
     private readonly Dictionary<ByteString, Task> _hashes = [];
+    private readonly ConcurrentDictionary<Cid, AnnouncedPiece> _announced = new();
     private Task _lastPiece = Task.CompletedTask;
     private (Cid Root, Task<bool> Result)? _proof;
+
+    /// <summary>Notes a piece that this run sends.</summary>
+    public void Add(AnnouncedPiece piece)
+    {
+        if (_announced.Count < MaxSources)
+            _announced[piece.Cid] = piece;
+    }
 
     /// <summary>Begins to hash the sources that are new to the run, and returns the progress of the base.</summary>
     public ScrubResponse HashSources(RunSources sources)
@@ -61,8 +71,10 @@ internal sealed class RunProver(
         _ended.Dispose();
     }
 
-    private DateTimeOffset? FindHash(Cid source) =>
-        tracker.Apply((core, now) => core.Checks.FindSourceHash(source, _startedAt, trustsBase, now));
+    private DateTimeOffset? FindHash(Cid source) => tracker.Apply((core, now) =>
+        _announced.TryGetValue(source, out var piece) && core.Checks.WasHashedByPin(piece)
+            ? piece.Date
+            : core.Checks.FindSourceHash(source, _startedAt, trustsBase, now));
 
     private async Task HashAsync(Cid source, bool isBase, Task turn, CancellationToken cancellationToken)
     {

@@ -11,6 +11,17 @@ public sealed class UploadRuns(PinTracker tracker, CopyVerifier verifier, TimePr
     private readonly Lock _lock = new();
     private readonly OrderedDictionary<(string Id, bool TrustsBase), RunProver> _runs = [];
 
+    /// <summary>Lets the coming pin of a piece count as its hash in one run, if the IPFS daemon will hash the blocks for it.</summary>
+    internal async Task AnnounceAsync(UploadRun run, Cid piece, CancellationToken cancellationToken)
+    {
+        // The note is taken first, so that a restart of the IPFS daemon during the question voids it.
+        var announced = tracker.Apply((core, now) => core.Checks.Announce(piece, now));
+        if (announced is null || !await verifier.WillHashForPinAsync(piece, cancellationToken))
+            return;
+        lock (_lock)
+            GetProver(run).Add(announced);
+    }
+
     /// <inheritdoc cref="RunProver.HashSources"/>
     internal ScrubResponse HashSources(RunSources sources)
     {

@@ -148,6 +148,16 @@ public sealed class CopyChecks(IPinIndex index, TrackerOptions settings)
         return Life.WasHashedSince(pin, runStart) || (acceptsEarlier && !isDue) ? date : null;
     }
 
+    /// <summary>Returns the note for a piece that a run is about to complete; null if this peer has had a copy of it.</summary>
+    public AnnouncedPiece? Announce(Cid piece, DateTimeOffset now) =>
+        index.TryGet(piece, out var pin) && pin.HasHadCopy ? null : new(piece, Life.Number, now);
+
+    /// <summary>Returns whether the IPFS daemon has hashed a piece for its pin, and nothing has put the copy in doubt since.</summary>
+    /// <remarks>Kubo reads every block only for a recursive pin that is no update.</remarks>
+    public bool WasHashedByPin(AnnouncedPiece piece) =>
+        piece.Life == Life.Number && index.TryGet(piece.Cid, out var pin)
+        && pin is { HasCopy: true, IsDamaged: false, IsCheckUrgent: false, MaxDepth: < 0, PinUpdate: null };
+
     /// <summary>
     /// Notes that the new blocks of an upload are whole. The copy gets the date of the oldest hash that it relies on, so that a series of
     /// uploads cannot keep an old hash valid forever. It gets no evidence, so a release or a drain still hashes it.

@@ -13,6 +13,9 @@ public sealed class StoreLife(IPinIndex index, TrackerOptions options)
     private TimeSpan _monotonic;
     private TimeSpan _lastClockStep;
 
+    /// <summary>The number of this life.</summary>
+    public long Number => _number;
+
     /// <summary>The last reading of the monotonic clock.</summary>
     public TimeSpan Monotonic => _monotonic;
 

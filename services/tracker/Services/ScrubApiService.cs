@@ -17,6 +17,8 @@ public sealed class ScrubApiService(
     {
         Cid? cid = request.Cid.IsEmpty ? null : request.Cid.ToCid();
         var sources = request.Sources?.Run is null ? null : request.Sources;
+        if (sources is { AnnouncedPiece.IsEmpty: false })
+            await runs.AnnounceAsync(sources.Run, sources.AnnouncedPiece.ToCid(), context.CancellationToken);
         if (cid is null && sources is not null)
             return runs.HashSources(sources);
         if (request.Start)

@@ -201,6 +201,38 @@ public sealed class EvidenceTests
         Assert.Equal((false, false), CountsAsSource(runStart));
     }
 
+    [Fact]
+    public void The_pin_of_an_announced_piece_counts_for_no_other_run_and_confirms_nothing()
+    {
+        var (piece, runStart) = (Checks.Announce(CidOf(1), _peer.Now)!, Checks.Life.Monotonic);
+        Assert.False(Checks.WasHashedByPin(piece));
+        Pin();
+        _peer.Pass(Hour);
+
+        Assert.True(Checks.WasHashedByPin(piece));
+        Assert.Null(Checks.Announce(CidOf(1), _peer.Now));
+        Assert.Equal((false, false), CountsAsSource(runStart));
+        Assert.Equal((false, false, false), Confirm());
+    }
+
+    [Theory]
+    [InlineData("restart")]
+    [InlineData("scrub")]
+    [InlineData("damage")]
+    public void The_pin_of_an_announced_piece_stops_counting_in_any_doubt(string doubt)
+    {
+        var piece = Checks.Announce(CidOf(1), _peer.Now)!;
+        Pin();
+        Assert.True(Checks.WasHashedByPin(piece));
+        if (doubt == "restart")
+            Checks.BeginLife("disk");
+        else if (doubt == "scrub")
+            Checks.RequestCheck(CidOf(1));
+        else
+            _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, "a block is corrupt"), _peer.Now);
+        Assert.False(Checks.WasHashedByPin(piece));
+    }
+
     private (bool ByDefault, bool IfTrusted) CountsAsSource(TimeSpan runStart) => (
         Checks.FindSourceHash(CidOf(1), runStart, acceptsEarlier: false, _peer.Now) is not null,
         Checks.FindSourceHash(CidOf(1), runStart, acceptsEarlier: true, _peer.Now) is not null);

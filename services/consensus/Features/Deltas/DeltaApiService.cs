@@ -46,6 +46,13 @@ internal sealed class DeltaApiService(
         throw new ClusterException(ClusterErrorKind.Unavailable, ErrorCause.NoCopyAvailable, $"no holder lists the blocks: {reason}");
     }
 
+    public override async Task<V1.Empty> AnnouncePiece(V1.AnnouncePieceRequest request, ServerCallContext context)
+    {
+        if (request is { Run: { } run, Pin: { } piece })
+            await hasher.AnnounceAsync(run, DeltaCommitter.ReadPin(piece), context.CancellationToken);
+        return new();
+    }
+
     public override async Task<V1.Empty> CommitPiece(V1.CommitPieceRequest request, ServerCallContext context)
     {
         var pin = DeltaCommitter.ReadPin(request.Pin);

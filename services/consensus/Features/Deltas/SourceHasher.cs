@@ -29,11 +29,10 @@ internal sealed class SourceHasher(IConsensus consensus, IPeerCalls calls, TimeP
     /// <exception cref="ClusterException">The ID of the run is too long.</exception>
     public async Task StartAsync(V1.UploadRun run, V1.DeltaPlan plan, CancellationToken cancellationToken)
     {
-        if (run.Id.Length > MaxIdLength)
-            throw new ClusterException(ClusterErrorKind.InvalidArgument, $"run: expected at most {MaxIdLength} characters");
+        Validate(run);
         var pins = plan.Pieces.Append(plan.Base).Where(static source => !source.IsEmpty)
             .Select(source => consensus.State.Find(source.ToCid())).OfType<Pin>().ToList();
-        var peers = (await consensus.PeersAsync(cancellationToken)).Where(peer => peer == calls.LocalPeer || calls.IsConnected(peer));
+        var peers = await ListConnectedAsync(cancellationToken);
         await Task.WhenAll(peers.Select(async peer =>
         {
             var held = pins.Where(pin => !pin.IsRemoteFor(peer)).Select(static pin => pin.Cid.ToByteString()).ToList();
@@ -42,6 +41,16 @@ internal sealed class SourceHasher(IConsensus consensus, IPeerCalls calls, TimeP
             var heldBase = held.Remove(plan.Base) ? plan.Base : ByteString.Empty;
             await AskAsync(peer, new() { Run = run, Base = heldBase, Pieces = { held } }, cancellationToken);
         }));
+    }
+
+    /// <summary>Tells the peers of a piece that the run is about to complete it, so that their pins may count as its hash.</summary>
+    /// <exception cref="ClusterException">The ID of the run is too long.</exception>
+    public async Task AnnounceAsync(V1.UploadRun run, Pin piece, CancellationToken cancellationToken)
+    {
+        Validate(run);
+        var sources = new V1.RunSources { Run = run, AnnouncedPiece = piece.Cid.ToByteString() };
+        var peers = (await ListConnectedAsync(cancellationToken)).Where(peer => !piece.IsRemoteFor(peer));
+        await Task.WhenAll(peers.Select(peer => AskAsync(peer, sources, cancellationToken)));
     }
 
     /// <summary>Returns whether all of the peers that hold a base have found it whole. It waits a while for running hashes.</summary>
@@ -63,6 +72,15 @@ internal sealed class SourceHasher(IConsensus consensus, IPeerCalls calls, TimeP
         }));
         return results.Length > 0 && !results.Contains(false);
     }
+
+    private static void Validate(V1.UploadRun run)
+    {
+        if (run.Id.Length > MaxIdLength)
+            throw new ClusterException(ClusterErrorKind.InvalidArgument, $"run: expected at most {MaxIdLength} characters");
+    }
+
+    private async Task<IEnumerable<PeerId>> ListConnectedAsync(CancellationToken cancellationToken) =>
+        (await consensus.PeersAsync(cancellationToken)).Where(peer => peer == calls.LocalPeer || calls.IsConnected(peer));
 
     /// <returns>Null if the peer does not respond in time.</returns>
     private async Task<V1.ScrubResponse?> AskAsync(PeerId peer, V1.RunSources sources, CancellationToken cancellationToken)

@@ -62,6 +62,19 @@ internal sealed class DeltaSources(ServiceClients peer, ILogger logger)
             yield return [.. pages.Current.Cids.Select(static cid => cid.ToCid())];
     }
 
+    /// <summary>Names a piece to its peers. Call it before they get its node, because only a later pin can count as its hash.</summary>
+    public async Task AnnounceAsync(AnnouncePieceRequest request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await peer.SendAsync(_deltas.AnnouncePieceAsync, request, cancellationToken);
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
+        {
+            // The consensus service runs an older release, so the holders hash the piece after they have pinned it.
+        }
+    }
+
     public Task CommitAsync(CommitPieceRequest request, CancellationToken cancellationToken) =>
         peer.SendAsync(_deltas.CommitPieceAsync, request, cancellationToken);
 

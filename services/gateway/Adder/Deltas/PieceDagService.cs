@@ -31,11 +31,13 @@ internal sealed class PieceDagService(ServiceClients peer, AddParameters paramet
         // The random bytes make the pin the sender's alone, even if another user uploads the same file.
         var node = DagPbNode.Encode(_links, new UnixFsNode { Type = UnixFsType.Directory, Data = _createId().ToByteArray() }.Encode());
         var cid = CidPrefix.V1.Sum(Multicodec.DagPb, node);
+        var pin = CreatePin(cid, Parameters.Options, PinType.Data, Model.PinDepth.Recursive, default, Allocations);
+        if (Parameters.Run is { } run)
+            await Sources.AnnounceAsync(new() { Run = run, Pin = pin }, cancellationToken);
         await SendAsync(new(cid, node, 0), cancellationToken);
         await Destinations.FinishAsync([cid], UploadPinning.Roots, cancellationToken);
         Meter?.Release();
 
-        var pin = CreatePin(cid, Parameters.Options, PinType.Data, Model.PinDepth.Recursive, default, Allocations);
         var request = new CommitPieceRequest { Upload = Parameters.UploadKey, Pin = pin, Size = ReceivedBytes };
         await Sources.CommitAsync(request, cancellationToken);
         Destinations.MarkCommitted();
