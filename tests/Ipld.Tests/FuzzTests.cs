@@ -11,7 +11,7 @@ public sealed class FuzzTests
 
     private static readonly Cid Sample = Cid.Parse("bafybeiczsscdsbs7ffqz55asqdf3smv6klcw3gofszvwlyarci47bgf354");
 
-    public static TheoryData<string> Targets => [nameof(CidTextTarget), nameof(CidBytesTarget), nameof(DagPbTarget), nameof(UnixFsTarget), nameof(DagCborTarget), nameof(CarTarget), nameof(ChunkerTarget), nameof(ImportPathTarget)];
+    public static TheoryData<string> Targets => [nameof(CidTextTarget), nameof(CidBytesTarget), nameof(DagPbTarget), nameof(UnixFsTarget), nameof(DagCborTarget), nameof(CarTarget), nameof(ChunkerTarget), nameof(ImportPathTarget), nameof(FolderEditorTarget)];
 
     [Theory]
     [MemberData(nameof(Targets))]
@@ -40,10 +40,19 @@ public sealed class FuzzTests
         nameof(CarTarget) => (CarTarget.Fuzz, Cars()),
         nameof(ChunkerTarget) => (ChunkerTarget.Fuzz, ["size-3\nabcdefgh"u8.ToArray(), "rabin-16-32-64\naaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"u8.ToArray(), "rabin-100\nx"u8.ToArray(), "buzhash\nabc"u8.ToArray(), "rabin-min:16-avg:32-max:64\n0"u8.ToArray()]),
         nameof(ImportPathTarget) => (ImportPathTarget.Fuzz, ["d%2Fa.txt"u8.ToArray(), "/a/../../b+c"u8.ToArray(), "%e2%82%ac/./x"u8.ToArray()]),
+        nameof(FolderEditorTarget) => (FolderEditorTarget.Fuzz, [.. DirectoryBlocks(2), .. DirectoryBlocks(12)]),
         _ => throw new ArgumentOutOfRangeException(nameof(name), name, "no such target"),
     };
 
     private static byte[] UnixFs() => new UnixFsNode { Type = UnixFsType.File, Data = new byte[] { 1, 2 }, FileSize = 700, BlockSizes = [300, 400], Mode = 420, Mtime = (1700000000, 5) }.Encode();
+
+    private static IEnumerable<byte[]> DirectoryBlocks(int entries)
+    {
+        var directory = new DirectoryNode(CidPrefix.V1, new() { MaxDirectoryLinks = 2, HamtFanout = 16 });
+        for (var i = 0; i < entries; i++)
+            directory.Set($"file{i}", Sample, 3);
+        return directory.Encode().Select(block => block.Data.ToArray());
+    }
 
     private static List<byte[]> Cars()
     {

@@ -6,7 +6,7 @@ namespace Ipld;
 /// <summary>
 /// Entries of a directory and their blocks: one block while small; a HAMT (murmur3) from the entry on that passes a limit of its shape.
 /// </summary>
-internal sealed class DirectoryNode
+internal sealed partial class DirectoryNode
 {
     private const int EmptyBlockSize = 4;
 
@@ -40,8 +40,8 @@ internal sealed class DirectoryNode
 
         _estimate += Measure(link);
         _entries[name] = link;
-        // Once sharded it stays so: entries are replaced by ones of like size, never removed.
-        _sharded |= _estimate > _shape.MaxDirectoryBytes || (_shape.MaxDirectoryLinks > 0 && _entries.Count > _shape.MaxDirectoryLinks);
+        // An import replaces entries by ones of like size and removes none, so only ChooseForm ends the sharding.
+        _sharded |= ExceedsBlock(_estimate, _entries.Count);
     }
 
     /// <summary>Names in the order of the links: by name, or by hash where sharded.</summary>
@@ -64,20 +64,21 @@ internal sealed class DirectoryNode
         var encoded = new List<IpldBlock>();
         if (_sharded)
         {
-            var entries = Hashed();
+            HashedEntry[] entries =
+                [.. Hashed(), .. _unread.Select(static table => new HashedEntry(table.Key.Hash, table.Value, table.Key.Depth))];
             Array.Sort(entries, static (a, b) => a.Hash.CompareTo(b.Hash));
             EncodeShard(entries, 0, encoded);
         }
         else
         {
-            Add(Sorted(), new UnixFsNode { Type = UnixFsType.Directory }, encoded);
+            Add(Sorted(), WithAttributes(new UnixFsNode { Type = UnixFsType.Directory }), encoded);
         }
 
         return encoded;
     }
 
     // One slot table: entries sorted by hash, alike in the bits above this depth. A slot with one entry holds it,
-    // a slot with more holds a table of the next depth.
+    // a slot with more holds a table of the next depth. A stored table that was not read stays at its depth.
     private DagPbLink EncodeShard(ReadOnlySpan<HashedEntry> entries, int depth, List<IpldBlock> encoded)
     {
         if ((depth + 1) * _slotBits > 64)
@@ -97,14 +98,15 @@ internal sealed class DirectoryNode
             }
 
             bits[^((slot / 8) + 1)] |= (byte)(1 << (slot % 8));
-            links.Add(count == 1
+            links.Add(count == 1 && entries[0].TableDepth <= depth + 1
                 ? entries[0].Link with { NameBytes = SlotName(slot, entries[0].Link.NameBytes.Span) }
                 : EncodeShard(entries[..count], depth + 1, encoded) with { NameBytes = SlotName(slot, []) });
             entries = entries[count..];
         }
 
         var used = bits.AsMemory(bits.AsSpan().IndexOfAnyExcept((byte)0));
-        return Add(links, new UnixFsNode { Type = UnixFsType.HamtShard, Data = used, HashType = MultihashCode.Murmur3, Fanout = (ulong)_shape.HamtFanout }, encoded);
+        var table = new UnixFsNode { Type = UnixFsType.HamtShard, Data = used, HashType = MultihashCode.Murmur3, Fanout = (ulong)_shape.HamtFanout };
+        return Add(links, depth == 0 ? WithAttributes(table) : table, encoded);
     }
 
     private DagPbLink Add(IReadOnlyList<DagPbLink> links, UnixFsNode data, List<IpldBlock> encoded)
@@ -125,6 +127,9 @@ internal sealed class DirectoryNode
 
     private HashedEntry[] Hashed() => [.. _entries.Values.Select(link => new HashedEntry(Murmur3.Hash(link.NameBytes.Span), link))];
 
+    private bool ExceedsBlock(long bytes, long entries) =>
+        bytes > _shape.MaxDirectoryBytes || (_shape.MaxDirectoryLinks > 0 && entries > _shape.MaxDirectoryLinks);
+
     private int Measure(DagPbLink link) => _shape.MeasuresBlocks
         ? ProtobufWriter.BytesSize(ProtobufWriter.BytesSize(link.Cid.Bytes.Length) + ProtobufWriter.BytesSize(link.NameBytes.Length) + ProtobufWriter.VarintSize(link.Size))
         : link.NameBytes.Length + link.Cid.Bytes.Length;
@@ -135,5 +140,5 @@ internal sealed class DirectoryNode
     private byte[] SlotName(int slot, ReadOnlySpan<byte> name) =>
         [.. Encoding.ASCII.GetBytes(slot.ToString("X", null).PadLeft((_slotBits + 3) / 4, '0')), .. name];
 
-    private readonly record struct HashedEntry(ulong Hash, DagPbLink Link);
+    private readonly record struct HashedEntry(ulong Hash, DagPbLink Link, int TableDepth = 0);
 }

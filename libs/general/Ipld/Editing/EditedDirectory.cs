@@ -1,0 +1,63 @@
+namespace Ipld;
+
+/// <summary>A directory of a folder that is being changed, with the subdirectories that have been entered. Not thread-safe.</summary>
+internal sealed class EditedDirectory(StoredNodes nodes, CidPrefix prefix, DagShape shape, FileNode? stored)
+{
+    private const int TablesPerRead = 32;
+
+    private readonly DirectoryNode _node = stored is null ? new(prefix, shape) : DirectoryNode.Open(stored, prefix, shape);
+    private readonly Dictionary<string, EditedDirectory> _entered = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _files = new(StringComparer.Ordinal);
+
+    /// <summary>Looks a name up, which must precede each change of it. An entry that exists and is no directory counts as a file.</summary>
+    public async Task<(bool IsFile, EditedDirectory? Directory)> FindAsync(string name, CancellationToken cancellationToken)
+    {
+        if (_entered.TryGetValue(name, out var entered))
+            return (false, entered);
+        while (_node.FindUnreadTable(name) is var (place, table))
+            _node.AddTable(place, await nodes.ReadAsync(table, cancellationToken));
+        if (_node.Find(name) is not { IsDefined: true } cid)
+            return (false, null);
+        if (!_files.Contains(name) && await nodes.ReadAsync(cid, cancellationToken) is { IsDirectory: true } node)
+            return (false, _entered[name] = new(nodes, prefix, shape, node));
+        _files.Add(name);
+        return (true, null);
+    }
+
+    public EditedDirectory CreateDirectory(string name) => _entered[name] = new(nodes, prefix, shape, stored: null);
+
+    public void SetFile(string name, Cid cid, ulong cumulativeSize)
+    {
+        _files.Add(name);
+        _node.Set(name, cid, cumulativeSize);
+    }
+
+    public void Remove(string name)
+    {
+        _entered.Remove(name);
+        _files.Remove(name);
+        _node.Remove(name);
+    }
+
+    /// <summary>Writes the new blocks of this directory and of those below it, and returns its root.</summary>
+    public async Task<IpldBlock> WriteAsync(IBlockSink sink, CancellationToken cancellationToken)
+    {
+        foreach (var (name, directory) in _entered)
+        {
+            var root = await directory.WriteAsync(sink, cancellationToken);
+            _node.Set(name, root.Cid, root.CumulativeSize);
+        }
+
+        while (_node.ChooseForm().Take(TablesPerRead).ToList() is [_, ..] tables)
+        {
+            await nodes.PrefetchAsync(tables.Select(static table => table.Cid), cancellationToken);
+            foreach (var (place, cid) in tables)
+                _node.AddTable(place, await nodes.ReadAsync(cid, cancellationToken));
+        }
+
+        var blocks = _node.Encode();
+        foreach (var block in blocks.Where(block => !nodes.HasRead(block.Cid)))
+            await sink.WriteAsync(block, cancellationToken);
+        return blocks[^1];
+    }
+}
