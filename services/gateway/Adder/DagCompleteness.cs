@@ -51,6 +51,9 @@ internal sealed class DagCompleteness
         return _cids?.ContainsKey(key) == true && Set(_cids, key, 0) == Missing;
     }
 
+    /// <summary>Returns whether a block was received, or is linked by one that was.</summary>
+    public bool Uses(Cid cid) => _cids?.ContainsKey(cid.ToV1()) == true;
+
     /// <summary>Returns whether the roots and all that is linked are known to be received or supplied.</summary>
     public bool IsWhole(IEnumerable<Cid> roots) => _cids is { } cids && _missing == 0 && roots.All(root => cids.ContainsKey(root.ToV1()));
 

@@ -23,7 +23,7 @@ internal sealed class DeltaCommitter(PinStore state, PinOperations pins, UploadS
         var isUpdate = await CanUpdateAsync(scope, request, cancellationToken);
         var upload = ReadUpload(scope, request);
         var write = scope.Owner is { } owner
-            ? PlanRequest(owner, upload, UploadStore.GetKey(scope, request.Upload))
+            ? PlanRequest(owner, upload, UploadStore.GetKey(scope, request.Upload), followsBase: request.Run is { TrustsBase: true })
             : await PlanClaimAsync(scope, upload, isUpdate, cancellationToken);
         return await pins.WriteAsync(scope, write, cancellationToken);
     }
@@ -60,10 +60,11 @@ internal sealed class DeltaCommitter(PinStore state, PinOperations pins, UploadS
     /// A hidden request keeps the base of a user, so that it counts against the quota for as long as it is needed. It comes without a hold,
     /// which would undo an unpin of the base that this peer has not heard of.
     /// </summary>
-    private PlannedWrite PlanRequest(string owner, DeltaUpload upload, UploadKey key)
+    private PlannedWrite PlanRequest(string owner, DeltaUpload upload, UploadKey key, bool followsBase)
     {
         var charge = upload.GetCharge(IsVersion(owner, upload), content => state.Owners.GetCharge(owner, content));
-        var write = pins.KeepReceivers(pins.Owned.PlanPin(owner, upload.Root, upload.ReceivedBytes, charge), upload.Root.Allocations);
+        var planned = pins.Owned.PlanPin(owner, upload.Root, upload.ReceivedBytes, charge, followsBase);
+        var write = pins.KeepReceivers(planned, upload.Root.Allocations);
         var successor = write.Charge!.Request;
         using var snapshot = state.CreateSnapshot();
         if (!upload.NeedsBase || snapshot.Requests.ListChildren(successor.Id.ToEntryCid()).Any(kept => kept.HeldCid == upload.Base))

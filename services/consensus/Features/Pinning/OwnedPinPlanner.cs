@@ -30,7 +30,8 @@ public sealed class OwnedPinPlanner
     /// <param name="requested">The pin.</param>
     /// <param name="uploadedBytes">The bytes of an upload; null for a pin by CID.</param>
     /// <param name="delta">The charge for an upload that shares blocks with other content of the user.</param>
-    public PlannedWrite PlanPin(string owner, Pin requested, long? uploadedBytes, DeltaCharge? delta = null)
+    /// <param name="followsBase">Whether the pin must become newer than a base of the same name, even if the user has it already.</param>
+    public PlannedWrite PlanPin(string owner, Pin requested, long? uploadedBytes, DeltaCharge? delta = null, bool followsBase = false)
     {
         // In this order, a request that is being committed is found in one of the two places.
         var pending = _quotas.FindPending(owner, requested.Cid);
@@ -45,7 +46,8 @@ public sealed class OwnedPinPlanner
             pin = pin with { Options = UploadRule.Merge(pin.Options, old.ToOwnedPin(null).Options) };
 
         // A fetch that begins again gets a new ID, and is measured again.
-        var continues = old is { Failure.Length: 0 } && (existing is not null || pending is not null) && !MayBeExpiring(old);
+        var continues = old is { Failure.Length: 0 } && (existing is not null || pending is not null) && !MayBeExpiring(old)
+            && !(followsBase && IsBehindBase(old, requested.Options));
         var request = CreateRequest(owner, continues ? old!.Id : _requests.CreateId(), pin, uploadedBytes ?? 0);
 
         // The user may unpin the source of an update at once. Its blocks are needed until the new version is whole, and count as long.
@@ -106,6 +108,12 @@ public sealed class OwnedPinPlanner
     /// <summary>The removal of an expired request may be on its way, and it would also remove a renewal that has the same ID.</summary>
     private bool MayBeExpiring(PinningRequest request) => request.ToOwnedPin(null)
         .IsExpired(GoTime.FromDateTimeOffset(_planner.TimeProvider.GetUtcNow() + RemovalGate.PermitTtl));
+
+    /// <summary>A name selects the newest request, and a request is dated by its ID, so a restored version needs a new ID.</summary>
+    private bool IsBehindBase(PinningRequest request, PinOptions options) =>
+        options is { Base.IsDefined: true, Name.Length: > 0 } && options.Base != request.Cid
+        && FindNewest(request.Owner, options.Base) is { } followed
+        && followed.Name == options.Name && followed.Id.Created.UnixSeconds >= request.Id.Created.UnixSeconds;
 
     private ClusterException? FindFull(User user, OwnerUsage usage) =>
         _quotas.FindError(user, usage, new OwnerUsage(1, 0), isNewContent: true);

@@ -47,7 +47,9 @@ internal sealed class DeltaDagService(ServiceClients peer, AddParameters paramet
     /// <summary>Reads the lists until every omitted block is found, and names in the request the sources that had one.</summary>
     private async Task FindOmittedBlocksAsync(CommitDeltaRequest request, CancellationToken cancellationToken)
     {
-        await foreach (var (source, blocks) in Sources.ListAsync(Plan, cancellationToken))
+        // The holders walk a base that is not trusted anyway, so its whole list costs nothing extra.
+        Func<Cid, bool>? isKept = Parameters.Run is { TrustsBase: true } ? _completeness.Uses : null;
+        await foreach (var (source, blocks) in Sources.ListAsync(Plan, isKept, cancellationToken))
         {
             var supplied = blocks.Count(_completeness.Supply);
             if (supplied > 0 && source == Plan.Base)

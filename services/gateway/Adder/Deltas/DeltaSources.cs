@@ -49,8 +49,26 @@ internal sealed class DeltaSources(ServiceClients peer, ILogger logger)
 
     /// <summary>Lists the blocks of the pieces of a plan, and then those of its base.</summary>
     public IAsyncEnumerable<(ByteString Source, Cid[] Blocks)> ListAsync(DeltaPlan plan, CancellationToken cancellationToken) =>
-        plan.Pieces.Append(plan.Base).Where(static source => !source.IsEmpty).ToAsyncEnumerable()
-            .SelectMany(source => ListAsync(source, isPiece: source != plan.Base, cancellationToken).Select(page => (source, page)));
+        ListAsync(plan, isKept: null, cancellationToken);
+
+    /// <summary>Lists the blocks of a plan for a new version that is known already.</summary>
+    /// <param name="plan">The plan.</param>
+    /// <param name="isKept">
+    /// Returns whether the new version uses a block of the base. If it is given, the entries of the changed directories are listed first.
+    /// </param>
+    /// <param name="cancellationToken">Ends the list.</param>
+    public async IAsyncEnumerable<(ByteString Source, Cid[] Blocks)> ListAsync(
+        DeltaPlan plan, Func<Cid, bool>? isKept, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        foreach (var source in plan.Pieces.Append(plan.Base).Where(static source => !source.IsEmpty))
+        {
+            var pages = ListAsync(source, isPiece: source != plan.Base, cancellationToken);
+            if (source == plan.Base && isKept is not null)
+                pages = ChangedDirectories.ListLinksAsync(peer, source.ToCid(), isKept, cancellationToken).Concat(pages);
+            await foreach (var page in pages)
+                yield return (source, page);
+        }
+    }
 
     /// <summary>Lists the blocks of a base or a piece. If no holder can, the list ends early, and the rest must be sent.</summary>
     public async IAsyncEnumerable<Cid[]> ListAsync(

@@ -25,6 +25,8 @@ internal sealed class ContentReader(ServiceClients peer)
             throw ApiStatus.InvalidArgument(request.Offset < 0 ? "offset" : "length", "it cannot be negative");
         if (request.Car && request is not { Path: "", Offset: 0, Length: 0, Tar: false })
             throw ApiStatus.InvalidArgument("car", "a CAR holds the whole pin: leave out path, offset, length and tar");
+        if (request.Blocks.Count > (request.Car ? SelectedBlocks.MaxCount : 0))
+            throw ApiStatus.InvalidArgument("blocks", $"set car, and name at most {SelectedBlocks.MaxCount} blocks");
         if (request.Tar && request is not { Offset: 0, Length: 0 })
             throw ApiStatus.InvalidArgument("tar", "an archive is read whole: leave out offset and length");
     }
@@ -76,6 +78,8 @@ internal sealed class ContentReader(ServiceClients peer)
     public IAsyncEnumerable<V1.ReadFileResponse> ReadAsync(
         ContentTarget target, ReadContentRequest form, CancellationToken cancellationToken)
     {
+        if (form.Blocks.Count > 0)
+            return new SelectedBlocks(peer).ReadCarAsync(target.Root, form.Blocks, cancellationToken);
         var request = new V1.ReadFileRequest
         {
             Cid = target.Root.ToByteString(),
