@@ -33,7 +33,7 @@ public static class CtlProgram
         Command[] commands =
         [
             PeerCommands.Id, PeerCommands.Group, AddCommand.Create(), ContentCommands.Get, ContentCommands.Cat, ListCommand.Command,
-            PinCommands.Group, StatusCommands.Status, StatusCommands.Recover,
+            FolderCommands.Group, PinCommands.Group, StatusCommands.Status, StatusCommands.Recover,
             PeerCommands.VersionOfPeer, HealthCommands.Group, IpfsCommands.Group, PlacementCommands.Repair, PlacementCommands.Rebalance,
             ScrubCommand.Command,
             Backups.BackupCommands.Group,

@@ -12,15 +12,24 @@ internal static class ProfileOption
 
     public static Option Option { get; } = Option.Text($"Get the CID that other tools give with the profile {Names}", "profile");
 
+    /// <summary>Returns the profile; null if the option is not given.</summary>
+    /// <exception cref="CommandException">The profile is unknown, or one of the excluded options is given too.</exception>
+    public static ImportProfile? Read(Invocation invocation, params string[] excluded)
+    {
+        if (!invocation.IsGiven("profile"))
+            return null;
+        var profile = ImportProfile.Find(invocation.Text("profile")) ?? throw new CommandException("parsing profile", $"give {Names}");
+        return Array.Find(excluded, invocation.IsGiven) is { } other
+            ? throw new CommandException(string.Empty, $"--profile decides how the blocks are made, so leave --{other} out.")
+            : profile;
+    }
+
     /// <summary>Puts the settings of the profile into the parameters of an add, if the option is given.</summary>
     /// <exception cref="CommandException">The profile is unknown, or another option would change its CIDs.</exception>
     public static GoQuery Apply(Invocation invocation, GoQuery parameters)
     {
-        if (!invocation.IsGiven("profile"))
+        if (Read(invocation, "layout", "chunker", "raw-leaves", "cid-version", "hash", "nocopy") is not { } profile)
             return parameters;
-        var profile = ImportProfile.Find(invocation.Text("profile")) ?? throw new CommandException("parsing profile", $"give {Names}");
-        if (Array.Find(["layout", "chunker", "raw-leaves", "cid-version", "hash", "nocopy"], invocation.IsGiven) is { } other)
-            throw new CommandException(string.Empty, $"--profile decides how the blocks are made, so leave --{other} out.");
         if (invocation.Text("format") == "car")
             throw new CommandException(string.Empty, "the blocks of a CAR file are added as they are, so leave --profile out.");
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
 using Cluster.Contracts;
@@ -34,15 +35,14 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
     /// <summary>Collects the blocks that need not be sent. This also has their holders begin to hash them.</summary>
     public async Task ListAsync(KnownBlockSet known, CancellationToken cancellationToken)
     {
-        var named = options.Base.IsDefined ? options.Base.ToString() : string.Empty;
-        var request = new ListKnownBlocksRequest { Base = named, BaseName = options.BaseName, Upload = _key };
-        (request.Run, request.TrustBase) = (_run, options.TrustsBase);
+        var request = CreateListRequest();
         while (true)
         {
             try
             {
-                HasListed = await RepeatAsync(() => ReadListAsync(request, known, cancellationToken), cancellationToken);
-                _keptBase = request.Base;
+                await RepeatAsync(
+                    () => ReadPagesAsync(request, known, cancellationToken).CountAsync(cancellationToken).AsTask(), cancellationToken);
+                (HasListed, _keptBase) = (true, request.Base);
                 return;
             }
             catch (ClusterApiException error) when (error.Cause == ErrorCause.NotPinned && request is not { Base: "", BaseName: "" })
@@ -56,6 +56,20 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
             }
         }
     }
+
+    /// <summary>
+    /// Collects the blocks of the pieces, and stops at the first page of the base, so that its time does not depend on the base's size.
+    /// </summary>
+    /// <returns>Whether the base can be used. If it cannot although <see cref="HasBase"/> is true, it is damaged.</returns>
+    public Task<bool> FindBaseAsync(KnownBlockSet known, CancellationToken cancellationToken) => RepeatAsync(
+        async () =>
+        {
+            var page = await ReadPagesAsync(CreateListRequest(), known, cancellationToken)
+                .FirstOrDefaultAsync(static each => each.Base.Length > 0, cancellationToken);
+            HasListed = true;
+            return page is { Fingerprints.IsEmpty: false };
+        },
+        cancellationToken);
 
     public async Task SendPieceAsync(MultipartUpload upload, long bytes, CancellationToken cancellationToken)
     {
@@ -81,7 +95,17 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
     }
 
-    private async Task<bool> ReadListAsync(ListKnownBlocksRequest request, KnownBlockSet known, CancellationToken cancellationToken)
+    private ListKnownBlocksRequest CreateListRequest() => new()
+    {
+        Base = options.Base.IsDefined ? options.Base.ToString() : string.Empty,
+        BaseName = options.BaseName,
+        Upload = _key,
+        Run = _run,
+        TrustBase = options.TrustsBase,
+    };
+
+    private async IAsyncEnumerable<KnownBlocks> ReadPagesAsync(
+        ListKnownBlocksRequest request, KnownBlockSet known, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         Base = string.Empty;
         await foreach (var page in client.CallStreamAsync<KnownBlocks>(request, cancellationToken))
@@ -91,9 +115,8 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
             else
                 HasPieces = true;
             known.Add(page.Fingerprints.Span);
+            yield return page;
         }
-
-        return true;
     }
 
     private async Task<IReadOnlyList<PeerId>?> SendAsync(

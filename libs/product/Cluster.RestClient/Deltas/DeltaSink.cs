@@ -50,11 +50,17 @@ internal sealed class DeltaSink(KnownBlockSet known, Task listing, DeltaRequests
         }
     }
 
-    /// <summary>Sends the remaining blocks with the root, and returns the peers that have received them.</summary>
-    public async Task<IReadOnlyList<PeerId>?> FinishAsync(Cid root, CancellationToken cancellationToken)
+    /// <summary>Returns when only the last request is left to send.</summary>
+    public async Task WaitForPiecesAsync(CancellationToken cancellationToken)
     {
         await DecideAsync(cancellationToken);
         await _sending.WaitAsync(cancellationToken);
+    }
+
+    /// <summary>Sends the remaining blocks with the root, and returns the peers that have received them.</summary>
+    public async Task<IReadOnlyList<PeerId>?> FinishAsync(Cid root, CancellationToken cancellationToken)
+    {
+        await WaitForPiecesAsync(cancellationToken);
 
         // A CAR file needs a block, even if the cluster has all of the content.
         if (_leaves.Count + _nodes.Count == 0)

@@ -52,7 +52,8 @@ internal sealed class LocalImport(DeltaOptions options, BaseProbe? probe = null)
         NoCopy = query.Get("nocopy") == "true",
     };
 
-    private async IAsyncEnumerable<ImportPart> ReadPartsAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    /// <summary>Opens the parts of the content one after the other.</summary>
+    public async IAsyncEnumerable<ImportPart> ReadPartsAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         await foreach (var part in options.ReadParts(cancellationToken))
         {
