@@ -49,7 +49,7 @@ async function time(command) {
 }
 
 function report(name, unit, value, ...baselines) {
-  const ratios = baselines.map(([label, baseline, aim]) => `${(value / baseline).toPrecision(2)} of ${label} (aim ${aim})`);
+  const ratios = baselines.map(([label, baseline, aim]) => `${(value / baseline).toPrecision(2)} of ${label}${aim ? ` (aim ${aim})` : ''}`);
   console.log(`${name.padEnd(40)} ${value.toFixed(2).padStart(8)} ${unit.padEnd(3)} ${ratios.join(', ')}`);
 }
 
@@ -80,7 +80,7 @@ async function measureSite() {
   }
   await add(PEER, '-r', `${work}/site`);
   await rsync(RSYNC);
-  (await compareChange(0, ROUNDS))(`One line in ${files} files`, 'seconds', 's', [0.6, 20]);
+  (await compareChange(0, ROUNDS))(`One line in ${files} files`, 'seconds', 's', [null, 20]);
   const trusted = await measureChange(PEER, 0, ROUNDS, (port) => addSite(port, '--base', 'site', '--trust-base'));
   report('The same with --trust-base', 's', trusted.seconds);
   const slow = await compareChange(20e6, 1);
