@@ -92,8 +92,9 @@ public sealed class FolderTests(BalancedCluster peers) : IClassFixture<BalancedC
         var root = await peers.RunAsync(key, "folder put --unpin rotten/first rotten/second");
         await CorruptAsync(await HashAsync("rotten/lost"));
 
-        // The base is trusted, so the damage shows only when Kubo measures the new version, which is in the pinset by then.
-        await ExpectFailureAsync(key, "folder rm --unpin rotten/first", "was unpinned again");
+        // The damage usually shows only when Kubo measures the new version, which must then be unpinned again. A refusal of the
+        // base before that is right too.
+        await ExpectFailureAsync(key, "folder rm --unpin rotten/first", "Nothing was changed");
         await peers.TryRunAsync(peers.AdminKey, $"scrub {root}");
         await ExpectFailureAsync(key, "folder rm --unpin rotten/first", "is damaged");
         await ExpectOnlyVersionAsync(key, "rotten", root);
