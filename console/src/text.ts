@@ -698,6 +698,7 @@ export const text = {
     spare: 'Copies that wait for deletion',
     spareEnd: 'Ends',
     spareEnds: (time: string, command: string) => [time && `in ${time}`, command && `with: ${command}`].filter(Boolean).join(', or '),
+    spareAwaits: (command: string) => `when the awaited pin has its copies, or if you give it up with: ${command}`,
     spareUnknown: (peer: string, reason: string) => `${peer} is not counted: ${reason}`,
     selectPage: 'Select all on this page',
     restoreSelected: (count: number) => (count > 0 ? `Restore ${pins(count)}` : 'Restore selected'),

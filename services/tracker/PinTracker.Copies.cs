@@ -76,20 +76,14 @@ public sealed partial class PinTracker
     internal IEnumerable<SpareCopy> ListSpare()
     {
         HashSet<Cid> needed = [];
-        return _index.ListSpare().Chunk(RowsPerInput)
-            .SelectMany(page => Read(core => Array.ConvertAll(page, pin => Describe(pin, core.Deletions.Explain(pin, needed)))) ?? [])
-            .Concat(ListSpareUploads());
+        var uploads = ListSpareUploads().Chunk(RowsPerInput).SelectMany(page => Read(_ => Array.ConvertAll(page, AddAwaitedPin)) ?? []);
+        return _index.ListSpare().Chunk(RowsPerInput).SelectMany(page => Read(_ => Array.ConvertAll(page, Describe)) ?? []).Concat(uploads);
 
-        SpareCopy Describe(TrackedPin pin, Obstacle obstacle) =>
-            new(pin.Cid, pin.Spare == SpareKind.Narrowed ? pin.Created : pin.Since, pin.Size, obstacle)
-            {
-                Remaining = obstacle.Reason switch
-                {
-                    SpareReason.Retention => Settings.MinRetention - _index.GetSpareTime(pin.Cid),
-                    SpareReason.Grace => pin.RetryAt - _time.GetUtcNow(),
-                    _ => null,
-                },
-            };
+        SpareCopy Describe(TrackedPin pin)
+        {
+            var since = pin.Spare == SpareKind.Narrowed ? pin.Created : pin.Since;
+            return AddAwaitedPin(new(pin.Cid, since, pin.Size, _core.Deletions.Explain(pin, needed)) { Remaining = GetRemaining(pin) });
+        }
     }
 
     /// <summary>Lists the pins of uploads that the rule keeps, such as those of a failed add while a member is down.</summary>
@@ -101,6 +95,24 @@ public sealed partial class PinTracker
         core.Scheduler.UnpinsHeld ? []
         : state == TrackedPinState.InGrace ? _index.GetOldestInGrace(after, limit)
         : _index.Page(state, after?.Cid, limit)) ?? [];
+
+    /// <summary>Returns the rest of a spare copy's minimum retention, or else of its grace; null if both are over.</summary>
+    private TimeSpan? GetRemaining(TrackedPin pin) =>
+        pin.Spare is not null && _core.Deletions.IsInRetention(pin) ? Settings.MinRetention - _index.GetSpareTime(pin.Cid)
+        : pin.IsInGrace ? pin.RetryAt - _time.GetUtcNow()
+        : null;
+
+    private SpareCopy AddAwaitedPin(SpareCopy copy)
+    {
+        if (copy.Obstacle.Reason is not (SpareReason.Grace or SpareReason.Update))
+            return copy.Obstacle.Reason == SpareReason.Confirmation ? copy with { AwaitedPin = copy.Cid } : copy;
+
+        // Neither the end of its grace nor a purge frees a version that a listed update needs.
+        var later = _index.ListLaterVersions(copy.Cid).Take(VersionGraph.MaxUpdates).ToList();
+        if (later.Find(static version => version.InPinset) is { } update)
+            return copy with { Obstacle = new(SpareReason.Update), AwaitedPin = update.Cid, Remaining = null };
+        return copy with { Remaining = copy.Remaining ?? later.Max(GetRemaining) };
+    }
 
     private void SignalChecks(CheckLane lane)
     {

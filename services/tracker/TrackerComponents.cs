@@ -43,9 +43,9 @@ public sealed class TrackerComponents : IDisposable
         _holds = new HoldList(Tracker, space, time);
         var oldBlocks = new OldBlocks(Tracker, _holds, new Connector.ConnectorClient(connector), time, logger);
         var holds = new HoldReport(Tracker, _holds, oldBlocks, peer, time);
-        Space = new SpaceApiService(_holds, oldBlocks, time);
         _link = new ConnectorConnection(Tracker, new Connector.ConnectorClient(connector), time, logger) { InspectStoreAsync = oldBlocks.TryInspectAsync };
         var state = new Contracts.V1.State.StateClient(consensus);
+        Space = new SpaceApiService(_holds, oldBlocks, state, time);
         _unpins = new UnpinReporter(Tracker, state, time, logger);
         var comparison = new PinReconciler(Tracker, _link, time);
         _watcher = new StateWatcher(Tracker, state, peer, time, logger) { Observer = new LoadObserver(Tracker, comparison, time, logger) };
@@ -73,7 +73,8 @@ public sealed class TrackerComponents : IDisposable
         _watcher.Handled += _offer.OnHandled;
         _removals = new CheckScheduler(Tracker, Tracker.Read(static core => core.Deletions.Removals)!, findings, time, logger);
         _moves = new CheckScheduler(Tracker, Tracker.Read(static core => core.Deletions.Moves)!, findings, time, logger);
-        Spare = new SpareApiService(Tracker, findings, holds, time);
+        var leftovers = new LeftoverPins(Tracker, oldBlocks, findings, new Connector.ConnectorClient(connector), time, _stopping.Token);
+        Spare = new SpareApiService(Tracker, findings, holds, leftovers, time);
         Copies = new CopyApiService(Tracker, _link, _verifier, time);
         Removed = new RemovedContent(Tracker, new Connector.ConnectorClient(connector), _link, time);
     }

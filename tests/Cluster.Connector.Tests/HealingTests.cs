@@ -228,6 +228,7 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
         var response = await CreateKeeper().PinStoredAsync(request, default);
 
         Assert.Equal(whole.Bytes.ToArray(), Assert.Single(response.Cids).ToByteArray());
+        Assert.Equal(partial.Bytes.ToArray(), Assert.Single(response.Unpinned).ToByteArray());
     }
 
     [KuboFact]

@@ -50,6 +50,26 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
         Assert.Equal(await _kubo.GetStatedSizeAsync(blocks[^1].Cid, missingOnly: false), size);
     }
 
+    [KuboFact]
+    public async Task The_pin_of_an_upload_is_temporary_until_the_tracker_has_it()
+    {
+        var blocks = await CreateFileAsync();
+        await _connector.Client.StoreUploadAsync(CreateUpload(blocks));
+        Assert.True(await IsListedAsync(withoutTemporary: false));
+        Assert.False(await IsListedAsync(withoutTemporary: true));
+
+        await TrackAsync(blocks[^1].Cid);
+        Assert.True(await IsListedAsync(withoutTemporary: true));
+
+        async Task<bool> IsListedAsync(bool withoutTemporary)
+        {
+            using var listing = _connector.Client.ListPins(new() { Recursive = true, WithoutTemporary = withoutTemporary });
+            var pages = await listing.ResponseStream.ReadAllAsync().ToListAsync();
+            Assert.All(pages, page => Assert.Equal(withoutTemporary, page.WithoutTemporary));
+            return pages.SelectMany(page => page.Items).Any(pin => pin.Cid.ToCid() == blocks[^1].Cid);
+        }
+    }
+
     [KuboTheory]
     [InlineData("a block is stored")]
     [InlineData("the tracker lists damage")]

@@ -88,13 +88,14 @@ internal static class HealthSpareCommand
                 each.Peer,
                 each.Group.Copies > 0 ? $"{each.Group.Copies}" : "-",
                 each.Group.SizeBytes > 0 ? HumanReadable.Bytes((ulong)each.Group.SizeBytes) : "-",
-                HumanReadable.Age(GoTime.FromUnix(each.Group.OldestTime.Seconds), now),
+                each.Group.Reason == SpareReason.Leftover ? "-" : HumanReadable.Age(GoTime.FromUnix(each.Group.OldestTime.Seconds), now),
                 each.Group.Message,
                 FormatEnd(each.Group),
             ]));
 
     private static string FormatEnd(SpareGroup group) => group switch
     {
+        { AwaitedCid.Length: > 0 } => $"when the awaited pin has its copies, or if you give it up with: {group.Command}",
         { HasRemainingSeconds: true, Command.Length: > 0 } => $"{FormatRemaining(group)}, or with: {group.Command}",
         { HasRemainingSeconds: true } => FormatRemaining(group),
         _ => group.Command.Length > 0 ? $"with: {group.Command}" : "-",
@@ -107,9 +108,9 @@ internal static class HealthSpareCommand
         .Where(static peer => peer.Garbage is not null).GroupBy(static peer => FormatEnd(peer.Garbage), GetName)
         .Select(static peers => $"The next garbage collection of {string.Join(", ", peers)} comes {TerminalText.Escape(peers.Key)}\n"));
 
-    /// <summary>Formats the entries that concern a whole store, and so have no CIDs.</summary>
+    /// <summary>Formats the entries that hold up garbage collection, which have no CIDs.</summary>
     private static string FormatHolds(List<(string Peer, SpareGroup Group)> groups) => string.Concat(groups
-        .Where(static each => each.Group.Copies == 0)
+        .Where(static each => each.Group.Reason is SpareReason.OldBlocks or SpareReason.Collection)
         .Select(static each => $"{each.Peer} collects no garbage, because {TerminalText.Escape(each.Group.Message)}\n"));
 
     private static string FormatCids(List<(string Peer, SpareGroup Group)> groups)

@@ -32,10 +32,14 @@ internal static class IpfsCommands
                     you need is pinned. The peer keeps the blocks of listed pins, and the next
                     garbage collection deletes the others.
 
+                    The peer refuses unless another peer has sent it the pinset since its start,
+                    so a single peer needs --force.
+
                     Example:
                       ipfs-cluster-ctl ipfs allow-gc peer3
 
                     """,
+                Options = [Option.Boolean("Rely on the peer's own pinset", "force")],
                 Arguments = "<peer ID or name>",
                 MaxArguments = 1,
                 Action = CtlContext.Command(AllowAsync),
@@ -45,7 +49,8 @@ internal static class IpfsCommands
 
     private static async Task AllowAsync(Invocation invocation, CtlContext session, CancellationToken cancel)
     {
-        var request = new AllowCollectionRequest { Peer = $"{await PeerNames.ResolveAsync(session, invocation.Argument(0), cancel)}" };
+        var peer = await PeerNames.ResolveAsync(session, invocation.Argument(0), cancel);
+        var request = new AllowCollectionRequest { Peer = $"{peer}", Force = invocation.Boolean("force") };
         var response = await session.Client.CallAsync<AllowCollectionResponse>(request, cancel);
         if (session.Json)
             await JsonOutput.WriteAsync(invocation.Output, response);

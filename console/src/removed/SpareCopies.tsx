@@ -26,12 +26,19 @@ export function SpareCopies() {
                 { title: text.columns.peer, cell: ({ name }) => <UserText>{name}</UserText> },
                 { title: text.columns.copies, cell: ({ copies }) => (Number(copies) > 0 ? number(copies) : '') },
                 { title: text.columns.size, cell: ({ sizeBytes }) => (Number(sizeBytes) > 0 ? bytes(sizeBytes) : '') },
-                { title: text.columns.since, cell: ({ oldestTime }) => <Time isInList value={oldestTime} /> },
+                {
+                  title: text.columns.since,
+                  cell: ({ reason, oldestTime }) => (reason === 'SPARE_REASON_LEFTOVER' ? '' : <Time isInList value={oldestTime} />),
+                },
                 { title: text.columns.cause, cell: ({ message }) => <UserText>{message}</UserText> },
                 {
                   title: text.restore.spareEnd,
-                  cell: ({ remainingSeconds, command }) => (
-                    <UserText>{text.restore.spareEnds(remainingSeconds === undefined ? '' : duration(remainingSeconds), command)}</UserText>
+                  cell: ({ remainingSeconds, command, awaitedCid }) => (
+                    <UserText>
+                      {awaitedCid
+                        ? text.restore.spareAwaits(command)
+                        : text.restore.spareEnds(remainingSeconds === undefined ? '' : duration(remainingSeconds), command)}
+                    </UserText>
                   ),
                 },
               ]}

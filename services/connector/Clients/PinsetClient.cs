@@ -56,12 +56,18 @@ internal sealed class PinsetClient(CallInvoker consensus, CallInvoker tracker, T
         [.. (await _spares.JudgeUploadsAsync(request, CreateOptions(cancellationToken))).Deletable.Select(static root => root.ToCid())];
 
     /// <inheritdoc/>
-    public async IAsyncEnumerable<Cid> ListUnpinnedRootsAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<(Cid Root, bool IfWhole)> ListUnpinnedRootsAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var deadline = timeProvider.GetUtcNow().UtcDateTime + ListTimeout;
         using var call = new KeptRootService.KeptRootServiceClient(tracker).ListUnpinnedRoots(new(), null, deadline, cancellationToken);
-        await foreach (var cid in call.ResponseStream.ReadAllAsync(cancellationToken).SelectMany(static page => page.Cids))
-            yield return cid.ToCid();
+        await foreach (var page in call.ResponseStream.ReadAllAsync(cancellationToken))
+        {
+            foreach (var cid in page.Cids)
+                yield return (cid.ToCid(), false);
+            foreach (var cid in page.IfWhole)
+                yield return (cid.ToCid(), true);
+        }
     }
 
     /// <inheritdoc/>

@@ -49,7 +49,7 @@ public sealed partial class Deleter
         private StoredPartsWalk _walk = new(client);
 
         public Task PrepareAsync(CancellationToken cancellationToken) =>
-            ProtectAsync(pinset.ListUnpinnedRootsAsync(cancellationToken), isPaused: false, cancellationToken);
+            ProtectAsync(ListKeptAsync(isPaused: false, cancellationToken), isPaused: false, cancellationToken);
 
         /// <summary>Runs the collection and streams what it removes. All pins pause meanwhile, and the caller keeps uploads away.</summary>
         public async IAsyncEnumerable<RepoGcItem> RunAsync([EnumeratorCancellation] CancellationToken cancellationToken)
@@ -59,7 +59,7 @@ public sealed partial class Deleter
             var uploaded = uploads.Journal.GetAll().Select(static entry => entry.Pin).Distinct().ToAsyncEnumerable()
                 .Where(async (pin, token) => !await deleter.IsPinnedRecursivelyAsync(pin, token));
             var fetched = pause.Interrupted.Concat(_walk.TakeMissing()).ToAsyncEnumerable();
-            var roots = pinset.ListUnpinnedRootsAsync(cancellationToken).Concat(uploaded).Concat(fetched);
+            var roots = ListKeptAsync(isPaused: true, cancellationToken).Concat(uploaded).Concat(fetched);
             await ProtectAsync(roots, isPaused: true, cancellationToken);
 
             var error = string.Empty;
@@ -90,6 +90,12 @@ public sealed partial class Deleter
             _holds.ForEach(static hold => hold.Dispose());
             _holds.Clear();
         }
+
+        /// <summary>The test for wholeness can read many blocks, so it is not repeated while uploads pause.</summary>
+        private IAsyncEnumerable<Cid> ListKeptAsync(bool isPaused, CancellationToken cancellationToken) =>
+            pinset.ListUnpinnedRootsAsync(cancellationToken)
+                .Where(async (kept, token) => !kept.IfWhole || (!isPaused && await StoredPartsWalk.IsWholeAsync(client, kept.Root, token)))
+                .Select(static kept => kept.Root);
 
         private async Task ProtectAsync(IAsyncEnumerable<Cid> roots, bool isPaused, CancellationToken cancellationToken)
         {

@@ -84,9 +84,9 @@ public sealed partial class ConnectorService(
     public override Task ListPins(ListPinsRequest request, IServerStreamWriter<ListPinsResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
         if (request.Recursive)
-            observer.Listed(await ListAsync("recursive", responseStream, cancelled));
+            observer.Listed(await ListAsync("recursive", request.WithoutTemporary, responseStream, cancelled));
         if (request.Direct)
-            await ListAsync("direct", responseStream, cancelled);
+            await ListAsync("direct", request.WithoutTemporary, responseStream, cancelled);
 
         await ThrowIfAwayAsync(cancelled);
         return EmptyResponse;
@@ -302,20 +302,23 @@ public sealed partial class ConnectorService(
         }
     }
 
-    private async Task<long> ListAsync(string type, IServerStreamWriter<ListPinsResponse> responses, CancellationToken cancellationToken)
+    private async Task<long> ListAsync(
+        string type, bool withoutTemporary, IServerStreamWriter<ListPinsResponse> responses, CancellationToken cancellationToken)
     {
         long count = 0;
-        var response = new ListPinsResponse();
+        var response = new ListPinsResponse { WithoutTemporary = withoutTemporary };
         await foreach (var pin in client.ListPinsAsync(type, cancellationToken))
         {
             if (pin.Kind == KuboPinStatus.Unknown)
                 continue;
             count++;
+            if (withoutTemporary && pins.IsTemporary(pin.Cid))
+                continue;
             response.Items.Add(new ListPinsResponse.Types.Item { Cid = pin.Cid.ToByteString(), Pin = ConnectorMapper.PinKind(pin.Kind) });
             if (response.Items.Count < PinsOfOneMessage)
                 continue;
             await responses.WriteAsync(response, CancellationToken.None);
-            response = new ListPinsResponse();
+            response = new ListPinsResponse { WithoutTemporary = withoutTemporary };
         }
         if (response.Items.Count > 0)
             await responses.WriteAsync(response, CancellationToken.None);

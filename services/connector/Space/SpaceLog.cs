@@ -14,7 +14,7 @@ internal static partial class SpaceLog
         + "them counted again, stop it and delete blocks/diskUsage.cache in its repository")]
     public static partial void CountWrapped(ILogger logger);
 
-    [LoggerMessage(2625, LogLevel.Warning, "could not pin the stored blocks of {Cid}, so they are not offered to other peers: {Reason}")]
+    [LoggerMessage(2625, LogLevel.Warning, "could not pin the stored blocks of {Cid}, so they stay but count as no copy: {Reason}")]
     public static partial void NotOffered(ILogger logger, Cid cid, string reason);
 
     [LoggerMessage(2626, LogLevel.Warning, "could not list the blocks of the IPFS daemon, so it is taken to have some: {Reason}")]

@@ -20,8 +20,10 @@ internal sealed class StoredPartsWalk(IKuboStore store, bool listsSingleBlocks =
 
     private HashSet<Cid> _missing = [];
 
-    /// <summary>Returns whether the walk has found all blocks of a root.</summary>
-    public bool IsWhole(Cid root) => _isWhole.GetValueOrDefault(root);
+    /// <summary>Returns whether all blocks of a root are stored. It ends early, because a whole root is its own first part.</summary>
+    public static async Task<bool> IsWholeAsync(IKuboStore store, Cid root, CancellationToken cancellationToken) =>
+        await new StoredPartsWalk(store).ListAsync(new[] { root }.ToAsyncEnumerable(), cancellationToken).Take(1)
+            .AnyAsync(part => part == root, cancellationToken);
 
     /// <summary>Returns the missing blocks that stored ones link to. A fetch continues there, so the next walk must too.</summary>
     public HashSet<Cid> TakeMissing() => Interlocked.Exchange(ref _missing, []);

@@ -80,6 +80,9 @@ public sealed class PinKeeper(
         return new PinStatusResponse { Pin = ConnectorMapper.PinKind(pin), HasUpload = hasUpload };
     }
 
+    /// <summary>Returns whether a pin belongs to an upload or a collection, so that the connector removes it by itself.</summary>
+    public bool IsTemporary(Ipld.Cid pin) => _journal.HasPin(pin) || uploads.Gate.IsHeld(pin);
+
     /// <summary>Settles an upload that has failed, and marks its pins as spare.</summary>
     public Task AbortAsync(ByteString uploadId, CancellationToken cancellationToken)
     {
@@ -90,7 +93,7 @@ public sealed class PinKeeper(
     /// <inheritdoc cref="IPinsetReader.FindHoldAsync"/>
     public Task<string?> FindHoldAsync(CancellationToken cancellationToken) => pinset.FindHoldAsync(cancellationToken);
 
-    /// <summary>Pins those of some CIDs whose blocks are all stored, and returns the ones that are pinned afterwards.</summary>
+    /// <summary>Pins those of some CIDs whose blocks are all stored, and also names the others whose root block is stored.</summary>
     public async Task<PinStoredResponse> PinStoredAsync(PinStoredRequest request, CancellationToken cancellationToken)
     {
         var response = new PinStoredResponse();
@@ -100,8 +103,8 @@ public sealed class PinKeeper(
             {
                 foreach (var cid in await client.FindStoredAsync(chunk, cancellationToken))
                 {
-                    if (await TryPinStoredAsync(new() { Cid = cid, MaxDepth = maxDepth }, cancellationToken))
-                        response.Cids.Add(cid.ToByteString());
+                    var isPinned = await TryPinStoredAsync(new() { Cid = cid, MaxDepth = maxDepth }, cancellationToken);
+                    (isPinned ? response.Cids : response.Unpinned).Add(cid.ToByteString());
                 }
             }
         }
@@ -132,19 +135,14 @@ public sealed class PinKeeper(
 
     private async Task<bool> TryPinStoredAsync(KuboPinRequest request, CancellationToken cancellationToken)
     {
-        var (cid, walk) = (request.Cid, new StoredPartsWalk(client));
+        var cid = request.Cid;
         var pin = await client.FindPinAsync(cid, request.MaxDepth, cancellationToken);
         if (pin == KuboPinStatus.Recursive || (pin == KuboPinStatus.Direct && request.MaxDepth == 0))
             return true;
 
         // Kubo would search the network for a missing block, even if it is told to stay offline.
-        if (request.MaxDepth != 0)
-        {
-            await walk.ListAsync(new[] { cid }.ToAsyncEnumerable(), cancellationToken).LongCountAsync(cancellationToken);
-            if (!walk.IsWhole(cid))
-                return false;
-        }
-
+        if (request.MaxDepth != 0 && !await StoredPartsWalk.IsWholeAsync(client, cid, cancellationToken))
+            return false;
         try
         {
             await uploads.Gate.PinAsync(cid, interrupted => deleter.Fetches.RunAsync(cid, PinOnceAsync, interrupted), cancellationToken);

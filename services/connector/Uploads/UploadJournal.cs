@@ -93,6 +93,13 @@ public sealed class UploadJournal : IDisposable
         }
     }
 
+    /// <summary>Returns whether any entry has a CID as its pin.</summary>
+    public bool HasPin(Cid pin)
+    {
+        lock (_lock)
+            return _entriesByPin.GetValueOrDefault(pin) > 0;
+    }
+
     /// <summary>Removes an entry, unless it is the last one of its pin: that must outlive the pin.</summary>
     public bool TryRemoveShared(UploadPin entry)
     {

@@ -11,7 +11,8 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Tracker.Deletion;
 
 /// <summary>The contract <c>SpareService</c>.</summary>
-public sealed class SpareApiService(PinTracker tracker, FindingsReader reader, HoldReport holds, TimeProvider timeProvider)
+public sealed class SpareApiService(
+    PinTracker tracker, FindingsReader reader, HoldReport holds, LeftoverPins leftovers, TimeProvider timeProvider)
     : V1.SpareService.SpareServiceBase
 {
     private const int MaxCidBytes = 2 << 20;
@@ -42,8 +43,20 @@ public sealed class SpareApiService(PinTracker tracker, FindingsReader reader, H
     }
 
     /// <inheritdoc/>
-    public override Task<PeerSpareCopies> ReportSpareCopies(V1.ReportSpareCopiesRequest request, ServerCallContext context) =>
-        Task.FromResult(request.CidBytes == 0 ? Count() : Report(Math.Min(request.CidBytes, MaxCidBytes), context.CancellationToken));
+    public override async Task<PeerSpareCopies> ReportSpareCopies(V1.ReportSpareCopiesRequest request, ServerCallContext context)
+    {
+        var leftover = await leftovers.FindAsync(context.CancellationToken);
+        long cidBytes = Math.Min(request.CidBytes, MaxCidBytes);
+        var report = cidBytes == 0 ? Count().Clone() : Report(cidBytes, context.CancellationToken);
+        if (leftover is null)
+            return report;
+        cidBytes -= report.Groups.SelectMany(static group => group.Cids).Sum(static cid => cid.Length);
+        var listed = leftover.Clone();
+        listed.Cids.Clear();
+        listed.Cids.Add(leftover.Cids.TakeWhile(cid => (cidBytes -= cid.Length) >= 0));
+        report.Groups.Add(listed);
+        return report;
+    }
 
     /// <summary>Counts the spare copies by the reason for which they stay.</summary>
     public PeerSpareCopies Count()
@@ -57,7 +70,8 @@ public sealed class SpareApiService(PinTracker tracker, FindingsReader reader, H
         }
     }
 
-    private PeerSpareCopies Report(long cidBytes, CancellationToken cancellationToken)
+    /// <summary>Returns the entries that need no call of another service, with CIDs of up to so many bytes.</summary>
+    public PeerSpareCopies Report(long cidBytes, CancellationToken cancellationToken)
     {
         Dictionary<(SpareReason, string), SpareGroup> groups = [];
         foreach (var copy in tracker.ListSpare().Concat(holds.ListUploads()))
@@ -76,6 +90,8 @@ public sealed class SpareApiService(PinTracker tracker, FindingsReader reader, H
             group.OldestTime = since < group.OldestTime ? since : group.OldestTime;
             if (copy.Remaining is { } remaining)
                 group.RemainingSeconds = Math.Max(group.RemainingSeconds, (long)remaining.TotalSeconds);
+            if (copy.AwaitedPin is { } awaited && group.AwaitedCid.Length == 0)
+                group.AwaitedCid = awaited.ToString();
             if (cidBytes <= 0)
                 continue;
             group.Cids.Add(cid.ToString());

@@ -7,6 +7,9 @@ public sealed record SpareCopy(Cid Cid, DateTimeOffset Since, long Size, Obstacl
 {
     /// <summary>The time after which the obstacle ends by itself; null if that is unknown or does not happen.</summary>
     public TimeSpan? Remaining { get; init; }
+
+    /// <summary>The listed pin whose copies or whose removal would end the obstacle; null if there is none.</summary>
+    public Cid? AwaitedPin { get; init; }
 }
 
 /// <summary>Remembers why the rule has kept the pins of uploads, which have no rows. It only serves reports. Not thread-safe.</summary>

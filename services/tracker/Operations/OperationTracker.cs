@@ -128,14 +128,17 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
     public void NoteOffered(Cid cid, DateTimeOffset now)
     {
         Omitted.NoteOmitted(0);
-        if (!index.TryGet(cid, out var pin) || pin.State != TrackedPinState.Remote)
-            return;
+        if (index.TryGet(cid, out var pin) && pin is { State: TrackedPinState.Remote } or { IsKeptWithoutPin: true })
+            RestartLookup(pin, pin with { State = TrackedPinState.Remote }, now);
+    }
 
-        // A lookup that is running may have been answered before the pin.
-        Deletions.Void(cid);
-        Scheduler.Cancel(Scheduler.Find(cid), now);
-        QueueLookup(pin, pin, now);
-        Scheduler.StartNext(now);
+    /// <summary>Keeps the stored blocks of a pin of other peers that cannot be made here, until its holders confirm copies.</summary>
+    public void KeepWithoutPin(PinsetEntry entry, DateTimeOffset now)
+    {
+        if (!index.TryGet(entry.Cid, out var pin))
+            RestartLookup(null, Row(entry, null, TrackedPinState.Remote, now) with { NeededVersions = [], MayBeLost = true }, now);
+        else if (pin.State == TrackedPinState.Remote)
+            RestartLookup(pin, pin with { MayBeLost = true }, now);
     }
 
     /// <summary>Queues a failed or missing item again, also a failed unpin, which v1.1.6 cannot. Returns false if there is nothing to do.</summary>
@@ -358,6 +361,15 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
 
         index.Replace(before, queued);
         Scheduler.Add(OperationType.Pin, row.Cid, now, attempts, priority, source, PieceStatus.IsPiece(row.Details.Span));
+    }
+
+    /// <summary>A lookup that is running may have been answered before the change.</summary>
+    private void RestartLookup(TrackedPin? before, TrackedPin row, DateTimeOffset now)
+    {
+        Deletions.Void(row.Cid);
+        Scheduler.Cancel(Scheduler.Find(row.Cid), now);
+        QueueLookup(before, row, now);
+        Scheduler.StartNext(now);
     }
 
     private void QueueLookup(TrackedPin? before, TrackedPin row, DateTimeOffset now)

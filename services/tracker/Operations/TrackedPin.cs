@@ -5,6 +5,33 @@ using FetchRoute = Cluster.Contracts.V1.FetchRoute;
 namespace Cluster.Tracker.Operations;
 
 /// <summary>A row of the index: a CID that is allocated to this peer, or that its IPFS daemon may have.</summary>
+/// <remarks>
+/// The meaning of several fields depends on <see cref="State"/>. These are the combinations that the tracker writes.
+/// <code>
+/// State                 With                  Meaning                                          RetryAt
+/// PinQueued             -                     waits for its pin, or is being pinned            null
+/// PinError              -                     the pin has failed; see Error and LacksSpace     the next attempt
+/// PinError              IsDamaged             is pinned, and waits for healing                 usually null
+/// Pinned                -                     a good copy                                      null
+/// Pinned                MaxDepth 0, RetryAt   narrowed: a recursive pin is still there; the    the end of the grace,
+///                                             Stage is None in its grace, and then Due         then the next check
+/// UnexpectedlyUnpinned  -                     the IPFS daemon has lost the pin                 when it is queued again
+/// Remote                MayBePinned           waits for a lookup in the IPFS daemon            the next lookup
+/// Remote                NeededVersions        an update that other peers have not confirmed    null after the lookup
+/// Remote                MaxDepth 0, Stage Due released, but its recursive pin stays            null after the lookup
+/// Retained              -                     a copy that has moved away; it may be damaged    after a failed unpin
+/// Retained              MayBeLost             blocks without a pin, which count as no copy     after a failed unpin
+/// Sharded               -                     the root of a sharded file                       null
+/// Sharded               MayBePinned           the same, but it is or may be pinned here        until the lookup ends
+/// InGrace               Stage None            removed, and can be restored                     the end of the grace
+/// UnpinQueued           any Stage             removed; its check or its unpin is due           null
+/// Deferred              any Stage             removed, and kept by the deletion rule           null
+/// UnpinError            any Stage             removed, and the unpin has failed                the next attempt
+/// </code>
+/// A remote pin that fits none of its three lines has no row. Only removed rows have the stage Urgent. On any listed row with the depth 0,
+/// the stage Due says that a recursive pin may be left. MayBeLost occurs only with PinQueued, PinError, Remote and Retained, and
+/// MayBePinned only with Remote and Sharded. A Pinned row is never damaged, and needs no earlier versions.
+/// </remarks>
 public sealed record TrackedPin
 {
     /// <summary>The states of the items that are not <see cref="InPinset"/>.</summary>
@@ -74,6 +101,9 @@ public sealed record TrackedPin
     /// <summary>Whether the item has a complete pin that is scrubbed, whole or damaged.</summary>
     public bool HasCopy => this is { State: TrackedPinState.Pinned } or { State: TrackedPinState.Retained, MayBeLost: false }
         or { State: TrackedPinState.PinError, IsDamaged: true };
+
+    /// <summary>Whether the item is allocated to others, and only this row may keep its blocks from a garbage collection.</summary>
+    public bool IsKeptWithoutPin => this is { State: TrackedPinState.Remote or TrackedPinState.Retained, MayBeLost: true };
 
     /// <summary>Whether the item has a copy or had one. A copy that was queued again keeps only the date of its last check.</summary>
     public bool HasHadCopy => HasCopy || CheckedAt is not null;

@@ -31,6 +31,7 @@ public sealed class KeptRootApiService(
         if (Share is null)
             ThrowIfBlocksAreOld();
         var pinset = await CatchUpAsync(context.CancellationToken);
+        oldBlocks.CompleteUpgrade(pinset.Source);
 
         // These come first, so that a pin which the volunteer takes meanwhile is found among the rows.
         var pending = Share?.ListPendingAsync(context.CancellationToken) ?? AsyncEnumerable.Empty<Cid>();
@@ -39,8 +40,12 @@ public sealed class KeptRootApiService(
         for (var pins = new PinHashSet(PinReconciler.PinsInMemory); tracker.Total > 0;)
         {
             await reconciler.ListAsync(pins, null, context.CancellationToken);
-            foreach (var cids in FindUnpinned(pins).Chunk(CidsPerMessage))
-                await responseStream.WriteAsync(new() { Cids = { cids.Select(static cid => cid.ToByteString()) } });
+            foreach (var roots in FindUnpinned(pins).Chunk(CidsPerMessage))
+            {
+                var ifWhole = roots.ToLookup(static root => root.IfWhole, static root => root.Cid.ToByteString());
+                await responseStream.WriteAsync(new() { Cids = { ifWhole[false] }, IfWhole = { ifWhole[true] } });
+            }
+
             if (pins.To == ulong.MaxValue)
                 break;
             pins = new(PinReconciler.PinsInMemory, pins.To + 1, pins.Seed);
@@ -64,7 +69,7 @@ public sealed class KeptRootApiService(
         throw new RpcException(new Status(StatusCode.FailedPrecondition, HoldText.Advise(hold)));
     }
 
-    private IEnumerable<Cid> FindUnpinned(PinHashSet pins)
+    private IEnumerable<(Cid Cid, bool IfWhole)> FindUnpinned(PinHashSet pins)
     {
         using var reader = tracker.OpenListing(null).Reader;
         while (reader.MoveNext())
@@ -72,8 +77,8 @@ public sealed class KeptRootApiService(
             var pin = reader.Current;
             var isDirect = pin is { MaxDepth: 0, Spare: not Deletion.SpareKind.Narrowed };
             var isMissing = pins.Has(pin.Cid, isDirect ? IpfsPinStatus.Direct : IpfsPinStatus.Recursive) == false;
-            if (KeepsBlocks(pin) && isMissing && pins.Satisfies(pin.Cid, isDirect ? 0 : -1) != true)
-                yield return isDirect ? Cid.CreateV1(Multicodec.Raw, pin.Cid.Multihash) : pin.Cid;
+            if ((KeepsBlocks(pin) || pin.IsAllocated) && isMissing && pins.Satisfies(pin.Cid, isDirect ? 0 : -1) != true)
+                yield return (isDirect ? Cid.CreateV1(Multicodec.Raw, pin.Cid.Multihash) : pin.Cid, !KeepsBlocks(pin));
         }
     }
 

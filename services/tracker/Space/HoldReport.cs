@@ -105,6 +105,12 @@ public sealed class HoldReport(PinTracker tracker, HoldList holds, OldBlocks old
     {
         if (group.Reason == SpareReason.Grace)
             group.Command = $"{Program} pin purge CID";
+        if (group.AwaitedCid.Length > 0)
+        {
+            group.Command = $"{Program} pin rm {group.AwaitedCid}";
+            group.ClearRemainingSeconds();
+        }
+
         if (group.AwaitedPeer.Length == 0)
             return group;
         group.Command = $"{Program} peers drain {group.AwaitedPeer}";

@@ -13,7 +13,8 @@ namespace Cluster.Tracker.Space;
 
 /// <summary>
 /// Offers the blocks that are older than the records to the pins of other peers. Each such pin that is whole in the store is pinned, and
-/// becomes a copy that has moved away. It then counts, other peers can fetch it, and only the deletion rule gives it up.
+/// becomes a copy that has moved away. It then counts, other peers can fetch it, and only the deletion rule gives it up. What cannot be
+/// pinned gets the row of a copy that has lost its pin, so that collections spare its blocks for just as long.
 /// </summary>
 internal sealed class OldBlockOffer(
     PinTracker tracker, HoldList holds, OldBlocks oldBlocks, CopyFinder finder, FindingsReader reader, CallInvoker consensus,
@@ -73,10 +74,15 @@ internal sealed class OldBlockOffer(
 
     private async Task StepAsync(bool mustInspect, CancellationToken cancellationToken)
     {
+        if (holds.Record.Origin is { IsProvisional: true })
+        {
+            var caughtUp = await CallAsync(token => _state.CatchUpAsync(new(), cancellationToken: token).ResponseAsync, cancellationToken);
+            oldBlocks.CompleteUpgrade(caughtUp.Source);
+        }
+
+        // The pinset has caught up before the permission was stored.
         var isLast = oldBlocks.Holding is { IsAllowed: true };
-        var pinset = await CallAsync(
-            token => (isLast ? _state.CatchUpAsync(new(), null, null, token) : _state.InfoAsync(new(), null, null, token)).ResponseAsync,
-            cancellationToken);
+        var pinset = await CallAsync(token => _state.InfoAsync(new(), cancellationToken: token).ResponseAsync, cancellationToken);
         if (mustInspect)
             await oldBlocks.InspectAsync(pinset.Epoch, cancellationToken);
 
@@ -90,7 +96,7 @@ internal sealed class OldBlockOffer(
         var (sequence, after) = (origin.OfferAfter.IsEmpty ? pinset.Sequence : origin.OfferSequence, origin.OfferAfter);
         while (await CallAsync(token => ReadPageAsync(after, token), cancellationToken) is [.., var last] page)
         {
-            foreach (var pins in page.Where(IsCandidate).Chunk(PinsPerCall))
+            foreach (var pins in page.Where(pin => IsCandidate(pin) || (isLast && IsKeptWithoutPin(pin))).Chunk(PinsPerCall))
             {
                 if (await OfferAsync(await SelectNewAsync(pins, origin, cancellationToken), cancellationToken)
                     && !TryUpdate(origin, stored => (stored.OfferSequence, stored.OfferAfter) = (sequence, pins[^1].Cid)))
@@ -113,6 +119,8 @@ internal sealed class OldBlockOffer(
     private bool IsCandidate(Pin pin) =>
         pin.IsRemote(peer.Id.Span, isVolunteer: false) && tracker.View(pin.Cid.ToCid()).Pin is null or { State: TrackedPinState.Remote };
 
+    private bool IsKeptWithoutPin(Pin pin) => tracker.View(pin.Cid.ToCid()).Pin is { IsKeptWithoutPin: true };
+
     private async Task<List<Pin>> ReadPageAsync(ByteString after, CancellationToken cancellationToken)
     {
         var request = new StateListRequest { After = after, KnownBy = ByteString.CopyFrom(peer.Id.Span), KnownSequence = long.MaxValue };
@@ -123,13 +131,15 @@ internal sealed class OldBlockOffer(
 
     /// <summary>
     /// Selects the pins that have not had the offer. A released copy keeps its blocks, and must not be taken again and again. Pins that are
-    /// younger than the find get the offer only at the end, because their holders are probably still fetching.
+    /// younger than the find get the offer only at the end, because their holders are probably still fetching. Those that could not
+    /// be pinned get it once more at the end.
     /// </summary>
     private async Task<List<Pin>> SelectNewAsync(Pin[] pins, StoreOrigin origin, CancellationToken cancellationToken)
     {
-        var isYounger = pins.ToLookup(pin => pin.Timestamp.ToDateTimeOffset().ToUnixTimeSeconds() > origin.FoundTime);
-        List<Pin> selected = origin.IsAllowed ? [.. isYounger[true]] : [];
-        for (var cids = isYounger[false].Select(static pin => pin.Cid).ToArray(); cids.Length > 0;)
+        var isForLast = pins.ToLookup(
+            pin => pin.Timestamp.ToDateTimeOffset().ToUnixTimeSeconds() > origin.FoundTime || (origin.IsAllowed && IsKeptWithoutPin(pin)));
+        List<Pin> selected = origin.IsAllowed ? [.. isForLast[true]] : [];
+        for (var cids = isForLast[false].Select(static pin => pin.Cid).ToArray(); cids.Length > 0;)
         {
             var request = new StateGetRequest { Cids = { cids }, MinSequence = origin.OfferedSequence + 1, Paged = true };
             var response = await CallAsync(token => _state.GetAsync(request, cancellationToken: token).ResponseAsync, cancellationToken);
@@ -151,20 +161,27 @@ internal sealed class OldBlockOffer(
         // The IPFS daemon reads all their blocks, so only the connector can tell a slow request from a dead one.
         var response = await _connector.PinStoredAsync(request, cancellationToken: cancellationToken);
         Cid[] pinned = [.. response.Cids.Select(static cid => cid.ToCid())];
-        if (pinned.Length == 0)
+        var unpinned = pins.IntersectBy(response.Unpinned, static pin => pin.Cid)
+            .Select(pin => pin.ToPinsetEntry(pin.Cid.ToCid(), peer.Id.Span, isVolunteer: false)).ToList();
+        Cid[] found = [.. pinned, .. unpinned.Select(static entry => entry.Cid)];
+        if (found.Length == 0)
             return false;
-        SpaceLog.Offered(logger, pinned.Length);
-        tracker.Apply((core, now) => Array.ForEach(pinned, cid => core.NoteOffered(cid, now)));
+        SpaceLog.Offered(logger, found.Length);
+        tracker.Apply((core, now) =>
+        {
+            Array.ForEach(pinned, cid => core.NoteOffered(cid, now));
+            unpinned.ForEach(entry => core.KeepWithoutPin(entry, now));
+        });
         finder.Signal();
 
-        // The search gives rows only to listed pins, so one that was removed meanwhile would stay for good.
-        var records = await CallAsync(token => reader.ReadRecordsAsync(pinned, token), cancellationToken);
-        foreach (var cid in pinned.Except(records.Keys))
+        // A pin that was removed meanwhile would stay for good, because the tracker may have handled that removal already.
+        var records = await CallAsync(token => reader.ReadRecordsAsync(found, token), cancellationToken);
+        foreach (var cid in found.Except(records.Keys))
         {
             tracker.Apply((core, now) =>
             {
-                if (core.View(cid).Pin is null)
-                    core.Marks.MarkRemoved(null, cid, now);
+                if (core.View(cid).Pin is null or { IsKeptWithoutPin: true })
+                    core.Untrack(cid, now);
             });
         }
 

@@ -78,12 +78,22 @@ public sealed class OldBlocks(
         }
     }
 
+    /// <inheritdoc cref="OriginRule.CompleteUpgrade"/>
+    public void CompleteUpgrade(PinsetSource source)
+    {
+        if (holds.Record.Origin is not { IsProvisional: true })
+            return;
+        holds.Update(record => OriginRule.CompleteUpgrade(record.Origin, source));
+        Changed.Set();
+    }
+
     /// <summary>Notes that the old blocks have kept a collection from running.</summary>
     public void OnRefused() => holds.Update(static record => record.Origin.HasRefused = true);
 
     /// <summary>Notes an operator's permission. It takes effect when the blocks have been offered once more.</summary>
+    /// <param name="isPinsetComplete">Whether another peer has sent the pinset, or the operator vouches for it.</param>
     /// <returns>The reason for a refusal; null if there is none.</returns>
-    public string? Allow()
+    public string? Allow(bool isPinsetComplete)
     {
         if (Holding is not { IsAllowed: false } origin)
             return null;
@@ -95,6 +105,13 @@ public sealed class OldBlocks(
 
         if (tracker.IsVolunteer)
             return "this peer is a volunteer, which collects garbage as soon as it has the pinset";
+        if (!isPinsetComplete)
+        {
+            return "this peer may not know the pins that need its old blocks: its pinset is empty, or no other peer has sent all of it "
+                + "since the start. Start another peer, or start this one with an invite of its cluster. If \"pin ls\" on this peer "
+                + "shows all that you need, as on a single peer, repeat the command with --force";
+        }
+
         holds.Update(static record => (record.Origin.IsAllowed, record.Origin.OfferAfter) = (true, ByteString.Empty));
         Changed.Set();
         return null;

@@ -39,8 +39,16 @@ public static class OriginRule
             Marks = options.BlockMarks,
             Epoch = ByteString.CopyFrom(position.Epoch.Span),
             HasOldBlocks = options.WereCollectionsWithheld || retainedFor < options.MinRetention,
+            IsProvisional = true,
             FoundMs = -(long)retainedFor.TotalMilliseconds,
             FoundTime = now.ToUnixTimeSeconds(),
         };
+    }
+
+    /// <summary>Completes the origin of an upgrade. The earlier release also held back on a peer that had never met its cluster.</summary>
+    public static void CompleteUpgrade(StoreOrigin? origin, PinsetSource source)
+    {
+        if (origin is { IsProvisional: true })
+            (origin.IsProvisional, origin.HasOldBlocks) = (false, origin.HasOldBlocks || source == PinsetSource.NotJoined);
     }
 }

@@ -1,17 +1,20 @@
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Workers;
 using Google.Protobuf;
 using Grpc.Core;
 
 namespace Cluster.Tracker.Space;
 
 /// <summary>The contract <c>SpaceService</c>.</summary>
-public sealed class SpaceApiService(HoldList holds, OldBlocks oldBlocks, TimeProvider timeProvider) : SpaceService.SpaceServiceBase
+public sealed class SpaceApiService(HoldList holds, OldBlocks oldBlocks, State.StateClient state, TimeProvider timeProvider)
+    : SpaceService.SpaceServiceBase
 {
     private const int MaxObstacleLength = 1000;
 
     /// <summary>The last offer of a small pinset ends within this time, so that a collection can follow the permission at once.</summary>
-    private static readonly TimeSpan OfferTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan OfferTimeout = TimeSpan.FromSeconds(15);
 
+    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan OfferPollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <inheritdoc/>
@@ -22,10 +25,16 @@ public sealed class SpaceApiService(HoldList holds, OldBlocks oldBlocks, TimePro
     }
 
     /// <inheritdoc/>
-    public override async Task<AllowCollectionsResponse> AllowCollections(Empty request, ServerCallContext context)
+    public override async Task<AllowCollectionsResponse> AllowCollections(AllowCollectionsRequest request, ServerCallContext context)
     {
-        if (oldBlocks.Allow() is { } refusal)
-            return new() { Error = refusal };
+        if (holds.Record.Origin is { IsProvisional: true } || oldBlocks.Holding is { IsAllowed: false })
+        {
+            var source = await CatchUpAsync(context.CancellationToken);
+            oldBlocks.CompleteUpgrade(source);
+            if (oldBlocks.Allow(isPinsetComplete: request.Force || source == PinsetSource.Cluster) is { } refusal)
+                return new() { Error = refusal };
+        }
+
         var began = timeProvider.GetTimestamp();
         while (oldBlocks.Holding is not null && timeProvider.GetElapsedTime(began) < OfferTimeout)
             await Task.Delay(OfferPollInterval, timeProvider, context.CancellationToken);
@@ -44,4 +53,17 @@ public sealed class SpaceApiService(HoldList holds, OldBlocks oldBlocks, TimePro
         request.Uploads.All(static upload => Ipld.Cid.TryFromBytes(upload.Root.Span, out _, out _))
             ? Task.FromResult(holds.NoteUploads(request.Uploads))
             : throw new RpcException(new Status(StatusCode.InvalidArgument, "the root of an upload is no CID"));
+
+    private async Task<PinsetSource> CatchUpAsync(CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(CatchUpTimeout, timeProvider, cancellationToken);
+        try
+        {
+            return (await state.CatchUpAsync(new(), cancellationToken: deadline.Token)).Source;
+        }
+        catch (Exception error) when (error is RpcException or OperationCanceledException && deadline.HasExpired)
+        {
+            throw new RpcException(new Status(StatusCode.Unavailable, "this peer is still catching up with the pinset; try again later"));
+        }
+    }
 }

@@ -136,7 +136,8 @@ public sealed partial class MissingDiskTests
         var read = $"curl -s -X POST 'http://127.0.0.1:5001/api/v0/cat?offline=true&arg={cid}'";
         Assert.Equal("kept", (await one.RunAsync(read)).Trim());
 
-        await one.RunAsync("ipfs-cluster-ctl ipfs allow-gc one");
+        Assert.Contains("--force", await one.RunAsync("! ipfs-cluster-ctl ipfs allow-gc one 2>&1"));
+        await one.RunAsync("ipfs-cluster-ctl ipfs allow-gc --force one");
         await one.RunAsync("ipfs-cluster-ctl ipfs gc");
         Assert.Contains("not found", await one.RunAsync(read));
     }

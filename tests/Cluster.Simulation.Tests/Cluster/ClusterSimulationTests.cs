@@ -32,7 +32,8 @@ public sealed class ClusterSimulationTests
         "marks of the saboteur", "faults of hours", "faults of days", "lost pin lists", "collections beside a lost pin",
         "overlapping calls", "wishes after an uncertain call", "uploads swept", "unpins of old versions", "lost announcements",
         "machines with rates", "destinations dropped beside others",
-        "new identities", "quick restarts", "offers of old blocks", "permissions to collect",
+        "new identities", "quick restarts", "offers of old blocks", "permissions to collect", "lone survivors", "unpinnable copies",
+        "awaited pins given up", "leftover pins removed", "collections beside a last copy without a pin",
     ];
 
     [Fact, Trait("Category", "Slow")]

@@ -71,7 +71,10 @@ internal sealed class FakeState : Contracts.V1.State.StateBase
     public override Task<StateInfoResponse> Info(Empty request, ServerCallContext context) =>
         Task.FromResult(new StateInfoResponse { Sequence = Sequence });
 
-    public override Task<StateInfoResponse> CatchUp(Empty request, ServerCallContext context) => Info(request, context);
+    public PinsetSource Source { get; set; } = PinsetSource.Cluster;
+
+    public override Task<StateInfoResponse> CatchUp(Empty request, ServerCallContext context) =>
+        Task.FromResult(new StateInfoResponse { Sequence = Sequence, Source = Source });
 
     public override Task<StateGetResponse> Get(StateGetRequest request, ServerCallContext context)
     {

@@ -33,6 +33,39 @@ public sealed class OldBlocksTests
     }
 
     [Theory]
+    [InlineData(PinsetSource.Cluster, false, true)]
+    [InlineData(PinsetSource.Local, false, false)]
+    [InlineData(PinsetSource.NotJoined, false, false)]
+    [InlineData(PinsetSource.Unspecified, false, false)]
+    [InlineData(PinsetSource.NotJoined, true, true)]
+    public async Task A_permission_needs_the_pinset_of_another_peer_or_force(PinsetSource source, bool force, bool isAccepted)
+    {
+        await using var peer = new TrackerFixture();
+        (peer.Connector.HasBlocks, peer.State.Source) = (true, source);
+        await peer.StartAsync();
+        await peer.RecordOriginAsync();
+
+        var response = await peer.AllowCollectionsAsync(force);
+
+        Assert.Equal(isAccepted, response.Error.Length == 0);
+        await TrackerFixture.UntilAsync(() => peer.Spare.Report(0, default).Groups.Count == (isAccepted ? 0 : 1));
+    }
+
+    [Theory]
+    [InlineData(PinsetSource.NotJoined, PinsetSource.Cluster, true)]
+    [InlineData(PinsetSource.Local, PinsetSource.NotJoined, false)]
+    [InlineData(PinsetSource.Cluster, PinsetSource.NotJoined, false)]
+    public void An_upgraded_peer_waits_if_it_had_not_met_its_cluster_by_then(PinsetSource first, PinsetSource later, bool waits)
+    {
+        var origin = OriginRule.Upgrade(new(7, Epoch.Memory, 1), new KnownStore(), TimeSpan.Zero, new(), DateTimeOffset.UnixEpoch)!;
+
+        OriginRule.CompleteUpgrade(origin, first);
+        OriginRule.CompleteUpgrade(origin, later);
+
+        Assert.Equal(waits, origin.HasOldBlocks);
+    }
+
+    [Theory]
     [InlineData("marks", "epoch", "id")]
     [InlineData("marks", "", "id")]
     [InlineData("other", "epoch", null)]

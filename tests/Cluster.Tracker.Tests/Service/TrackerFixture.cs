@@ -139,6 +139,9 @@ internal sealed class TrackerFixture : IAsyncDisposable
 
     public async Task RecordOriginAsync() => await new SpaceService.SpaceServiceClient(_channels[^1]).RecordOriginAsync(new(), deadline: Soon);
 
+    public async Task<AllowCollectionsResponse> AllowCollectionsAsync(bool force) =>
+        await new SpaceService.SpaceServiceClient(_channels[^1]).AllowCollectionsAsync(new() { Force = force }, deadline: Soon);
+
     public async Task<Confirmation> ProbeAsync(Cid cid)
     {
         var request = new ConfirmCopiesRequest { Probe = true };

@@ -55,7 +55,8 @@ async function callCopies(call, each, cid, peer) {
   await call('CheckStop', { peers: [peer] });
   await each('ListCopies StreamCopies', { stoppingPeers: [peer] });
   await each('StartRebalance GetRebalance CancelRebalance StartRepair GetRepair CancelRepair');
-  await each('AllowCollection StartDrain GetDrain', { peer });
+  await each('AllowCollection', { peer, force: true });
+  await each('StartDrain GetDrain', { peer });
   await each('GetOverview CountCopies CountSpareCopies ListFailures GetSeries GetIpfsNetwork');
   await call('CancelDrain', { peer });
 }

@@ -30,6 +30,10 @@ public static class HoldText
             SpareReason.OldBlocks => "its IPFS daemon has blocks that are older than its records"
                 + (hold.Message.Length > 0 ? $" ({hold.Message})" : ""),
             SpareReason.Garbage => "blocks without a pin stay until a garbage collection",
+            SpareReason.Leftover => hold.Message.Length > 0
+                ? $"the pins of its IPFS daemon are not compared with the pinset: {hold.Message}"
+                : "its IPFS daemon has a pin that the pinset does not ask for, which may be the only copy",
+            SpareReason.MissingChanges => "nothing expires, because older changes of the pinset are missing",
             _ => hold.Message,
         };
     }

@@ -25,6 +25,9 @@ public interface IConsensus : IAsyncDisposable
     /// <summary>Returns whether <see cref="State"/> has changes whose predecessors are missing and may still arrive.</summary>
     bool AwaitsOlderChanges() => false;
 
+    /// <summary>Returns the running time for which each of those predecessors has been awaited.</summary>
+    TimeSpan[] ListWaitsForChanges() => [];
+
     /// <summary>This peer's replica.</summary>
     PinStore State { get; }
 

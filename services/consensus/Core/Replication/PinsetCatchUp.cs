@@ -1,28 +1,39 @@
 using Cluster.Pinset.SystemRecords;
+using PinsetSource = Cluster.Contracts.V1.PinsetSource;
 
 namespace Cluster.Consensus.Replication;
 
 /// <summary>Merges the changes that the pinset lacked at the start, before a garbage collection relies on it. Thread-safe.</summary>
 /// <remarks>A peer that is cut off goes on alone. If it has lost its pinset, the tracker's record of its store keeps the blocks.</remarks>
-public sealed class PinsetCatchUp(IConsensus consensus, KnownMembers known, LocalPeer localPeer, TimeProvider timeProvider)
+public sealed class PinsetCatchUp(
+    IConsensus consensus, KnownMembers known, INetworkView network, LocalPeer localPeer, TimeProvider timeProvider)
 {
     private static readonly TimeSpan FetchPollInterval = TimeSpan.FromMilliseconds(50);
 
     private volatile bool _hasCaughtUp;
 
-    public async Task WaitAsync(CancellationToken cancellationToken)
+    public async Task<PinsetSource> WaitAsync(CancellationToken cancellationToken)
     {
         if (_hasCaughtUp)
-            return;
+            return await HasMetOthersAsync(cancellationToken) ? GetSourceInCluster() : PinsetSource.Local;
         await consensus.CaughtUpAsync(cancellationToken);
         var contact = await consensus.CatchUpWithPeersAsync(cancellationToken);
 
         // Peers of v1.1.6 cannot be asked. They send their changes by themselves.
         while (consensus.IsFetching)
             await Task.Delay(FetchPollInterval, timeProvider, cancellationToken);
-        _hasCaughtUp = consensus.State.Totals.Sequence > 0 && contact == PeerContact.Current
-            && (consensus.HasExplicitPeerset || await HasMetOthersAsync(cancellationToken));
+        var (isEmpty, hasMetOthers) = (consensus.State.Totals.Sequence == 0, await HasMetOthersAsync(cancellationToken));
+        if (contact == PeerContact.None)
+        {
+            var hasJoined = !isEmpty && (hasMetOthers || !await network.NamesPeers.WaitAsync(cancellationToken));
+            return hasJoined ? PinsetSource.Local : PinsetSource.NotJoined;
+        }
+
+        _hasCaughtUp = !isEmpty && (consensus.HasExplicitPeerset || hasMetOthers);
+        return !isEmpty && hasMetOthers ? GetSourceInCluster() : PinsetSource.Local;
     }
+
+    private PinsetSource GetSourceInCluster() => consensus.AwaitsOlderChanges() ? PinsetSource.Local : PinsetSource.Cluster;
 
     /// <summary>A drained peer is no member any more, but its order shows that it was one.</summary>
     private async Task<bool> HasMetOthersAsync(CancellationToken cancellationToken)

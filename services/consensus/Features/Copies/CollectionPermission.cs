@@ -16,19 +16,20 @@ public sealed partial class CollectionPermission(
 
     private static readonly TimeSpan OriginTimeout = TimeSpan.FromSeconds(10);
 
-    public static PeerMethod<V1.Empty, V1.AllowCollectionsResponse> Method { get; } = new()
+    public static PeerMethod<V1.AllowCollectionsRequest, V1.AllowCollectionsResponse> Method { get; } = new()
     {
         Protocol = "/cluster-micro/allow-gc/1.0.0",
-        Request = FrameCodec.Of(V1.Empty.Parser),
+        Request = FrameCodec.Of(V1.AllowCollectionsRequest.Parser),
         Response = FrameCodec.Of(V1.AllowCollectionsResponse.Parser),
         MaxStreamsPerPeer = 2,
+        Timeout = TimeSpan.FromSeconds(50),
         Refusal = new(NotTrusted, static _ => new() { Error = NotTrusted }, static response => response.Error == NotTrusted),
     };
 
     /// <exception cref="ClusterException">The peer cannot be reached, or refuses.</exception>
-    public async Task<AllowCollectionResponse> GiveAsync(PeerId peer, CancellationToken cancellationToken)
+    public async Task<AllowCollectionResponse> GiveAsync(PeerId peer, bool force, CancellationToken cancellationToken)
     {
-        var result = await calls.CallAsync(peer, Method, new(), cancellationToken);
+        var result = await calls.CallAsync(peer, Method, new() { Force = force }, cancellationToken);
         if (result.Error?.Kind == PeerFailure.Unsupported)
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, $"{peer} runs an earlier release, which needs no permission");
         var response = result.GetValueOrThrow();
@@ -37,7 +38,8 @@ public sealed partial class CollectionPermission(
             : new() { Offering = response.Offering };
     }
 
-    public async Task<V1.AllowCollectionsResponse> HandleAsync(PeerId caller, V1.Empty request, CancellationToken cancellationToken)
+    public async Task<V1.AllowCollectionsResponse> HandleAsync(
+        PeerId caller, V1.AllowCollectionsRequest request, CancellationToken cancellationToken)
     {
         try
         {

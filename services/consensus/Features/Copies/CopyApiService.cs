@@ -70,7 +70,7 @@ internal sealed class CopyApiService(
         spare.CountAsync(request.ListCids, context.CancellationToken);
 
     public override Task<AllowCollectionResponse> AllowCollection(AllowCollectionRequest request, ServerCallContext context) =>
-        permission.GiveAsync(ApiFields.ParsePeer(request.Peer, "peer").ToPeerId(), context.CancellationToken);
+        permission.GiveAsync(ApiFields.ParsePeer(request.Peer, "peer").ToPeerId(), request.Force, context.CancellationToken);
 
     public override Task<ScrubReport> StartScrub(StartScrubRequest request, ServerCallContext context) =>
         ScrubAsync(request.Cid, request.Peer, start: true, context);

@@ -13,12 +13,15 @@ namespace Cluster.Consensus.Copies;
 /// <summary>Both sides of the report of the copies that wait for deletion. Thread-safe.</summary>
 internal sealed class SpareReporter(
     IPeerCalls calls, IConsensus consensus, KnownMembers known, MetricCache metrics, LocalPeer local,
-    V1.SpareService.SpareServiceClient tracker)
+    V1.SpareService.SpareServiceClient tracker, TimeProvider timeProvider)
 {
     private const string NotTrusted = "it does not trust the contacted peer";
     private const int MaxCidBytes = 2 << 20;
     private const int MaxNameLength = 500;
     private const int MaxTextBytes = 64 << 10;
+
+    /// <summary>In a busy cluster the ancestors of a new change are often just on their way.</summary>
+    private static readonly TimeSpan MinReportedGap = TimeSpan.FromSeconds(30);
 
     public static PeerMethod<V1.ReportSpareCopiesRequest, PeerSpareCopies> Method { get; } = new()
     {
@@ -54,13 +57,24 @@ internal sealed class SpareReporter(
     {
         try
         {
-            return await tracker.ReportSpareCopiesAsync(request, cancellationToken: cancellationToken);
+            var report = await tracker.ReportSpareCopiesAsync(request, cancellationToken: cancellationToken);
+            if (consensus.ListWaitsForChanges() is [_, ..] waits && waits.Max() >= MinReportedGap)
+                report.Groups.Add(DescribeGap(waits));
+            return report;
         }
         catch (RpcException error) when (!cancellationToken.IsCancellationRequested)
         {
             return new() { Error = error.Status.Detail };
         }
     }
+
+    private SpareGroup DescribeGap(TimeSpan[] waits) => new()
+    {
+        Reason = SpareReason.MissingChanges,
+        OldestTime = new() { Seconds = Math.Max(0, (timeProvider.GetUtcNow() - waits.Max()).ToUnixTimeSeconds()) },
+        WaitedSeconds = (long)waits.Max().TotalSeconds,
+        RemainingSeconds = (long)(KnownMembers.SilenceTtl - waits.Min()).TotalSeconds,
+    };
 
     private PeerName GetName(PeerId peer)
     {

@@ -29,8 +29,10 @@ public class StateService(
     /// <summary>See the contract.</summary>
     public override async Task<V1.StateInfoResponse> CatchUp(V1.Empty request, ServerCallContext context)
     {
-        await catchUp.WaitAsync(context.CancellationToken);
-        return await Info(request, context);
+        var source = await catchUp.WaitAsync(context.CancellationToken);
+        var info = await Info(request, context);
+        info.Source = source;
+        return info;
     }
 
     /// <summary>See the contract.</summary>

@@ -33,6 +33,9 @@ internal static class Folders
         return versions;
     }
 
+    /// <summary>Creates a folder that shares no block with the others, and that fits on any disk.</summary>
+    public static Content CreateSeparate(int seed) => Create(Count, [new($"separate leaf {seed}") { Size = LeafBytes }], rootSize: null);
+
     /// <summary>Every third folder has its first leaf as <c>_redirects</c>, where that text is no rule.</summary>
     private static Content Create(int number, SimBlock[] leaves, long? rootSize)
     {

@@ -124,8 +124,8 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
 
     public Tracker.Operations.TrackedPin? FindRow(Content content) => _tracker.Tracker.View(content.Root.Cid).Pin;
 
-    /// <summary>Returns the list of what holds space, as <c>health spare</c> counts it.</summary>
-    public Contracts.Api.V1.PeerSpareCopies CountHolds() => _tracker.Spare.Count();
+    /// <summary>Returns the list of what holds space, without the entries that need a call of another service.</summary>
+    public Contracts.Api.V1.PeerSpareCopies ListHolds() => _tracker.Spare.Report(long.MaxValue, default);
 
     public void MarkSpare(Content content) => _tracker.Tracker.MarkSpare(content.Root.Cid);
 

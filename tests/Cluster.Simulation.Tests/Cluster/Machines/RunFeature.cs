@@ -48,8 +48,14 @@ internal enum RunFeature
     /// <summary>After the other faults, a machine dies and a new peer starts with its blocks. Not together with followers.</summary>
     NewIdentity,
 
-    /// <summary>One peer is restarted every few seconds.</summary>
+    /// <summary>One peer is restarted every few seconds, among the other faults and again while space is to come back.</summary>
     Restarts,
+
+    /// <summary>At the end, a pin is listed whose blocks the IPFS daemons store but refuse to pin.</summary>
+    Unpinnable,
+
+    /// <summary>At the end, all peers but one go for good, with or without a drain. Not together with followers.</summary>
+    LoneSurvivor,
 
     /// <summary>
     /// The only actions are adds and partitions. Nearly everything else gives a copy a reason to move, and so hides the moves that have
@@ -83,7 +89,7 @@ internal static class RunFeatures
         RunFeature.OnlyPartitions or RunFeature.OnlyRot => 20,
         RunFeature.Followers or RunFeature.Retention => 15,
         RunFeature.Limits or RunFeature.ReturningDisk or RunFeature.Volunteers or RunFeature.Queues => 10,
-        RunFeature.NewIdentity or RunFeature.Restarts => 10,
+        RunFeature.NewIdentity or RunFeature.Restarts or RunFeature.Unpinnable or RunFeature.LoneSurvivor => 10,
         RunFeature.DirectPins or RunFeature.Shards => 7,
         _ => 5,
     };

@@ -64,6 +64,7 @@ internal sealed class SimCluster : IDisposable
         Updates = new UpdateOracle(this);
         Scrubs = new ScrubOracle(this);
         Graces = new GraceOracle(this);
+        Collections = new CollectionOracle(this);
         Space = new SpaceOracle(this);
         Claims = new ClaimOracle(this);
         Sites = new SiteOracle(this);
@@ -144,6 +145,8 @@ internal sealed class SimCluster : IDisposable
 
     public GraceOracle Graces { get; }
 
+    public CollectionOracle Collections { get; }
+
     public SpaceOracle Space { get; }
 
     public ClaimOracle Claims { get; }
@@ -183,6 +186,13 @@ internal sealed class SimCluster : IDisposable
         return identity;
     }
 
+    /// <summary>Adds a content that the users do not choose.</summary>
+    public void AddContent(Content content)
+    {
+        _allContents.Add(content);
+        Oracle.Add(content);
+    }
+
     public Content FindContent(ByteString cid) => AllContents.First(content => content.Cid == cid);
 
     /// <summary>Finds a block by its hash, as an IPFS daemon does.</summary>
@@ -197,8 +207,7 @@ internal sealed class SimCluster : IDisposable
         var node = new SimBlock(root.ToCid(), blocks[1].Data) { Size = blocks[1].Data.Length };
         var piece = new Content($"piece{Pieces.Count}", node, FindBlock(blocks[0].Cid.ToCid()));
         Pieces.Add(piece);
-        _allContents.Add(piece);
-        Oracle.Add(piece);
+        AddContent(piece);
 
         // Like purged content, pieces have no grace.
         Graces.OnPurging([piece]);

@@ -34,7 +34,7 @@ internal sealed partial class SimConnector : IKuboStore
 
     IAsyncEnumerable<RepoGcItem> IKuboStore.RepoGcAsync(CancellationToken cancellationToken)
     {
-        _cluster.Space.CheckCollection(
+        _cluster.Collections.CheckCollection(
             _machine, () => _cluster.Deletions.CheckCollection(_machine, () => ReachRepo().CollectGarbage(fetching: [])));
         return AsyncEnumerable.Empty<RepoGcItem>();
     }
@@ -55,7 +55,7 @@ internal sealed partial class SimConnector : IKuboStore
         }
 
         _cluster.Graces.OnUnpinning(_machine, content);
-        _cluster.Space.OnGivenUp(_machine, content);
+        _cluster.Collections.OnGivenUp(_machine, content);
         _cluster.Uploads.OnUnpinning(_machine, content);
         _cluster.Volunteers.OnUnpinning(_machine, content);
         RemovePin(content);
@@ -74,7 +74,7 @@ internal sealed partial class SimConnector : IKuboStore
         var content = FindOrNull(entry?.Root ?? cid);
         var wasKept = content is not null && repo.Secures(content);
         if (content is not null)
-            _cluster.Space.OnGivenUp(_machine, content);
+            _cluster.Collections.OnGivenUp(_machine, content);
         _unpins++;
         repo.Anchors.Remove(cid);
         repo.Pins.RemoveWhere(each => each.Root.Cid == cid);

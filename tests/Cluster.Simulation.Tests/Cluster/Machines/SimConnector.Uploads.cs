@@ -66,7 +66,7 @@ internal sealed partial class SimConnector
     {
         var root = _cluster.FindOrAddPiece(end.Roots.Single(), sent);
         SimBlock[] blocks = [.. sent.Select(block => root.Blocks.Single(each => each.Bytes == block.Data))];
-        OpenRepo();
+        var (repo, isCopy) = (OpenRepo(), root.Blocks.All(OpenRepo().HasWhole));
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, process.Killed);
         _receiving.Add(blocks);
         try
@@ -78,8 +78,8 @@ internal sealed partial class SimConnector
                 await Importer.ImportAsync(stream, () => end, reportWritten: null, ended.Token);
             }
 
+            isCopy = true;
             _cluster.Uploads.OnReceived(root, end.UploadId.ToBase64());
-            _cluster.Graces.OnReceived(_machine, root, _cluster.Machines.Find(machine => machine.Peer == end.Sender));
             _cluster.Note("uploads received", $"  {_machine} receives {blocks.Length} blocks of {root}", root);
         }
         catch (KuboException error)
@@ -89,6 +89,8 @@ internal sealed partial class SimConnector
         finally
         {
             _receiving.Remove(blocks);
+            if (!isCopy)
+                _cluster.Collections.OnUploadRejected(repo, root);
         }
     }
 

@@ -58,8 +58,13 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
     public override Task ListPins(ListPinsRequest request, IServerStreamWriter<ListPinsResponse> responseStream, ServerCallContext context)
     {
         var pins = OpenRepo().Pins.Concat(OpenRepo().DirectPins)
+            .Where(content => !request.WithoutTemporary || !Keeper.IsTemporary(content.Root.Cid))
             .Select(content => new ListPinsResponse.Types.Item { Cid = content.Cid, Pin = GetPin(content) });
-        return responseStream.WriteAsync(new ListPinsResponse { Items = { pins } });
+
+        // Anchors matter only to the search for pins that are left over.
+        pins = pins.Concat(OpenRepo().Anchors.Keys.Where(anchor => request.WithoutTemporary && !Keeper.IsTemporary(anchor))
+            .Select(anchor => new ListPinsResponse.Types.Item { Cid = anchor.ToByteString(), Pin = DaemonPin.Recursive }));
+        return responseStream.WriteAsync(new ListPinsResponse { Items = { pins }, WithoutTemporary = request.WithoutTemporary });
     }
 
     public override async Task<GetStatedSizeResponse> GetStatedSize(GetStatedSizeRequest request, ServerCallContext context)

@@ -33,7 +33,7 @@ internal sealed class SimReplication(PeerProcess process) : ICrdtNetwork, IState
             if (!_cluster.Random.OneIn(30) || _network.Traffic is not null)
                 other.Consensus.HeadsAnnounced(process.Machine.Id, message);
             else
-                _cluster.Graces.OnAnnouncementLost(other.Machine, process.Machine);
+                NoteLostAnnouncement(other.Machine);
         });
     }
 
@@ -116,5 +116,11 @@ internal sealed class SimReplication(PeerProcess process) : ICrdtNetwork, IState
         {
             return null;
         }
+    }
+
+    private void NoteLostAnnouncement(Machine receiver)
+    {
+        _cluster.Count("lost announcements");
+        _cluster.Trace($"  {receiver} misses an announcement of {process.Machine}");
     }
 }

@@ -34,6 +34,9 @@ internal sealed class SimRepo
     /// <summary>The pins that were on this disk while it was absent, and that the tracker has not made again since.</summary>
     public HashSet<Content> Leftovers { get; } = [];
 
+    /// <summary>The anchors that were on this disk while it was absent.</summary>
+    public HashSet<Cid> LeftoverAnchors { get; } = [];
+
     /// <summary>The anchors that cannot be pinned, because they link a root that the IPFS daemon rejects.</summary>
     public HashSet<Cid> UnpinnableNodes { get; } = [];
 

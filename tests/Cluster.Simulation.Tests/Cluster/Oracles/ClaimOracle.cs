@@ -132,7 +132,7 @@ internal sealed class ClaimOracle(SimCluster cluster)
     /// A hidden request keeps the base of a user's delta, with its factor, for as long as the new root has no copy. An administrator's
     /// unpin of that root does not end this, because the user's request stays.
     /// </summary>
-    private bool IsNeededBase(Machine machine, Content content) => IsRequested(machine, content)
+    public bool IsNeededBase(Machine machine, Content content) => IsRequested(machine, content)
         && cluster.Oracle.GetLedger(content).Successors.Exists(
             root => (Find(machine, root) is not null || IsRequested(machine, root)) && cluster.Oracle.CountCopies(root) == 0);
 

@@ -1,5 +1,6 @@
-using Cluster.Tracker.Operations;
+using Cluster.Hosting.Stores;
 using KuboRpc;
+using SpareReason = Cluster.Contracts.Api.V1.SpareReason;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
@@ -17,9 +18,6 @@ internal sealed class GraceOracle(SimCluster cluster)
 
     /// <summary>The time in which a slow peer takes back a wrong mark.</summary>
     private static readonly TimeSpan MarkTime = TimeSpan.FromSeconds(20);
-
-    /// <summary>A copy that had to stay is checked again about twice a minute, and that check may wait for a dead member.</summary>
-    private static readonly TimeSpan RecheckTime = TimeSpan.FromSeconds(40);
 
     private readonly Dictionary<Machine, Facts> _facts = [];
     private readonly HashSet<Machine> _wrongClocks = [];
@@ -47,16 +45,6 @@ internal sealed class GraceOracle(SimCluster cluster)
     public bool HasNeededSpace(Machine machine) =>
         _facts.TryGetValue(machine, out var facts) && facts.LastUseful > Now - ReactionTime;
 
-    public void OnReceived(Machine machine, Content content, Machine? sender) => GetFacts(machine).Received.Add((content, sender));
-
-    /// <summary>Notes a lost announcement. The rounds of its receiver wait for the change until it is announced again.</summary>
-    public void OnAnnouncementLost(Machine receiver, Machine sender)
-    {
-        cluster.Count("lost announcements");
-        cluster.Trace($"  {receiver} misses an announcement of {sender}");
-        GetFacts(receiver).Unheard.Add(sender);
-    }
-
     public void OnPinRejected(Machine machine, Content content, KuboErrorCause cause)
     {
         var (facts, missing) = (GetFacts(machine), machine.Repo.GetMissingBytes(content));
@@ -81,8 +69,6 @@ internal sealed class GraceOracle(SimCluster cluster)
 
             if (pin is not null)
                 facts.LastListed[content] = Now;
-            else if (MayHaveToStay(machine, content) && machine.Process?.FindRow(content) is { State: TrackedPinState.Deferred })
-                facts.LastDeferred[content] = cluster.Scheduler.RunningTime;
 
             // A peer that is down cannot take back a wrong mark.
             if (machine.Process is null && IsRecent(facts.LastMarked, content, MarkTime))
@@ -103,9 +89,6 @@ internal sealed class GraceOracle(SimCluster cluster)
 
         if (WouldHelp(machine, facts))
             facts.LastUseful = Now;
-        facts.Unheard.RemoveWhere(sender => !LacksChangesOf(machine, sender));
-        if (facts.Unheard.Count > 0)
-            facts.LastBehind = Now;
     }
 
     /// <summary>The mark of the saboteur has no grace, and a removal may arrive before the peer has taken it back.</summary>
@@ -137,12 +120,13 @@ internal sealed class GraceOracle(SimCluster cluster)
     {
         cluster.Note("uploads without room", $"  {machine} ends an upload; {Describe(machine)}");
         var facts = GetFacts(machine);
-        var removed = machine.Repo.Pins.Where(content => IsInGrace(machine, content) && facts.LastListed[content] + ReactionTime < Now)
-            .Where(content => !MayHaveToStay(machine, content) && !IsRecent(facts.LastDeferred, content, RecheckTime));
-        var hasMajority = 2 * cluster.Members.Count(member => !cluster.Oracle.IsDisturbed(member)) > cluster.Settings.Peers;
-        var wouldFit = machine.Repo.Bytes - machine.Repo.GetBytesKeptOnlyBy([.. removed]) < machine.Disk.StorageMax;
-        var couldDelete = hasMajority && facts.LastBehind < Now - ReactionTime && !cluster.Oracle.IsDisturbed(machine);
-        if (wouldFit && couldDelete && Retention == TimeSpan.Zero && !SpaceOracle.ListsOldBlocks(machine))
+        if (machine.Process?.ListHolds() is not { } list || list.Groups.Any(HoldText.StopsCollections))
+            return;
+
+        // The grace is the one entry of the list that has to yield. Check 32 shows that the others end.
+        var removed = machine.Repo.Pins.Where(content => IsInGrace(machine, content) && facts.LastListed[content] + ReactionTime < Now
+            && SpaceOracle.FindReason(machine, content) is null or SpareReason.Grace);
+        if (machine.Repo.Bytes - machine.Repo.GetBytesKeptOnlyBy([.. removed]) < machine.Disk.StorageMax)
             cluster.Fail($"check 14: {machine} has ended an upload that would have had room without its removed content");
     }
 
@@ -150,9 +134,6 @@ internal sealed class GraceOracle(SimCluster cluster)
 
     private static bool IsAllocated(Machine machine, Content content) =>
         machine.Replica?.State.Find(content.Root.Cid) is { } pin && !pin.IsRemoteFor(machine.Id);
-
-    private static bool LacksChangesOf(Machine machine, Machine sender) =>
-        machine.Process is { } own && sender.Process is { } other && !own.Consensus.Includes(other.Consensus.GetPosition());
 
     private static string ToBlocks(long bytes) => $"{bytes / Content.BlockBytes} blocks";
 
@@ -180,22 +161,6 @@ internal sealed class GraceOracle(SimCluster cluster)
         return needs.Exists(need => need.Most > room && need.Least <= reachable);
     }
 
-    private bool MayHaveToStay(Machine machine, Content content) =>
-        MayBeNeededByUpdate(machine, content) || MayBeUnsettled(GetFacts(machine), content);
-
-    /// <summary>A copy stays while an upload of it is running, or the sender of one does not answer.</summary>
-    private bool MayBeUnsettled(Facts facts, Content content) => cluster.Oracle.GetLedger(content).IsBusy
-        || facts.Received.Any(upload => upload.Content == content && (upload.Sender is null || cluster.Oracle.IsDisturbed(upload.Sender)));
-
-    /// <summary>An old version stays until the versions that update it are whole.</summary>
-    private bool MayBeNeededByUpdate(Machine machine, Content content)
-    {
-        List<Content> later = [.. cluster.Oracle.GetLedger(content).Successors];
-        for (var i = 0; i < later.Count; i++)
-            later.AddRange([.. cluster.Oracle.GetLedger(later[i]).Successors.Except(later)]);
-        return later.Exists(version => IsListed(machine, version));
-    }
-
     private bool IsInGrace(Machine machine, Content content) => !IsListed(machine, content)
         && GetFacts(machine).LastHeld.TryGetValue(content, out var lastHeld) && Now < lastHeld + Grace;
 
@@ -220,20 +185,9 @@ internal sealed class GraceOracle(SimCluster cluster)
 
         public Dictionary<Content, TimeSpan> LastSpare { get; } = [];
 
-        /// <summary>The last time at which the machine was seen to put off a deletion while it may have had a reason.</summary>
-        public Dictionary<Content, TimeSpan> LastDeferred { get; } = [];
-
-        public HashSet<(Content Content, Machine? Sender)> Received { get; } = [];
-
         /// <summary>The pins that were rejected for lack of room, with the least that they have lacked.</summary>
         public Dictionary<Content, long> Rejected { get; } = [];
 
         public TimeSpan LastUseful { get; set; } = TimeSpan.MinValue;
-
-        /// <summary>The peers whose changes the machine lacks because their announcement was lost.</summary>
-        public HashSet<Machine> Unheard { get; } = [];
-
-        /// <summary>The last time at which the machine lacked such changes.</summary>
-        public TimeSpan LastBehind { get; set; } = TimeSpan.MinValue;
     }
 }

@@ -1,4 +1,5 @@
 using Cluster.Consensus.Copies;
+using SpareReason = Cluster.Contracts.Api.V1.SpareReason;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
@@ -232,11 +233,7 @@ internal sealed class Oracle(SimCluster cluster)
             if (ledger.IsWanted && CountPossibleCopies(wanted) is var needed && copies > 0 && copies < needed)
                 return (content, $"{content} has {copies} of {needed} copies");
 
-            // The pin of an upload without a record stays for an hour, so the check of space covers it.
-            var holder = cluster.Machines.Find(machine => machine.Repo is var repo && !repo.Leftovers.Contains(content)
-                && (repo.DirectPins.Contains(content) || (repo.Pins.Contains(content) && !repo.Uploads.Contains(content)))
-                && !WaitsForFollower(machine, content) && !WaitsForRoom(machine, content));
-            if (ledger.IsUnwanted && holder is not null && !WaitsForUpdate(ledger) && !WaitsForList(content))
+            if (ledger.IsUnwanted && cluster.Machines.Find(machine => HasYetToUnpin(machine, content)) is { } holder)
                 return (content, $"{holder} still pins {content}, which no party wants");
         }
 
@@ -261,47 +258,19 @@ internal sealed class Oracle(SimCluster cluster)
         machine.Process is null && machine.Repo.Uploads.Contains(content) && GetLedger(content).WasUnusedAt(machine.KilledAt)
         && !cluster.Members.Any(member => member.Replica?.State.Find(content.Root.Cid)?.Allocations?.Contains(machine.Id) == true);
 
-    /// <summary>An old version stays on a peer that lacks its update, if too few holders of the update can confirm it.</summary>
-    private bool WaitsForFollower(Machine machine, Content old) => !machine.IsFollower && GetLedger(old).Successors.Exists(version =>
-        GetLedger(version) is { IsUnwanted: false } update && !machine.Repo.Keeps(version)
-        && cluster.Machines.Exists(each => each.ReleasesAtOnce && each.Repo.Pins.Contains(version))
-        && (update.IsUncertain
-            || cluster.Members.Count(each => each.Repo.Keeps(version) && !IsMovedOff(each, version)) < update.MaxCopies));
-
-    /// <summary>A peer that only waits to release its copy cannot confirm it.</summary>
-    private static bool IsMovedOff(Machine machine, Content content) =>
-        machine.Replica?.State.Find(content.Root.Cid) is { } pin && pin.IsRemoteFor(machine.Id);
-
-    /// <summary>An old version stays on a volunteer that has no room for its update. Only the disks of other peers are enlarged.</summary>
-    private bool WaitsForRoom(Machine machine, Content old) => machine.IsVolunteer && GetLedger(old).Successors.Exists(version =>
-        !GetLedger(version).IsUnwanted && !machine.Repo.Keeps(version)
-        && machine.Repo.Bytes + machine.Repo.GetMissingBytes(version) > machine.Budget);
+    /// <summary>
+    /// Check 32 judges the pins that a peer does not remove by itself: those that its list shows waiting for an update, and those without
+    /// a row, which an upload or an absent disk has left. Whether the pinset may still list the content is a matter of checks 7 and 10.
+    /// </summary>
+    private bool HasYetToUnpin(Machine machine, Content content) =>
+        (machine.Repo.Pins.Contains(content) || machine.Repo.DirectPins.Contains(content))
+        && (machine.Replica!.State.Contains(content.Root.Cid)
+            ? !WaitsForList(content) && !cluster.Claims.IsNeededBase(machine, content)
+            : machine.Process?.FindRow(content) is not null && SpaceOracle.FindReason(machine, content) != SpareReason.Update);
 
     /// <summary>No part of any sharded file is removed while a file that is still wanted has no readable list, which may name it.</summary>
     private bool WaitsForList(Content content) => cluster.Files.Any(file => file.Parts.Contains(content))
         && cluster.Files.Any(file => GetLedger(file.Root).MayBePinned && CountCopies(file.List) == 0);
-
-    /// <summary>An old version stays while its update has no copy. If that update was removed, it stays for the updates of that.</summary>
-    private bool WaitsForUpdate(Ledger ledger)
-    {
-        List<Content> later = [.. ledger.Successors];
-        for (var i = 0; i < later.Count; i++)
-        {
-            if (GetLedger(later[i]) is { IsWanted: false } removed)
-                later.AddRange([.. removed.Successors.Except(later)]);
-        }
-
-        return later.Exists(version => (HasOnlyLeftovers(version) || LacksFollowers(GetLedger(version)))
-            && (ledger.Successors.Contains(version) || !GetLedger(version).IsUnwanted));
-
-        // No peer knows of a copy that was unpinned while its disk was absent.
-        bool HasOnlyLeftovers(Content version) =>
-            cluster.Machines.TrueForAll(machine => !machine.Repo.Keeps(version) || machine.Repo.Leftovers.Contains(version));
-
-        // It also stays if too few honest followers are left for the minimum of the update.
-        bool LacksFollowers(Ledger update) => cluster.Settings.Cluster.PinOnlyOnUntrustedPeers
-            && update is { IsWanted: true, MaxCopies: not Wish.AllPeers } && CountPossibleCopies(update.MaxCopies) < update.MaxCopies;
-    }
 
     /// <summary>Returns how many of the wanted copies have a machine. A follower that has failed a sample gets none for a day.</summary>
     public int CountPossibleCopies(int wanted)

@@ -5,8 +5,8 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Simulation.Tests.Clusters;
 
 /// <summary>
-/// Checks both sides of garbage collection. It takes no last copy of a listed pin, and every block that no pin needs is on its peer's
-/// list of what holds space. The operator here knows only that list, and runs only the commands in it.
+/// Checks that every block that no pin needs is on its peer's list of what holds space, and that the list ends each wait. The operator
+/// here runs only the commands in that list.
 /// </summary>
 internal sealed class SpaceOracle(SimCluster cluster)
 {
@@ -15,27 +15,11 @@ internal sealed class SpaceOracle(SimCluster cluster)
     /// <summary>Longer than a waiting copy needs for several checks.</summary>
     private const int MaxVisits = 40;
 
-    /// <summary>The copies whose pins a fault has taken, and that the deletion rule has not given up since.</summary>
-    private readonly HashSet<(SimRepo Repo, Content Content)> _unprotected = [];
+    private readonly HashSet<Machine> _permitted = [];
 
-    public static bool ListsOldBlocks(Machine machine) =>
-        machine.Process?.CountHolds().Groups.Any(group => group.Reason == SpareReason.OldBlocks) == true;
-
-    public void OnLosingPinList(Machine machine) =>
-        _unprotected.UnionWith(machine.Repo.Pins.Except(machine.Repo.Leftovers).Select(content => (machine.Repo, content)));
-
-    public void OnGivenUp(Machine machine, Content content) => _unprotected.Remove((machine.Repo, content));
-
-    /// <summary>Runs a collection of the product, and checks that it spares those of these copies that are the last ones.</summary>
-    public void CheckCollection(Machine machine, Action collect)
-    {
-        var last = _unprotected.Where(copy => copy.Repo == machine.Repo && !machine.IsVolunteer).Select(copy => copy.Content)
-            .Where(content => IsListed(content) && cluster.Machines.TrueForAll(each => IsWhole(each, content) == (each == machine)))
-            .ToList();
-        collect();
-        foreach (var content in last.Where(content => !IsWhole(machine, content)))
-            cluster.Fail($"check 31: {machine} has collected the last whole copy of {content}, which is listed", content);
-    }
+    /// <summary>Returns the reason that a machine's list gives for keeping a content; null if it does not name it.</summary>
+    public static SpareReason? FindReason(Machine machine, Content content) =>
+        machine.Process?.ListHolds().Groups.FirstOrDefault(group => group.Cids.Contains($"{content.Root.Cid}"))?.Reason;
 
     /// <summary>Runs <c>ipfs gc --local</c>.</summary>
     public Task TryCollectAsync(Machine machine) => TryAsync(machine, "ipfs gc", async peer =>
@@ -45,15 +29,11 @@ internal sealed class SpaceOracle(SimCluster cluster)
     });
 
     /// <summary>Checks that each block is wanted or on the list, once the operator has allowed and run the collections.</summary>
-    public Task CheckListedAsync() => CheckAsync(endsWaits: false);
+    public Task CheckListedAsync() => CheckAsync(giveUp: null);
 
-    /// <summary>Checks that the times and commands on the list free all blocks but those for which it names neither.</summary>
-    public Task CheckFreedAsync() => CheckAsync(endsWaits: true);
-
-    private static bool IsWhole(Machine machine, Content content) => content.Blocks.All(machine.Repo.HasWhole);
-
-    /// <summary>An update or a move ends when the pinset's wish is met, which check 4 judges.</summary>
-    private static bool HasNoEnd(SpareGroup group) => group.Reason is SpareReason.Update or SpareReason.Confirmation;
+    /// <summary>Checks that the times and commands on the list free all blocks that no pin needs.</summary>
+    /// <param name="giveUp">Runs <c>pin rm</c>.</param>
+    public Task CheckFreedAsync(Func<Content, Task> giveUp) => CheckAsync(giveUp);
 
     /// <summary>A volunteer may still choose any pin that is on all peers.</summary>
     private static IEnumerable<SimBlock> ListWanted(Machine machine, Content content) =>
@@ -66,12 +46,22 @@ internal sealed class SpaceOracle(SimCluster cluster)
             _ => content.Blocks,
         };
 
-    private bool IsListed(Content content) => cluster.Members.All(member => member.Replica is { State.Totals.Sequence: > 0 } replica
-        ? replica.State.Find(content.Root.Cid) is { MaxDepth: not 0 }
-        : cluster.Members.Any(other => other.Replica?.State.Contains(content.Root.Cid) == true));
-
-    private async Task CheckAsync(bool endsWaits)
+    /// <summary>Returns whether the disks show a reason to wait for a pin. Any other wait must end without an operator.</summary>
+    private bool LacksCopies(Machine waiting, Content content)
     {
+        if (waiting.Replica?.State.Find(content.Root.Cid) is not { } pin)
+            return false;
+        var holders = cluster.Machines.FindAll(machine => !pin.IsRemoteFor(machine.Id) && (!machine.IsVolunteer || machine == waiting));
+        var good = holders.Count(machine => machine.Repo.Keeps(content) && machine.Process?.FindRow(content) is not { IsDamaged: true }
+            && (!machine.ReleasesAtOnce || pin.IsOnAllPeers));
+
+        // The holders of a direct pin cannot confirm the blocks below its root.
+        return pin.MaxDepth == 0 || good < Math.Max(pin.Options.Replication.Minimum, Math.Max(holders.Count, pin.Allocations?.Count ?? 0));
+    }
+
+    private async Task CheckAsync(Func<Content, Task>? giveUp)
+    {
+        var endsWaits = giveUp is not null;
         for (var visit = 1; ; visit++)
         {
             var (problem, wait) = (default((string Text, Content Content)?), 0L);
@@ -83,11 +73,11 @@ internal sealed class SpaceOracle(SimCluster cluster)
                 var groups = list.Groups.Where(group => endsWaits || group.Reason == SpareReason.OldBlocks).Append(list.Garbage);
                 foreach (var group in groups.OfType<SpareGroup>())
                 {
-                    await RunCommandAsync(machine, group);
+                    await RunCommandAsync(machine, group, giveUp);
                     wait = Math.Max(wait, group is { Command: "", HasRemainingSeconds: true } ? group.RemainingSeconds + 1 : 0);
                 }
 
-                var excused = (await ReadListAsync(machine)).Groups.Where(group => !endsWaits || HasNoEnd(group)).ToList();
+                var excused = endsWaits ? [] : (await ReadListAsync(machine)).Groups;
                 if (FindSurplus(machine, [.. excused.SelectMany(group => group.Cids)]) is { } content)
                     problem ??= ($"{machine} stores a block of {content}, and lists: {list}", content);
             }
@@ -109,11 +99,8 @@ internal sealed class SpaceOracle(SimCluster cluster)
     /// <summary>Returns a content with a block on a machine that neither the pinset nor some listed CIDs account for.</summary>
     private Content? FindSurplus(Machine machine, HashSet<string> listed)
     {
-        // A pin that was on a disk while that was absent is like one made by hand, which the cluster leaves alone.
-        var explained = cluster.AllContents.SelectMany(content =>
-            listed.Contains($"{content.Root.Cid}") || machine.Repo.Leftovers.Contains(content)
-                ? content.Blocks
-                : ListWanted(machine, content));
+        var explained = cluster.AllContents
+            .SelectMany(content => listed.Contains($"{content.Root.Cid}") ? content.Blocks : ListWanted(machine, content));
         var anchored = machine.Repo.Anchors.Where(anchor => listed.Contains($"{anchor.Key}")).SelectMany(anchor => anchor.Value);
         return machine.Repo.Blocks.Except(explained.Concat(anchored)).FirstOrDefault() is { } block
             ? cluster.AllContents.First(content => content.Blocks.Contains(block))
@@ -128,7 +115,7 @@ internal sealed class SpaceOracle(SimCluster cluster)
         return list;
     }
 
-    private async Task RunCommandAsync(Machine machine, SpareGroup group)
+    private async Task RunCommandAsync(Machine machine, SpareGroup group, Func<Content, Task>? giveUp)
     {
         var asked = cluster.Members.First();
         switch (group.Command.Split(' ')[1..])
@@ -138,8 +125,19 @@ internal sealed class SpaceOracle(SimCluster cluster)
                 break;
             case ["ipfs", "allow-gc", var id]:
                 cluster.Note("permissions to collect", $"{machine} is allowed to collect garbage");
+
+                // A refusal advises the flag, and by now the peer has all of the pinset that it can get.
+                var request = new AllowCollectionRequest { Peer = id, Force = !_permitted.Add(machine) };
                 await TryAsync(asked, group.Command, peer =>
-                    new CopyService.CopyServiceClient(peer.Channel).AllowCollectionAsync(new() { Peer = id }).ResponseAsync);
+                    new CopyService.CopyServiceClient(peer.Channel).AllowCollectionAsync(request).ResponseAsync);
+                break;
+            case ["pin", "rm", "CID"]:
+                foreach (var leftover in group.Cids)
+                    RemoveLeftover(machine, Ipld.Cid.Parse(leftover));
+                break;
+            case ["pin", "rm", var cid] when LacksCopies(machine, FindContent(cid)):
+                cluster.Count("awaited pins given up");
+                await giveUp!(FindContent(cid));
                 break;
             case ["peers", "drain", var id] when !cluster.Machines.Exists(each => $"{each.Id}" == id):
                 await TryAsync(asked, group.Command, peer =>
@@ -155,6 +153,20 @@ internal sealed class SpaceOracle(SimCluster cluster)
 
                 break;
         }
+    }
+
+    private Content FindContent(string cid) => cluster.AllContents.First(content => $"{content.Root.Cid}" == cid);
+
+    /// <summary>Runs Kubo's <c>pin rm</c>. No pin is made by hand here, so only an absent disk can have left one.</summary>
+    private void RemoveLeftover(Machine machine, Ipld.Cid cid)
+    {
+        var repo = machine.Repo;
+        if (!repo.LeftoverAnchors.Contains(cid) && !repo.Leftovers.Any(content => content.Root.Cid == cid))
+            cluster.Fail($"check 32: {machine} lists its pin of {cid} as left over, although that was on no absent disk");
+        cluster.Note("leftover pins removed", $"the operator removes the pin of {cid} from the IPFS daemon of {machine}");
+        repo.Anchors.Remove(cid);
+        foreach (var pins in new[] { repo.Pins, repo.DirectPins, repo.Uploads })
+            pins.RemoveWhere(content => content.Root.Cid == cid);
     }
 
     private async Task TryAsync(Machine machine, string command, Func<PeerProcess, Task> run)

@@ -223,7 +223,7 @@ internal sealed class ClusterScenario
             await CheckSettledAsync();
         }
 
-        await _cluster.Space.CheckFreedAsync();
+        await new LateFaults(_cluster, _users, _faults).RunAsync();
     }
 
     private async Task PublishTwiceAsync()

@@ -45,6 +45,7 @@ internal sealed partial class Faults
                 cluster.Fail($"check 20: {machine} has stored {hidden} in the mount point, where its disk now hides it", hidden);
             _oracle.OnIpfsDiskFailing(machine);
             disk.Leftovers.UnionWith(disk.Pins.Concat(disk.DirectPins));
+            disk.LeftoverAnchors.UnionWith(disk.Anchors.Keys);
 
             // No earlier hash counts for a disk that returns, so its damage is no excuse. A pin that is allocated to the peer only later
             // is a new copy, whose rot waits for a scrub like any other.
@@ -74,7 +75,7 @@ internal sealed partial class Faults
         await StopAsync(machine, "lost pin lists", isWhole ? "loses everything but its blocks" : "loses its list of pins", () =>
         {
             cluster.Deletions.OnLosingPinList(machine);
-            cluster.Space.OnLosingPinList(machine);
+            cluster.Collections.OnLosingPinList(machine);
             _oracle.OnIpfsDiskFailing(machine);
             machine.SetIpfs(false);
             machine.Repo.LosePinList();
@@ -90,7 +91,7 @@ internal sealed partial class Faults
     {
         cluster.Note("new identities", $"{machine} dies, and a new peer starts with its blocks");
         _oracle.OnDisturbed(cluster.Machines);
-        cluster.Space.OnLosingPinList(machine);
+        cluster.Collections.OnLosingPinList(machine);
         _oracle.OnIpfsDiskFailing(machine);
         machine.SetIpfs(false);
         machine.Repo.LosePinList();

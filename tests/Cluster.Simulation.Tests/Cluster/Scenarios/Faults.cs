@@ -122,6 +122,15 @@ internal sealed partial class Faults(SimCluster cluster)
         }
     }
 
+    /// <summary>Takes a machine away with all its copies, even if no majority remains.</summary>
+    public void RemoveForGood(Machine machine)
+    {
+        _oracle.OnIpfsDiskFailing(machine);
+        machine.SetIpfs(false);
+        ErasePeer(machine);
+        cluster.Machines.Remove(machine);
+    }
+
     private Machine PickMachine() => _random.Pick(cluster.Machines);
 
     private async Task LastAsync()

@@ -46,6 +46,14 @@ internal sealed partial class Users(SimCluster cluster)
         return UnpinAsync(content, PickKeeper(content));
     }
 
+    /// <summary>Unpins a content as the administrator. A shard goes only with its files.</summary>
+    public async Task GiveUpAsync(Content content)
+    {
+        var files = cluster.Files.Where(file => file.Parts.Append(file.Root).Contains(content)
+            && cluster.Members.Any(member => member.Replica!.State.Contains(file.Root.Root.Cid))).ToList();
+        await (files is [var first, ..] ? UnpinAsync(first) : UnpinAsync(content, Wish.Administrator));
+    }
+
     public Task RestoreAsync() => CallAsync("restores", PickContent(isUnused: false, isWanted: false), async call =>
     {
         call.Text = $"{Wish.Administrator} restores {call.Content}";

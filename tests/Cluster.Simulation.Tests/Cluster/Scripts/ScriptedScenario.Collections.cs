@@ -26,7 +26,9 @@ internal sealed partial class ScriptedScenario
 
         var error = await Assert.ThrowsAsync<RpcException>(CollectAsync);
         Assert.Contains($"ipfs allow-gc {holder.Id}", error.Status.Detail);
+        Assert.Contains("--force", (await Assert.ThrowsAsync<RpcException>(AllowCollectionAsync)).Status.Detail);
         holder.Side = 0;
+        await PassAsync(10);
         await AllowCollectionAsync();
         await CollectAsync();
         await UntilAsync(() => holder.Repo.Keeps(Subject));
@@ -37,6 +39,8 @@ internal sealed partial class ScriptedScenario
     {
         // It began with an empty store, so it need not wait at first.
         await CollectAsync();
+        await PutAsync(CreatePin(cluster.Contents[1], cluster.Machines[1]));
+        await PassAsync(1);
         var holder = Peer.Machine;
         holder.KillPeer();
         holder.ErasePeerDisk();
@@ -71,6 +75,79 @@ internal sealed partial class ScriptedScenario
         await PassAsync(60);
 
         Assert.Equal((true, false), (holder.Repo.Keeps(Subject), holder.Repo.Has(garbage.Root)));
+    }
+
+    /// <summary>The disk of the dead holder has a part of the pin, which stays for as long as the pin is listed.</summary>
+    private async Task KeepPartialCopyAsync()
+    {
+        var holder = Peer.Machine;
+        await HoldAndWaitAsync(holder);
+        holder.Repo.DeleteLeaves();
+        await new Faults(cluster).StartNewIdentityAsync(holder);
+        await PassAsync(30);
+        await AllowCollectionAsync();
+        await RestartAsync(holder);
+        await CollectAsync();
+
+        Assert.True(holder.Repo.Has(Subject.Root));
+        Assert.False(Peer.FindRow(Subject)!.HasCopy);
+        await UntilAsync(() => Peer.ListHolds().Groups.Single().Command == $"ipfs-cluster-ctl pin rm {Subject.Root.Cid}");
+        await cluster.Space.CheckFreedAsync(
+            async content => await Peer.Consensus.CommitAsync([StateOperation.Remove(content.Root.Cid)], default));
+        Assert.Empty(holder.Repo.Blocks);
+    }
+
+    /// <summary>The IPFS daemon of the new peer refuses to pin the last copy.</summary>
+    private async Task RefuseOfferAsync(bool isLasting)
+    {
+        var holder = Peer.Machine;
+        await HoldAndWaitAsync(holder);
+        Subject.IsUnpinnable = true;
+        await new Faults(cluster).StartNewIdentityAsync(holder);
+        await PassAsync(30);
+        Subject.IsUnpinnable = isLasting;
+        await AllowCollectionAsync();
+        await CollectAsync();
+        await PassAsync(5);
+
+        Assert.All(Subject.Blocks, block => Assert.True(holder.Repo.HasWhole(block)));
+        Assert.Equal(!isLasting, Peer.FindRow(Subject)!.HasCopy);
+    }
+
+    /// <summary>Three pins are made by hand: of unlisted content, over a direct pin, and of a pin that another peer lacks.</summary>
+    private async Task ListLeftoversAsync()
+    {
+        var (holder, unlisted, direct, remote) = (Peer.Machine, cluster.Contents[1], cluster.Contents[2], cluster.Contents[3]);
+        holder.Repo.Put(direct.Root);
+        var pin = CreatePin(direct, holder);
+        await PutAsync(pin with { MaxDepth = 0, Options = pin.Options with { Mode = Model.PinMode.Direct } });
+        await PutAsync(CreatePin(remote, cluster.Machines[1]));
+        await HoldAndWaitAsync(holder);
+        holder.Repo.DirectPins.Clear();
+        holder.Repo.Pins.UnionWith([unlisted, direct, remote]);
+
+        var group = Assert.Single((await ReadSpareCopiesAsync()).Groups);
+
+        Assert.Equal((Api.SpareReason.Leftover, "ipfs pin rm CID"), (group.Reason, group.Command));
+        Assert.Equal([$"{unlisted.Root.Cid}", $"{direct.Root.Cid}"], group.Cids);
+    }
+
+    /// <summary>Two pins do not fit, and the missing block of one then arrives with other content.</summary>
+    private async Task CompleteRejectedFetchAsync()
+    {
+        var holder = Peer.Machine;
+        holder.Disk = new(Content.BlockBytes * 5L / 2, long.MaxValue);
+        holder.Repo.Put(Subject.Root);
+        holder.Repo.Put(cluster.Contents[1].Root);
+        await RestartAsync(holder);
+        foreach (var content in cluster.Contents.Take(2))
+            await PutAsync(CreatePin(content, holder));
+        await UntilAsync(() => cluster.Contents.Take(2).All(content => Peer.FindRow(content) is { LacksSpace: true, RetryAt: not null }));
+        holder.Repo.Put(Subject.Leaf);
+
+        await CollectAsync();
+
+        Assert.Equal(Subject.Blocks, holder.Repo.Blocks);
     }
 
     /// <summary>The retired peers never answer again, although the last one still has their addresses.</summary>
@@ -159,6 +236,12 @@ internal sealed partial class ScriptedScenario
             var tracker = new V1.SpareService.SpareServiceClient(Holder.Process!.Channel);
             return Assert.Single((await tracker.ReportSpareCopiesAsync(new() { CidBytes = 1000 })).Groups);
         }
+    }
+
+    private async Task<Api.PeerSpareCopies> ReadSpareCopiesAsync()
+    {
+        var report = await new Api.CopyService.CopyServiceClient(Peer.Channel).CountSpareCopiesAsync(new() { ListCids = true });
+        return report.Peers.Single(each => each.Peer.Id == $"{Peer.Machine.Id}");
     }
 
     private async Task HoldAndWaitAsync(Machine holder)

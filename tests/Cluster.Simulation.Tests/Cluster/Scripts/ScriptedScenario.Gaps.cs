@@ -101,6 +101,9 @@ internal sealed partial class ScriptedScenario
         await PassAsync(60);
         Assert.NotNull(Recorded);
         Assert.True(Peer.Consensus.State.Contains(cluster.Contents[1].Root.Cid));
+        var wait = (await ReadSpareCopiesAsync()).Groups.Single(group => group.Reason == Contracts.Api.V1.SpareReason.MissingChanges);
+        Assert.InRange(wait.RemainingSeconds, 3000, 3600);
+        await PassAsync(2.5);
         cluster.Leap(TimeSpan.FromHours(2));
         await UntilAsync(() => Recorded is null && !Peer.Consensus.State.Contains(cluster.Contents[1].Root.Cid));
     }

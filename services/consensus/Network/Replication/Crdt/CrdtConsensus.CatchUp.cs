@@ -25,6 +25,9 @@ public sealed partial class CrdtConsensus
     public bool AwaitsOlderChanges() => _writer.AwaitsMissingNodes() || !_writer.WhenStateMerged.IsCompleted;
 
     /// <inheritdoc/>
+    public TimeSpan[] ListWaitsForChanges() => _writer.AwaitsMissingNodes() ? _writer.MissingNodes.ListWaits() : [];
+
+    /// <inheritdoc/>
     public async Task<PeerContact> CatchUpWithPeersAsync(CancellationToken cancellationToken)
     {
         if (_network is null || await _network.RequestHeadsAsync(cancellationToken) is not { } responses)

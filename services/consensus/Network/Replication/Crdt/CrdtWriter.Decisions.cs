@@ -14,7 +14,7 @@ internal sealed partial class CrdtWriter
 {
     private volatile BlockId[] _missingAfterWrite = [];
 
-    internal required MissingNodeTimer MissingNodes { private get; init; }
+    internal required MissingNodeTimer MissingNodes { get; init; }
 
     /// <summary>Returns whether a missing node may still arrive. Thread-safe.</summary>
     /// <remarks>

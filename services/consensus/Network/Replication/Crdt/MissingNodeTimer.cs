@@ -48,6 +48,13 @@ internal sealed class MissingNodeTimer(Database database, TimeProvider timeProvi
         }
     }
 
+    /// <summary>Returns for how long each awaited node had been missing at the last call of <see cref="IsAnyAwaited"/>.</summary>
+    public TimeSpan[] ListWaits()
+    {
+        lock (_lock)
+            return [.. _waited?.Values.Where(static time => time < KnownMembers.SilenceTtl) ?? []];
+    }
+
     private Dictionary<BlockId, TimeSpan> Load()
     {
         var waited = new Dictionary<BlockId, TimeSpan>();
