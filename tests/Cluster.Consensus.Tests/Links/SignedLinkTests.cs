@@ -93,6 +93,36 @@ public sealed class SignedLinkTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_users_links_outlast_returns_to_their_version_and_end_with_a_removal()
+    {
+        var tokens = new List<string>();
+        await FollowAsync(3, earlier: 1);
+        for (var round = 0; round < 2; round++)
+        {
+            var id = Alice.FindRequest(_peer, 3)!.Id;
+            tokens.Add(await CreateAsync(_issuer, content: 3));
+            await FollowAsync(4, earlier: 3);
+            await FollowAsync(3, earlier: 4);
+            Assert.NotEqual(id, Alice.FindRequest(_peer, 3)!.Id);
+        }
+
+        await FollowAsync(3, earlier: 3);
+        Assert.DoesNotContain(false, await Task.WhenAll(tokens.Select(IsValidAsync)));
+
+        await Alice.UnpinAsync(_peer, 3);
+        await FollowAsync(3, earlier: 4);
+        Assert.DoesNotContain(true, await Task.WhenAll(tokens.Select(IsValidAsync)));
+
+        async Task FollowAsync(int version, int earlier)
+        {
+            _peer.Clock.Advance(TimeSpan.FromSeconds(1));
+            var pin = TestPeer.Request(version, new() { Name = "photos", Base = TestPeer.Cid(earlier) });
+            var write = _peer.Operations.Owned.PlanPin(Alice.Name, pin, uploadedBytes: 1, followsBase: true);
+            await _peer.Operations.WriteAsync(Alice.GetScope(), write, default);
+        }
+    }
+
+    [Fact]
     public async Task The_latest_link_outlasts_a_repetition_after_an_import_has_dropped_the_first_timestamp()
     {
         var administrator = Alice with { Role = UserRole.Admin };

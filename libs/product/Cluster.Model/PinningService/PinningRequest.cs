@@ -23,6 +23,7 @@ public sealed record PinningRequest
     private const string ParentKey = "parent";
     private const string LineageKey = "lineage";
     private const string UploadKey = "upload";
+    private const string FirstTimeKey = "since";
 
     /// <summary>ID of the request, which contains its creation time.</summary>
     public required PinningRequestId Id { get; init; }
@@ -72,6 +73,14 @@ public sealed record PinningRequest
     /// <summary>The key of the unfinished upload whose base this request keeps; undefined for any other request.</summary>
     public Cid Upload { get; init; }
 
+    /// <summary>
+    /// If this request has replaced others for the same content without a break, the time in the ID of the first one; otherwise 0.
+    /// </summary>
+    public long FirstMicroseconds { get; init; }
+
+    /// <summary>The time since which the owner has kept the content, in microseconds since 1970. Share links are tied to it.</summary>
+    public long KeptSince => FirstMicroseconds > 0 ? FirstMicroseconds : Id.Microseconds;
+
     /// <summary>Whether the APIs leave the request out. It keeps its content and counts against a quota of bytes like any other.</summary>
     public bool IsHidden => Parent.IsDefined;
 
@@ -113,6 +122,7 @@ public sealed record PinningRequest
                 ExpireAt = ReadNumber(metadata, ExpiryKey) is > 0 and var seconds ? GoTime.FromUnix(seconds) : GoTime.Zero,
                 Size = Math.Max(0, ReadNumber(metadata, SizeKey)),
                 RetainedSize = Math.Max(0, ReadNumber(metadata, RetainedSizeKey)),
+                FirstMicroseconds = Math.Max(0, ReadNumber(metadata, FirstTimeKey)),
                 Failure = metadata.GetValueOrDefault(FailureKey, string.Empty),
                 Lineage = Lineage.Parse(metadata.GetValueOrDefault(LineageKey)),
                 Upload = metadata.TryGetValue(UploadKey, out var key) && Cid.TryParse(key, out var upload, out _) ? upload : default,
@@ -180,6 +190,8 @@ public sealed record PinningRequest
             yield return new(LineageKey, Lineage.ToString());
         if (RetainedSize > 0)
             yield return new(RetainedSizeKey, RetainedSize.ToString(CultureInfo.InvariantCulture));
+        if (FirstMicroseconds > 0)
+            yield return new(FirstTimeKey, FirstMicroseconds.ToString(CultureInfo.InvariantCulture));
         if (Size > 0)
             yield return new(SizeKey, Size.ToString(CultureInfo.InvariantCulture));
         if (!ExpireAt.IsZero)

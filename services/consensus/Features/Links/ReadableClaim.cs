@@ -8,7 +8,7 @@ namespace Cluster.Consensus.Links;
 /// <param name="Time">When it was made, in microseconds since 1970. It is compared only for equality, so clocks need not agree.</param>
 internal sealed record ReadableClaim(Pin Pin, long Time)
 {
-    /// <summary>The <see cref="Time"/> of the first claim, if an administrator has repeated it since without a break.</summary>
+    /// <summary>The <see cref="Time"/> of the first claim, if its party has repeated it since without a break.</summary>
     public long FirstTime { get; init; } = Time;
 
     /// <summary>The expiry in seconds since 1970.</summary>

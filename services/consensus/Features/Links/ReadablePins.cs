@@ -48,7 +48,7 @@ internal sealed class ReadablePins(PinStore state, SharedCatchUp catchUp)
 
         var requests = (owner is null ? snapshot.Requests.ListVisible(cid) : snapshot.Owned.ListRequests(owner, cid))
             .Where(static request => request.Failure.Length == 0)
-            .Select(request => new ReadableClaim(request.ToOwnedPin(pin), request.Id.Microseconds));
+            .Select(request => new ReadableClaim(request.ToOwnedPin(pin), request.Id.Microseconds) { FirstTime = request.KeptSince });
         foreach (var request in requests.OrderByDescending(static claim => claim.Expires))
             yield return request;
 

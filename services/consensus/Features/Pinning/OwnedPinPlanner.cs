@@ -166,6 +166,7 @@ public sealed class OwnedPinPlanner
             Size = Math.Max(request.Size, Math.Max(paid.UploadedBytes, same?.Size ?? 0)),
             RetainedSize = isUploadedInPart ? paid.WholeBytes : same?.RetainedSize ?? 0,
             Lineage = paid.Lineage ?? same?.Lineage,
+            FirstMicroseconds = same is null ? 0 : GetFirstTime(same, request.Id, isPinned: existing is not null),
         };
         var isNewContent = paid.Requests == 0 && same is null;
         if (isNewContent && delta is not null)
@@ -180,6 +181,14 @@ public sealed class OwnedPinPlanner
         {
             Charge = new QuotaCharge(user, request, ended?.Id, growth, isNewContent),
         };
+    }
+
+    /// <summary>A new ID must not end the share links of content that has stayed pinned, nor revive those that have ended.</summary>
+    private long GetFirstTime(PinningRequest replaced, PinningRequestId successor, bool isPinned)
+    {
+        if (replaced.Id == successor)
+            return replaced.FirstMicroseconds;
+        return isPinned && !replaced.ToOwnedPin(null).IsExpired(GoTime.Now(_planner.TimeProvider)) ? replaced.KeptSince : 0;
     }
 
     /// <summary>Returns the bytes that a replacement frees in the end. They count for it now, so that it fits a full quota.</summary>
