@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Adder;
@@ -23,11 +24,30 @@ internal sealed class KnownBlockWriter(DeltaSources sources)
         // A client that names this base has its upload hashed, which matters because the new content may share the damaged block.
         if (!plan.DamagedBase.IsEmpty)
             await output.WriteAsync(new() { Base = ApiFields.FormatCid(plan.DamagedBase) }, cancellationToken);
-        await foreach (var (source, blocks) in sources.ListAsync(plan, cancellationToken).Where(static page => page.Blocks.Length > 0))
+        await foreach (var (source, blocks) in ListAsync(plan, cancellationToken).Where(static page => page.Blocks.Length > 0))
         {
             var message = new KnownBlocks { Base = source == plan.Base ? ApiFields.FormatCid(source) : "", Fingerprints = Encode(blocks) };
             await output.WriteAsync(message, cancellationToken);
         }
+    }
+
+    private async IAsyncEnumerable<(ByteString Source, Cid[] Blocks)> ListAsync(
+        Contracts.V1.DeltaPlan plan, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var lacksBase = !plan.Base.IsEmpty;
+        await foreach (var page in sources.ListAsync(plan, cancellationToken))
+        {
+            lacksBase &= page.Source != plan.Base;
+            yield return page;
+        }
+
+        if (!lacksBase)
+            yield break;
+
+        // A holder that meets a damaged block resets its stream, which drops the pages that were not read yet. The client would then
+        // believe that it has no base. Listing the base like a piece reads only its root, so that page arrives.
+        await foreach (var blocks in sources.ListAsync(plan.Base, isPiece: true, cancellationToken))
+            yield return (plan.Base, blocks);
     }
 
     private static ByteString Encode(Cid[] blocks)
