@@ -86,7 +86,7 @@ internal static class FolderCommands
         var change = new FolderChange
         {
             Folder = target.Folder,
-            ApplyAsync = (editor, parts, token) => CopyAsync(editor, parts, target, isSingle: paths.Length == 1, token),
+            ApplyAsync = (editor, parts, token) => CopyAsync(editor, parts, target, paths, token),
             Import = new()
             {
                 Chunker = profile?.Chunker ?? invocation.Text("chunker"),
@@ -108,9 +108,11 @@ internal static class FolderCommands
     }
 
     private static async Task CopyAsync(
-        FolderEditor editor, IAsyncEnumerable<ImportPart> parts, FolderPath target, bool isSingle, CancellationToken cancellationToken)
+        FolderEditor editor, IAsyncEnumerable<ImportPart> parts, FolderPath target, string[] paths, CancellationToken cancellationToken)
     {
-        var renames = isSingle && !target.EndsWithSlash && await editor.IsDirectoryAsync(target.Names, cancellationToken) != true;
+        // As with cp, "DIR/." stands for the contents of a directory.
+        var renames = paths is [var single] && (Path.GetFileName(Path.TrimEndingDirectorySeparator(single)) == "."
+            || (!target.EndsWithSlash && await editor.IsDirectoryAsync(target.Names, cancellationToken) != true));
         var topNames = new HashSet<string>(StringComparer.Ordinal);
         await foreach (var part in parts.WithCancellation(cancellationToken))
         {
@@ -186,6 +188,14 @@ internal static class FolderCommands
     {
         try
         {
+            if (await FindOtherOwnerAsync(context.Client, earlier.ToString(), cancellationToken) is { } owner)
+            {
+                throw new CommandException(
+                    string.Empty,
+                    $"the new version is pinned, but so is {earlier}, because the user {owner} keeps it too. "
+                    + $"\"pin rm {earlier}\" removes it for everybody.");
+            }
+
             await context.Client.CallAsync<Pin>(new DeletePinRequest { Cid = earlier.ToString() }, cancellationToken);
         }
         catch (ClusterApiException error)
@@ -193,6 +203,16 @@ internal static class FolderCommands
             var text = $"the new version is pinned, but unpinning {earlier} has failed: {error.Message}";
             throw new CommandException(string.Empty, text, ExitCodes.PeerError);
         }
+    }
+
+    /// <summary>An administrator's unpin also takes the content from its users, who do not get the new version.</summary>
+    private static async Task<string?> FindOtherOwnerAsync(ClusterClient client, string cid, CancellationToken cancellationToken)
+    {
+        var listed = await client.CallAsync<ListPinsResponse>(new ListPinsRequest { Query = cid }, cancellationToken);
+        if (listed.Pins.FirstOrDefault(pin => pin.Cid == cid) is not { Owners: { Count: > 0 } owners })
+            return null;
+        var caller = await client.CallAsync<GetCallerResponse>(new GetCallerRequest(), cancellationToken);
+        return owners.FirstOrDefault(owner => owner != caller.User?.Name);
     }
 
     /// <summary>A script may read both outputs as one JSON document.</summary>

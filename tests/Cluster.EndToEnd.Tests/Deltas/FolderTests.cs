@@ -28,6 +28,7 @@ public sealed class FolderTests(BalancedCluster peers) : IClassFixture<BalancedC
         Assert.Equal(1, await peers.CountCopiesAsync($"{root}/kept", kept));
 
         Assert.Contains("no new version", await RunAsync("folder put --unpin album/kept album"));
+        Assert.Contains("no new version", await RunAsync("folder put -r album/. album/"));
         Assert.Equal(old, await RunAsync($"folder rm -r {root}/new%41"));
     }
 
@@ -68,6 +69,22 @@ public sealed class FolderTests(BalancedCluster peers) : IClassFixture<BalancedC
     }
 
     [NginxFact]
+    public async Task An_administrator_does_not_unpin_a_version_that_a_user_keeps()
+    {
+        var key = await peers.AddUserAsync("keeper");
+        var root = await AddAsync(key, "common");
+        await ExpectFailureAsync(peers.AdminKey, "folder rm common/first", "belongs to the user keeper");
+        await RunAsync("add -r -Q --name common common");
+
+        await ExpectFailureAsync(peers.AdminKey, "folder put --unpin common/first common/second", "the user keeper keeps it too");
+
+        Assert.InRange(await peers.CountCopiesAsync($"{root}/first", File.ReadAllBytes(Path.Combine(peers.Folder, "common/first"))), 2, 3);
+        await ExpectOnlyVersionAsync(key, "common", root);
+        await RunAsync($"deny add {root}");
+        await ExpectFailureAsync(key, "folder rm common/first", "is denied");
+    }
+
+    [NginxFact]
     public async Task Mistakes_pin_nothing()
     {
         peers.Write("typo/sub/first", [1]);
@@ -92,9 +109,12 @@ public sealed class FolderTests(BalancedCluster peers) : IClassFixture<BalancedC
         var root = await peers.RunAsync(key, "folder put --unpin rotten/first rotten/second");
         await CorruptAsync(await HashAsync("rotten/lost"));
 
-        // The damage usually shows only when Kubo measures the new version, which must then be unpinned again. A refusal of the
-        // base before that is right too.
-        await ExpectFailureAsync(key, "folder rm --unpin rotten/first", "Nothing was changed");
+        // The list of the base breaks off at the damage. Each peer must still name the base, also the one that has to ask a holder.
+        foreach (var member in peers.Cluster.Members.SelectMany(member => Enumerable.Repeat(member, 10)))
+            Assert.Contains(root, await member.Peer.Http.GetStringAsync($"api/v1/knownBlocks?base={root}"));
+
+        // The base is trusted, so the damage shows only when Kubo measures the new version, which is in the pinset by then.
+        await ExpectFailureAsync(key, "folder rm --unpin rotten/first", "was unpinned again");
         await peers.TryRunAsync(peers.AdminKey, $"scrub {root}");
         await ExpectFailureAsync(key, "folder rm --unpin rotten/first", "is damaged");
         await ExpectOnlyVersionAsync(key, "rotten", root);
@@ -123,15 +143,20 @@ public sealed class FolderTests(BalancedCluster peers) : IClassFixture<BalancedC
         Assert.True(code == 0, output);
         Assert.Equal(await HashAsync("busy"), ReadCid(output));
 
+        (code, output) = await RaceAsync("e", "f", UploadStep.BeforeRead, "--unpin");
+        Assert.True(code == 0, output);
+        Assert.Equal(await HashAsync("busy"), ReadCid(output));
+
         (code, output) = await RaceAsync("c", "d", UploadStep.BeforeRoot);
         Assert.True(code == 1 && output.Contains($"again with {rival}"), output);
         Assert.Equal(await HashAsync("busy"), await RunAsync($"folder put busy/c {rival}"));
 
-        Task<(int, string)> RaceAsync(string own, string other, UploadStep step)
+        Task<(int, string)> RaceAsync(string own, string other, UploadStep step, string options = "")
         {
             peers.Write($"busy/{own}", peers.Write($"busy/{other}", CreateFile(10)));
             return peers.RunWithFaultAsync(
-                peers.AdminKey, $"folder put busy/{own} busy", step, async _ => rival = await RunAsync($"folder put busy/{other} busy"));
+                peers.AdminKey, $"folder put busy/{own} busy", step,
+                async _ => rival = await RunAsync($"folder put {options} busy/{other} busy"));
         }
     }
 

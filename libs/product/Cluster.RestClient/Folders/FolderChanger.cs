@@ -30,8 +30,17 @@ public sealed class FolderChanger(ClusterClient client, FolderChange change, Tim
         {
             for (var attempt = 1; ; attempt++)
             {
-                if (await TryChangeAsync(cancellationToken) is { } result)
-                    return result;
+                try
+                {
+                    if (await TryChangeAsync(cancellationToken) is { } result)
+                        return result;
+                }
+                catch (ClusterApiException error) when (
+                    error.Cause == ErrorCause.NotPinned && !_namedCid.IsDefined && _requests is { HasSentRoot: false })
+                {
+                    // Another change has unpinned the base. The next attempt finds its version, or reports that there is none.
+                }
+
                 if (_namedCid.IsDefined || !change.IsRepeatable || attempt == MaxAttempts)
                     throw Unchanged("another version of the folder has appeared meanwhile. Run the command again with the folder's name");
                 await change.NoteAsync("another version of the folder has appeared, so the change is applied to that one");
@@ -68,7 +77,7 @@ public sealed class FolderChanger(ClusterClient client, FolderChange change, Tim
         var (options, known) = (CreateDeltaOptions(), new KnownBlockSet());
         var requests = _requests = new(client, options, timeProvider);
         var baseCid = await FindBaseAsync(requests, known, cancellationToken);
-        var earlier = await FindPinAsync(baseCid, cancellationToken) ?? throw Unchanged($"{baseCid} has just been unpinned");
+        var earlier = await client.AllocationAsync(baseCid, cancellationToken);
         var before = await FolderVersions.ListAsync(client, earlier, cancellationToken);
         InheritOptions(earlier, options.Parameters);
 
@@ -120,12 +129,12 @@ public sealed class FolderChanger(ClusterClient client, FolderChange change, Tim
     /// <summary>Asks the peer for the base, so that a name selects the same pin as in any other delta.</summary>
     private async Task<Cid> FindBaseAsync(DeltaRequests requests, KnownBlockSet known, CancellationToken cancellationToken)
     {
-        if (!await requests.FindBaseAsync(known, cancellationToken))
+        var refusal = new RefusedBase(client, change, timeProvider);
+        while (!await requests.FindBaseAsync(known, cancellationToken))
         {
-            throw Unchanged(requests.HasBase
-                ? $"a copy of {requests.Base} is damaged, and a new version would inherit that. \"status {requests.Base}\" shows the copies"
-                : $"you have no pin \"{change.Folder}\" that can be changed. Check the name with \"pin ls\". The pin must be recursive, "
-                    + "without shards and not denied, and a peer with a good copy must be online");
+            if (requests.Base is { Length: > 0 } cid)
+                throw Unchanged($"a copy of {cid} is damaged, and a new version would inherit that. \"status {cid}\" shows the copies");
+            await refusal.WaitOrThrowAsync(isCid: _namedCid.IsDefined, cancellationToken);
         }
 
         var found = Cid.Parse(requests.Base);
