@@ -1,8 +1,6 @@
 using System.Security.Cryptography;
-using Cluster.Testing;
 using Cluster.Testing.LocalIpfs;
 using Ipld;
-using Xunit;
 
 namespace KuboRpc.Tests;
 
