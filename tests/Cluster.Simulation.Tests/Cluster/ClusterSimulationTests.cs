@@ -103,8 +103,11 @@ public sealed class ClusterSimulationTests
         Assert.Contains(lines, line => line.StartsWith("seed ") && line.Contains(check));
     }
 
+    private static int LongParts =>
+        int.TryParse(Environment.GetEnvironmentVariable("SIMULATION_LONG_SEEDS"), out var seeds) ? Math.Max(1, (seeds + 999) / 1000) : 20;
+
     // In parts, because the test runner ends a test that takes longer than 40 minutes.
-    public static TheoryData<int> LongOffsets => [.. Enumerable.Range(0, 20).Select(part => part * 2 * SeedsPerProcess)];
+    public static TheoryData<int> LongOffsets => [.. Enumerable.Range(0, LongParts).Select(part => part * 2 * SeedsPerProcess)];
 
     [Theory, MemberData(nameof(LongOffsets)), Trait("Category", "Long")]
     public Task The_cluster_keeps_its_promises_for_many_seeds(int offset)
