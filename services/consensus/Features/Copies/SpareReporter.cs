@@ -11,7 +11,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Copies;
 
 /// <summary>Both sides of the report of the copies that wait for deletion. Thread-safe.</summary>
-internal sealed class SpareReporter(
+public sealed class SpareReporter(
     IPeerCalls calls, IConsensus consensus, KnownMembers known, MetricCache metrics, LocalPeer local,
     V1.SpareService.SpareServiceClient tracker, TimeProvider timeProvider)
 {

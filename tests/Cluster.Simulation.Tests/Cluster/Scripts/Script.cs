@@ -61,4 +61,5 @@ public enum Script
     SharedGapLasts,
     RenewalIsInSharedGap,
     LimitedUserLosesHolder,
+    NewPeerDrainsAwaitedMember,
 }

@@ -171,6 +171,26 @@ internal sealed partial class ScriptedScenario
         Assert.False(last.Repo.Has(Subject.Root));
     }
 
+    /// <summary>A holder waits for a dead member, and the operator runs the advised drain on a peer that has never met that one.</summary>
+    private async Task DrainUnknownMemberAsync()
+    {
+        var (blank, holder, dead) = (Peer.Machine, cluster.Machines[1], cluster.Machines[2]);
+        await HoldAndWaitAsync(holder);
+        dead.KillPeer();
+        await Peer.Consensus.CommitAsync([StateOperation.Remove(Subject.Root.Cid)], default);
+        await PassAsync(60);
+        blank.KillPeer();
+        blank.ErasePeerDisk();
+        await PassAsync(1);
+        blank.StartPeer();
+        await PassAsync(60);
+        Assert.Equal($"ipfs-cluster-ctl peers drain {dead.Id}", Assert.Single(holder.Process!.ListHolds().Groups).Command);
+
+        await new Api.JobService.JobServiceClient(Peer.Channel).StartDrainAsync(new() { Peer = $"{dead.Id}" });
+
+        await UntilAsync(() => !holder.Repo.Pins.Contains(Subject));
+    }
+
     /// <summary>The holder never runs for an hour. The day for a silent member and the interval of collections pass nevertheless.</summary>
     private async Task RestartEveryHourAsync()
     {

@@ -134,6 +134,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.SharedGapLasts => OutwaitGapAsync(),
             Script.RenewalIsInSharedGap => KeepRenewedRequestAsync(),
             Script.LimitedUserLosesHolder => ReplaceCopyOfLimitedUserAsync(),
+            Script.NewPeerDrainsAwaitedMember => DrainUnknownMemberAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         });
     }

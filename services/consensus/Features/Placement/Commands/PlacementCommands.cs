@@ -1,5 +1,6 @@
 using Cluster.Consensus.Allocation;
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Copies;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
@@ -12,7 +13,7 @@ namespace Cluster.Consensus.Placement;
 /// <summary>Checks and stores the jobs of operators. They work whatever <c>disable_repinning</c> says. Thread-safe.</summary>
 public sealed class PlacementCommands(
     IConsensus consensus, KnownMembers knownMembers, StopCheckFactory stopChecks, Reallocator reallocator, PlacementReader placement,
-    ClusterJobWriter jobWriter, IUnreportedUploads unreported, ClusterOptions options, TimeProvider timeProvider)
+    ClusterJobWriter jobWriter, IUnreportedUploads unreported, SpareReporter spare, ClusterOptions options, TimeProvider timeProvider)
 {
     private static readonly TimeSpan MaxMaintenance = TimeSpan.FromDays(365);
 
@@ -99,7 +100,12 @@ public sealed class PlacementCommands(
 
         // A silent peer is forgotten after a day, but only its drain ends the wait for its uploads.
         var awaited = await Task.WhenAll(members.Select(member => unreported.FindAsync(member, cancellationToken)));
-        if (!awaited.SelectMany(static uploads => uploads ?? []).Any(upload => upload.Sender.Span.SequenceEqual(peer.Bytes)))
+        if (awaited.SelectMany(static uploads => uploads ?? []).Any(upload => upload.Sender.Span.SequenceEqual(peer.Bytes)))
+            return;
+
+        // Another peer may advise the drain of a member that had died before this peer joined.
+        var lists = await spare.CountAsync(listsCids: false, cancellationToken);
+        if (!lists.Peers.SelectMany(static list => list.Groups).Any(group => group.AwaitedPeer == peer.ToString()))
             throw Reject($"{peer} is neither a member nor allocated any pin; see \"peers ls\"");
     }
 }
