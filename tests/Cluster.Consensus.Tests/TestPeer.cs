@@ -54,7 +54,7 @@ internal sealed class TestPeer : IAsyncDisposable
         services.AddSingleton<ILogger>(NullLogger.Instance).AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance);
         services.AddSingleton<IPinTracker>(Tracker).AddSingleton<IIpfsConnector>(Daemon).AddSingleton<IClusterDagReader>(Daemon);
         services.AddSingleton<ICopyCensus>(Copies).AddSingleton<IMovePeers>(Copies).AddSingleton<ICopyConfirmer>(Copies);
-        services.AddSingleton<IUnreportedUploads>(Copies);
+        services.AddSingleton<IUnreportedUploads>(Copies).AddSingleton<ISpaceWaits>(Copies);
         services.AddSingleton<INetworkView>(new FixedNetworkView(this, self));
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<LoweringPlanner>(provider, IPinTracker (PeerId _) => Tracker));
         services.AddSingleton<IExpiryClock>(new LaggingMajority(this));

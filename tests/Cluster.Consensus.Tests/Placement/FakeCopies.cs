@@ -10,7 +10,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Tests.Placement;
 
 /// <summary>The copies on all peers of a pinset. They are good unless a test says otherwise.</summary>
-internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICopyConfirmer, IUnreportedUploads
+internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICopyConfirmer, IUnreportedUploads, ISpaceWaits
 {
     public V1.BeginCheckResponse.Types.Upload[]? UnreportedUploads { get; set; } = [];
 
@@ -110,4 +110,6 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
     }
 
     private CopyState GetState(PeerId peer) => States.GetValueOrDefault(peer, CopyState.Good);
+
+    Task<bool> ISpaceWaits.IsAwaitedAsync(PeerId peer, CancellationToken cancellationToken) => Task.FromResult(false);
 }

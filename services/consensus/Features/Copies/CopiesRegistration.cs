@@ -108,6 +108,7 @@ internal static class CopiesRegistration
         services.AddGrpcService<ReleaseApiService>();
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.SpareService.SpareServiceClient(channel));
         services.AddSingleton<SpareReporter>();
+        services.AddSingleton<ISpaceWaits>(static provider => provider.GetRequiredService<SpareReporter>());
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.SpaceService.SpaceServiceClient(channel));
         services.AddSingleton<CollectionPermission>();
         services.AddPeerHandler(CollectionPermission.Method, static parts => parts.GetRequiredService<CollectionPermission>().HandleAsync);

@@ -1,3 +1,4 @@
+using Cluster.Consensus.Census;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
@@ -11,9 +12,9 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Copies;
 
 /// <summary>Both sides of the report of the copies that wait for deletion. Thread-safe.</summary>
-public sealed class SpareReporter(
+internal sealed class SpareReporter(
     IPeerCalls calls, IConsensus consensus, KnownMembers known, MetricCache metrics, LocalPeer local,
-    V1.SpareService.SpareServiceClient tracker, TimeProvider timeProvider)
+    V1.SpareService.SpareServiceClient tracker, TimeProvider timeProvider) : ISpaceWaits
 {
     private const string NotTrusted = "it does not trust the contacted peer";
     private const int MaxCidBytes = 2 << 20;
@@ -51,6 +52,12 @@ public sealed class SpareReporter(
             return report;
         }));
         return new() { Peers = { reports.OrderBy(static report => report.Peer.Name, StringComparer.Ordinal) } };
+    }
+
+    public async Task<bool> IsAwaitedAsync(PeerId peer, CancellationToken cancellationToken)
+    {
+        var lists = await CountAsync(listsCids: false, cancellationToken);
+        return lists.Peers.SelectMany(static list => list.Groups).Any(group => group.AwaitedPeer == peer.ToString());
     }
 
     public async Task<PeerSpareCopies> HandleAsync(PeerId caller, V1.ReportSpareCopiesRequest request, CancellationToken cancellationToken)

@@ -1,6 +1,5 @@
 using Cluster.Consensus.Allocation;
 using Cluster.Consensus.Census;
-using Cluster.Consensus.Copies;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
@@ -13,7 +12,7 @@ namespace Cluster.Consensus.Placement;
 /// <summary>Checks and stores the jobs of operators. They work whatever <c>disable_repinning</c> says. Thread-safe.</summary>
 public sealed class PlacementCommands(
     IConsensus consensus, KnownMembers knownMembers, StopCheckFactory stopChecks, Reallocator reallocator, PlacementReader placement,
-    ClusterJobWriter jobWriter, IUnreportedUploads unreported, SpareReporter spare, ClusterOptions options, TimeProvider timeProvider)
+    ClusterJobWriter jobWriter, IUnreportedUploads unreported, ISpaceWaits waits, ClusterOptions options, TimeProvider timeProvider)
 {
     private static readonly TimeSpan MaxMaintenance = TimeSpan.FromDays(365);
 
@@ -104,8 +103,7 @@ public sealed class PlacementCommands(
             return;
 
         // Another peer may advise the drain of a member that had died before this peer joined.
-        var lists = await spare.CountAsync(listsCids: false, cancellationToken);
-        if (!lists.Peers.SelectMany(static list => list.Groups).Any(group => group.AwaitedPeer == peer.ToString()))
+        if (!await waits.IsAwaitedAsync(peer, cancellationToken))
             throw Reject($"{peer} is neither a member nor allocated any pin; see \"peers ls\"");
     }
 }
