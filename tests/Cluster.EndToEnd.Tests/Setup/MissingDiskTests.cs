@@ -33,7 +33,7 @@ public sealed partial class MissingDiskTests
         Assert.Contains($"the IPFS repository is missing from {one.Home}/mnt/ipfs", await RefuseAsync(one));
         await one.StartAsync(WithDisk(disk, Daemon));
         Assert.Equal("kept", (await one.RunAsync($"ipfs-cluster-ctl cat {cid} | cat")).Trim());
-        Assert.DoesNotContain("garbage is not collected", one.Log);
+        await one.RunAsync("ipfs-cluster-ctl ipfs gc");
         Assert.Equal(0, await one.SignalAsync("TERM"));
 
         // The other disk has the repository of a user who pins nothing, and is so full that a collection would be due at once.
@@ -44,8 +44,8 @@ public sealed partial class MissingDiskTests
         Assert.Contains("is not the one that this peer has used", refusal);
         await one.RunAsync(Cure().Match(refusal).Value);
         await one.StartAsync(WithDisk(other, Daemon));
-        Assert.Contains("garbage is not collected", one.Log);
         await one.RunAsync("echo later >file; ipfs-cluster-ctl add --wait file");
+        Assert.Contains("ipfs allow-gc", await one.RunAsync("ipfs-cluster-ctl ipfs gc", exitCode: 1));
         Assert.Equal(0, await one.SignalAsync("TERM"));
         await one.RunAsync($"{ipfs} --offline cat {unpinned} | cmp - large");
     }
