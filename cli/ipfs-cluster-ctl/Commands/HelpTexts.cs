@@ -180,7 +180,7 @@ internal static class HelpTexts
     public const string IpfsGc = """
 
         Frees the space of unpinned content on every peer. This cannot be undone.
-        The command exits with 1 if the collection has failed on any peer.
+        The command exits with 1 if the collection has failed on any peer, or with 2 if you gave --local.
 
         Example:
           ipfs-cluster-ctl ipfs gc --local
