@@ -23,7 +23,7 @@ internal sealed class YamuxPipeWriter(YamuxStream stream) : PipeWriter
     private bool _torn;
     private volatile bool _canceled;
 
-    // A flush or a write is under way. It owns the buffer and the stream's place in the session's queue.
+    // True while a flush or a write is running. No other call may then use the buffer or queue data for this stream.
     private bool _sending;
 
     public bool IsFlushCanceled => _canceled;
