@@ -13,13 +13,13 @@ public sealed class ImportSlotsTests
     private readonly RecordingTimeProvider _timeProvider = new();
 
     [Theory]
-    [InlineData("""{"BatchMaxSize": null, "BatchMaxNodes": null}""", 5)]
+    [InlineData("""{"BatchMaxSize": null, "BatchMaxNodes": null}""", 2)]
     [InlineData("""{"BatchMaxSize": 4194304}""", 23)]
-    [InlineData("""{"BatchMaxNodes": 16}""", 23)]
+    [InlineData("""{"BatchMaxNodes": 16}""", 5)]
     [InlineData("""{"BatchMaxSize": 9223372036854775807, "BatchMaxNodes": 9223372036854775807}""", 2)]
-    [InlineData("""{"BatchMaxSize": "many", "BatchMaxNodes": -1}""", 5)]
-    [InlineData("null", 5)]
-    [InlineData(null, 5)]
+    [InlineData("""{"BatchMaxSize": "many", "BatchMaxNodes": -1}""", 2)]
+    [InlineData("null", 2)]
+    [InlineData(null, 2)]
     public void The_batches_of_the_IPFS_daemon_decide_how_many_imports_fit_a_gigabyte(string? settings, int expected)
     {
         var slots = new ImportSlots(

@@ -25,7 +25,7 @@ internal static class MemoryDiagnosis
             return null;
         return Findings.Create(
             "memory",
-            Invariant($"the IPFS daemon keeps {batchBytes >> 20} MiB in memory for each upload, so only {imports} are stored at a time"),
+            Invariant($"the IPFS daemon keeps up to {batchBytes >> 20} MiB in memory for each upload, so only {imports} run at a time"),
             IpfsCures.Configure(Invariant($"--json Import.BatchMaxSize {MemoryBudget.ImportBatchBytes}"), repository),
             isNote: true);
     }

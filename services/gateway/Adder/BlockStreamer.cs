@@ -2,6 +2,8 @@ using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
+using Cluster.Hosting.Lifetime;
+using Cluster.Hosting.Workers;
 using Cluster.Model;
 using Google.Protobuf;
 using Grpc.Core;
@@ -38,6 +40,7 @@ internal sealed class BlockStreamer : IAsyncDisposable
     private static readonly TimeSpan AbortTimeout = TimeSpan.FromSeconds(15);
 
     private readonly List<BlockDestination> _destinations;
+    private readonly ByteWindow _window = new(MemoryBudget.UploadWindowBytes);
     private readonly ByteString _uploadId;
     private readonly ServiceClients _client;
     private readonly ByteString _localPeer;
@@ -93,17 +96,14 @@ internal sealed class BlockStreamer : IAsyncDisposable
     /// <summary>Queues a block, and releases it when it is sent. Waits while the peers are busy.</summary>
     public async ValueTask PutAsync(SharedBlock block, CancellationToken cancellationToken)
     {
+        block.CountIn(_window);
         try
         {
             foreach (BlockDestination destination in _destinations)
             {
                 if (!destination.HasActivePeer) continue;
                 block.Retain();
-                ValueTask putting = destination.PutAsync(block, cancellationToken);
-                if (putting.IsCompletedSuccessfully) continue;
-                Pacer.Source.Rest();
-                await putting.ConfigureAwait(false);
-                Pacer.Source.Begin();
+                await RestDuringAsync(destination.PutAsync(block, cancellationToken)).ConfigureAwait(false);
             }
 
             Pacer.CountBlock(block.Data.Length);
@@ -113,6 +113,7 @@ internal sealed class BlockStreamer : IAsyncDisposable
             block.Release();
         }
 
+        await RestDuringAsync(_window.WaitForRoomAsync(cancellationToken)).ConfigureAwait(false);
         if (Pacer.Bytes > EarlyFailureBytes) ThrowIfAllFailed();
     }
 
@@ -147,6 +148,15 @@ internal sealed class BlockStreamer : IAsyncDisposable
         await Pacer.DisposeAsync().ConfigureAwait(false);
         foreach (BlockDestination destination in _destinations) await destination.DisposeAsync().ConfigureAwait(false);
         if (!_isCommitted) await Task.WhenAll(_destinations.SelectMany(stream => stream.PinnedPeers).Select(AbortAsync)).ConfigureAwait(false);
+    }
+
+    /// <summary>Awaits the destinations. That time does not count as the sender's.</summary>
+    private async ValueTask RestDuringAsync(ValueTask waiting)
+    {
+        if (waiting.IsCompletedSuccessfully) return;
+        Pacer.Source.Rest();
+        await waiting.ConfigureAwait(false);
+        Pacer.Source.Begin();
     }
 
     private async Task AbortAsync(ByteString destination)

@@ -240,6 +240,21 @@ public sealed class BlockTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Large_blocks_hold_the_sender_back_by_their_bytes()
+    {
+        var open = new TaskCompletionSource();
+        var slow = new FakeIpfsConnector { BeforeEachBlock = open.Task.WaitAsync };
+        await using var fan = new BlockFanOut([(_cluster[0].Id, slow)], TimeProvider.System, NullLogger.Instance, default);
+
+        await fan.PutAsync(new SharedBlocks([BlockOf(1, 3 << 20)]), default);
+        var second = fan.PutAsync(new SharedBlocks([BlockOf(2, 3 << 20)]), default).AsTask();
+
+        Assert.False(second.IsCompleted);
+        open.SetResult();
+        await second.WaitAsync(Limit);
+    }
+
+    [Fact]
     public async Task A_failure_during_a_report_is_reported_too()
     {
         // Continuations run within SetException, so that all has ended when it returns.

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Threading.Channels;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Gateway.Adder;
 using Cluster.Gateway.PublicApi.Uploads;
 using Cluster.Gateway.Tests.Http;
 using Cluster.Gateway.Tests.Rest;
@@ -10,6 +11,7 @@ using Cluster.IpfsUploads;
 using Cluster.Testing.FakeIpfs;
 using Google.Protobuf;
 using Grpc.Core;
+using Ipld;
 using KuboRpc;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -58,6 +60,28 @@ public sealed class SlowDestinationTests
         peer.Network.Released.SetResult(false);
         Assert.Empty((await adding).Trailers);
         Assert.Equal(string.Empty, peer.Timeouts["/ipfscluster.v1.PeerNetwork/PutBlocks"]);
+    }
+
+    [Theory]
+    [InlineData(256 << 10, 20)]
+    [InlineData(2 << 20, 3)]
+    [InlineData(8 << 20, 1)]
+    public async Task An_upload_queues_about_as_many_bytes_whatever_the_size_of_its_blocks(int blockBytes, int expected)
+    {
+        await using var peer = await FakePeer.StartAsync();
+        var reading = new TaskCompletionSource();
+        peer.Network.Reading = reading.Task;
+        await using var upload = await BlockStreamer.OpenAsync(
+            peer.Client, new(FakePeer.PeerBytes, null, [Fast], Required: 1), NullLogger.Instance, default);
+        var (data, queued, putting) = (new byte[blockBytes], 0, Task.CompletedTask);
+
+        for (; putting.IsCompleted; queued++)
+            putting = upload.PutAsync(new(CidPrefix.V1.Sum(Multicodec.Raw, [(byte)queued]), data, null), default).AsTask();
+
+        // The connection may already have taken the first megabyte of small blocks.
+        Assert.InRange(queued, expected, expected + ((1 << 20) / blockBytes));
+        reading.SetResult();
+        await putting.WaitAsync(TimeSpan.FromMinutes(1));
     }
 
     [Fact]

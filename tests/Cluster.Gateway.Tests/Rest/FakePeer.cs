@@ -348,6 +348,9 @@ internal sealed class FakeNetwork : PeerNetwork.PeerNetworkBase
     /// <summary>Peers that fail at their first block, and why.</summary>
     public ConcurrentDictionary<ByteString, string> Failing { get; } = new();
 
+    /// <summary>Completes when the peers begin to read their blocks.</summary>
+    public Task Reading { get; set; } = Task.CompletedTask;
+
     /// <summary>Whether the peers pin what they receive, unlike those of v1.1.6.</summary>
     public bool Pins { get; set; } = true;
 
@@ -374,6 +377,7 @@ internal sealed class FakeNetwork : PeerNetwork.PeerNetworkBase
         IAsyncStreamReader<NetworkPutBlocksRequest> requestStream, IServerStreamWriter<NetworkPutBlocksResponse> responseStream, ServerCallContext context)
     {
         Interlocked.Increment(ref Streams);
+        await Reading.WaitAsync(context.CancellationToken);
         var left = new List<ByteString>();
         while ((left.Count > 0 || Blocks.IsEmpty) && await requestStream.MoveNext())
         {

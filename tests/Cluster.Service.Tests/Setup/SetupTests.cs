@@ -422,9 +422,9 @@ public sealed class SetupTests : IDisposable
     }
 
     [Theory]
-    [InlineData(1, "null", "keeps 32 MiB in memory for each upload, so only 5 are stored at a time")]
+    [InlineData(1, "null", "keeps up to 100 MiB in memory for each upload, so only 2 run at a time")]
     [InlineData(1, """{"BatchMaxSize": 4194304}""", "none")]
-    [InlineData(8, "null", "none")]
+    [InlineData(16, "null", "none")]
     public void Doctor_notes_large_import_batches_on_a_small_machine(long gibibytes, string settings, string expected) =>
         Assert.Contains(expected, MemoryDiagnosis.Check(new(gibibytes << 30), settings, null)?.Description ?? "none");
 

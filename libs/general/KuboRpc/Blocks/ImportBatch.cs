@@ -6,13 +6,16 @@ namespace KuboRpc;
 public static class ImportBatch
 {
     /// <summary>The bytes with Kubo's default settings.</summary>
-    public const long DefaultBytes = DefaultMaxNodes * BlockBytes;
+    public const long DefaultBytes = DefaultMaxSize;
 
     private const long DefaultMaxNodes = 128;
     private const long DefaultMaxSize = 100 << 20;
-    private const long BlockBytes = 256 << 10;
+    private const long BlockBytes = 2 << 20;
 
-    /// <summary>Returns the bytes of a batch of blocks of 256 KiB. A missing or invalid value counts as Kubo's default.</summary>
+    /// <summary>
+    /// Returns the bytes of a batch of the largest chunks, which any client may choose. A missing or invalid value counts as
+    /// Kubo's default.
+    /// </summary>
     /// <param name="settings">The section <c>Import</c> of the configuration.</param>
     public static long GetBytes(JsonElement settings)
     {

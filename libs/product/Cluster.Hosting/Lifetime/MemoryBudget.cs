@@ -10,6 +10,9 @@ public sealed record MemoryBudget(long MachineBytes)
     /// <summary>The queues of one large upload in one service. An upload to other peers fills those of two services.</summary>
     public const long BytesPerUpload = 6 * MiB;
 
+    /// <summary>The queued bytes at which a service stops reading an upload. The rest of its part is for the last block.</summary>
+    public const long UploadWindowBytes = BytesPerUpload - MiB;
+
     /// <summary>The queues of one read through the public API.</summary>
     public const long BytesPerRead = 1536 * KiB;
 

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Cluster.Consensus.Clients;
 using Cluster.Contracts;
+using Cluster.Hosting.Lifetime;
 using Cluster.Hosting.Workers;
 using Grpc.Core;
 using Libp2p;
@@ -26,6 +27,7 @@ internal sealed class BlockFanOut : IAsyncDisposable
 
     private readonly CancellationTokenSource _stopping;
     private readonly List<Destination> _destinations;
+    private readonly ByteWindow _window = new(MemoryBudget.UploadWindowBytes);
     private readonly Signal _news = new();
     private readonly TimeProvider _time;
     private V1.UploadEnd? _end;
@@ -52,6 +54,7 @@ internal sealed class BlockFanOut : IAsyncDisposable
     /// <summary>Gives blocks to all destinations that have not failed, and releases them; waits while one of them is busy.</summary>
     internal async ValueTask PutAsync(SharedBlocks bunch, CancellationToken cancellationToken)
     {
+        bunch.CountIn(_window);
         try
         {
             if (bunch.Blocks.Count == 0)
@@ -66,6 +69,8 @@ internal sealed class BlockFanOut : IAsyncDisposable
         {
             bunch.Release();
         }
+
+        await _window.WaitForRoomAsync(cancellationToken);
     }
 
     private static async ValueTask PutAsync(Destination destination, SharedBlocks bunch, CancellationToken cancellationToken)

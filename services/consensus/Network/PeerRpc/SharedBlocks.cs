@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cluster.Hosting.Workers;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.PeerRpc;
@@ -9,9 +10,14 @@ namespace Cluster.Consensus.PeerRpc;
 public sealed class SharedBlocks(IReadOnlyList<V1.Block> blocks, byte[]? memory = null)
 {
     private int _users = 1;
+    private ByteWindow? _window;
+    private long _bytes;
 
     /// <summary>The blocks, as long as they are in use.</summary>
     public IReadOnlyList<V1.Block> Blocks => blocks;
+
+    /// <summary>Counts the blocks in the window of their upload until the last user has released them.</summary>
+    internal void CountIn(ByteWindow window) => (_window = window).Add(_bytes = blocks.Sum(static block => (long)block.Data.Length));
 
     /// <summary>Adds a user.</summary>
     internal void Retain() => Interlocked.Increment(ref _users);
@@ -19,7 +25,10 @@ public sealed class SharedBlocks(IReadOnlyList<V1.Block> blocks, byte[]? memory 
     /// <summary>Ends the use by one.</summary>
     internal void Release()
     {
-        if (Interlocked.Decrement(ref _users) == 0 && memory is not null)
+        if (Interlocked.Decrement(ref _users) != 0)
+            return;
+        if (memory is not null)
             ArrayPool<byte>.Shared.Return(memory);
+        _window?.Release(_bytes);
     }
 }
