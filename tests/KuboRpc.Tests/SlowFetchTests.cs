@@ -12,9 +12,12 @@ public sealed class SlowFetchTests
     private readonly FakeTimeProvider _time = new();
 
     [Theory]
-    [InlineData(50_000, true)]
-    [InlineData(100, false)]
-    public async Task A_fetch_outlasts_the_search_time_only_while_Bitswap_receives_data(int bytesPerSample, bool isFetched)
+    [InlineData(50_000, 5, true)]
+    [InlineData(50_000, 60, true)]
+    [InlineData(100, 5, false)]
+    [InlineData(50_000_000, 60, false)]
+    public async Task A_fetch_outlasts_the_search_time_only_while_the_data_that_Bitswap_receives_may_precede_its_block(
+        long bytesPerSample, int samplesUntilArrival, bool isFetched)
     {
         var (samples, arrived) = (0, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         await using var daemon = new FakeIpfsDaemon(request => request.Command.Split('?')[0] switch
@@ -32,7 +35,7 @@ public sealed class SlowFetchTests
 
         int Sample()
         {
-            if (++samples == 5)
+            if (++samples == samplesUntilArrival)
                 arrived.SetResult();
             return samples;
         }

@@ -21,6 +21,11 @@ public sealed partial class KuboClient
     public async Task<byte[]> GetBlockAsync(Cid cid, CancellationToken cancellationToken = default)
     {
         using var limit = _transport.Limit(_options.RequestTimeout, cancellationToken);
+        return await GetBlockAsync(cid, limit);
+    }
+
+    private async Task<byte[]> GetBlockAsync(Cid cid, RequestTimeout limit)
+    {
         using var answer = await _transport.PostAsync($"block/get?arg={cid}", limit);
         return await answer.ReadBytesAsync(MaxBlockSize);
     }

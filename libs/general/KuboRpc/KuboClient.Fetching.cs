@@ -9,26 +9,36 @@ public sealed partial class KuboClient
     /// <summary>The wants and answers of a search that finds nothing stay below this in one interval.</summary>
     private const ulong MinFetchedBytes = 16 << 10;
 
+    /// <summary>The bytes of other fetches behind which a block may wait. Those that arrive later are no sign that it is coming.</summary>
+    private const ulong MaxBytesAhead = 64 << 20;
+
     private static readonly TimeSpan FetchCheckInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// Returns a block, which the IPFS daemon fetches if need be, or null if it finds none. The daemon shows no progress within a block. So
-    /// after <paramref name="searchTime"/> the wait goes on only while Bitswap receives data, until the block counts as stuck.
+    /// after <paramref name="searchTime"/> the wait goes on only while Bitswap receives data. The first <see cref="MaxBytesAhead"/> count
+    /// as progress however slowly they come, and after them the block has until it is stuck.
     /// </summary>
     public async Task<byte[]?> TryFetchBlockAsync(Cid cid, TimeSpan searchTime, CancellationToken cancellationToken)
     {
         using var watch = new TransferWatch(Liveness, _time, cancellationToken);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(watch.Token);
-        var fetch = GetBlockAsync(cid, ended.Token);
+        using var limit = _transport.Limit(_options.RequestTimeout, ended.Token);
+        var fetch = GetBlockAsync(cid, limit);
         try
         {
-            ulong? before = null;
+            ulong? first = null, before = null;
             for (var delay = searchTime - FetchCheckInterval; !await EndsWithinAsync(delay); delay = FetchCheckInterval)
             {
                 var received = await ReadBitswapBytesAsync(ended.Token);
                 if (received < before + MinFetchedBytes && !fetch.IsCompleted)
                     return null;
-                before = received;
+                (first, before) = (first ?? received, received);
+                if (received - first < MaxBytesAhead)
+                {
+                    watch.Advance();
+                    limit.Restart();
+                }
             }
 
             return await fetch;

@@ -14,6 +14,9 @@ public enum ApiTimeout
 
     /// <summary>The limit of a call that moves all pins off a peer.</summary>
     Removal,
+
+    /// <summary>No limit, for a call that waits for content to be moved or hashed. Consensus must end it when nothing moves.</summary>
+    Watched,
 }
 
 /// <summary>One line of the <see cref="ApiMethodTable"/>.</summary>
@@ -32,6 +35,6 @@ public sealed record ApiMethodFacts(string Permission)
     /// <summary>Whether a relayed call counts against the gateway's budget of concurrent lists.</summary>
     public bool IsList { get; init; }
 
-    /// <summary>The time limit of a relayed call.</summary>
+    /// <summary>The time limit of a relayed call with one response. A stream has no total limit.</summary>
     public ApiTimeout Timeout { get; init; }
 }

@@ -1,4 +1,5 @@
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Clients;
 using Libp2p.Transfers;
 using Microsoft.Extensions.Logging;
 
@@ -25,6 +26,6 @@ internal sealed class UploadKeeperClient(Connector.ConnectorClient connector, IL
     }
 
     /// <inheritdoc/>
-    public Task HealAsync(HealUploadRequest request, CancellationToken cancellationToken) => liveness.WatchAsync(
-        "connector", token => connector.HealUploadAsync(request, null, null, token).ResponseAsync, timeProvider, cancellationToken);
+    public Task HealAsync(HealUploadRequest request, CancellationToken cancellationToken) =>
+        liveness.CallAsync(options => connector.HealUploadAsync(request, options), timeProvider, cancellationToken);
 }

@@ -20,11 +20,8 @@ internal sealed class PeerBlockClient(CallInvoker consensus, TimeProvider timePr
         try
         {
             var request = new FetchBlockRequest { Block = new ReadBlockRequest { Cid = block.ToByteString(), Pin = pin.ToByteString() } };
-            var response = await _consensus.WhileAliveAsync(
-                token => _client.FetchBlockAsync(request, null, DateTime.MaxValue, token).ResponseAsync,
-                WatchedCalls.CreateError,
-                timeProvider,
-                cancellationToken);
+            var response = await _consensus.CallAsync(
+                options => _client.FetchBlockAsync(request, options), timeProvider, cancellationToken);
             return response.HasData ? response.Data.ToByteArray() : null;
         }
         catch (RpcException error)

@@ -115,7 +115,8 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
         try
         {
             // Consensus ends the call when the holders make no progress.
-            await peer.ConsensusLiveness.WatchAsync("consensus", SendAsync, peer.Time, cancellationToken);
+            await peer.WhileConsensusAnswersAsync(
+                "ConfirmUpload", options => _deltas.ConfirmUploadAsync(request, options), cancellationToken);
         }
         catch (RpcException error) when (error.GetCause() is ErrorCause.CopyNotHealed or ErrorCause.TooFewCopies)
         {
@@ -127,9 +128,6 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
             if (IsAnchored)
                 throw DeltaSources.CreateOlderServiceError();
         }
-
-        Task<Empty> SendAsync(CancellationToken watched) =>
-            peer.UnaryAsync("ConfirmUpload", options => _deltas.ConfirmUploadAsync(request, options), Timeout.InfiniteTimeSpan, watched);
     }
 
     /// <returns>The record after the commit, if the response includes it.</returns>

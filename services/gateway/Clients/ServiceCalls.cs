@@ -32,8 +32,7 @@ internal static class ServiceCalls
         [EnumeratorCancellation] CancellationToken cancellationToken)
         where TRequest : IMessage
     {
-        var (call, hasMessage) = await clients.OpenAsync(
-            typeof(TRequest).Name, options => method(request, options), ServiceClients.ListDeadline, cancellationToken);
+        var (call, hasMessage) = await clients.OpenListAsync(typeof(TRequest).Name, options => method(request, options), cancellationToken);
         using (call)
         {
             for (; hasMessage; hasMessage = await call.ResponseStream.MoveNext(cancellationToken))

@@ -17,7 +17,7 @@ using Monitor = Cluster.Contracts.V1.Monitor;
 namespace Cluster.Gateway.Clients;
 
 /// <summary>
-/// Clients of the other services. All calls have a deadline, and wait while a service restarts. A call that the restart has interrupted
+/// Clients of the other services. All calls have a limit, and wait while a service restarts. A call that the restart has interrupted
 /// is sent again only if it is one of the <see cref="IdempotentMethods"/>. All calls carry the <see cref="CurrentCaller"/>.
 /// </summary>
 public sealed class ServiceClients
@@ -27,9 +27,6 @@ public sealed class ServiceClients
 
     /// <summary>Deadline of a call that may read the whole pinset. Peers of v1.1.6 list all their pins for a count.</summary>
     public static readonly TimeSpan CountDeadline = ApiTimeout.Count.ToTimeSpan();
-
-    /// <summary>Deadline of a list, which lasts until the client has read it.</summary>
-    public static readonly TimeSpan ListDeadline = ApiTimeout.List.ToTimeSpan();
 
     /// <summary>Deadline of a garbage collection, which processes complete repositories.</summary>
     public static readonly TimeSpan CollectionDeadline = TimeSpan.FromHours(24);
@@ -203,7 +200,7 @@ public sealed class ServiceClients
     public async Task<T> UnaryAsync<T>(string name, Func<CallOptions, AsyncUnaryCall<T>> send, TimeSpan deadline, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(send);
-        DateTime? expiry = deadline == Timeout.InfiniteTimeSpan ? null : _timeProvider.GetUtcNow().UtcDateTime + deadline;
+        DateTime expiry = GetExpiry(deadline);
         long started = _timeProvider.GetTimestamp();
         TimeSpan delay = InitialRetryDelay;
         while (true)
@@ -224,13 +221,24 @@ public sealed class ServiceClients
         }
     }
 
+    /// <summary>Sends a call that may take any time, for as long as the consensus service answers. That judges its progress.</summary>
+    public Task<T> WhileConsensusAnswersAsync<T>(
+        string name, Func<CallOptions, AsyncUnaryCall<T>> send, CancellationToken cancellationToken) =>
+        ConsensusLiveness.WatchAsync(
+            "consensus", token => UnaryAsync(name, send, Timeout.InfiniteTimeSpan, token), Time, cancellationToken);
+
+    /// <summary>Opens a stream of any length as <see cref="OpenAsync"/> does. Only a <see cref="StandstillLimit"/> ends it.</summary>
+    public Task<(AsyncServerStreamingCall<T> Call, bool HasMessage)> OpenListAsync<T>(
+        string name, Func<CallOptions, AsyncServerStreamingCall<T>> open, CancellationToken cancellationToken) =>
+        OpenAsync(name, _ => StandstillLimit.Open(name, open, Time, cancellationToken), Timeout.InfiniteTimeSpan, cancellationToken);
+
     /// <summary>Opens a stream and waits for its first message. Until then, connection errors are retried.</summary>
     /// <returns>The stream, positioned on its first message, and whether there is one.</returns>
     public async Task<(AsyncServerStreamingCall<T> Call, bool HasMessage)> OpenAsync<T>(
         string name, Func<CallOptions, AsyncServerStreamingCall<T>> open, TimeSpan deadline, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(open);
-        DateTime? expiry = deadline == Timeout.InfiniteTimeSpan ? null : _timeProvider.GetUtcNow().UtcDateTime + deadline;
+        DateTime expiry = GetExpiry(deadline);
         long started = _timeProvider.GetTimestamp();
         TimeSpan delay = InitialRetryDelay;
         while (true)
@@ -268,6 +276,10 @@ public sealed class ServiceClients
 
     /// <summary>Whether the client ended the call. It has no text for that, in contrast to a service.</summary>
     private static bool IsOwnDeadline(RpcException error) => error.StatusCode == StatusCode.DeadlineExceeded && error.Status.Detail.Length == 0;
+
+    /// <summary>Even an infinite deadline is stated, because the channel gives its default one to a call without any.</summary>
+    private DateTime GetExpiry(TimeSpan deadline) =>
+        deadline == Timeout.InfiniteTimeSpan ? DateTime.MaxValue : _timeProvider.GetUtcNow().UtcDateTime + deadline;
 
     private async Task<TimeSpan> DelayRetryAsync(string name, RpcException error, TimeSpan delay, CancellationToken cancellationToken)
     {

@@ -85,8 +85,8 @@ internal sealed class PinListCommand(ServiceClients peer, PinCommands pins)
     private async ValueTask ListAllAsync(RequestContext exchange, Selection selection, bool streams)
     {
         await exchange.BeginListAsync().ConfigureAwait(false);
-        (AsyncServerStreamingCall<PinBatch> call, bool more) = await peer.OpenAsync(
-            "Allocations", options => peer.Cluster.Allocations(new AllocationsRequest(), options), ServiceClients.ListDeadline, exchange.Aborted).ConfigureAwait(false);
+        (AsyncServerStreamingCall<PinBatch> call, bool more) = await peer.OpenListAsync(
+            "Allocations", options => peer.Cluster.Allocations(new AllocationsRequest(), options), exchange.Aborted).ConfigureAwait(false);
         using (call)
         using (ChunkedResponseBody body = exchange.PrepareStream())
         {

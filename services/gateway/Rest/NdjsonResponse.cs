@@ -31,7 +31,7 @@ internal static class NdjsonResponse
             bool more;
             try
             {
-                (call, more) = await peer.OpenAsync(name, open, ServiceClients.ListDeadline, exchange.Aborted).ConfigureAwait(false);
+                (call, more) = await peer.OpenListAsync(name, open, exchange.Aborted).ConfigureAwait(false);
                 while (more)
                 {
                     body ??= exchange.PrepareStream();

@@ -1,5 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Clients;
 using Cluster.Hosting.Workers;
 using Cluster.Tracker.Deletion;
 using Cluster.Tracker.Operations;
@@ -8,6 +9,7 @@ using Cluster.Tracker.Reconciliation;
 using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
+using Libp2p.Transfers;
 
 namespace Cluster.Tracker.Space;
 
@@ -32,6 +34,7 @@ internal sealed class OldBlockOffer(
 
     private readonly State.StateClient _state = new(consensus);
     private readonly Connector.ConnectorClient _connector = new(connector);
+    private readonly ProbedLiveness _liveness = ServiceLiveness.Create(connector, timeProvider);
     private ReadOnlyMemory<byte> _epoch;
 
     /// <summary>Has the store inspected if the pinset is another one. Called after each change of the pinset.</summary>
@@ -159,7 +162,7 @@ internal sealed class OldBlockOffer(
         pins.ForEach(pin => (pin.MaxDepth == 0 ? request.Direct : request.Recursive).Add(pin.Cid));
 
         // The IPFS daemon reads all their blocks, so only the connector can tell a slow request from a dead one.
-        var response = await _connector.PinStoredAsync(request, cancellationToken: cancellationToken);
+        var response = await _liveness.CallAsync(options => _connector.PinStoredAsync(request, options), timeProvider, cancellationToken);
         Cid[] pinned = [.. response.Cids.Select(static cid => cid.ToCid())];
         var unpinned = pins.IntersectBy(response.Unpinned, static pin => pin.Cid)
             .Select(pin => pin.ToPinsetEntry(pin.Cid.ToCid(), peer.Id.Span, isVolunteer: false)).ToList();

@@ -84,10 +84,13 @@ public sealed class MethodFactsTests : IAsyncLifetime, IDisposable
         if (hasFilters && name != "EventService/WatchEvents")
             await CallAsync(name, []);
         return $"{name} {Router.Routes.Single(route => route.Pattern == path).Permission}"
-            + (_peer.Timeouts.TryGetValue(path, out var timeout) ? $" {Math.Round(ParseTimeout(timeout).TotalMinutes)}min" : "")
+            + (_peer.Timeouts.TryGetValue(path, out var timeout) ? $" {DescribeTimeout(timeout)}" : "")
             + (IdempotentMethods.Contains(path) ? " repeatable" : "")
             + (hasFilters ? " filters" : "");
     }
+
+    private static string DescribeTimeout(string header) =>
+        header.Length == 0 ? "unlimited" : $"{Math.Round(ParseTimeout(header).TotalMinutes)}min";
 
     private static TimeSpan ParseTimeout(string header) => long.Parse(header[..^1], CultureInfo.InvariantCulture) * header[^1] switch
     {

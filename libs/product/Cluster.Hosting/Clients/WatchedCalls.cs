@@ -29,6 +29,16 @@ public static class WatchedCalls
         }
     }
 
+    /// <summary>Makes a call with one response that only the silence of the service can end.</summary>
+    /// <exception cref="RpcException">The call failed. Its status is DEADLINE_EXCEEDED if the service is silent.</exception>
+    public static Task<T> CallAsync<T>(
+        this ILiveness service, Func<CallOptions, AsyncUnaryCall<T>> send, TimeProvider timeProvider,
+        CancellationToken cancellationToken) =>
+        service.WhileAliveAsync(token => send(WithoutDeadline(token)).ResponseAsync, CreateError, timeProvider, cancellationToken);
+
+    /// <summary>Returns the options of a watched call. One that states no deadline would get the default one from its channel.</summary>
+    public static CallOptions WithoutDeadline(CancellationToken cancellationToken) => new(null, DateTime.MaxValue, cancellationToken);
+
     /// <summary>
     /// Makes a streaming call that only the silence of the service can end. One message may take very long on a slow link, and only the
     /// service sees its bytes, so it is left to the service to tell whether its own source is stuck.

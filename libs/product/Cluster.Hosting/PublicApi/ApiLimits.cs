@@ -19,6 +19,7 @@ public static class ApiLimits
         ApiTimeout.Count => TimeSpan.FromMinutes(30),
         ApiTimeout.List => TimeSpan.FromHours(6),
         ApiTimeout.Removal => TimeSpan.FromDays(14),
+        ApiTimeout.Watched => Timeout.InfiniteTimeSpan,
         _ => TimeSpan.FromSeconds(60),
     };
 

@@ -65,7 +65,9 @@ internal sealed class FilesHandler(V1.FileService.FileServiceClient connector, C
         }
         else
         {
-            yield return new() { Stat = await connector.StatFileAsync(request.Stat ?? new(), cancellationToken: cancellationToken) };
+            var stat = liveness.CallAsync(
+                options => connector.StatFileAsync(request.Stat ?? new(), options), timeProvider, cancellationToken);
+            yield return new() { Stat = await stat };
         }
     }
 }

@@ -140,11 +140,7 @@ internal sealed class HolderFinder
 
     /// <exception cref="RpcException">The consensus service, or a peer that may have the block, is unavailable.</exception>
     public Task<SearchBlockResponse> SearchBlockAsync(SearchBlockRequest request, CancellationToken cancellationToken) =>
-        Blocks.Liveness.WhileAliveAsync(
-            token => Files.SearchBlockAsync(request, deadline: DateTime.MaxValue, cancellationToken: token).ResponseAsync,
-            WatchedCalls.CreateError,
-            _timeProvider,
-            cancellationToken);
+        Blocks.Liveness.CallAsync(options => Files.SearchBlockAsync(request, options), _timeProvider, cancellationToken);
 
     /// <summary>Has a peer scrub a copy from which a read has failed, at most once an hour. It does not wait for that.</summary>
     public void RequestScrub(ContentHolder holder, ByteString root)

@@ -26,7 +26,7 @@ internal sealed class VerifiedRead(ServiceClients peer, IpfsRpcClient daemon, Re
     private const int MaxWalkedBlocks = 250_000;
 
     private static readonly TimeSpan DescribeTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan WalkTimeout = TimeSpan.FromMinutes(30);
+    private static readonly TimeSpan BlockTimeout = TimeSpan.FromMinutes(30);
 
     private readonly PipeReader _output = PipeReader.Create(source, new(bufferSize: 64 << 10, leaveOpen: true));
     private FileNode? _file;
@@ -169,7 +169,7 @@ internal sealed class VerifiedRead(ServiceClients peer, IpfsRpcClient daemon, Re
     /// <summary>Hashes all blocks in advance. A client unpacks an archive as it arrives, and may overlook an error at its end.</summary>
     private async Task VerifyDagAsync(Cid root, CancellationToken cancellationToken)
     {
-        using var deadline = new Deadline(WalkTimeout, peer.Time, cancellationToken);
+        using var deadline = new Deadline(BlockTimeout, peer.Time, cancellationToken);
         var (pending, seen) = (new Stack<Cid>([root]), new HashSet<Cid> { root });
         try
         {
@@ -177,6 +177,7 @@ internal sealed class VerifiedRead(ServiceClients peer, IpfsRpcClient daemon, Re
             {
                 Cid[] cids = [.. Enumerable.Range(0, Math.Min(pending.Count, MaxConcurrentReads)).Select(_ => pending.Pop())];
                 var blocks = await Task.WhenAll(cids.Select(cid => ReadBlockAsync(cid, deadline.Token)));
+                deadline.Restart(BlockTimeout);
                 foreach (var link in cids.SelectMany((cid, i) => BlockLinks.Read(cid.Codec, blocks[i]) ?? []).Where(seen.Add))
                     pending.Push(link);
                 if (seen.Count > MaxWalkedBlocks)
@@ -185,7 +186,7 @@ internal sealed class VerifiedRead(ServiceClients peer, IpfsRpcClient daemon, Re
         }
         catch (Exception error) when (error is OperationCanceledException or ProxyException && deadline.HasExpired)
         {
-            throw CreateWalkError($"that takes more than {WalkTimeout.TotalMinutes} minutes");
+            throw CreateWalkError($"a block has not arrived within {BlockTimeout.TotalMinutes} minutes");
         }
     }
 

@@ -136,7 +136,7 @@ internal sealed class ContentReader(ServiceClients peer)
         V1.StatFileRequest request, ContentTarget target, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var watcher = Watch(target, cancellationToken);
-        var stat = peer.UnaryAsync("StatFile", call => peer.Files.StatFileAsync(request, call), ServiceClients.ListDeadline, watcher.Token);
+        var stat = peer.UnaryAsync("StatFile", call => peer.Files.StatFileAsync(request, call), Timeout.InfiniteTimeSpan, watcher.Token);
         yield return new() { Stat = await watcher.WaitAsync(stat) };
     }
 

@@ -52,8 +52,8 @@ internal sealed class EventApi(ServiceClients peer) : EventService.EventServiceB
         WatchEventsRequest request, IServerStreamWriter<WatchEventsResponse> responses, CancellationToken cancellationToken)
     {
         using var deadline = new Deadline(Timeout.InfiniteTimeSpan, peer.Time, cancellationToken);
-        var (call, hasMessage) = await peer.OpenAsync(
-            nameof(WatchEvents), options => peer.Events.WatchEvents(request, options), ServiceClients.ListDeadline, deadline.Token);
+        var (call, hasMessage) = await peer.OpenListAsync(
+            nameof(WatchEvents), options => peer.Events.WatchEvents(request, options), deadline.Token);
         using (call)
         {
             while (hasMessage)

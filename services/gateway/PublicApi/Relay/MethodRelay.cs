@@ -39,17 +39,17 @@ internal sealed class MethodRelay(ServiceClients peer, params IRelayHook[] hooks
         {
             if (facts.IsList)
                 await context.GetRequest().BeginListAsync();
-            return await ExplainMissingAsync(method.Name, peer.UnaryAsync(
-                method.FullName,
-                options => peer.Consensus.AsyncUnaryCall(method, host: null, options, request),
-                facts.Timeout.ToTimeSpan(),
-                context.CancellationToken));
+            return await ExplainMissingAsync(method.Name, facts.Timeout == ApiTimeout.Watched
+                ? peer.WhileConsensusAnswersAsync(method.FullName, Send, context.CancellationToken)
+                : peer.UnaryAsync(method.FullName, Send, facts.Timeout.ToTimeSpan(), context.CancellationToken));
+
+            AsyncUnaryCall<IMessage> Send(CallOptions options) => peer.Consensus.AsyncUnaryCall(method, host: null, options, request);
         };
         return hooks.Where(hook => hook.AppliesTo(descriptor))
             .Aggregate(send, (inner, hook) => (request, context) => hook.InvokeAsync(request, context, inner));
     }
 
-    /// <summary>Relays a stream of responses. A repeatable call is sent again only until its first response has arrived.</summary>
+    /// <summary>Relays a stream of any length. A repeatable call is sent again only until its first response has arrived.</summary>
     public ServerStreamingServerMethod<IMessage, IMessage> CreateStreamHandler(MethodDescriptor descriptor, ApiMethodFacts facts)
     {
         var method = CreateMethod(MethodType.ServerStreaming, descriptor);
@@ -57,10 +57,9 @@ internal sealed class MethodRelay(ServiceClients peer, params IRelayHook[] hooks
         {
             if (facts.IsList)
                 await context.GetRequest().BeginListAsync();
-            var (call, hasMessage) = await ExplainMissingAsync(method.Name, peer.OpenAsync(
+            var (call, hasMessage) = await ExplainMissingAsync(method.Name, peer.OpenListAsync(
                 method.FullName,
                 options => peer.Consensus.AsyncServerStreamingCall(method, host: null, options, request),
-                facts.Timeout.ToTimeSpan(),
                 context.CancellationToken));
             using (call)
             {

@@ -83,7 +83,7 @@ internal sealed class InProcessChannel(Func<IMethod, CallHandler> route, Func<Ex
             _onClose = channel.Closed.Register(() => Abort(StatusCode.Unavailable));
             if (_outcome is not null)
                 return;
-            if (options.Deadline is { } deadline)
+            if (options.Deadline is { } deadline && deadline != DateTime.MaxValue)
             {
                 _deadline = channel.Time.CreateTimer(
                     _ => Abort(StatusCode.DeadlineExceeded), null, channel.ToTimeout(deadline), Timeout.InfiniteTimeSpan);

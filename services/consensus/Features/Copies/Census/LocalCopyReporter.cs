@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Cluster.Consensus.Replication;
+using Cluster.Hosting.Clients;
 using Google.Protobuf;
 using Grpc.Core;
 using Libp2p;
@@ -10,8 +11,6 @@ namespace Cluster.Consensus.Census;
 /// <summary>Streams the report of the local tracker, and relates it to the pinset of the peer that requests it. Thread-safe.</summary>
 public sealed class LocalCopyReporter(IConsensus consensus, V1.CopyReportService.CopyReportServiceClient tracker, TimeProvider timeProvider)
 {
-    private static readonly TimeSpan MaxDuration = TimeSpan.FromHours(6);
-
     /// <summary>Creates the whole report of a peer whose copies do not count.</summary>
     public static V1.ReportCopiesResponse CreateError(PeerPresence presence, string error) =>
         new() { Header = new() { Presence = presence, Error = error }, Complete = true };
@@ -30,7 +29,8 @@ public sealed class LocalCopyReporter(IConsensus consensus, V1.CopyReportService
         // A report of given CIDs lists good copies, so it is true at any position.
         var local = request.Clone();
         local.AtLeastSequence = request.Cids.Count == 0 ? ReadSequence() : 0;
-        using var call = tracker.ReportCopies(local, null, DateTime.UtcNow + MaxDuration, cancellationToken);
+        using var call = StandstillLimit.Open(
+            nameof(tracker.ReportCopies), options => tracker.ReportCopies(local, options), timeProvider, cancellationToken);
         await foreach (var page in call.ResponseStream.ReadAllAsync(cancellationToken))
         {
             if (page.Header is { } header && !request.Position.IsEmpty)
