@@ -102,7 +102,6 @@ public sealed class PeerClockTests
     [Theory]
     [InlineData(0, 0, 3)]
     [InlineData(5, 0, 3)]
-    [InlineData(5, -3, 0)]
     public void The_first_ping_after_a_jump_ahead_lasts_a_quarter_of_an_hour(int earlierPings, int hoursBefore, int hoursAfter)
     {
         var clocks = new PeerClocks(PingLife, _time, _log.CreateLogger("monitor"));
@@ -116,6 +115,29 @@ public sealed class PeerClockTests
             _time.Advance(PingLife / 2);
             var ping = Ping(TestPeer.Id(1), GoTime.Now(_time).Add(GoDuration.FromTimeSpan(TimeSpan.FromHours(hours))), PingLife);
             return TimeSpan.FromTicks((clocks.Correct(ping).Expire - GoTime.Now(_time).UnixNanoseconds) / TimeSpan.NanosecondsPerTick);
+        }
+    }
+
+    [Theory]
+    [InlineData(0, -3, 0)]
+    [InlineData(0, -3, -1)]
+    [InlineData(3, 0, 0)]
+    public void The_first_ping_after_a_clock_is_set_right_has_the_usual_life(int localHours, int sentHours, int sentHoursAfter)
+    {
+        var local = new ShiftedTimeProvider(_time) { Shift = TimeSpan.FromHours(localHours) };
+        var clocks = new PeerClocks(PingLife, local, _log.CreateLogger("monitor"));
+        for (var i = 0; i < 5; i++)
+            Receive(sentHours);
+
+        local.Shift = TimeSpan.Zero;
+
+        Assert.Equal(PingLife, Receive(sentHoursAfter));
+
+        TimeSpan Receive(int hours)
+        {
+            _time.Advance(PingLife / 2);
+            var ping = Ping(TestPeer.Id(1), GoTime.Now(_time).Add(GoDuration.FromTimeSpan(TimeSpan.FromHours(hours))), PingLife);
+            return TimeSpan.FromTicks((clocks.Correct(ping).Expire - GoTime.Now(local).UnixNanoseconds) / TimeSpan.NanosecondsPerTick);
         }
     }
 

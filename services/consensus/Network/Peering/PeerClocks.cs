@@ -96,6 +96,10 @@ internal sealed class PeerClocks(TimeSpan pingLife, TimeProvider time, ILogger l
         {
             // Two equal steps, at the pace at which the pings arrive, show their interval, and so when this one was sent.
             var isSteady = step > 0 && IsClose(step, clock.Step) && IsClose(step, now - clock.Arrived);
+
+            // The sender's clock was set ahead or this one back, so the old correction would prolong the ping.
+            if (clock.Behind > TimeSpan.Zero && step - (now - clock.Arrived) > Nanoseconds(Tolerance))
+                clock.Behind = TimeSpan.Zero;
             (clock.Expire, clock.Step, clock.Arrived) = (expire, step, now);
             if (isSteady)
             {
