@@ -119,7 +119,10 @@ public sealed partial class Deleter
                 var reason = error is RpcException { StatusCode: StatusCode.FailedPrecondition } refusal
                     ? refusal.Status.Detail
                     : $"content without a pin could not be protected: {(error as RpcException)?.Status.Detail ?? error.Message}";
-                throw new RpcException(new Status(StatusCode.Unknown, $"nothing was collected, because {reason}"));
+
+                // The tracker is away or still catching up, so the caller may soon try again.
+                var code = error is RpcException { StatusCode: StatusCode.Unavailable } ? StatusCode.Aborted : StatusCode.Unknown;
+                throw new RpcException(new Status(code, $"nothing was collected, because {reason}"));
             }
         }
 

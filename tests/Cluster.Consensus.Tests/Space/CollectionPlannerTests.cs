@@ -127,6 +127,14 @@ public sealed class CollectionPlannerTests
     }
 
     [Fact]
+    public void The_rest_after_a_long_failure_ends_with_the_interval()
+    {
+        _planner.OnFailed(Day / 2, Day);
+
+        Assert.Equal((false, true), (_planner.IsCollectionDue(Full, (Day * 2) - Minute), _planner.IsCollectionDue(Full, Day * 2)));
+    }
+
+    [Fact]
     public void More_grace_ends_only_after_the_next_collection_and_then_twice_as_much()
     {
         _planner.OnCollected(Full, Full, Minute, Minute);

@@ -85,7 +85,7 @@ public sealed class CollectionPlanner(TimeSpan interval)
     public void OnFailed(TimeSpan duration, TimeSpan now)
     {
         (_awaitsCollection, _hasFailed) = (true, true);
-        _restUntil = _minRestUntil = _restAfterUnpinsUntil = now + Max(MinRestAfterFailure, duration * FutileRestFactor);
+        _restUntil = _minRestUntil = _restAfterUnpinsUntil = now + Max(MinRestAfterFailure, LimitRest(duration * FutileRestFactor));
     }
 
     /// <summary>Records a collection that could not begin because of an upload. If that upload comes to wait, it is no obstacle.</summary>

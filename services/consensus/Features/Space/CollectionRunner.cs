@@ -59,8 +59,9 @@ public sealed class CollectionRunner(
         // The connector limits each of its requests to the IPFS daemon, and the collection itself by repogc_timeout.
         var began = timeProvider.GetTimestamp();
         using var call = connector.Collect(new() { MaxWaitSeconds = MaxWaitSeconds }, cancellationToken: cancellationToken);
-        var (error, unreadable, start) = await ReadAsync(call.ResponseStream, space, cancellationToken);
-        var duration = timeProvider.GetElapsedTime(began) - TimeSpan.FromMilliseconds((long)start.WaitedMs);
+        var (error, unreadable, start, hasOnlyWaited) = await ReadAsync(call.ResponseStream, space, cancellationToken);
+        var elapsed = timeProvider.GetElapsedTime(began);
+        var duration = hasOnlyWaited ? TimeSpan.Zero : elapsed - TimeSpan.FromMilliseconds((long)start.WaitedMs);
         if (start.PutOff)
             return new(CollectionOutcome.PutOff, duration, "it waits for a long upload, which pauses when no room is left");
         if (unreadable.Count > 0)
@@ -72,11 +73,14 @@ public sealed class CollectionRunner(
             : new(CollectionOutcome.Failed, duration, $"the last attempt has failed: {error}");
     }
 
-    /// <summary>Reads a collection to its end, and returns its first error, the unreadable blocks and its first message.</summary>
-    private async Task<(string Error, List<Cid> Unreadable, V1.RepoGcResponse Start)> ReadAsync(
+    /// <summary>
+    /// Reads a collection to its end. Returns its first error, the unreadable blocks, its first message, and whether it has only waited for
+    /// the tracker.
+    /// </summary>
+    private async Task<(string Error, List<Cid> Unreadable, V1.RepoGcResponse Start, bool HasOnlyWaited)> ReadAsync(
         IAsyncStreamReader<V1.RepoGcResponse> responses, RepoSpace space, CancellationToken cancellationToken)
     {
-        var (error, unreadable, start) = (string.Empty, new List<Cid>(), default(V1.RepoGcResponse));
+        var (error, unreadable, start, hasOnlyWaited) = (string.Empty, new List<Cid>(), default(V1.RepoGcResponse), false);
         try
         {
             await foreach (var response in responses.ReadAllAsync(cancellationToken))
@@ -90,10 +94,10 @@ public sealed class CollectionRunner(
         }
         catch (RpcException failure) when (failure.StatusCode is not (StatusCode.Unavailable or StatusCode.Cancelled))
         {
-            error = failure.Status.Detail;
+            (error, hasOnlyWaited) = (failure.Status.Detail, start is null && failure.StatusCode == StatusCode.Aborted);
         }
 
-        return (error, unreadable, start ?? new());
+        return (error, unreadable, start ?? new(), hasOnlyWaited);
     }
 
     private async Task<CollectionResult> HealAsync(List<Cid> blocks, TimeSpan duration, CancellationToken cancellationToken)
