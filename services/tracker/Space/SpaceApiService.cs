@@ -14,7 +14,12 @@ public sealed class SpaceApiService(HoldList holds, OldBlocks oldBlocks, State.S
     /// <summary>The last offer of a small pinset ends within this time, so that a collection can follow the permission at once.</summary>
     private static readonly TimeSpan OfferTimeout = TimeSpan.FromSeconds(15);
 
-    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(30);
+    /// <summary>
+    /// Limits the catching up together with the wait for the offer. Catching up takes 40 seconds if an older change is lost, and a call
+    /// from another peer ends after 50.
+    /// </summary>
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(47);
+
     private static readonly TimeSpan OfferPollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <inheritdoc/>
@@ -27,6 +32,7 @@ public sealed class SpaceApiService(HoldList holds, OldBlocks oldBlocks, State.S
     /// <inheritdoc/>
     public override async Task<AllowCollectionsResponse> AllowCollections(AllowCollectionsRequest request, ServerCallContext context)
     {
+        var called = timeProvider.GetTimestamp();
         if (holds.Record.Origin is { IsProvisional: true } || oldBlocks.Holding is { IsAllowed: false })
         {
             var source = await CatchUpAsync(context.CancellationToken);
@@ -36,7 +42,8 @@ public sealed class SpaceApiService(HoldList holds, OldBlocks oldBlocks, State.S
         }
 
         var began = timeProvider.GetTimestamp();
-        while (oldBlocks.Holding is not null && timeProvider.GetElapsedTime(began) < OfferTimeout)
+        var wait = TimeSpan.FromTicks(Math.Min(OfferTimeout.Ticks, (CallTimeout - timeProvider.GetElapsedTime(called)).Ticks));
+        while (oldBlocks.Holding is not null && timeProvider.GetElapsedTime(began) < wait)
             await Task.Delay(OfferPollInterval, timeProvider, context.CancellationToken);
         return new() { Offering = oldBlocks.Holding is not null };
     }
@@ -56,7 +63,7 @@ public sealed class SpaceApiService(HoldList holds, OldBlocks oldBlocks, State.S
 
     private async Task<PinsetSource> CatchUpAsync(CancellationToken cancellationToken)
     {
-        using var deadline = new Deadline(CatchUpTimeout, timeProvider, cancellationToken);
+        using var deadline = new Deadline(CallTimeout, timeProvider, cancellationToken);
         try
         {
             return (await state.CatchUpAsync(new(), cancellationToken: deadline.Token)).Source;
