@@ -94,6 +94,13 @@ public sealed class KnownMembers
     public Standing GetStanding(Quorum quorum, IEnumerable<PeerId> peers) =>
         _consensus.HasExplicitPeerset ? Standing.Majority : quorum.GetStanding(peers);
 
+    /// <summary>Returns the standing once the members that are not among the given peers, and are drained or leaving, are gone.</summary>
+    public Standing GetStandingAfterDrains(Quorum quorum, IReadOnlyCollection<PeerId> peers, IEnumerable<PeerId> leaving)
+    {
+        var gone = _consensus.State.Jobs.All.Where(IsLastingDrain).Select(static drain => drain.Peer).Union(leaving).Except(peers);
+        return GetStanding(new Quorum(quorum.Members.Except(gone).ToHashSet()), peers);
+    }
+
     /// <summary>A drain with an end is that of a peer that is shutting down, and may well come back.</summary>
     private static bool IsLastingDrain(ClusterJob job) => job is { Type: ClusterJobType.Drain, Until: null };
 

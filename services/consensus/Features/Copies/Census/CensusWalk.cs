@@ -20,6 +20,9 @@ internal sealed class CensusWalk(
     private readonly List<PinHealth> _countedRoots = [];
     private Dictionary<Cid, CopyCount> _faultyRoots = [];
 
+    /// <inheritdoc cref="PinCensus.StandingAfterDrains"/>
+    public Standing StandingAfterDrains { get; init; } = Standing.Minority;
+
     /// <summary>Counts all pins, against reports that list only the copies that are not good.</summary>
     /// <param name="before">The pinset before the reports were requested. Every reporting peer knows these allocations.</param>
     /// <param name="after">The pinset after they have begun. Its pins are the ones that are counted.</param>
@@ -89,7 +92,12 @@ internal sealed class CensusWalk(
         if (!isSelected)
             return null;
         var neverHadCopy = count.Health == PinHealth.Pending || counter.HasFailedFromStart(pin);
-        return new PinCensus(PinRecord.Read(record), count, counter.GetCopies()) { Standing = standing, NeverHadCopy = neverHadCopy };
+        return new PinCensus(PinRecord.Read(record), count, counter.GetCopies())
+        {
+            Standing = standing,
+            StandingAfterDrains = StandingAfterDrains,
+            NeverHadCopy = neverHadCopy,
+        };
     }
 
     /// <summary>

@@ -75,8 +75,11 @@ public sealed class CopyCensus(
             LosesIpfsDaemons = query.LosesIpfsDaemons,
             UnknownUntil = GetUnknownUntil(reports, quorum),
         };
-        var answered = reports.Where(static report => report.HasAnswered).Select(static report => report.Peer);
-        var walk = new CensusWalk(consensus.State, counter, rules, streams, query, knownMembers.GetStanding(quorum, answered), visit);
+        var answered = reports.Where(static report => report.HasAnswered).Select(static report => report.Peer).ToList();
+        var walk = new CensusWalk(consensus.State, counter, rules, streams, query, knownMembers.GetStanding(quorum, answered), visit)
+        {
+            StandingAfterDrains = knownMembers.GetStandingAfterDrains(quorum, answered, query.Leaving),
+        };
         var checksRoots = cids is null && (visit is null || query.VisitsRoots);
         var faultyRoots = checksRoots ? await roots.FindFaultsAsync(after, cancellationToken) : [];
         var summary = cids is null

@@ -10,6 +10,12 @@ public sealed record PinCensus(Pin Pin, CopyCount Count, IReadOnlyList<PeerCopy>
     /// <summary>The share of the known members that answered this census.</summary>
     public Standing Standing { get; init; } = Standing.Majority;
 
+    /// <summary>
+    /// The same without the members that have not answered and are drained or leaving. It is a forecast for reports and permits no write,
+    /// because a drained peer stays a member until its last ping has expired.
+    /// </summary>
+    public Standing StandingAfterDrains { get; init; } = Standing.Minority;
+
     /// <summary>Whether it is certain that no peer has ever had a copy. Unlike a pending pin, its fetches may all have failed.</summary>
     public bool NeverHadCopy { get; init; }
 }

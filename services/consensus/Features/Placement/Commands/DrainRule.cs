@@ -1,4 +1,5 @@
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Libp2p;
 
@@ -40,6 +41,9 @@ internal sealed record DrainRule(PeerId Peer, DateTimeOffset Since)
     /// <param name="view">The peers, with the drained one among those that are to hold nothing.</param>
     public MoveStatus GetStatus(PinCensus pin, StopRisk risk, bool isSilent, PlacementView view)
     {
+        if (pin is { Standing: not Standing.Majority, StandingAfterDrains: Standing.Majority })
+            return ForecastStatus(pin, risk, isSilent, view);
+
         // A clock that jumps ahead makes the pings of a running peer look old, so its report counts for more than their time.
         var isUnreported = pin.Count.MayBeRetained || pin.GetCopy(Peer).State == CopyState.Absent;
         var isAfterDeath = isUnreported && IsDatedAfterDeath(pin.Pin);
@@ -80,6 +84,15 @@ internal sealed record DrainRule(PeerId Peer, DateTimeOffset Since)
         var missing = pin.Copies.FirstOrDefault(copy => copy.State == CopyState.Absent && !view.Draining.Contains(copy.Peer));
         return status.Move is { } move && missing is not null && move.Replaced.Contains(missing.Peer)
             ? status with { Obstacle = $"{missing.Peer} does not answer and gets some minutes to return; drain it too if it is gone" }
+            : status;
+    }
+
+    /// <summary>The drains themselves give the majority back, so its lack blocks no pin and must not lead to the advice to drain.</summary>
+    private MoveStatus ForecastStatus(PinCensus pin, StopRisk risk, bool isSilent, PlacementView view)
+    {
+        var status = GetStatus(pin with { Standing = Standing.Majority }, risk, isSilent, view);
+        return status is { Stage: MoveStage.Queued, Obstacle: "" } && SilentSince is null
+            ? status with { Obstacle = "the move needs a majority, and a drained peer that is down counts until its last ping has expired" }
             : status;
     }
 
