@@ -32,6 +32,39 @@ public sealed class CopyCommandTests
         Assert.Equal($"c | {state.ToUpperInvariant()} | 1 of 2 copies\n    > a                    : ABSENT: down\\u001b\n", list.Output);
     }
 
+    [Fact]
+    public async Task The_list_of_spare_copies_ends_with_the_times_and_commands_of_their_waits()
+    {
+        var report = StubPeer.Json("""
+            {"peers":[{"peer":{"name":"a"},"garbage":{"command":"ctl ipfs gc"},"groups":[
+              {"reason":"SPARE_REASON_MEMBER","message":"b is down","copies":"2","cids":["c1","c2"],"oldestTime":"2020-01-01T00:00:00Z",
+               "command":"ctl peers drain b","remainingSeconds":"7200"}]}]}
+            """);
+        await using var peer = new StubPeer(report);
+
+        var list = await CtlResult.OfAsync("--host", peer.Host, "health", "spare", "--list");
+
+        Assert.StartsWith("CID  PEER  REASON\nc1   a     b is down\nc2   a     b is down\n\nPEER ", list.Output, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "b is down  in 2h, or with: ctl peers drain b\nThe next garbage collection of a comes with: ctl ipfs gc\n",
+            list.Output,
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_list_of_spare_copies_names_the_command_for_a_wait_without_CIDs()
+    {
+        var report = StubPeer.Json("""
+            {"peers":[{"peer":{"name":"a"},"groups":[
+              {"reason":"SPARE_REASON_OLD_BLOCKS","message":"old blocks","oldestTime":"2020-01-01T00:00:00Z","command":"ctl allow-gc a"}]}]}
+            """);
+        await using var peer = new StubPeer(report);
+
+        var list = await CtlResult.OfAsync("--host", peer.Host, "health", "spare", "--list");
+
+        Assert.Matches("^PEER .*\na .* old blocks  with: ctl allow-gc a\n$", list.Output);
+    }
+
     [Theory]
     [InlineData("""{"ok":true}""", 0)]
     [InlineData("""{"lastCopies":"3"}""", 1)]

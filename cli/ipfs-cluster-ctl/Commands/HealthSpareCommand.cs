@@ -23,7 +23,7 @@ internal static class HealthSpareCommand
               ipfs-cluster-ctl health spare --list
 
             """,
-        Options = [Option.Boolean("List the CIDs", "list")],
+        Options = [Option.Boolean("Also list the CIDs", "list")],
         Action = CtlContext.Command(RunAsync),
     };
 
@@ -70,11 +70,15 @@ internal static class HealthSpareCommand
         var groups = response.Peers.SelectMany(static peer => peer.Groups, static (peer, group) => (GetName(peer), group)).ToList();
         var unknown = response.Peers.Where(static peer => peer.Error.Length > 0).ToList();
         var text = new StringBuilder();
+
+        // The CIDs come first, so that a long list does not push the times and commands off the screen.
+        if (listsCids && groups.Exists(static each => each.group.Copies > 0))
+            text.Append(FormatCids(groups)).Append('\n');
         if (groups.Count == 0)
             text.Append(unknown.Count == 0 ? "No copies wait for deletion.\n" : "No copies wait for deletion on the counted peers.\n");
         else
-            text.Append(listsCids ? FormatCids(groups) : FormatCounts(groups, now));
-        text.Append(listsCids ? FormatHolds(groups) : FormatGarbage(response));
+            text.Append(FormatCounts(groups, now));
+        text.Append(FormatGarbage(response));
         foreach (var peer in unknown)
             text.Append(GetName(peer)).Append(TerminalText.Escape($" is not counted: {PeerErrors.Describe(peer.Error)}")).Append('\n');
         return text.ToString();
@@ -107,11 +111,6 @@ internal static class HealthSpareCommand
     private static string FormatGarbage(CountSpareCopiesResponse response) => string.Concat(response.Peers
         .Where(static peer => peer.Garbage is not null).GroupBy(static peer => FormatEnd(peer.Garbage), GetName)
         .Select(static peers => $"The next garbage collection of {string.Join(", ", peers)} comes {TerminalText.Escape(peers.Key)}\n"));
-
-    /// <summary>Formats the entries that hold up garbage collection, which have no CIDs.</summary>
-    private static string FormatHolds(List<(string Peer, SpareGroup Group)> groups) => string.Concat(groups
-        .Where(static each => each.Group.Reason is SpareReason.OldBlocks or SpareReason.Collection)
-        .Select(static each => $"{each.Peer} collects no garbage, because {TerminalText.Escape(each.Group.Message)}\n"));
 
     private static string FormatCids(List<(string Peer, SpareGroup Group)> groups)
     {
