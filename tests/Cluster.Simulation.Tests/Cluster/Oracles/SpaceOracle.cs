@@ -1,4 +1,5 @@
 using Cluster.Contracts.Api.V1;
+using Cluster.Hosting.Stores;
 using Grpc.Core;
 using V1 = Cluster.Contracts.V1;
 
@@ -24,7 +25,8 @@ internal sealed class SpaceOracle(SimCluster cluster)
     /// <summary>Runs <c>ipfs gc --local</c>.</summary>
     public Task TryCollectAsync(Machine machine) => TryAsync(machine, "ipfs gc", async peer =>
     {
-        using var collection = new V1.Connector.ConnectorClient(peer.Channel).RepoGc(new(), deadline: DateTime.UtcNow.AddSeconds(20));
+        // The command waits for hours. This is just long enough for the peer to catch up with the pinset.
+        using var collection = new V1.Connector.ConnectorClient(peer.Channel).RepoGc(new(), deadline: DateTime.UtcNow.AddSeconds(65));
         await collection.ResponseStream.ReadAllAsync().CountAsync();
     });
 
@@ -70,7 +72,7 @@ internal sealed class SpaceOracle(SimCluster cluster)
                 if (FindSurplus(machine, []) is null)
                     continue;
                 var list = await ReadListAsync(machine);
-                var groups = list.Groups.Where(group => endsWaits || group.Reason == SpareReason.OldBlocks).Append(list.Garbage);
+                var groups = list.Groups.Where(group => endsWaits || HoldText.StopsCollections(group)).Append(list.Garbage);
                 foreach (var group in groups.OfType<SpareGroup>())
                 {
                     await RunCommandAsync(machine, group, giveUp);

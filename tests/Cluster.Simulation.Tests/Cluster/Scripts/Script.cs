@@ -62,4 +62,9 @@ public enum Script
     RenewalIsInSharedGap,
     LimitedUserLosesHolder,
     NewPeerDrainsAwaitedMember,
+    MemberDiesAfterClockIsSetRight,
+    CollectionAwaitsLostHead,
+    CollectionMeetsSharedGap,
+    OldBlocksMeetSharedGap,
+    DeadPartnerIsDrained,
 }

@@ -1,4 +1,5 @@
 using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Api = Cluster.Contracts.Api.V1;
 
@@ -22,6 +23,24 @@ internal sealed partial class ScriptedScenario
         holder.ClockError = TimeSpan.Zero;
 
         await UntilAsync(() => holder.Repo.Keeps(Subject));
+    }
+
+    /// <summary>The holder's clock is hours ahead for a moment. A member sends one more ping afterwards, dies and is drained.</summary>
+    private async Task DrainAfterWrongClockAsync()
+    {
+        var (holder, dead) = (Peer.Machine, cluster.Machines[2]);
+        await HoldAndWaitAsync(holder);
+        await PassAsync(1);
+        holder.ClockError = TimeSpan.FromHours(3);
+        await PassAsync(cluster.Settings.PingInterval.TotalSeconds);
+        holder.ClockError = TimeSpan.Zero;
+        await PassAsync(cluster.Settings.PingInterval.TotalSeconds);
+        dead.KillPeer();
+
+        await DrainAsync(dead);
+        await Peer.Consensus.CommitAsync([StateOperation.Remove(Subject.Root.Cid)], default);
+
+        await UntilAsync(() => !holder.Repo.Pins.Contains(Subject));
     }
 
     /// <summary>The expirer reads a request just before its user uploads the content again, and commits the removal just after.</summary>

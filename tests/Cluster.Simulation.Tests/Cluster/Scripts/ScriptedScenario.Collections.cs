@@ -212,6 +212,61 @@ internal sealed partial class ScriptedScenario
         Assert.True(cluster.Scheduler.Now - began >= TimeSpan.FromHours(24), "the silent member was not awaited for a day");
     }
 
+    /// <summary>A full peer cannot collect, because it awaits a change whose author is cut off. It tries again soon afterwards.</summary>
+    private async Task CollectAfterLostHeadAsync()
+    {
+        var (holder, writer) = (Peer.Machine, cluster.Machines[2]);
+        holder.Disk = new(Subject.Bytes, long.MaxValue);
+        await RestartAsync(holder);
+        writer.Side = 1;
+        await writer.Process!.Consensus.CommitAsync([StateOperation.Put(CreatePin(cluster.Contents[1], writer))], default);
+        Peer.Consensus.HeadsAnnounced(writer.Id, writer.Process.Consensus.CurrentHeads());
+        Array.ForEach(Subject.Blocks, holder.Repo.Put);
+        await UntilAsync(() => Peer.ListHolds().Groups is [{ Reason: Api.SpareReason.Collection }]);
+        Assert.True(holder.Repo.Has(Subject.Root));
+
+        writer.Side = 0;
+
+        await UntilAsync(() => !holder.Repo.Has(Subject.Root) && Peer.ListHolds().Groups is []);
+    }
+
+    /// <summary>No peer has a certain older change, so the first catching up after a start waits for it in vain.</summary>
+    private async Task CollectBesideGapAsync()
+    {
+        var (holder, garbage) = (Peer.Machine, cluster.Contents[3]);
+        await ShareGapAsync(WriteTwiceAsync);
+        await RestartAsync(holder);
+        Array.ForEach(garbage.Blocks, holder.Repo.Put);
+
+        await CollectAsync();
+
+        Assert.Equal((true, false), (Peer.Consensus.AwaitsOlderChanges(), holder.Repo.Has(garbage.Root)));
+    }
+
+    /// <summary>A new peer with old blocks gets a pinset that lacks an older change, so only <c>--force</c> lets it collect.</summary>
+    private async Task AllowCollectionBesideGapAsync()
+    {
+        var (holder, garbage) = (Peer.Machine, cluster.Contents[3]);
+        await ShareGapAsync(WriteTwiceAsync);
+        Array.ForEach(garbage.Blocks, holder.Repo.Put);
+        await new Faults(cluster).StartNewIdentityAsync(holder);
+        await PassAsync(180);
+
+        Assert.Contains("--force", (await Assert.ThrowsAsync<RpcException>(AllowCollectionAsync)).Status.Detail);
+        await RestartAsync(holder);
+        await new Api.CopyService.CopyServiceClient(Peer.Channel).AllowCollectionAsync(new() { Peer = $"{holder.Id}", Force = true });
+        await UntilAsync(() => Peer.ListHolds().Groups.All(group => group.Reason != Api.SpareReason.OldBlocks));
+        await CollectAsync();
+
+        Assert.False(holder.Repo.Has(garbage.Root));
+    }
+
+    private async Task WriteTwiceAsync(PeerProcess writer)
+    {
+        foreach (var content in cluster.Contents.Skip(1).Take(2))
+            await writer.Consensus.CommitAsync([StateOperation.Put(CreatePin(content, writer.Machine))], default);
+    }
+
     private async Task CollectBesideUnpinnableAsync()
     {
         var (holder, garbage) = (Peer.Machine, cluster.Contents[1]);

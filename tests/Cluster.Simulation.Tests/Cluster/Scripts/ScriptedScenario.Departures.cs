@@ -70,6 +70,38 @@ internal sealed partial class ScriptedScenario
         Assert.Equal(1, await check);
     }
 
+    /// <summary>One peer of two has just died, so its last ping still makes it a member. Only one of two pins needs both peers.</summary>
+    private async Task DrainDeadPartnerAsync()
+    {
+        var (last, dead, twice) = (Peer.Machine, cluster.Machines[1], cluster.Contents[1]);
+        Array.ForEach([.. Subject.Blocks, .. twice.Blocks], last.Repo.Put);
+        await PutAsync(CreatePin(Subject, last, dead) with { Options = new() { Replication = new(1, 2) } });
+        await PutAsync(CreatePin(twice, last, dead));
+        await UntilAsync(() => dead.Repo.Keeps(Subject) && dead.Repo.Keeps(twice));
+        dead.KillPeer();
+        var placement = new V1.PlacementService.PlacementServiceClient(Peer.Channel);
+        var order = new V1.PlacementOrder { Type = V1.OrderType.Drain, Peer = dead.Peer };
+
+        await SurveyAsync();
+        await placement.StartOrderAsync(new() { Order = order });
+        var first = await SurveyAsync();
+        Assert.False(first.Settled);
+        Assert.Contains("its last ping", first.Pins.Single(pin => pin.Stage == V1.MoveStage.Queued).Obstacle);
+        await UntilAsync(() => !Recorded!.IsAllocatedTo(dead.Id));
+
+        Assert.Single((await SurveyAsync()).Pins);
+
+        // The dry run and all later reports name the same pin and the same cure.
+        async Task<V1.MoveReport> SurveyAsync()
+        {
+            var report = (await placement.SurveyMovesAsync(new() { Order = order })).Report;
+            var blocked = Assert.Single(report.Pins, pin => pin.Stage == V1.MoveStage.Blocked);
+            Assert.Equal(twice.Cid, blocked.Cid);
+            Assert.Contains("add a peer", blocked.Obstacle);
+            return report;
+        }
+    }
+
     /// <summary>Returns whether <c>peers drain --wait</c> succeeds within 100 seconds.</summary>
     private async Task<bool> TryDrainAsync(Machine machine)
     {

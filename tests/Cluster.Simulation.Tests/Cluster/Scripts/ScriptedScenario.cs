@@ -6,7 +6,7 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
-/// <summary>Plays one <see cref="Script"/> on three or four trusted peers. Most calls go through the first.</summary>
+/// <summary>Plays one <see cref="Script"/> on two to four trusted peers. Most calls go through the first.</summary>
 internal sealed partial class ScriptedScenario(SimCluster cluster)
 {
     private static readonly V1.Caller Bob = new() { User = "bob", Role = V1.Role.Pin };
@@ -57,13 +57,18 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
         await Scheduler.DrainAsync();
     }
 
-    /// <summary>The peers that are left after the drain must be a majority.</summary>
-    private static int CountPeers(Script script) => script is Script.DeadSenderIsDrained or Script.WitnessPassesRecordOn ? 4 : 3;
+    private static int CountPeers(Script script) => script switch
+    {
+        // The peers that are left after the drain must be a majority.
+        Script.DeadSenderIsDrained or Script.WitnessPassesRecordOn => 4,
+        Script.DeadPartnerIsDrained => 2,
+        _ => 3,
+    };
 
     private static ClusterOptions CreateOptions(Script script) => new()
     {
         DisableRepinning = script != Script.LimitedUserLosesHolder,
-        GcInterval = script == Script.WaitsOutlastRestarts ? TimeSpan.FromHours(3) : TimeSpan.Zero,
+        GcInterval = script is Script.WaitsOutlastRestarts or Script.CollectionAwaitsLostHead ? TimeSpan.FromHours(3) : TimeSpan.Zero,
         StateSyncInterval = TimeSpan.FromSeconds(15),
         PinOnlyOnUntrustedPeers = script is Script.LastPublisherIsDrained or Script.FollowerHasGapOfLostPeer,
     };
@@ -135,6 +140,11 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.RenewalIsInSharedGap => KeepRenewedRequestAsync(),
             Script.LimitedUserLosesHolder => ReplaceCopyOfLimitedUserAsync(),
             Script.NewPeerDrainsAwaitedMember => DrainUnknownMemberAsync(),
+            Script.MemberDiesAfterClockIsSetRight => DrainAfterWrongClockAsync(),
+            Script.CollectionAwaitsLostHead => CollectAfterLostHeadAsync(),
+            Script.CollectionMeetsSharedGap => CollectBesideGapAsync(),
+            Script.OldBlocksMeetSharedGap => AllowCollectionBesideGapAsync(),
+            Script.DeadPartnerIsDrained => DrainDeadPartnerAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         });
     }
