@@ -1,4 +1,5 @@
 using Cluster.CommandLine;
+using Cluster.Hosting.Lifetime;
 using Cluster.Supervision;
 
 namespace Cluster.Follow;
@@ -8,6 +9,7 @@ public static class Program
 {
     public static Task<int> Main(string[] args)
     {
+        IdleThreads.StopSpinning();
         InterruptSignal.ListenToInterrupt();
         return ConsoleProgram.RunAsync(
             streams => CommandLineRunner.RunAsync(FollowApplication.Create(), args, streams.HideInOutput(args), CancellationToken.None));

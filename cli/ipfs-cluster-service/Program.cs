@@ -1,4 +1,5 @@
 using Cluster.CommandLine;
+using Cluster.Hosting.Lifetime;
 using Cluster.Service.Commands;
 using Cluster.Supervision;
 
@@ -9,6 +10,7 @@ public static class Program
 {
     public static Task<int> Main(string[] args)
     {
+        IdleThreads.StopSpinning();
         InterruptSignal.ListenToInterrupt();
         return ConsoleProgram.RunAsync(streams => CommandLineRunner.RunAsync(ServiceProgram.Create(), args, streams, CancellationToken.None));
     }

@@ -1,4 +1,5 @@
 using Cluster.Hosting;
+using Cluster.Hosting.Lifetime;
 
 namespace Cluster.Connector;
 
@@ -7,9 +8,8 @@ public static class Program
 {
     public static Task<int> Main(string[] args)
     {
-        // This service mostly waits for the IPFS daemon, and an idle thread that spins takes a core from it. The thread pool reads the
-        // setting once, when it is first used.
-        AppContext.SetData("System.Threading.ThreadPool.UnfairSemaphoreSpinLimit", "0");
+        // This service mostly waits for the IPFS daemon, and an idle thread that spins takes a core from it.
+        IdleThreads.StopSpinning();
         return ServiceHost.RunAsync(ServiceName.Connector, args, ConnectorRegistration.Add);
     }
 }
