@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cluster.Hosting.Tests;
 
 /// <summary>Calls whose time depends on the size of content or on the speed of a link.</summary>
-public sealed class LongCallTests : IAsyncLifetime
+public sealed class LongCallTests : IAsyncLifetime, IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan MostOfTheLimit = StandstillLimit.OfLists * 0.9;
@@ -25,7 +25,9 @@ public sealed class LongCallTests : IAsyncLifetime
         _client = new(_peer.Channels.For(ServiceName.Connector));
     }
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
+
+    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     [Fact]
     public async Task A_watched_call_does_not_get_the_deadline_of_an_ordinary_one()
