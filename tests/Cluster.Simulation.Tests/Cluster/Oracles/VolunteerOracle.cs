@@ -120,7 +120,10 @@ internal sealed class VolunteerOracle(SimCluster cluster)
         var (good, pins) = (counted.Copies.GetValueOrDefault((int)CopyState.Good), volunteer.Repo.Pins.Union(volunteer.Repo.DirectPins));
         if (good > pins.Count())
             return $"check 27: {good} copies count on {volunteer}, which has fewer";
-        var bytes = ListChosen(volunteer).SelectMany(content => content.Blocks).Distinct().Sum(block => block.Size);
+
+        // It must keep a copy for which no trusted peer can vouch, even beyond its budget.
+        var replaceable = ListChosen(volunteer).Where(content => cluster.Members.Any(member => member.Repo.Keeps(content)));
+        var bytes = replaceable.SelectMany(content => content.Blocks).Distinct().Sum(block => block.Size);
         return bytes > volunteer.Budget ? $"check 28: {volunteer} holds {bytes} bytes with a budget of {volunteer.Budget}" : null;
     }
 }
