@@ -172,7 +172,11 @@ internal sealed partial class SimConnector : IKuboRepository
     {
         var repo = ReachRepo();
         if (!repo.Has(block) && repo.Bytes + block.Size > _machine.Disk.Capacity)
+        {
+            _cluster.Graces.OnDiskFull(_machine);
             throw new InvalidKuboResponseException(DiskFull);
+        }
+
         if (!(_machine.IsLying && block.IsLeaf))
             repo.Put(block);
     }

@@ -39,6 +39,8 @@ internal sealed class GraceOracle(SimCluster cluster)
 
     public bool WasPurged(Content content) => _purged.Contains(content);
 
+    public void OnDiskFull(Machine machine) => _fullDisks.Add(machine);
+
     public bool HasHadFullDisk(Machine machine) => _fullDisks.Contains(machine);
 
     /// <summary>Returns whether giving up removed content would have helped a machine just now.</summary>
@@ -49,8 +51,6 @@ internal sealed class GraceOracle(SimCluster cluster)
     {
         var (facts, missing) = (GetFacts(machine), machine.Repo.GetMissingBytes(content));
         facts.Rejected[content] = Math.Min(missing, facts.Rejected.GetValueOrDefault(content, missing));
-        if (cause == KuboErrorCause.DiskFull)
-            _fullDisks.Add(machine);
         var kind = cause == KuboErrorCause.DiskFull ? "pins that met a full disk" : "pins without room";
         cluster.Note(kind, $"  {machine} has no room for {content}, which lacks {ToBlocks(missing)}; {Describe(machine)}", content);
     }
