@@ -1,7 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
-using Cluster.IpfsUploads;
 using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
