@@ -1,3 +1,4 @@
+using Cluster.Consensus.Copies;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Crdt;
@@ -122,10 +123,13 @@ internal sealed class ClaimOracle(SimCluster cluster)
         var free = ledger.Standing.FirstOrDefault(wish => wish.Payer is { } payer
             && machine.Replica!.State.Owners.GetCharge(payer, content.Root.Cid).Bytes == 0);
 
-        // A follower accepts no pins, so it keeps no accounts.
-        return free is not null && !machine.IsFollower && cluster.Oracle.CountCopies(content) > 0
+        // A follower accepts no pins, so it keeps no accounts. A peer takes no size from one that has failed its sample.
+        return free is not null && !machine.IsFollower
+            && cluster.Machines.Exists(holder => holder.Repo.Keeps(content) && !IsRightlyDoubted(holder))
             ? $"check 8: {machine} does not charge {free.Payer} for {content}"
             : null;
+
+        bool IsRightlyDoubted(Machine holder) => holder.HasLostBlocks && machine.Process?.Get<SampleMisses>().IsFailing(holder.Id) == true;
     }
 
     /// <summary>
