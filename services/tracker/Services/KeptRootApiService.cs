@@ -18,7 +18,7 @@ public sealed class KeptRootApiService(
 {
     private const int CidsPerMessage = 512;
 
-    /// <summary>Catching up takes 40 seconds if an older change is lost, and each call begins that wait anew.</summary>
+    /// <summary>Catching up takes 40 seconds if an older change is lost, and each call starts that wait again.</summary>
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(60);
 
     /// <summary>The share of a volunteer; null on any other peer.</summary>

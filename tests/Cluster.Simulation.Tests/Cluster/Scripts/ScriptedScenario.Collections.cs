@@ -230,7 +230,7 @@ internal sealed partial class ScriptedScenario
         await UntilAsync(() => !holder.Repo.Has(Subject.Root) && Peer.ListHolds().Groups is []);
     }
 
-    /// <summary>No peer has a certain older change, so the first catching up after a start waits for it in vain.</summary>
+    /// <summary>No peer has a certain older change, so the first catching up after a start waits for it until its timeout.</summary>
     private async Task CollectBesideGapAsync()
     {
         var (holder, garbage) = (Peer.Machine, cluster.Contents[3]);
