@@ -274,7 +274,11 @@ internal sealed class Simulation
     {
         var limit = _bench.Settings.ConcurrentPins;
         var counts = _bench.Tracker.Scheduler.Counts;
-        Assert.InRange(counts.Pinning, 0, limit + _bench.Settings.MaxStalledPins + limit);
+        // Fetches and the pins of uploads have their own slots. A stalled pin that was cancelled counts until its request has ended.
+        var slots = 2 * limit;
+        var wanted = _bench.Requests.Count(request => request.Value is StartPin && !_bench.Cancelled.Contains(request.Key));
+        Assert.InRange(wanted, 0, slots + _bench.Settings.MaxStalledPins);
+        Assert.InRange(counts.Pinning, 0, slots + _bench.Settings.MaxStalledPins + slots);
         Assert.InRange(counts.Unpinning, 0, limit);
         Assert.InRange(counts.LookingUp, 0, limit);
         Assert.Equal(_bench.Requests.Count, counts.Pinning + counts.Unpinning + counts.LookingUp);
