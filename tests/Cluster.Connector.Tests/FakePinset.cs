@@ -12,6 +12,9 @@ internal sealed class FakePinset : IPinsetReader
 {
     public ConcurrentDictionary<Cid, PinRecord> Records { get; } = new();
 
+    /// <summary>Whether the local pins are first fetches that were rejected for their size.</summary>
+    public bool HasRejectedFetches { get; set; }
+
     public bool AllowsDeletion { get; set; } = true;
 
     /// <summary>The report of every sender; null while they are off.</summary>
@@ -27,7 +30,8 @@ internal sealed class FakePinset : IPinsetReader
         IsDown ? throw new RpcException(new Status(StatusCode.Unavailable, "down")) : Task.FromResult(Records.GetValueOrDefault(cid));
 
     public IAsyncEnumerable<(Cid Root, bool IfWhole)> ListUnpinnedRootsAsync(CancellationToken cancellationToken) => Records.Keys
-        .ToAsyncEnumerable().Where(async (cid, token) => await GetAsync(cid, token) is { IsLocal: true }).Select(cid => (cid, false));
+        .ToAsyncEnumerable().Where(async (cid, token) => await GetAsync(cid, token) is { IsLocal: true })
+        .Select(cid => (cid, HasRejectedFetches));
 
     public Task<OpenUploads> SettleAsync(SettleUploadsRequest request, CancellationToken cancellationToken) => OpenUploads is { } open
         ? Task.FromResult(new OpenUploads { UploadIds = { open } })

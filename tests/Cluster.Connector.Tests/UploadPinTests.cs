@@ -271,6 +271,28 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
     }
 
     [KuboTheory]
+    [InlineData(3, 0, 3)]
+    [InlineData(2, 1, 3)]
+    [InlineData(1, 2, 3)]
+    [InlineData(0, 3, 3)]
+    [InlineData(2, 0, 0)]
+    [InlineData(1, 1, 0)]
+    public async Task A_rejected_fetch_is_spared_if_it_is_whole_when_the_collection_runs(int early, int late, int spared)
+    {
+        foreach (var block in _blocks[..early])
+            await _kubo.PutBlockAsync(block);
+        Commit();
+        _pinset.HasRejectedFetches = true;
+
+        using var collection = await _pins.PrepareCollectionAsync(default);
+        foreach (var block in _blocks[early..(early + late)])
+            await _kubo.PutBlockAsync(block);
+        await collection.RunAsync(default).CountAsync();
+
+        Assert.Equal(spared, (await _kubo.FindStoredAsync([.. _blocks.Select(static block => block.Cid)])).Length);
+    }
+
+    [KuboTheory]
     [InlineData(2, 0)]
     [InlineData(3, 0)]
     [InlineData(3, 700)]

@@ -46,10 +46,11 @@ public sealed partial class Deleter
 
         private readonly List<UploadPin> _anchors = [];
         private readonly List<IDisposable> _holds = [];
+        private readonly WholenessCheck _wholeness = new(client);
         private StoredPartsWalk _walk = new(client);
 
         public Task PrepareAsync(CancellationToken cancellationToken) =>
-            ProtectAsync(ListKeptAsync(isPaused: false, cancellationToken), isPaused: false, cancellationToken);
+            ProtectAsync(ListKeptAsync(cancellationToken), isPaused: false, cancellationToken);
 
         /// <summary>Runs the collection and streams what it removes. All pins pause meanwhile, and the caller keeps uploads away.</summary>
         public async IAsyncEnumerable<RepoGcItem> RunAsync([EnumeratorCancellation] CancellationToken cancellationToken)
@@ -59,7 +60,7 @@ public sealed partial class Deleter
             var uploaded = uploads.Journal.GetAll().Select(static entry => entry.Pin).Distinct().ToAsyncEnumerable()
                 .Where(async (pin, token) => !await deleter.IsPinnedRecursivelyAsync(pin, token));
             var fetched = pause.Interrupted.Concat(_walk.TakeMissing()).ToAsyncEnumerable();
-            var roots = ListKeptAsync(isPaused: true, cancellationToken).Concat(uploaded).Concat(fetched);
+            var roots = ListKeptAsync(cancellationToken).Concat(uploaded).Concat(fetched);
             await ProtectAsync(roots, isPaused: true, cancellationToken);
 
             var error = string.Empty;
@@ -91,11 +92,15 @@ public sealed partial class Deleter
             _holds.Clear();
         }
 
-        /// <summary>The test for wholeness can read many blocks, so it is not repeated while uploads pause.</summary>
-        private IAsyncEnumerable<Cid> ListKeptAsync(bool isPaused, CancellationToken cancellationToken) =>
-            pinset.ListUnpinnedRootsAsync(cancellationToken)
-                .Where(async (kept, token) => !kept.IfWhole || (!isPaused && await StoredPartsWalk.IsWholeAsync(client, kept.Root, token)))
-                .Select(static kept => kept.Root);
+        private async IAsyncEnumerable<Cid> ListKeptAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+        {
+            await foreach (var chunk in pinset.ListUnpinnedRootsAsync(cancellationToken).Chunk(StoredPartsWalk.BlocksPerLookup))
+            {
+                var ifWhole = chunk.ToLookup(static kept => kept.IfWhole, static kept => kept.Root);
+                foreach (var root in ifWhole[false].Concat(await _wholeness.SelectWholeAsync([.. ifWhole[true]], cancellationToken)))
+                    yield return root;
+            }
+        }
 
         private async Task ProtectAsync(IAsyncEnumerable<Cid> roots, bool isPaused, CancellationToken cancellationToken)
         {

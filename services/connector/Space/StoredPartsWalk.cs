@@ -20,10 +20,18 @@ internal sealed class StoredPartsWalk(IKuboStore store, bool listsSingleBlocks =
 
     private HashSet<Cid> _missing = [];
 
-    /// <summary>Returns whether all blocks of a root are stored. It ends early, because a whole root is its own first part.</summary>
+    /// <summary>Returns whether all blocks of a root are stored.</summary>
     public static async Task<bool> IsWholeAsync(IKuboStore store, Cid root, CancellationToken cancellationToken) =>
-        await new StoredPartsWalk(store).ListAsync(new[] { root }.ToAsyncEnumerable(), cancellationToken).Take(1)
-            .AnyAsync(part => part == root, cancellationToken);
+        await FindGapAsync(store, root, cancellationToken) is null;
+
+    /// <summary>Returns null if a root is whole, and otherwise a block that it lacks, or the root if a node cannot be decoded.</summary>
+    public static async Task<Cid?> FindGapAsync(IKuboStore store, Cid root, CancellationToken cancellationToken)
+    {
+        // The walk ends early, because a whole root is its own first part.
+        var walk = new StoredPartsWalk(store);
+        var parts = walk.ListAsync(new[] { root }.ToAsyncEnumerable(), cancellationToken);
+        return await parts.Take(1).AnyAsync(part => part == root, cancellationToken) ? null : walk._missing.FirstOrDefault(root);
+    }
 
     /// <summary>Returns the missing blocks that stored ones link to. A fetch continues there, so the next walk must too.</summary>
     public HashSet<Cid> TakeMissing() => Interlocked.Exchange(ref _missing, []);

@@ -1,0 +1,26 @@
+using Ipld;
+using KuboRpc;
+
+namespace Cluster.Connector.Space;
+
+/// <summary>
+/// Tells which roots have all their blocks stored, while blocks arrive and none is deleted. Asking again is cheap, because it remembers one
+/// missing block of each root, and reads the root's DAG again only after that block has arrived. Not thread-safe.
+/// </summary>
+internal sealed class WholenessCheck(IKuboStore store)
+{
+    /// <summary>A block that each root lacked, or null if the root is whole.</summary>
+    private readonly Dictionary<Cid, Cid?> _gaps = [];
+
+    /// <summary>Returns the whole ones of at most <see cref="StoredPartsWalk.BlocksPerLookup"/> roots.</summary>
+    public async Task<IEnumerable<Cid>> SelectWholeAsync(IReadOnlyCollection<Cid> roots, CancellationToken cancellationToken)
+    {
+        var waiting = roots.Where(root => GetGap(root) is not null).ToLookup(root => GetGap(root)!.Value);
+        var arrived = waiting.Count > 0 ? await store.FindStoredAsync([.. waiting.Select(static gap => gap.Key)], cancellationToken) : [];
+        foreach (var root in arrived.SelectMany(gap => waiting[gap]))
+            _gaps[root] = await StoredPartsWalk.FindGapAsync(store, root, cancellationToken);
+        return roots.Where(root => GetGap(root) is null);
+    }
+
+    private Cid? GetGap(Cid root) => _gaps.GetValueOrDefault(root, root);
+}
