@@ -79,7 +79,9 @@ internal sealed class SpaceOracle(SimCluster cluster)
                     wait = Math.Max(wait, group is { Command: "", HasRemainingSeconds: true } ? group.RemainingSeconds + 1 : 0);
                 }
 
-                var excused = endsWaits ? [] : (await ReadListAsync(machine)).Groups;
+                var excused = endsWaits
+                    ? list.Groups.Where(group => group.Reason == SpareReason.Confirmation && machine.HasOrphanedRecords)
+                    : (await ReadListAsync(machine)).Groups;
                 if (FindSurplus(machine, [.. excused.SelectMany(group => group.Cids)]) is { } content)
                     problem ??= ($"{machine} stores a block of {content}, and lists: {list}", content);
             }
