@@ -48,14 +48,14 @@ internal sealed class SpaceOracle(SimCluster cluster)
             _ => content.Blocks,
         };
 
-    /// <summary>Returns whether the disks show a reason to wait for a pin. Any other wait must end without an operator.</summary>
+    /// <summary>Returns whether the disks or a drain give a reason to wait for a pin. Any other wait must end by itself.</summary>
     private bool LacksCopies(Machine waiting, Content content)
     {
-        if (waiting.Replica?.State.Find(content.Root.Cid) is not { } pin)
+        if (waiting is not { Replica.State: var state, Process.Clock: var clock } || state.Find(content.Root.Cid) is not { } pin)
             return false;
         var holders = cluster.Machines.FindAll(machine => !pin.IsRemoteFor(machine.Id) && (!machine.IsVolunteer || machine == waiting));
         var good = holders.Count(machine => machine.Repo.Keeps(content) && machine.Process?.FindRow(content) is not { IsDamaged: true }
-            && (!machine.ReleasesAtOnce || pin.IsOnAllPeers));
+            && (!machine.ReleasesAtOnce || pin.IsOnAllPeers) && !state.Jobs.IsClosed(machine.Id, clock));
 
         // The holders of a direct pin cannot confirm the blocks below its root.
         return pin.MaxDepth == 0 || good < Math.Max(pin.Options.Replication.Minimum, Math.Max(holders.Count, pin.Allocations?.Count ?? 0));
