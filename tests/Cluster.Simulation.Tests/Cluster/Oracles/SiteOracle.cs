@@ -87,7 +87,7 @@ internal sealed class SiteOracle(SimCluster cluster)
         DagPbNode.Decode(content.Root.Bytes.Span).Links.Any(link => link.Name == "_redirects");
 
     /// <summary>After a day a version can no longer become live, and it is not dropped while a peer is down.</summary>
-    private bool WaitsForDeadPeer(SiteVersion version) => cluster.Members.Count() < cluster.Settings.Peers
+    private bool WaitsForDeadPeer(SiteVersion version) => cluster.Members.Count() < cluster.TrustedPeers.Count
         && SimClock.Start + cluster.Scheduler.Now - version.Created >= TimeSpan.FromDays(1);
 
     private void CheckVerdicts(Machine machine, SiteVersion[] versions, SiteVersion? served)
