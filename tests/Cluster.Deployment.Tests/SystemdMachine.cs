@@ -9,9 +9,12 @@ internal static class SystemdMachine
     public static async Task StartAsync(Containers containers, string name, params string[] options)
     {
         string[] empty = ["/tmp", "/run", "/run/lock", RepositoryPaths.Root];
+
+        // The sandbox of a unit needs the right to mount, which AppArmor's profile for containers denies. A privileged container would
+        // also get the devices of this machine, and its systemd would change the settings of the kernel.
         await containers.PodmanAsync(
         [
-            "run", "-d", "--name", name, "--privileged", "--systemd=always",
+            "run", "-d", "--name", name, "--cap-add=SYS_ADMIN,SYS_PTRACE", "--security-opt=apparmor=unconfined", "--systemd=always",
             .. empty.Select(static folder => $"--tmpfs={folder}:notmpcopyup"), .. options,
             "--rootfs", "/:O", "/lib/systemd/systemd", "--unit=basic.target",
         ]);
