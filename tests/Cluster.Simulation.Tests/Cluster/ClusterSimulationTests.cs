@@ -73,7 +73,6 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.ImportsBeforeClaim, "check")]
     [InlineData(BrokenFeature.UploadsSkipHealing, "check 16")]
     [InlineData(BrokenFeature.DeltasTrustBase, "check 16")]
-    [InlineData(BrokenFeature.DeltasForgetBase, "check 16")]
     [InlineData(BrokenFeature.VersionsShareNoCharge, "check 17")]
     [InlineData(BrokenFeature.AllocatesAgainstRules, "check 25")]
     [InlineData(BrokenFeature.HidesMisplacedCopies, "check 26")]

@@ -80,6 +80,9 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
 
     public bool IsSlow { get; set; }
 
+    /// <summary>How much longer than usual the IPFS daemon walks the blocks of a delta before it pins the root.</summary>
+    public TimeSpan ExtraWalkTime { get; set; }
+
     public TimeSpan ClockError { get; set; }
 
     /// <summary>Whether a fault or an operator is stopping and starting the machine, so that no other one may.</summary>

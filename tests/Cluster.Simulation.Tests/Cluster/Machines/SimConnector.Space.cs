@@ -106,7 +106,7 @@ internal sealed partial class SimConnector : IKuboRepository
 
         // Kubo walks all blocks of a delta before it pins the root, so an unpin of the base can come first.
         if (Records.Journal.GetByRoot(request.Cid).Any(entry => entry.Pinning == UploadPinning.Blocks))
-            await Task.Delay(_cluster.Random.Seconds(0, 0.5), process.Clock, cancellationToken);
+            await Task.Delay(_machine.ExtraWalkTime + _cluster.Random.Seconds(0, 0.5), process.Clock, cancellationToken);
         while (Array.Find(blocks, block => !ReachRepo().Has(block) && !(_machine.IsLying && block.IsLeaf)) is { } missing)
         {
             if (request.IsBatchOnly)

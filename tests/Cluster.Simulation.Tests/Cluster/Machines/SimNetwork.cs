@@ -11,6 +11,9 @@ internal sealed class SimNetwork(SimCluster cluster)
     /// <summary>Counts what the peers receive, in a run that measures that.</summary>
     public TrafficMeter? Traffic { get; set; }
 
+    /// <summary>Whether every announcement arrives. A script sets this if a lost one would hide the race that it plays.</summary>
+    public bool IsGossipReliable { get; set; }
+
     /// <summary>The machines that are cut off; null without a partition. Each partition has an array of its own.</summary>
     public Machine[]? Cut { get; set; }
 

@@ -30,7 +30,7 @@ internal sealed class SimReplication(PeerProcess process) : ICrdtNetwork, IState
         _network.Broadcast(process, other =>
         {
             // Gossip is not reliable. The periodic broadcast makes up for it, but that wait would distort a count of messages.
-            if (!_cluster.Random.OneIn(30) || _network.Traffic is not null)
+            if (!_cluster.Random.OneIn(30) || _network.Traffic is not null || _network.IsGossipReliable)
                 other.Consensus.HeadsAnnounced(process.Machine.Id, message);
             else
                 NoteLostAnnouncement(other.Machine);

@@ -11,6 +11,9 @@ internal sealed class DeltaOracle(SimCluster cluster)
     private readonly List<(Content Base, Content Root, TimeSpan Until)> _needs = [];
     private readonly List<(Content Base, Content Root, long Bytes)> _shares = [];
 
+    /// <summary>After this time the upload may fail, which releases the base before the sender has the answer.</summary>
+    private TimeSpan NeededUntil => cluster.Scheduler.Now + ProofRule.ErrorDelay;
+
     /// <summary>A further call may go through a peer that does not know the delta, or give the content another base.</summary>
     public void OnCalling(Content content)
     {
@@ -21,14 +24,17 @@ internal sealed class DeltaOracle(SimCluster cluster)
     /// <summary>Called before the sender of a committed delta unpins its base, through a peer that knows all calls for both.</summary>
     public void OnUnpinningBase(Content needed, Content root)
     {
-        // After this time the upload may fail, which releases the base before the sender has the answer.
-        var until = cluster.Scheduler.Now + ProofRule.ErrorDelay;
-        if (!Lasts(cluster.Oracle.GetLedger(needed)) || !Lasts(cluster.Oracle.GetLedger(root)))
-            return;
-        cluster.Count("unpins of needed bases");
-        _needs.Add((needed, root, until));
+        if (Lasts(cluster.Oracle.GetLedger(needed)) && Lasts(cluster.Oracle.GetLedger(root)))
+            OnUnpinningLastingBase(needed, root);
 
-        bool Lasts(Ledger ledger) => ledger is { IsProtected: true, HasHadRemoval: false } && ledger.EarliestExpiry > until;
+        bool Lasts(Ledger ledger) => ledger is { IsProtected: true, HasHadRemoval: false } && ledger.EarliestExpiry > NeededUntil;
+    }
+
+    /// <summary>The same call for a script, which keeps no ledger and knows that nothing else removes the base or the root.</summary>
+    public void OnUnpinningLastingBase(Content needed, Content root)
+    {
+        cluster.Count("unpins of needed bases");
+        _needs.Add((needed, root, NeededUntil));
     }
 
     public void OnAnswered(Content root) => _needs.RemoveAll(need => need.Root == root);

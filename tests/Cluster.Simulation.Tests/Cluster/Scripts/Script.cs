@@ -67,4 +67,6 @@ public enum Script
     CollectionMeetsSharedGap,
     OldBlocksMeetSharedGap,
     DeadPartnerIsDrained,
+    UserUnpinsNeededBase,
+    AdministratorUnpinsNeededBase,
 }

@@ -30,7 +30,9 @@ public sealed class ScriptTests
     [InlineData(Script.PinOutgrowsBudget, BrokenFeature.MakesRoomInVain, "check 28", "fits beside it")]
     [InlineData(Script.DeltaHasRuledBase, BrokenFeature.DeltasDropRules, "check 25", "the rule of its base")]
     [InlineData(Script.RestoreSpreadsRuledPin, BrokenFeature.RestoresSkipRules, "check 25", "which its rule forbids")]
-    public async Task A_broken_rule_or_share_fails_a_check_in_its_script(Script script, BrokenFeature feature, string check, string text)
+    [InlineData(Script.UserUnpinsNeededBase, BrokenFeature.DeltasForgetBase, "check 16", "still needs")]
+    [InlineData(Script.AdministratorUnpinsNeededBase, BrokenFeature.DeltasForgetBase, "check 16", "still needs")]
+    public async Task A_broken_feature_fails_a_check_in_its_script(Script script, BrokenFeature feature, string check, string text)
     {
         var (_, lines) = await ClusterSimulationTests.RunProgramAsync("script", $"{script}", $"{feature}");
         Assert.Contains(lines, line => line.StartsWith($"{script}: {check}") && line.Contains(text));

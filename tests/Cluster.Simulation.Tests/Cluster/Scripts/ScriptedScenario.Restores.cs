@@ -3,6 +3,7 @@ using Cluster.Consensus;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
+using Cluster.Gateway.Adder;
 using Cluster.Hosting;
 using Cluster.Model;
 using Cluster.Model.PinningService;
@@ -89,6 +90,27 @@ internal sealed partial class ScriptedScenario
         Assert.Null(Recorded);
 
         // A peer that has missed an announcement deletes only after the next periodic broadcast.
+        await UntilAsync(() => !cluster.Machines.Exists(machine => machine.Repo.Pins.Contains(Subject)));
+    }
+
+    /// <summary>The sender of a delta unpins its base while the holders walk the new root, which outlasts the unpin's round.</summary>
+    private async Task UnpinBaseDuringWalkAsync(V1.Caller? caller)
+    {
+        var next = cluster.Contents[8];
+        await new SimGateway(Peer, caller).AddAsync(new() { Options = Copies(2) }, Subject, Subject.Blocks);
+        await PassAsync(15);
+        cluster.Machines.ForEach(machine => machine.ExtraWalkTime = TimeSpan.FromSeconds(8));
+        cluster.Network.IsGossipReliable = true;
+
+        var parameters = new AddParameters { Options = Copies(2), Car = true, Delta = DeltaPart.Root, Base = Subject.Root.Cid };
+        var isCommitted = false;
+        var delta = new SimGateway(Peer, caller) { Committed = _ => isCommitted = true }.AddAsync(parameters, next, [next.Root]);
+        await UntilAsync(() => isCommitted);
+        cluster.Deltas.OnUnpinningLastingBase(Subject, next);
+        await Peer.Get<PinOperations>().UnpinAsync(caller is null ? PinScope.All : PinScope.FromCaller(caller), Subject.Root.Cid, default);
+        await delta;
+
+        Assert.Equal(2, cluster.Machines.Count(machine => machine.Repo.Keeps(next)));
         await UntilAsync(() => !cluster.Machines.Exists(machine => machine.Repo.Pins.Contains(Subject)));
     }
 

@@ -145,6 +145,8 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.CollectionMeetsSharedGap => CollectBesideGapAsync(),
             Script.OldBlocksMeetSharedGap => AllowCollectionBesideGapAsync(),
             Script.DeadPartnerIsDrained => DrainDeadPartnerAsync(),
+            Script.UserUnpinsNeededBase => UnpinBaseDuringWalkAsync(Bob),
+            Script.AdministratorUnpinsNeededBase => UnpinBaseDuringWalkAsync(caller: null),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         });
     }
