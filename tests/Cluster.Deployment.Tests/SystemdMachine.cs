@@ -10,8 +10,9 @@ internal static class SystemdMachine
     {
         string[] empty = ["/tmp", "/run", "/run/lock", RepositoryPaths.Root];
 
-        // The sandbox of a unit needs the right to mount, which AppArmor's profile for containers denies. A privileged container would
-        // also get the devices of this machine, and its systemd would change the settings of the kernel.
+        // The sandbox of a unit needs the right to mount, which AppArmor's profile for containers denies. Root needs SYS_PTRACE to
+        // see which program another user runs. A privileged container would also get the devices of this machine, and its systemd would
+        // change the settings of the kernel.
         await containers.PodmanAsync(
         [
             "run", "-d", "--name", name, "--cap-add=SYS_ADMIN,SYS_PTRACE", "--security-opt=apparmor=unconfined", "--systemd=always",

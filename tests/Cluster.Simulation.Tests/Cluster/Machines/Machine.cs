@@ -80,7 +80,7 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
 
     public bool IsSlow { get; set; }
 
-    /// <summary>How much longer than usual the IPFS daemon walks the blocks of a delta before it pins the root.</summary>
+    /// <summary>The additional time that the IPFS daemon needs to read the blocks of a delta before it pins the root.</summary>
     public TimeSpan ExtraWalkTime { get; set; }
 
     public TimeSpan ClockError { get; set; }

@@ -11,7 +11,7 @@ internal sealed class DeltaOracle(SimCluster cluster)
     private readonly List<(Content Base, Content Root, TimeSpan Until)> _needs = [];
     private readonly List<(Content Base, Content Root, long Bytes)> _shares = [];
 
-    /// <summary>After this time the upload may fail, which releases the base before the sender has the answer.</summary>
+    /// <summary>The time after which the upload may fail. That releases the base before the sender has the answer.</summary>
     private TimeSpan NeededUntil => cluster.Scheduler.Now + ProofRule.ErrorDelay;
 
     /// <summary>A further call may go through a peer that does not know the delta, or give the content another base.</summary>
@@ -30,7 +30,7 @@ internal sealed class DeltaOracle(SimCluster cluster)
         bool Lasts(Ledger ledger) => ledger is { IsProtected: true, HasHadRemoval: false } && ledger.EarliestExpiry > NeededUntil;
     }
 
-    /// <summary>The same call for a script, which keeps no ledger and knows that nothing else removes the base or the root.</summary>
+    /// <summary>Records that a base is needed. The caller must know that nothing else removes the base or the root.</summary>
     public void OnUnpinningLastingBase(Content needed, Content root)
     {
         cluster.Count("unpins of needed bases");

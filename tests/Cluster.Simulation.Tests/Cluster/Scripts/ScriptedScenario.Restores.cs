@@ -93,7 +93,7 @@ internal sealed partial class ScriptedScenario
         await UntilAsync(() => !cluster.Machines.Exists(machine => machine.Repo.Pins.Contains(Subject)));
     }
 
-    /// <summary>The sender of a delta unpins its base while the holders walk the new root, which outlasts the unpin's round.</summary>
+    /// <summary>Unpins the base of a committed delta while the holders are still reading blocks and have not pinned the new root.</summary>
     private async Task UnpinBaseDuringWalkAsync(V1.Caller? caller)
     {
         var next = cluster.Contents[8];
