@@ -55,11 +55,18 @@ public sealed class RestApiProtocolTests
     [Fact]
     public async Task A_connection_that_the_gateway_cuts_is_reset_for_the_client()
     {
-        await using var gateway = await GrpcTestServer.StartAsync(new CuttingGateway());
+        var service = new CuttingGateway();
+        await using var gateway = await GrpcTestServer.StartAsync(service);
         await using var peer = await StartAsync(gateway);
         await using var client = new Libp2pHost(new HostOptions { Key = PrivateKey.GenerateEd25519() });
         await using var stream = await OpenAsync(client, peer);
 
+        // A reset discards what is unread, including the response to the protocol's proposal, so the gateway cuts only after this read.
+        var received = new byte[CuttingGateway.Beginning.Length];
+        await stream.AsStream().ReadExactlyAsync(received, _limit);
+        service.MayCut.SetResult();
+
+        Assert.Equal(CuttingGateway.Beginning.ToByteArray(), received);
         await Assert.ThrowsAsync<StreamResetException>(() => stream.Input.CopyToAsync(Stream.Null, _limit));
     }
 
@@ -106,9 +113,14 @@ public sealed class RestApiProtocolTests
 
     private sealed class CuttingGateway : V1.Gateway.GatewayBase
     {
+        public static readonly ByteString Beginning = ByteString.CopyFromUtf8("only the beginning");
+
+        public TaskCompletionSource MayCut { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
         public override async Task ServeHttp(IAsyncStreamReader<V1.HttpData> requestStream, IServerStreamWriter<V1.HttpData> responseStream, ServerCallContext context)
         {
-            await responseStream.WriteAsync(new V1.HttpData { Data = ByteString.CopyFromUtf8("only the beginning") }, context.CancellationToken);
+            await responseStream.WriteAsync(new V1.HttpData { Data = Beginning }, context.CancellationToken);
+            await MayCut.Task.WaitAsync(context.CancellationToken);
             throw new RpcException(new Grpc.Core.Status(StatusCode.Aborted, "the HTTP server has cut the connection"));
         }
     }
