@@ -33,13 +33,23 @@ public sealed class ExplanationTests
         Assert.Contains($"{cluster[0].Id}: does not have this peer among its members: {cluster[0].Id}", error.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_peer_removed_while_it_was_down_says_so_without_waiting_for_a_leader()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_peer_removed_while_it_was_down_says_so_without_waiting_for_a_leader(bool hasItsRemoval)
     {
         await using var cluster = await RaftTestCluster.StartAsync(3);
         await cluster[0].PinAsync(0);
         await cluster[2].StopAsync();
         await cluster[0].Consensus.RemovePeerAsync(cluster[2].Id, CancellationToken.None);
+
+        // The leader's last request can still bring a removed peer the new list of members.
+        if (hasItsRemoval)
+        {
+            await cluster[0].Consensus.SynchronizeAsync(CancellationToken.None);
+            File.Copy(cluster[0].Data.Members, cluster[2].Data.Members, overwrite: true);
+        }
+
         await cluster.RestartAsync(cluster[2], static options => options with { WaitForLeader = TimeSpan.FromDays(1) });
         var error = await Assert.ThrowsAsync<ClusterException>(() => cluster[2].Consensus.ReadyAsync(CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(2)));
         Assert.True(cluster[2].Consensus.IsRemoved);

@@ -120,7 +120,10 @@ internal sealed class RaftMembership(Libp2pHost host, RaftNode node, RaftCallPro
             await node.StepForwardAsync(cancellationToken);
         await CompleteJoinAsync(cancellationToken);
         _hadLeader |= node.Leader is not null;
-        if ((!told && node.Leader is not null) || (joins && !_hadLeader) || !node.Members.Contains(host.Id))
+
+        // A peer that joins is missing from its own list until it is added. Another one is missing there once its removal has reached it.
+        var isJoining = joins && (!_hadLeader || !node.Members.Contains(host.Id));
+        if ((!told && node.Leader is not null) || isJoining)
             return NextCheck;
         if (HaveRemoved(host.Id, node.Applied, node.Members, await AskAllAsync(node.Members, cancellationToken)))
         {
