@@ -13,6 +13,9 @@ internal static class TestHosts
 {
     public static readonly NetworkSecret Secret = NetworkSecret.FromHex("000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f")!;
 
+    // The steps of a clock that a task gets in any case, however long they take.
+    private const int MinSteps = 1000;
+
     // Only for busy machines.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
@@ -59,7 +62,10 @@ internal static class TestHosts
     /// <summary>Advances the clock until a task has ended, also for timers that are set late.</summary>
     public static async Task PassUntilAsync(this VirtualTime time, Task end, TimeSpan step)
     {
-        for (var waited = Stopwatch.StartNew(); !end.IsCompleted && waited.Elapsed < Patience;) await time.AdvanceAsync(step, step);
+        // Each step waits until the process is idle. On a busy machine, the needed steps can therefore take longer than the patience.
+        var waited = Stopwatch.StartNew();
+        for (int steps = 0; !end.IsCompleted && (steps < MinSteps || waited.Elapsed < Patience); steps++)
+            await time.AdvanceAsync(step, step);
         await end.WaitAsync(Patience);
     }
 }
