@@ -14,7 +14,7 @@ import { ping } from '@libp2p/ping'
 import { multiaddr } from '@multiformats/multiaddr'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { WebSocket } from 'undici'
-import { times, connectionTimes, monitorTimes } from '../js/patience.mjs'
+import { times, connectionTimes, monitorTimes, pingOptions } from '../js/patience.mjs'
 import { describeFailure } from '../js/failures.mjs'
 
 // Node.js has it from version 22 on.
@@ -32,7 +32,8 @@ const node = await createLibp2p({
   connectionGater: { denyDialMultiaddr: () => false },
   ...(secret ? { connectionProtector: preSharedKey({ psk: new TextEncoder().encode(`/key/swarm/psk/1.0.0/\n/base16/\n${secret}\n`) }) } : {}),
   services: {
-    identify: identify(times), identifyPush: identifyPush(times), ping: ping(), relay: circuitRelayServer({ reservations: { applyDefaultLimit: false } })
+    identify: identify(times), identifyPush: identifyPush(times), ping: ping(pingOptions),
+    relay: circuitRelayServer({ reservations: { applyDefaultLimit: false } })
   }
 })
 

@@ -7,6 +7,8 @@ export const times = { timeout: patience }
 export const exchangeTimes = { messageReceiveTimeout: patience, messageSendTimeout: patience }
 // By default a connection is aborted when a ping waits five seconds behind other data.
 export const monitorTimes = { pingTimeout: { minTimeout: patience, maxTimeout: patience } }
+// The connection monitor pings too. With the default of one stream, a test's ping fails if it meets one of those.
+export const pingOptions = { maxInboundStreams: 8, maxOutboundStreams: 8, ...times }
 export const connectionTimes = {
   dialTimeout: patience,
   addressDialTimeout: patience,

@@ -11,7 +11,7 @@ import { identify, identifyPush } from '@libp2p/identify'
 import { ping } from '@libp2p/ping'
 import { preSharedKey } from '@libp2p/pnet'
 import { multiaddr } from '@multiformats/multiaddr'
-import { soon, times, connectionTimes, monitorTimes } from './patience.mjs'
+import { soon, times, connectionTimes, monitorTimes, pingOptions } from './patience.mjs'
 import { describeFailure } from './failures.mjs'
 import { peerIdFromString } from '@libp2p/peer-id'
 import xsalsa20 from 'xsalsa20'
@@ -36,7 +36,7 @@ const node = await createLibp2p({
   ...(secret ? { connectionProtector: preSharedKey({ psk: new TextEncoder().encode(`/key/swarm/psk/1.0.0/\n/base16/\n${secret}\n`) }) } : {}),
   connectionManager: { inboundConnectionThreshold: 1000, ...connectionTimes },
   connectionMonitor: monitorTimes,
-  services: { identify: identify(times), identifyPush: identifyPush(times), ping: ping({ maxInboundStreams: 8, maxOutboundStreams: 8, ...times }) }
+  services: { identify: identify(times), identifyPush: identifyPush(times), ping: ping(pingOptions) }
 })
 
 const many = { maxInboundStreams: 1000, maxOutboundStreams: 1000 }
