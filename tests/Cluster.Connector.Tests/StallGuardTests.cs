@@ -34,6 +34,25 @@ public sealed class StallGuardTests
     }
 
     [Fact]
+    public async Task The_origins_of_a_fetch_are_dialled_again_only_while_it_has_no_progress()
+    {
+        _ = _guard.PinAsync(Request with { Origins = ["/ip4/192.0.2.1/tcp/4001"] });
+        await PassAsync(3);
+        Assert.Equal(["pin", "redial", "redial"], _fetch.Calls);
+
+        _fetch.Calls.Clear();
+        for (var blocks = 2; blocks < 30; blocks++)
+        {
+            _fetch.Progress!.Report(new(blocks, 0));
+            await PassAsync(1);
+        }
+
+        Assert.Empty(_fetch.Calls);
+        await PassAsync(1);
+        Assert.Equal(["redial"], _fetch.Calls);
+    }
+
+    [Fact]
     public async Task An_update_keeps_its_connection_while_it_cannot_report_progress()
     {
         _ = _guard.PinAsync(Request with { UpdateFrom = Request.Cid });
@@ -163,6 +182,8 @@ public sealed class StallGuardTests
             Progress = progress;
             return End.Task.WaitAsync(cancellationToken);
         }
+
+        public void RedialOrigins(KuboPinRequest request) => Calls.Enqueue("redial");
 
         public Task<Reconnection> ReconnectAsync(KuboPinRequest request, CancellationToken cancellationToken)
         {

@@ -178,7 +178,14 @@ public sealed class KuboCommandTests : IAsyncLifetime
     private async Task<KuboCommandResult> CommandAsync(string api, string[] arguments, string input = "")
     {
         using var limit = new CancellationTokenSource(Soon);
-        return await KuboCommand.RunAsync(_folder, ["--api", api, .. arguments], input, limit.Token);
+        try
+        {
+            return await KuboCommand.RunAsync(_folder, ["--api", api, .. arguments], input, limit.Token);
+        }
+        catch (OperationCanceledException error)
+        {
+            throw new TimeoutException($"ipfs {string.Join(' ', arguments)} did not end within {Soon}\n{_peer.Log}", error);
+        }
     }
 
     private string ProxyMultiaddress => string.Create(CultureInfo.InvariantCulture, $"/ip4/127.0.0.1/tcp/{_peer.Proxy.Port}");

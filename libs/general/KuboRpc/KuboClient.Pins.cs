@@ -8,9 +8,6 @@ namespace KuboRpc;
 
 public sealed partial class KuboClient
 {
-    /// <summary>Maximum number of origins to connect to before a pin, as in v1.1.6.</summary>
-    private const int MaxOrigins = 10;
-
     private const int MaxShortAnswer = 1024 * 1024;
 
     /// <summary>Time that a cancelled <c>pin/add</c> gets to end. Kubo may complete an aborted one after the unpin that follows it.</summary>
@@ -121,7 +118,7 @@ public sealed partial class KuboClient
         _observer.PinStarted();
         try
         {
-            ConnectInBackground(request.Origins.Take(MaxOrigins));
+            _origins.Dial(request.Origins);
             // The result of an update is a recursive pin.
             var outcome = !direct && request.UpdateFrom is { } from && await TryUpdateAsync(from, request.Cid, cancellationToken)
                 ? KuboPinOutcome.Updated

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Text.Json;
 using KuboRpc.Http;
 using KuboRpc.Json;
@@ -8,12 +7,6 @@ namespace KuboRpc;
 
 public sealed partial class KuboClient
 {
-    /// <summary>Background connects at most; beyond, further origins are not connected to (they only speed a pin up).</summary>
-    private const int MaxBackgroundConnects = 256;
-
-    private readonly CancellationTokenSource _closing = new();
-    private readonly ConcurrentDictionary<Task, byte> _background = new();
-
     /// <summary>Returns the peers that the IPFS daemon is connected to.</summary>
     public async Task<IReadOnlyList<PeerId>> SwarmPeersAsync(CancellationToken cancellationToken = default)
     {
@@ -37,6 +30,16 @@ public sealed partial class KuboClient
         using var limit = _transport.Limit(_options.RequestTimeout, cancellationToken);
         using var answer = await _transport.PostAsync($"swarm/connect?arg={JsonFields.Escape(address)}", limit);
         await answer.ReadBytesAsync(64 * 1024);
+    }
+
+    /// <summary>
+    /// Connects the IPFS daemon to the origins of a running pin again, in the background. Call it regularly while the pin has no progress;
+    /// the client limits how often an address is dialled.
+    /// </summary>
+    public void RedialOrigins(KuboPinRequest request)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        _origins.Redial(request.Origins);
     }
 
     /// <summary>Closes all connections of the IPFS daemon to a node.</summary>
@@ -89,39 +92,5 @@ public sealed partial class KuboClient
                 throw new ConfigKeyException("key not found in configuration");
         }
         return value.GetRawText();
-    }
-
-    /// <summary>Connects to origins in the background, without delaying the pin; errors are ignored.</summary>
-    private void ConnectInBackground(IEnumerable<string> origins) =>
-        RunInBackground(origins.TakeWhile(_ => _background.Count < MaxBackgroundConnects).Select(TryConnectAsync));
-
-    /// <summary>Runs tasks that end with this client and do not fail.</summary>
-    private void RunInBackground(IEnumerable<Task> tasks)
-    {
-        foreach (var task in tasks.TakeWhile(_ => !_closing.IsCancellationRequested))
-        {
-            _background.TryAdd(task, 0);
-            _ = task.ContinueWith(
-                done => _background.TryRemove(done, out _), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
-        }
-    }
-
-    private async Task TryConnectAsync(string origin)
-    {
-        try
-        {
-            await SwarmConnectAsync(origin, _closing.Token);
-        }
-        catch (Exception failure) when (failure is KuboException or OperationCanceledException)
-        {
-            // An origin is only a hint where content may be found; without it the pin fails by itself.
-        }
-    }
-
-    private async Task StopBackgroundTasksAsync()
-    {
-        await _closing.CancelAsync();
-        await Task.WhenAll(_background.Keys);
-        _closing.Dispose();
     }
 }

@@ -25,6 +25,7 @@ public sealed partial class KuboClient : IKuboStore, IKuboImporter, IAsyncDispos
     private readonly TimeProvider _time;
     private readonly KuboTransport _transport;
     private readonly DirectPinLookups _directPins;
+    private readonly OriginDialer _origins;
     private readonly GarbageCollectionGate _collection = new();
 
     /// <summary>Makes a client; nothing is sent yet.</summary>
@@ -37,6 +38,7 @@ public sealed partial class KuboClient : IKuboStore, IKuboImporter, IAsyncDispos
         Gate = new RequestRateLimiter(_time);
         _transport = new KuboTransport(options, _observer, _time, Gate);
         _directPins = new DirectPinLookups(() => ListPinsAsync("direct"), _time);
+        _origins = new OriginDialer(SwarmConnectAsync, _observer, _time);
         _importedPins = new ImportedPins(_time);
         _batcher = new PinBatcher(PinStoredAsync, _time);
     }
@@ -93,7 +95,7 @@ public sealed partial class KuboClient : IKuboStore, IKuboImporter, IAsyncDispos
     /// <summary>Closes the connections and cancels background requests.</summary>
     public async ValueTask DisposeAsync()
     {
-        await StopBackgroundTasksAsync();
+        await _origins.DisposeAsync();
         _transport.Dispose();
     }
 }

@@ -19,6 +19,9 @@ public class KuboObserver
     /// <param name="received">Bytes of the response body.</param>
     public virtual void Completed(int status, TimeSpan duration, long sent, long received) { }
 
+    /// <summary>Called when the IPFS daemon could not connect to an address, such as an origin of a pin.</summary>
+    public virtual void SwarmConnectFailed(KuboException failure) { }
+
     /// <summary>A CID that was not pinned yet is about to be.</summary>
     public virtual void PinStarted() { }
 

@@ -65,7 +65,7 @@ public sealed class ConnectorObserver : KuboObserver
     public void SwarmConnected(string address) => ConnectorLog.Connected(_logger, address);
 
     /// <summary>Logs a failed one. Most IPFS daemons announce some addresses that are not reachable from everywhere.</summary>
-    public void SwarmConnectFailed(KuboException failure) => ConnectorLog.NotConnected(_logger, failure.Message);
+    public override void SwarmConnectFailed(KuboException failure) => ConnectorLog.NotConnected(_logger, failure.Message);
 
     /// <inheritdoc/>
     public override void Posting(string target) => ConnectorLog.Posting(_logger, target);

@@ -15,9 +15,12 @@ public enum Reconnection
     Made,
 }
 
-/// <summary>The two remedies for a stalled fetch. They log their own errors, because the pin keeps the error of the IPFS daemon.</summary>
+/// <summary>The remedies for a stalled fetch. They log their own errors, because the pin keeps the error of the IPFS daemon.</summary>
 public interface IStallRemedies
 {
+    /// <inheritdoc cref="KuboClient.RedialOrigins"/>
+    void RedialOrigins(KuboPinRequest request);
+
     /// <summary>Reconnects the IPFS daemon to that of a peer which has the first missing block of a pin.</summary>
     Task<Reconnection> ReconnectAsync(KuboPinRequest request, CancellationToken cancellationToken);
 

@@ -4,9 +4,9 @@ using KuboRpc;
 namespace Cluster.Connector.Stalls;
 
 /// <summary>
-/// Completes the pins that the IPFS daemon fails to fetch from other peers. It first reconnects the IPFS daemons, and after
-/// <c>pin_timeout</c> it copies the blocks over the cluster's connection. It takes the place of the client below the checks of space and
-/// the pauses for garbage collection, so these apply to both ways. Thread-safe.
+/// Completes the pins that the IPFS daemon fails to fetch. It first dials the pin's origins again, then reconnects the IPFS daemon to that
+/// of another peer, and after <c>pin_timeout</c> it copies the blocks over the cluster's connection. It takes the place of the client below
+/// the checks of space and the pauses for garbage collection, so these apply to all ways. Thread-safe.
 /// </summary>
 public sealed class StallGuard(IKuboRepository kubo, IStallRemedies remedies, TimeSpan pinTimeout, TimeProvider timeProvider)
     : IKuboRepository
@@ -14,6 +14,7 @@ public sealed class StallGuard(IKuboRepository kubo, IStallRemedies remedies, Ti
     // Kubo reports its progress twice a second.
     private static readonly TimeSpan MinStallTime = TimeSpan.FromMilliseconds(900);
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RedialDelay = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MaxReconnectDelay = TimeSpan.FromSeconds(10);
 
     private readonly SwarmOutage _outage = new(pinTimeout, timeProvider);
@@ -87,8 +88,8 @@ public sealed class StallGuard(IKuboRepository kubo, IStallRemedies remedies, Ti
     }
 
     /// <summary>
-    /// Runs until it is cancelled or the request must be repeated. It tries each remedy at most once, because both read all stored blocks
-    /// of the pin.
+    /// Runs until it is cancelled or the request must be repeated. It reconnects and copies at most once, because both read all stored
+    /// blocks of the pin.
     /// </summary>
     /// <returns>Whether the fetch has stalled at a block that another peer had.</returns>
     private async Task<bool> WatchAsync(KuboPinRequest request, WatchedFetch fetch, CancellationToken cancellationToken)
@@ -106,6 +107,11 @@ public sealed class StallGuard(IKuboRepository kubo, IStallRemedies remedies, Ti
                 // supplied blocks as version 1.
                 if (fetch.Help == KuboFetchHelp.BlocksSupplied && fetch.IdleTime >= MinStallTime)
                     break;
+
+                // A client of the Pinning Service API dials our IPFS daemon while that dials the client. If the two dials cross, both fail,
+                // and neither daemon tries again. They do not replace a connection that breaks during the fetch either.
+                if (request.Origins.Count > 0 && fetch.IdleTime >= RedialDelay)
+                    remedies.RedialOrigins(request);
                 if (!hasCopied && fetch.IdleTime >= MinStallTime && _outage.IsEstablished)
                 {
                     hasCopied = true;

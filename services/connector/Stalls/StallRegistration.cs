@@ -18,7 +18,7 @@ internal static class StallRegistration
             var (kubo, timeProvider) = (parts.GetRequiredService<KuboClient>(), parts.GetRequiredService<TimeProvider>());
             var stopping = parts.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
             var reconnector = mayConnect ? new SwarmReconnector(kubo, timeProvider, logger, stopping) : null;
-            return new StallRemedies(parts.GetRequiredService<IBlockRepository>(), consensus, reconnector, timeProvider, logger);
+            return new StallRemedies(kubo, parts.GetRequiredService<IBlockRepository>(), consensus, reconnector, timeProvider, logger);
         });
         service.Services.AddSingleton(parts => new StallGuard(
             new MeasuredRepository(parts.GetRequiredService<KuboClient>(), parts.GetRequiredService<TimeProvider>(), Random.Shared, logger)

@@ -9,10 +9,10 @@ using KuboRpc;
 
 namespace Cluster.Connector.Stalls;
 
-/// <summary>Finds the blocks that a pin lacks, and turns to the other peers for them. Thread-safe.</summary>
+/// <summary>Finds the blocks that a pin lacks, and turns to its origins and the other peers for them. Thread-safe.</summary>
 internal sealed class StallRemedies(
-    IBlockRepository repository, CallInvoker consensus, SwarmReconnector? reconnector, TimeProvider timeProvider, ILogger logger)
-    : IStallRemedies, IDisposable
+    KuboClient kubo, IBlockRepository repository, CallInvoker consensus, SwarmReconnector? reconnector, TimeProvider timeProvider,
+    ILogger logger) : IStallRemedies, IDisposable
 {
     private const int MaxBatchBlocks = 16;
     private const int MaxConcurrentBatches = 8;
@@ -22,6 +22,8 @@ internal sealed class StallRemedies(
     private readonly ClusterBlockClient _peers = new(consensus, timeProvider);
     private readonly HolderService.HolderServiceClient _holders = new(consensus);
     private readonly SemaphoreSlim _batches = new(MaxConcurrentBatches);
+
+    public void RedialOrigins(KuboPinRequest request) => kubo.RedialOrigins(request);
 
     public async Task<Reconnection> ReconnectAsync(KuboPinRequest request, CancellationToken cancellationToken)
     {
