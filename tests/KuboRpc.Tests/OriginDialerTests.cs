@@ -70,18 +70,30 @@ public sealed class OriginDialerTests : KuboObserver, IAsyncLifetime
     [Fact]
     public async Task Stalled_pins_with_silent_origins_take_turns_and_leave_room_for_new_pins()
     {
-        for (var pin = 0; pin < 150; pin++)
-            _dialer.Redial(CreateOrigins(pin));
-        Assert.Equal(OriginDialer.MaxDialsForRedial, _dials.Count);
+        ForPins(0, _dialer.Redial);
+        Assert.Equal(OriginDialer.MaxRedials, _dials.Count);
 
         await FailLastAsync();
-        for (var pin = 0; pin < 150; pin++)
-            _dialer.Redial(CreateOrigins(pin));
-        Assert.Equal(OriginDialer.MaxDialsForRedial + 1, Dialled.Distinct().Count());
+        ForPins(0, _dialer.Redial);
+        Assert.Equal(OriginDialer.MaxRedials + 1, Dialled.Distinct().Count());
 
-        for (var pin = 150; pin < 300; pin++)
-            _dialer.Dial(CreateOrigins(pin));
-        Assert.Equal(OriginDialer.MaxDials + 1, _dials.Count);
+        ForPins(150, _dialer.Dial);
+        Assert.Equal(OriginDialer.MaxRedials + 1 + OriginDialer.MaxFirstDials, _dials.Count);
+    }
+
+    [Fact]
+    public void New_pins_with_silent_origins_leave_room_for_stalled_pins()
+    {
+        ForPins(0, _dialer.Dial);
+        _dialer.Redial(["a"]);
+
+        Assert.Equal("a", Dialled.Last());
+    }
+
+    private static void ForPins(int first, Action<string[]> dial)
+    {
+        for (var pin = first; pin < first + 150; pin++)
+            dial(CreateOrigins(pin));
     }
 
     private static string[] CreateOrigins(int pin, int count = OriginDialer.MaxOrigins) =>

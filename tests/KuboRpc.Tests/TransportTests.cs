@@ -34,6 +34,20 @@ public sealed class TransportTests
     }
 
     [Fact]
+    public async Task No_request_waits_for_a_connection_behind_the_dials_of_silent_origins()
+    {
+        await using var daemon = new FakeIpfsDaemon(request =>
+            request.Target.Contains("swarm/connect", StringComparison.Ordinal) ? [new Step.Hang()] : Step.Answer(200, Stat));
+        var address = KuboEndpoint.Parse($"/ip4/127.0.0.1/tcp/{daemon.Port}");
+        await using var client = new KuboClient(new KuboOptions { Address = address, MaxConnections = 1 });
+
+        client.RedialOrigins(new() { Cid = BlockStreamTests.Blocks(1, "origins")[0].Cid, Origins = ["a", "b"] });
+        await Eventually.HoldsAsync(() => daemon.Received.Count == 2);
+
+        Assert.Equal(new RepoStat(1, 2), await client.RepoStatAsync());
+    }
+
+    [Fact]
     public async Task A_host_that_drops_packets_counts_as_an_unavailable_IPFS_daemon()
     {
         // A listener that accepts nothing: when its queue is full, further connections get no response.

@@ -25,12 +25,8 @@ public sealed partial class KuboClient
     }
 
     /// <summary>Connects the IPFS daemon to a multiaddress.</summary>
-    public async Task SwarmConnectAsync(string address, CancellationToken cancellationToken = default)
-    {
-        using var limit = _transport.Limit(_options.RequestTimeout, cancellationToken);
-        using var answer = await _transport.PostAsync($"swarm/connect?arg={JsonFields.Escape(address)}", limit);
-        await answer.ReadBytesAsync(64 * 1024);
-    }
+    public Task SwarmConnectAsync(string address, CancellationToken cancellationToken = default) =>
+        SwarmConnectAsync(_transport, address, cancellationToken);
 
     /// <summary>
     /// Connects the IPFS daemon to the origins of a running pin again, in the background. Call it regularly while the pin has no progress;
@@ -92,5 +88,12 @@ public sealed partial class KuboClient
                 throw new ConfigKeyException("key not found in configuration");
         }
         return value.GetRawText();
+    }
+
+    private async Task SwarmConnectAsync(KuboTransport transport, string address, CancellationToken cancellationToken)
+    {
+        using var limit = transport.Limit(_options.RequestTimeout, cancellationToken);
+        using var answer = await transport.PostAsync($"swarm/connect?arg={JsonFields.Escape(address)}", limit);
+        await answer.ReadBytesAsync(64 * 1024);
     }
 }

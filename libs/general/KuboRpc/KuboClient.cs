@@ -24,6 +24,7 @@ public sealed partial class KuboClient : IKuboStore, IKuboImporter, IAsyncDispos
     private readonly KuboObserver _observer;
     private readonly TimeProvider _time;
     private readonly KuboTransport _transport;
+    private readonly KuboTransport _originTransport;
     private readonly DirectPinLookups _directPins;
     private readonly OriginDialer _origins;
     private readonly GarbageCollectionGate _collection = new();
@@ -38,9 +39,13 @@ public sealed partial class KuboClient : IKuboStore, IKuboImporter, IAsyncDispos
         Gate = new RequestRateLimiter(_time);
         _transport = new KuboTransport(options, _observer, _time, Gate);
         _directPins = new DirectPinLookups(() => ListPinsAsync("direct"), _time);
-        _origins = new OriginDialer(SwarmConnectAsync, _observer, _time);
         _importedPins = new ImportedPins(_time);
         _batcher = new PinBatcher(PinStoredAsync, _time);
+
+        // The dial of a silent origin holds a connection for many seconds. Dials have their own, so that no other request waits for them.
+        var dialOptions = options with { MaxConnections = OriginDialer.MaxFirstDials + OriginDialer.MaxRedials };
+        _originTransport = new KuboTransport(dialOptions, _observer, _time, Gate);
+        _origins = new OriginDialer((origin, token) => SwarmConnectAsync(_originTransport, origin, token), _observer, _time);
     }
 
     /// <summary>Limits requests while the IPFS daemon is down.</summary>
@@ -96,6 +101,7 @@ public sealed partial class KuboClient : IKuboStore, IKuboImporter, IAsyncDispos
     public async ValueTask DisposeAsync()
     {
         await _origins.DisposeAsync();
+        _originTransport.Dispose();
         _transport.Dispose();
     }
 }

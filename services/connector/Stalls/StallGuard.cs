@@ -6,7 +6,7 @@ namespace Cluster.Connector.Stalls;
 /// <summary>
 /// Completes the pins that the IPFS daemon fails to fetch. It first dials the pin's origins again, then reconnects the IPFS daemon to that
 /// of another peer, and after <c>pin_timeout</c> it copies the blocks over the cluster's connection. It takes the place of the client below
-/// the checks of space and the pauses for garbage collection, so these apply to all ways. Thread-safe.
+/// the checks of space and the pauses for garbage collection, so these also apply to the remedies. Thread-safe.
 /// </summary>
 public sealed class StallGuard(IKuboRepository kubo, IStallRemedies remedies, TimeSpan pinTimeout, TimeProvider timeProvider)
     : IKuboRepository
@@ -108,8 +108,8 @@ public sealed class StallGuard(IKuboRepository kubo, IStallRemedies remedies, Ti
                 if (fetch.Help == KuboFetchHelp.BlocksSupplied && fetch.IdleTime >= MinStallTime)
                     break;
 
-                // A client of the Pinning Service API dials our IPFS daemon while that dials the client. If the two dials cross, both fail,
-                // and neither daemon tries again. They do not replace a connection that breaks during the fetch either.
+                // With the Pinning Service API, our IPFS daemon and the client's dial each other at the same time. If the dials cross, both
+                // fail. Kubo repeats no failed dial, and does not replace a connection that breaks during the fetch.
                 if (request.Origins.Count > 0 && fetch.IdleTime >= RedialDelay)
                     remedies.RedialOrigins(request);
                 if (!hasCopied && fetch.IdleTime >= MinStallTime && _outage.IsEstablished)

@@ -13,14 +13,11 @@ internal sealed class OriginDialer(Func<string, CancellationToken, Task> connect
     /// <summary>The number of origins that count for one pin, as in v1.1.6.</summary>
     internal const int MaxOrigins = 10;
 
-    /// <summary>The number of dials at once.</summary>
-    internal const int MaxDials = 256;
+    /// <summary>The number of dials that may run at once for pins that begin.</summary>
+    internal const int MaxFirstDials = 256;
 
-    /// <summary>
-    /// The number of running dials at which none is repeated. A dial of a silent address holds a connection to the IPFS daemon for many
-    /// seconds, and so does each stalled pin. The remaining connections are for new pins and all other requests.
-    /// </summary>
-    internal const int MaxDialsForRedial = 32;
+    /// <summary>The same for stalled pins. It is low because their origins are often gone, and they would delay other dials.</summary>
+    internal const int MaxRedials = 32;
 
     /// <summary>The time from the end of a repeated dial to the next one of the same address.</summary>
     internal static readonly TimeSpan RedialInterval = TimeSpan.FromSeconds(10);
@@ -30,6 +27,7 @@ internal sealed class OriginDialer(Func<string, CancellationToken, Task> connect
     private readonly Dictionary<string, Task> _dials = [];
     private readonly HashSet<string> _resting = [];
     private readonly Queue<(string Origin, long Since)> _restingOrder = [];
+    private int _redials;
 
     /// <summary>Dials the origins of a pin that begins.</summary>
     public void Dial(IReadOnlyList<string> origins) => Start(origins, isRedial: false);
@@ -57,10 +55,12 @@ internal sealed class OriginDialer(Func<string, CancellationToken, Task> connect
                 _resting.Remove(_restingOrder.Dequeue().Origin);
             foreach (var origin in origins.Take(MaxOrigins))
             {
-                if (_closing.IsCancellationRequested || _dials.Count >= (isRedial ? MaxDialsForRedial : MaxDials))
+                if (_closing.IsCancellationRequested || (isRedial ? _redials >= MaxRedials : _dials.Count - _redials >= MaxFirstDials))
                     return;
-                if (!_dials.ContainsKey(origin) && !(isRedial && _resting.Contains(origin)))
-                    _dials[origin] = DialAsync(origin, isRedial, _closing.Token);
+                if (_dials.ContainsKey(origin) || (isRedial && _resting.Contains(origin)))
+                    continue;
+                _redials += isRedial ? 1 : 0;
+                _dials[origin] = DialAsync(origin, isRedial, _closing.Token);
             }
         }
     }
@@ -69,7 +69,7 @@ internal sealed class OriginDialer(Func<string, CancellationToken, Task> connect
     {
         try
         {
-            // Even a dial that ends at once must not leave the table before the caller has entered it.
+            // A dial can end at once. It yields even then, so that the caller has added it to the table before it is removed.
             await connect(origin, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         }
         catch (KuboException failure)
@@ -85,8 +85,12 @@ internal sealed class OriginDialer(Func<string, CancellationToken, Task> connect
             lock (_lock)
             {
                 _dials.Remove(origin);
-                if (isRedial && _resting.Add(origin))
+                if (isRedial)
+                {
+                    _redials--;
+                    _resting.Add(origin);
                     _restingOrder.Enqueue((origin, timeProvider.GetTimestamp()));
+                }
             }
         }
     }
