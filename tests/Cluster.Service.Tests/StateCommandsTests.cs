@@ -115,12 +115,17 @@ public sealed class StateCommandsTests
         var file = Path.Combine(folder, "in.json");
         await File.WriteAllTextAsync(file, lines.ToString());
 
-        var import = await OnTerminalAsync($"'{ServiceProcessFixture.Program}' --config '{folder}' state import -f '{file}'");
-        Assert.Matches(@"\r [\d,]+ / [\d,]+ bytes \[=* *\] \d+%", import);
-        Assert.Contains("\r" + new string(' ', 40), import, StringComparison.Ordinal);
-        var export = await OnTerminalAsync($"'{ServiceProcessFixture.Program}' --config '{folder}' state export -f '{folder}/out.json'");
+        // A transfer shows its line only after 100 ms, and a fast machine is done by then. The pipes hold it up once it has begun.
+        var state = $"'{ServiceProcessFixture.Program}' --config '{folder}' state";
+        var import = await OnTerminalAsync($"{{ head -n 30000 '{file}'; sleep 0.2; tail -n +30001 '{file}'; }} | {state} import -f");
+        Assert.Matches(@"\r [\d,]+ bytes", import);
+        Assert.Contains("\r" + new string(' ', 10), import, StringComparison.Ordinal);
+        var export = await OnTerminalAsync($"{state} export | {{ dd bs=1 count=1 status=none; sleep 0.2; cat; }} >'{folder}/out.json'");
         Assert.Matches(@"\r [\d,]+ / 60,000 pins \[=* *\] \d+%", export);
+        Assert.Contains("\r" + new string(' ', 40), export, StringComparison.Ordinal);
         Assert.Equal(60_000, File.ReadLines(Path.Combine(folder, "out.json")).Count());
+        // The length of a file is known, so no line lacks the total.
+        Assert.DoesNotMatch(@"\r [\d,]+ bytes", await OnTerminalAsync($"{state} import -f '{file}'"));
         // Into a pipe there is none.
         Assert.DoesNotContain("%", (await RunAsync(folder, ["state", "import", "-f", file])).Errors, StringComparison.Ordinal);
         Directory.Delete(folder, recursive: true);
