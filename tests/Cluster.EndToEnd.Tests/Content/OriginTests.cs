@@ -33,9 +33,12 @@ public sealed class OriginTests
             await origin.CallAsync($"swarm/filters/add?arg={Loopback}");
 
         await peer.PinAsync(cid, $"origins={origin.SwarmAddresses[0]}");
+
+        // The other blocks must have arrived, because Kubo can forget those that are in transit when the connection breaks.
+        var missing = wasConnected ? leaf : cid;
         await Eventually.HoldsAsync(
             Soon,
-            async () => (await ipfs.CallAsync("bitswap/wantlist")).Contains(wasConnected ? leaf : cid) ? null : "the block is not wanted",
+            async () => await GetWantsAsync(ipfs) is var wants && wants == missing ? null : $"Kubo wants \"{wants}\"",
             () => peer.Log);
         if (wasConnected)
         {
@@ -52,4 +55,7 @@ public sealed class OriginTests
             () => peer.Log);
         Assert.True(await ipfs.HasFileAsync(cid, file));
     }
+
+    private static async Task<string> GetWantsAsync(IpfsDaemon ipfs) =>
+        string.Join(' ', JsonNode.Parse(await ipfs.CallAsync("bitswap/wantlist"))!["Keys"]?.AsArray().Select(key => key!["/"]) ?? []);
 }
