@@ -1,6 +1,6 @@
 namespace KuboRpc.Tests;
 
-public sealed class OriginDialerTests : KuboObserver, IAsyncLifetime
+public sealed class OriginDialerTests : KuboObserver, IAsyncLifetime, IAsyncDisposable
 {
     private readonly FakeTimeProvider _time = new();
     private readonly List<(string Origin, TaskCompletionSource End)> _dials = [];
@@ -14,7 +14,9 @@ public sealed class OriginDialerTests : KuboObserver, IAsyncLifetime
     public Task InitializeAsync() => Task.CompletedTask;
 
     // This ends only if the dials that are still running get cancelled.
-    public async Task DisposeAsync() => await _dialer.DisposeAsync();
+    public ValueTask DisposeAsync() => _dialer.DisposeAsync();
+
+    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public override void SwarmConnectFailed(KuboException failure) => _failures.Add(failure);
 
