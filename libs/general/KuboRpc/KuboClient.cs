@@ -42,7 +42,7 @@ public sealed partial class KuboClient : IKuboStore, IKuboImporter, IAsyncDispos
         _importedPins = new ImportedPins(_time);
         _batcher = new PinBatcher(PinStoredAsync, _time);
 
-        // The dial of a silent origin holds a connection for many seconds. Dials have their own, so that no other request waits for them.
+        // Dialling a silent origin occupies a connection for many seconds. A separate pool keeps other requests from waiting for that.
         var dialOptions = options with { MaxConnections = OriginDialer.MaxFirstDials + OriginDialer.MaxRedials };
         _originTransport = new KuboTransport(dialOptions, _observer, _time, Gate);
         _origins = new OriginDialer((origin, token) => SwarmConnectAsync(_originTransport, origin, token), _observer, _time);

@@ -5,18 +5,21 @@ namespace KuboRpc;
 /// the dials. Thread-safe.
 /// </summary>
 /// <param name="connect">Dials one multiaddress.</param>
-/// <param name="observer">Is told of the dials that fail.</param>
+/// <param name="observer">Receives the errors of failed dials.</param>
 /// <param name="timeProvider">The clock.</param>
 internal sealed class OriginDialer(Func<string, CancellationToken, Task> connect, KuboObserver observer, TimeProvider timeProvider)
     : IAsyncDisposable
 {
-    /// <summary>The number of origins that count for one pin, as in v1.1.6.</summary>
+    /// <summary>The maximum number of origins that are dialled for one pin, as in v1.1.6.</summary>
     internal const int MaxOrigins = 10;
 
-    /// <summary>The number of dials that may run at once for pins that begin.</summary>
+    /// <summary>The maximum number of concurrent dials for new pins.</summary>
     internal const int MaxFirstDials = 256;
 
-    /// <summary>The same for stalled pins. It is low because their origins are often gone, and they would delay other dials.</summary>
+    /// <summary>
+    /// The maximum number of concurrent dials for stalled pins. It is low because their origins are often offline, and such dials delay
+    /// the other dials of the IPFS daemon.
+    /// </summary>
     internal const int MaxRedials = 32;
 
     /// <summary>The time from the end of a repeated dial to the next one of the same address.</summary>
@@ -25,14 +28,14 @@ internal sealed class OriginDialer(Func<string, CancellationToken, Task> connect
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _closing = new();
     private readonly Dictionary<string, Task> _dials = [];
-    private readonly HashSet<string> _resting = [];
-    private readonly Queue<(string Origin, long Since)> _restingOrder = [];
+    private readonly HashSet<string> _recent = [];
+    private readonly Queue<(string Origin, long Since)> _recentInOrder = [];
     private int _redials;
 
-    /// <summary>Dials the origins of a pin that begins.</summary>
+    /// <summary>Dials the origins of a new pin.</summary>
     public void Dial(IReadOnlyList<string> origins) => Start(origins, isRedial: false);
 
-    /// <summary>Dials those origins of a stalled pin whose turn has come. The caller repeats this for as long as the pin stalls.</summary>
+    /// <summary>Dials the origins of a stalled pin again, unless that was done recently. Call it regularly while the pin stalls.</summary>
     public void Redial(IReadOnlyList<string> origins) => Start(origins, isRedial: true);
 
     public async ValueTask DisposeAsync()
@@ -51,13 +54,13 @@ internal sealed class OriginDialer(Func<string, CancellationToken, Task> connect
             return;
         lock (_lock)
         {
-            while (_restingOrder.TryPeek(out var oldest) && timeProvider.GetElapsedTime(oldest.Since) >= RedialInterval)
-                _resting.Remove(_restingOrder.Dequeue().Origin);
+            while (_recentInOrder.TryPeek(out var oldest) && timeProvider.GetElapsedTime(oldest.Since) >= RedialInterval)
+                _recent.Remove(_recentInOrder.Dequeue().Origin);
             foreach (var origin in origins.Take(MaxOrigins))
             {
                 if (_closing.IsCancellationRequested || (isRedial ? _redials >= MaxRedials : _dials.Count - _redials >= MaxFirstDials))
                     return;
-                if (_dials.ContainsKey(origin) || (isRedial && _resting.Contains(origin)))
+                if (_dials.ContainsKey(origin) || (isRedial && _recent.Contains(origin)))
                     continue;
                 _redials += isRedial ? 1 : 0;
                 _dials[origin] = DialAsync(origin, isRedial, _closing.Token);
@@ -69,7 +72,7 @@ internal sealed class OriginDialer(Func<string, CancellationToken, Task> connect
     {
         try
         {
-            // A dial can end at once. It yields even then, so that the caller has added it to the table before it is removed.
+            // A dial can end at once. Yielding lets the caller add it to the table before the code below removes it.
             await connect(origin, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         }
         catch (KuboException failure)
@@ -88,8 +91,8 @@ internal sealed class OriginDialer(Func<string, CancellationToken, Task> connect
                 if (isRedial)
                 {
                     _redials--;
-                    _resting.Add(origin);
-                    _restingOrder.Enqueue((origin, timeProvider.GetTimestamp()));
+                    _recent.Add(origin);
+                    _recentInOrder.Enqueue((origin, timeProvider.GetTimestamp()));
                 }
             }
         }
