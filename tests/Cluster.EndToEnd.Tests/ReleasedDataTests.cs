@@ -60,6 +60,8 @@ public sealed class ReleasedDataTests
     [InlineData("bfee8140-crdt", true)]
     [InlineData("c9efda62-crdt", false)]
     [InlineData("c9efda62-crdt", true)]
+    [InlineData("39113a7c-crdt", false)]
+    [InlineData("39113a7c-crdt", true)]
     public async Task The_backup_of_a_released_version_restores_whole(string version, bool isEncrypted)
     {
         var folder = Released[version];
