@@ -1,4 +1,5 @@
 using Cluster.Contracts.V1;
+using Cluster.Gateway.Access;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.Rest;

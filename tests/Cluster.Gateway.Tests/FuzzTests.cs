@@ -1,5 +1,6 @@
 using System.Text;
 using Cluster.Fuzzing;
+using Cluster.Gateway.Access;
 using Cluster.Gateway.Adder;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.Rest;

@@ -21,7 +21,6 @@ using Cluster.Consensus.Sites;
 using Cluster.Consensus.Space;
 using Cluster.Consensus.Status;
 using Cluster.Consensus.Undo;
-using Cluster.Consensus.Users;
 using Cluster.Hosting.Clocks;
 using Cluster.Hosting.Workers;
 using Libp2p;
@@ -66,7 +65,7 @@ public static class FeatureRegistration
         services.AddUndo();
         services.AddSpace(options);
         services.AddEvents(identity);
-        services.AddUsers(identity, options);
+        services.AddUsers(options);
         services.AddServing();
         services.AddSites(options);
         services.AddNames(options);
@@ -74,7 +73,7 @@ public static class FeatureRegistration
         services.AddBackup();
         services.AddReach();
         services.AddDeltas(options);
-        services.AddLinks();
+        services.AddLinks(identity, options);
         services.AddReleasedContracts();
     }
 }

@@ -1,5 +1,4 @@
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.Http;
 using Cluster.Hosting;
 using Cluster.Model.Configuration;
 using Microsoft.Extensions.DependencyInjection;

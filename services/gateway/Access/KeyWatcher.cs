@@ -1,6 +1,5 @@
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.Http;
 using Cluster.Hosting.Clients;
 using Grpc.Core;
 using Microsoft.Extensions.Hosting;

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Cluster.Contracts;
+using Cluster.Gateway.Access;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.Rest;

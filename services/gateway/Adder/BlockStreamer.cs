@@ -1,7 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.Http;
 using Cluster.Hosting.Lifetime;
 using Cluster.Hosting.Workers;
 using Cluster.Model;

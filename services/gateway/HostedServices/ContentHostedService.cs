@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Cluster.Gateway.Access;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Content;
 using Cluster.Gateway.Content.Routing;

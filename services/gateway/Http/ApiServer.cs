@@ -4,6 +4,8 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Cluster.Contracts;
+using Cluster.Gateway.Access;
+using Cluster.Gateway.Transport;
 using Cluster.Hosting.Lifetime;
 using Cluster.Hosting.Telemetry;
 using Cluster.Hosting.Workers;

@@ -1,4 +1,7 @@
 using System.Net;
+using Cluster.Gateway.Access;
+using Cluster.Gateway.Budgets;
+using Cluster.Gateway.Transport;
 using Cluster.Hosting.Lifetime;
 using Cluster.Hosting.Tls;
 

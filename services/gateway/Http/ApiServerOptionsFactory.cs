@@ -1,4 +1,5 @@
 using System.Net;
+using Cluster.Gateway.Transport;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Hosting.Lifetime;

@@ -1,3 +1,4 @@
+using Cluster.Gateway.Budgets;
 using Cluster.Gateway.Clients;
 using Cluster.Hosting.Lifetime;
 

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Cluster.Gateway.Access;
 
 namespace Cluster.Gateway.Http;
 

@@ -1,3 +1,4 @@
+using Cluster.Gateway.Access;
 using Cluster.Gateway.Adder;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Gateway.Access;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
 using Cluster.Model.PinningService;

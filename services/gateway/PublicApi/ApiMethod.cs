@@ -1,5 +1,5 @@
 using Cluster.Contracts;
-using Cluster.Gateway.Http;
+using Cluster.Gateway.Access;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;

@@ -1,4 +1,6 @@
 using Cluster.Contracts;
+using Cluster.Gateway.Access;
+using Cluster.Gateway.Budgets;
 using Cluster.Gateway.Http;
 using Cluster.Hosting.PublicApi;
 using Google.Protobuf;

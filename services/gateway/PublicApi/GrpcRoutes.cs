@@ -1,5 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
+using Cluster.Gateway.Budgets;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.PublicApi.Content;
 using Cluster.Hosting.PublicApi;

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Cluster.Contracts;
+using Cluster.Gateway.Access;
 using Cluster.Gateway.Http;
 
 namespace Cluster.Gateway.PublicApi;

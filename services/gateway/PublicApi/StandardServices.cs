@@ -1,4 +1,4 @@
-using Cluster.Gateway.Http;
+using Cluster.Gateway.Access;
 using Cluster.Hosting.Health;
 using Cluster.Hosting.Reflection;
 using Google.Protobuf.Reflection;

@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Text.Json;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Gateway.Access;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.Json;

@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using Cluster.Gateway.Access;
 using Cluster.Gateway.Http;
 using Microsoft.Net.Http.Headers;
 

@@ -6,7 +6,6 @@ using Cluster.Consensus.Search;
 using Cluster.Consensus.Sites;
 using Cluster.Consensus.Status;
 using Cluster.Consensus.Tests.Sites;
-using Cluster.Consensus.Tests.Users;
 using Cluster.Consensus.Users;
 using Cluster.Contracts;
 using Cluster.Model;

@@ -2,8 +2,6 @@ using System.Text;
 using Cluster.Consensus.Links;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Serving;
-using Cluster.Consensus.Tests.Users;
-using Cluster.Consensus.Users;
 using Cluster.Contracts;
 using Cluster.Fuzzing;
 using Cluster.Model;

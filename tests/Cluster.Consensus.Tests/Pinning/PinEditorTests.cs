@@ -1,5 +1,4 @@
 using Cluster.Consensus.Pinning;
-using Cluster.Consensus.Tests.Users;
 using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;

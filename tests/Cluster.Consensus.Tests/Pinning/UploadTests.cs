@@ -1,4 +1,3 @@
-using Cluster.Consensus.Tests.Users;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
 using static Cluster.Consensus.Tests.Users.UserActions;

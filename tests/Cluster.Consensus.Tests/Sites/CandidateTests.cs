@@ -1,7 +1,6 @@
 using Cluster.Consensus.Serving;
 using Cluster.Consensus.Sites;
 using Cluster.Consensus.Tests.PeerRpc;
-using Cluster.Consensus.Tests.Users;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
 using Ipld;

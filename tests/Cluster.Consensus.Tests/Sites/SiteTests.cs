@@ -7,7 +7,6 @@ using Cluster.Consensus.Serving;
 using Cluster.Consensus.Sites;
 using Cluster.Consensus.Tests.CrdtReplication;
 using Cluster.Consensus.Tests.Events;
-using Cluster.Consensus.Tests.Users;
 using Cluster.Consensus.Users;
 using Cluster.Contracts;
 using Cluster.Model;

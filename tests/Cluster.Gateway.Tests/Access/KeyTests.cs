@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
+using Cluster.Gateway.Access;
 using Cluster.Gateway.Adder;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.PublicApi.Relay;

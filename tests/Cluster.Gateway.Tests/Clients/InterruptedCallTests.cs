@@ -1,6 +1,6 @@
 using Cluster.Contracts.Api.V1;
+using Cluster.Gateway.Access;
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.Http;
 using Cluster.Gateway.PublicApi.Relay;
 using Cluster.Gateway.Tests.PublicApi;
 using Cluster.Hosting;

@@ -1,3 +1,4 @@
+using Cluster.Gateway.Access;
 using Cluster.Gateway.Http;
 
 namespace Cluster.Gateway.Tests.Http;

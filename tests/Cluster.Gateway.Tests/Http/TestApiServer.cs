@@ -1,4 +1,5 @@
 using System.Net;
+using Cluster.Gateway.Access;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.Rest;
 using Microsoft.Extensions.Logging;

@@ -1,7 +1,7 @@
 using System.Net.Http.Headers;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
-using Cluster.Gateway.Http;
+using Cluster.Gateway.Access;
 using Cluster.Gateway.PublicApi;
 using Google.Protobuf;
 using Grpc.Core;

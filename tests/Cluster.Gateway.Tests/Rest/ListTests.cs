@@ -1,5 +1,4 @@
 using Cluster.Contracts.V1;
-using Cluster.Gateway.Tests.Http;
 using Google.Protobuf;
 using Grpc.Core;
 

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Rest;
-using Cluster.Gateway.Tests.Http;
 using Grpc.Core;
 
 namespace Cluster.Gateway.Tests.Rest;

@@ -2,6 +2,7 @@ using System.IO.Compression;
 using System.Text;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Gateway.Budgets;
 using Cluster.Gateway.Content.Responses;
 using Cluster.Gateway.Http;
 using Ipld;

@@ -1,7 +1,6 @@
 using System.Text;
 using Cluster.Consensus.Serving;
 using Cluster.Consensus.Sites;
-using Cluster.Consensus.Users;
 using Cluster.Contracts;
 using Cluster.Pinset;
 using Cluster.Pinset.SystemRecords;

@@ -9,7 +9,7 @@ namespace Cluster.Consensus.Users;
 /// <summary>Adds users, keys and quotas.</summary>
 internal static class UsersRegistration
 {
-    public static void AddUsers(this IServiceCollection services, Identity identity, ClusterOptions options)
+    public static void AddUsers(this IServiceCollection services, ClusterOptions options)
     {
         // Keys and holds came with the same version.
         services.AddSingleton(static provider => ActivatorUtilities.CreateInstance<UserAdministration>(
@@ -17,12 +17,6 @@ internal static class UsersRegistration
         services.AddSingleton<PendingRevocations>();
         services.AddGrpcService<AccessApiService>();
         services.AddGrpcService<UserApiService>();
-        services.AddSingleton(provider =>
-        {
-            var consensus = provider.GetRequiredService<IConsensus>();
-            return new UrlSigner(identity.Key, options.Secret, peer => consensus.IsTrusted(peer) && consensus.IsMember(peer));
-        });
-        services.AddGrpcService<SigningApiService>();
         if (options.FollowerMode)
             return;
         services.AddWorker<RevocationWorker>();

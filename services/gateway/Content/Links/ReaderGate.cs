@@ -1,5 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Gateway.Access;
 using Cluster.Gateway.Http;
 using Cluster.Hosting;
 using Grpc.Core;

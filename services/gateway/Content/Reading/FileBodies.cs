@@ -1,6 +1,6 @@
 using System.IO.Compression;
+using Cluster.Gateway.Budgets;
 using Cluster.Gateway.Content.Caching;
-using Cluster.Gateway.Http;
 using Cluster.Web.Routing;
 
 namespace Cluster.Gateway.Content.Reading;

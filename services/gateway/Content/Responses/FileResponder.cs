@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cluster.Gateway.Budgets;
 using Cluster.Gateway.Content.Caching;
 using Cluster.Gateway.Content.Reading;
 using Cluster.Gateway.Http;

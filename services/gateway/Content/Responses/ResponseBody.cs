@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cluster.Gateway.Budgets;
 using Cluster.Gateway.Http;
 
 namespace Cluster.Gateway.Content.Responses;

@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
+using Cluster.Gateway.Access;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
 using Cluster.Hosting.PublicApi;
