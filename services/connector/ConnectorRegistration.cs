@@ -10,6 +10,7 @@ using Cluster.Connector.Uploads;
 using Cluster.Connector.Volunteering;
 using Cluster.Hosting;
 using Cluster.Hosting.Lifetime;
+using Cluster.Hosting.Stores;
 using KuboRpc;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -33,6 +34,12 @@ internal static class ConnectorRegistration
         service.Services.AddSingleton(parts => new KuboClient(options, parts.GetRequiredService<ConnectorObserver>(), parts.GetRequiredService<TimeProvider>()));
         service.Services.AddSingleton(parts => new IpfsHealthWatcher(
             parts.GetRequiredService<KuboClient>(), parts.GetRequiredService<TimeProvider>(), logger));
+        if (service.Context.Options.Variable(ServiceOptions.BlockFolderVariable) is { Length: > 0 } blocks
+            && BlockFolder.TryOpen(blocks) is { } folder)
+        {
+            service.Services.AddSingleton(folder);
+        }
+
         service.Services.AddSingleton<FetchGate>();
         service.Services.AddSingleton(parts =>
             new UploadRecords(Path.Combine(service.Context.Folder, "uploads"), parts.GetRequiredService<TimeProvider>(), logger));

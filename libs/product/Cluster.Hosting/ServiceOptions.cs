@@ -32,6 +32,9 @@ public sealed class ServiceOptions
     /// <summary>Set by a supervisor that runs the IPFS daemon: the network of that.</summary>
     public const string IpfsNetworkVariable = "CLUSTER_SUPERVISED_IPFS";
 
+    /// <summary>Set by a supervisor that runs the IPFS daemon: the directory of its blocks if that is a flatfs, and otherwise empty.</summary>
+    public const string BlockFolderVariable = "CLUSTER_SUPERVISED_BLOCKS";
+
     /// <summary>Set to 1: no other peer, trusted or not, may have this peer's IPFS daemon collect garbage.</summary>
     public const string RepoGcClosedVariable = "CLUSTER_REPOGC_CLOSED";
 

@@ -27,6 +27,10 @@ public sealed class KuboRepository(ClusterConfiguration peer)
         Path.Combine(Root, ReadConfiguration().Datastores.BlocksPath ?? "") is var blocks && Directory.Exists(blocks) ? blocks : Root)
         .AvailableFreeSpace;
 
+    /// <summary>The directory of the blocks if each is a file of its own; null if they are in a database.</summary>
+    public string? FlatBlocksPath =>
+        ReadConfiguration().Datastores is { BlocksPath: { } path, BlocksSharding: not null } ? Path.GetFullPath(path, Root) : null;
+
     private string ConfigurationPath => Path.Combine(Root, "config");
 
     private string KeyPath => Path.Combine(Root, "swarm.key");

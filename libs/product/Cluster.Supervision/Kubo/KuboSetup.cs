@@ -81,6 +81,7 @@ public sealed class KuboSetup(
             _stores.Remember(isCreated: false);
             notify($"Kubo runs in the {network} network, with its repository in {_repository.Root}");
             serviceEnvironment[ServiceOptions.IpfsNetworkVariable] = network;
+            serviceEnvironment[ServiceOptions.BlockFolderVariable] = _repository.FlatBlocksPath ?? "";
             serviceEnvironment["CLUSTER_IPFSPROXY_NODEMULTIADDRESS"] = configuration.IpfsHttp.NodeAddress.ToString();
             if (configuration.GetLinkGateways(Environment.MachineName).Count == 0 && FindGatewayUrl(kubo) is { } gateway)
                 serviceEnvironment["CLUSTER_RESTAPI_CONSOLE_GATEWAYS"] = gateway;
