@@ -1,3 +1,5 @@
+using Cluster.Model;
+using Cluster.Model.Configuration;
 using Cluster.Tracker.Deletion;
 
 namespace Cluster.Tracker;
@@ -55,14 +57,29 @@ public sealed record TrackerOptions
     /// <summary>Maximum delay before content that was not found is searched for again.</summary>
     public TimeSpan MaxSearchDelay { get; init; } = TimeSpan.FromDays(1);
 
+    /// <summary>The section <c>replicas</c>, which has the values and the defaults of the properties of the same names.</summary>
+    public ReplicasSection Replicas { get; init; } = new();
+
     /// <summary>Whether content that is allocated to others stays pinned until they confirm their copies.</summary>
-    public bool CopyBeforeRelease { get; init; } = true;
+    public bool CopyBeforeRelease
+    {
+        get => Replicas.CopyBeforeRelease;
+        init => Replicas = Replicas with { CopyBeforeRelease = value };
+    }
 
     /// <summary>Time for which the content of a removed pin stays pinned.</summary>
-    public TimeSpan UnpinGrace { get; init; }
+    public TimeSpan UnpinGrace
+    {
+        get => Replicas.UnpinGrace.ToTimeSpan();
+        init => Replicas = Replicas with { UnpinGrace = GoDuration.FromTimeSpan(value) };
+    }
 
     /// <summary>Running time for which every spare copy stays, whatever the cluster says.</summary>
-    public TimeSpan MinRetention { get; init; }
+    public TimeSpan MinRetention
+    {
+        get => Replicas.MinRetention.ToTimeSpan();
+        init => Replicas = Replicas with { MinRetention = GoDuration.FromTimeSpan(value) };
+    }
 
     /// <summary>The decision on a spare copy. The simulation replaces it to show that each clause is needed.</summary>
     public Func<DeletionFacts, Obstacle?> DeletionRule { get; init; } = Deletion.DeletionRule.FindObstacle;
@@ -71,7 +88,11 @@ public sealed record TrackerOptions
     public Func<bool> ClockMayBeAhead { get; init; } = static () => false;
 
     /// <summary>Minimum age of a copy that this peer confirms.</summary>
-    public TimeSpan ReleaseDelay { get; init; } = TimeSpan.FromMinutes(1);
+    public TimeSpan ReleaseDelay
+    {
+        get => Replicas.ReleaseDelay.ToTimeSpan();
+        init => Replicas = Replicas with { ReleaseDelay = GoDuration.FromTimeSpan(value) };
+    }
 
     /// <summary>Time from the start of a check until its confirmations or its round no longer allow a deletion.</summary>
     public TimeSpan ConfirmationTtl { get; init; } = TimeSpan.FromSeconds(30);
@@ -89,7 +110,11 @@ public sealed record TrackerOptions
     public bool WereCollectionsWithheld { get; init; }
 
     /// <summary>Running time between two automatic garbage collections; zero if there are none.</summary>
-    public TimeSpan GcInterval { get; init; }
+    public TimeSpan GcInterval
+    {
+        get => Replicas.GcInterval.ToTimeSpan();
+        init => Replicas = Replicas with { GcInterval = GoDuration.FromTimeSpan(value) };
+    }
 
     /// <summary>Interval at which the running time is stored while anything waits for it. A crash loses at most that much.</summary>
     public TimeSpan RunningTimeInterval { get; init; } = TimeSpan.FromMinutes(1);
@@ -98,7 +123,11 @@ public sealed record TrackerOptions
     public TimeSpan ClockTolerance { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Time after which a copy is hashed again; zero for never.</summary>
-    public TimeSpan ScrubInterval { get; init; } = TimeSpan.FromHours(720);
+    public TimeSpan ScrubInterval
+    {
+        get => Replicas.ScrubInterval.ToTimeSpan();
+        init => Replicas = Replicas with { ScrubInterval = GoDuration.FromTimeSpan(value) };
+    }
 
     /// <summary>Copies that were younger than this at an outage are checked first after it.</summary>
     public TimeSpan RecentPinAge { get; init; } = TimeSpan.FromMinutes(10);

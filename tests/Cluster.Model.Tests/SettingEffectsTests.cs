@@ -6,25 +6,9 @@ namespace Cluster.Model.Tests;
 /// <summary>No setting is without effect silently: each has the effect of v1.1.6, or the start explains why not.</summary>
 public sealed class SettingEffectsTests
 {
-    /// <summary>Every key of <c>service.json</c>. A new key needs a row here.</summary>
+    /// <summary>Every key in the sections of v1.1.6. <c>SettingReachTests</c> has those of our own sections.</summary>
     private const string Table = """
         allocator.balanced.allocate_by                       effect
-        api.content.access                                   effect
-        api.content.cache_bytes                              effect
-        api.content.domain                                   effect
-        api.content.idle_timeout                             effect
-        api.content.ipfs_gateway_multiaddress                effect
-        api.content.listen_multiaddress                      effect
-        api.content.log_file                                 effect
-        api.content.max_header_bytes                         effect
-        api.content.names_secret_file                        effect
-        api.content.peer_gateways                            effect
-        api.content.public_url                               effect
-        api.content.read_header_timeout                      effect
-        api.content.serve                                    effect
-        api.content.ssl_cert_file                            effect
-        api.content.ssl_key_file                             effect
-        api.content.write_timeout                            effect
         api.ipfsproxy.extract_headers_extra                  effect
         api.ipfsproxy.extract_headers_path                   effect
         api.ipfsproxy.extract_headers_ttl                    effect
@@ -61,9 +45,6 @@ public sealed class SettingEffectsTests
         api.pinsvcapi.ssl_key_file                           effect
         api.pinsvcapi.write_timeout                          effect
         api.restapi.basic_auth_credentials                   effect
-        api.restapi.console.enabled                          effect
-        api.restapi.console.gateways                         effect
-        api.restapi.console.hosts                            effect
         api.restapi.cors_allow_credentials                   effect
         api.restapi.cors_allowed_headers                     effect
         api.restapi.cors_allowed_methods                     effect
@@ -159,11 +140,6 @@ public sealed class SettingEffectsTests
         ipfs_connector.ipfshttp.unpin_disable                effect
         ipfs_connector.ipfshttp.api_auth                     effect
         ipfs_connector.ipfshttp.unpin_timeout                effect
-        kubo.binary                                          effect
-        kubo.folder                                          effect
-        kubo.gateway_multiaddress                            effect
-        kubo.network                                         effect
-        kubo.swarm_port                                      effect
         monitor.pubsubmon.check_interval                     effect
         observations.metrics.enable_stats                    effect
         observations.metrics.prometheus_endpoint             effect
@@ -176,18 +152,6 @@ public sealed class SettingEffectsTests
         pin_tracker.stateless.max_pin_queue_size             effect
         pin_tracker.stateless.priority_pin_max_age           effect
         pin_tracker.stateless.priority_pin_max_retries       effect
-        replicas.add_requires_minimum                        effect
-        replicas.auto_rebalance                              effect
-        replicas.concurrent_moves                            effect
-        replicas.copy_before_release                         effect
-        replicas.release_delay                               effect
-        replicas.repair_delay                                effect
-        replicas.scrub_interval                              effect
-        replicas.scrub_bytes_per_second                      effect
-        replicas.unpin_history                               effect
-        replicas.gc_interval                                 effect
-        replicas.min_retention                               effect
-        replicas.unpin_grace                                 effect
         datastore.badger.folder                              effect
         datastore.badger.gc_discard_ratio                    explained
         datastore.badger.gc_interval                         explained
@@ -212,6 +176,7 @@ public sealed class SettingEffectsTests
     {
         var table = Table.Split('\n').Select(row => row.Split(' ', StringSplitOptions.RemoveEmptyEntries)).ToDictionary(row => row[0], row => row[1]);
         var actual = ComponentList.Schemas.SelectMany(schema => schema.GetPaths().Select(path => schema.IsTopLevel ? $"{schema.Section}.{path}" : $"{schema.Section}.{schema.Name}.{path}"))
+            .Where(path => !SettingTable.All.Any(own => path.StartsWith(own.FullName + ".", StringComparison.Ordinal)))
             .GroupBy(path => table.ContainsKey(path) ? path : path[..(path.LastIndexOf('.') + 1)] + "*")
             .ToDictionary(group => group.Key, group => string.Join('/', group.Select(path => IneffectiveSettings.GetReason(path) is null ? "effect" : "explained").Distinct()));
         Assert.Equal(table.OrderBy(row => row.Key, StringComparer.Ordinal), actual.OrderBy(row => row.Key, StringComparer.Ordinal));

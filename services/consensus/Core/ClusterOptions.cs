@@ -1,4 +1,5 @@
 using Cluster.Model;
+using Cluster.Model.Configuration;
 
 namespace Cluster.Consensus;
 
@@ -26,26 +27,57 @@ public sealed record ClusterOptions
     /// <summary>The readers to whom the peer's content gateway serves pins.</summary>
     public Contracts.Api.V1.GatewayAccess GatewayAccess { get; init; }
 
+    /// <summary>The section <c>replicas</c>, which has the values and the defaults of the properties of the same names.</summary>
+    public ReplicasSection Replicas { get; init; } = new();
+
     /// <summary>The setting <c>replicas.repair_delay</c>.</summary>
-    public TimeSpan RepairDelay { get; init; } = TimeSpan.FromMinutes(10);
+    public TimeSpan RepairDelay
+    {
+        get => Replicas.RepairDelay.ToTimeSpan();
+        init => Replicas = Replicas with { RepairDelay = GoDuration.FromTimeSpan(value) };
+    }
 
     /// <summary>The setting <c>replicas.scrub_interval</c>.</summary>
-    public TimeSpan ScrubInterval { get; init; } = TimeSpan.FromDays(30);
+    public TimeSpan ScrubInterval
+    {
+        get => Replicas.ScrubInterval.ToTimeSpan();
+        init => Replicas = Replicas with { ScrubInterval = GoDuration.FromTimeSpan(value) };
+    }
 
     /// <summary>The setting <c>replicas.min_retention</c>.</summary>
-    public TimeSpan MinRetention { get; init; }
+    public TimeSpan MinRetention
+    {
+        get => Replicas.MinRetention.ToTimeSpan();
+        init => Replicas = Replicas with { MinRetention = GoDuration.FromTimeSpan(value) };
+    }
 
     /// <summary>The setting <c>replicas.scrub_bytes_per_second</c>.</summary>
-    public long ScrubBytesPerSecond { get; init; } = 20_000_000;
+    public long ScrubBytesPerSecond
+    {
+        get => Replicas.ScrubBytesPerSecond;
+        init => Replicas = Replicas with { ScrubBytesPerSecond = value };
+    }
 
     /// <summary>The setting <c>replicas.concurrent_moves</c>.</summary>
-    public int ConcurrentMoves { get; init; } = 4;
+    public int ConcurrentMoves
+    {
+        get => Replicas.ConcurrentMoves;
+        init => Replicas = Replicas with { ConcurrentMoves = value };
+    }
 
     /// <summary>The setting <c>replicas.auto_rebalance</c>.</summary>
-    public bool AutoRebalance { get; init; }
+    public bool AutoRebalance
+    {
+        get => Replicas.AutoRebalance;
+        init => Replicas = Replicas with { AutoRebalance = value };
+    }
 
     /// <summary>The setting <c>replicas.gc_interval</c>.</summary>
-    public TimeSpan GcInterval { get; init; }
+    public TimeSpan GcInterval
+    {
+        get => Replicas.GcInterval.ToTimeSpan();
+        init => Replicas = Replicas with { GcInterval = GoDuration.FromTimeSpan(value) };
+    }
 
     /// <summary>Whether the peer leaves the cluster and removes its state when it stops.</summary>
     public bool LeaveOnShutdown { get; init; }

@@ -184,7 +184,7 @@ internal static class ConsensusRegistration
             throw new StartupException("starting cluster", "no informers are passed");
     }
 
-    private static ClusterOptions SettingsOf(ClusterConfiguration configuration)
+    internal static ClusterOptions SettingsOf(ClusterConfiguration configuration)
     {
         var cluster = configuration.Cluster;
         return new ClusterOptions
@@ -196,13 +196,7 @@ internal static class ConsensusRegistration
             DisableRepinning = cluster.DisableRepinning,
             NamesSecretPath = configuration.ContentApi.NamesSecretPath,
             GatewayAccess = ContentProtection.GetAccess(configuration),
-            RepairDelay = configuration.Replicas.RepairDelay.ToTimeSpan(),
-            ScrubInterval = configuration.Replicas.ScrubInterval.ToTimeSpan(),
-            ScrubBytesPerSecond = configuration.Replicas.ScrubBytesPerSecond,
-            ConcurrentMoves = configuration.Replicas.ConcurrentMoves,
-            AutoRebalance = configuration.Replicas.AutoRebalance,
-            MinRetention = configuration.Replicas.MinRetention.ToTimeSpan(),
-            GcInterval = configuration.Replicas.GcInterval.ToTimeSpan(),
+            Replicas = configuration.Replicas,
             LeaveOnShutdown = cluster.LeaveOnShutdown,
             PinOnlyOnTrustedPeers = cluster.PinOnlyOnTrustedPeers,
             PinOnlyOnUntrustedPeers = cluster.PinOnlyOnUntrustedPeers,

@@ -135,7 +135,7 @@ public sealed class ServiceClients
     public LocalIpfsDaemon? LocalIpfs { get; init; }
 
     /// <summary>The setting <c>replicas.add_requires_minimum</c>.</summary>
-    public bool AddRequiresMinimum { get; init; } = true;
+    public bool AddRequiresMinimum { get; init; } = new Model.Configuration.ReplicasSection().AddRequiresMinimum;
 
     /// <summary>The bytes of the running uploads of users with the role <c>pin</c>.</summary>
     internal ConcurrentDictionary<string, long> UploadedBytes { get; } = new();

@@ -3,6 +3,7 @@ using Cluster.Hosting;
 using Cluster.Hosting.Clocks;
 using Cluster.Hosting.Configuration;
 using Cluster.Hosting.Stores;
+using Cluster.Model.Configuration;
 using Cluster.Storage;
 
 namespace Cluster.Tracker.HostedServices;
@@ -18,32 +19,18 @@ public static class TrackerFactory
         var configuration = context.Configuration;
         var clock = new ClockGuard(time, new ClockFile(context.Folder, context.Logger("pintracker")).Read());
         var stores = new StoreRecordFile(context.Folder).Read();
-        var settings = new TrackerOptions
+        var settings = CreateOptions(configuration) with
         {
-            ConcurrentPins = configuration.Stateless.ConcurrentPins,
-            MaxPinQueueSize = configuration.Stateless.MaxPinQueueSize,
-            PriorityPinMaxAge = configuration.Stateless.PriorityPinMaxAge.ToTimeSpan(),
-            PriorityPinMaxRetries = configuration.Stateless.PriorityPinMaxRetries,
-            PinRecoverInterval = configuration.Cluster.PinRecoverInterval.ToTimeSpan(),
-            UnpinGrace = configuration.Replicas.UnpinGrace.ToTimeSpan(),
-            MinRetention = configuration.Replicas.MinRetention.ToTimeSpan(),
             ClockMayBeAhead = () => clock.MayBeAhead,
-            ReleaseDelay = configuration.Replicas.ReleaseDelay.ToTimeSpan(),
-            ScrubInterval = configuration.Replicas.ScrubInterval.ToTimeSpan(),
             StoreMarks = stores.GetRepositoryMarks(),
             BlockMarks = stores.GetBlockMarks(),
             WereCollectionsWithheld = EarlierCollections.WereWithheld(
                 stores,
                 EarlierCollections.HasDefault(configuration, context.Options.Variable(EarlierCollections.Variable)),
                 withIpfs: !string.IsNullOrEmpty(context.Options.Variable(ServiceOptions.IpfsNetworkVariable))),
-            GcInterval = context.Options.Variable(ServiceOptions.RepoGcClosedVariable) == "1"
-                ? TimeSpan.Zero
-                : configuration.Replicas.GcInterval.ToTimeSpan(),
-
-            // Followers may request confirmations only where they are the peers that store the content.
-            CopyBeforeRelease = configuration.Replicas.CopyBeforeRelease
-                && (!configuration.Cluster.FollowerMode || configuration.Cluster.PinOnlyOnUntrustedPeers),
         };
+        if (context.Options.Variable(ServiceOptions.RepoGcClosedVariable) == "1")
+            settings = settings with { GcInterval = TimeSpan.Zero };
         var consensus = context.Channels.For(ServiceName.Consensus);
         var id = await IdentityLoader.LoadPeerIdAsync(context, time, cancellation);
         var peer = new LocalPeer(id.ToBytes(), configuration.Cluster.PeerName);
@@ -61,4 +48,20 @@ public static class TrackerFactory
             throw new StartupException("opening the tracker's index", e.Message, e);
         }
     }
+
+    /// <summary>Returns the options that follow from the settings alone.</summary>
+    public static TrackerOptions CreateOptions(ClusterConfiguration configuration) => new()
+    {
+        ConcurrentPins = configuration.Stateless.ConcurrentPins,
+        MaxPinQueueSize = configuration.Stateless.MaxPinQueueSize,
+        PriorityPinMaxAge = configuration.Stateless.PriorityPinMaxAge.ToTimeSpan(),
+        PriorityPinMaxRetries = configuration.Stateless.PriorityPinMaxRetries,
+        PinRecoverInterval = configuration.Cluster.PinRecoverInterval.ToTimeSpan(),
+        Replicas = configuration.Replicas with
+        {
+            // Followers may request confirmations only where they are the peers that store the content.
+            CopyBeforeRelease = configuration.Replicas.CopyBeforeRelease
+                && (!configuration.Cluster.FollowerMode || configuration.Cluster.PinOnlyOnUntrustedPeers),
+        },
+    };
 }

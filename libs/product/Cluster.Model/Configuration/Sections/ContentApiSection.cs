@@ -1,5 +1,6 @@
 using System.Text;
 using Libp2p;
+using static Cluster.Model.Configuration.SettingTypes;
 
 namespace Cluster.Model.Configuration;
 
@@ -12,84 +13,172 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
     /// <summary>The default of <see cref="Domain"/>.</summary>
     public const string LocalDomain = "localhost";
 
-    private const string Component = "content";
-    private const int MinHeaderBytes = 4096;
-    private const long MinCacheBytes = 1 << 20;
+    private const string Open = "open";
+    private const string KeysOnly = "keys";
 
-    private static readonly Schema Keys = new("api", Component, "CLUSTER_CONTENT", "content",
-    [
-        new("listen_multiaddress", SettingKind.TextOrList),
-        new("ipfs_gateway_multiaddress", SettingKind.Text, OmitWhen.WhenEmpty),
-        new("serve", SettingKind.Text, OmitWhen.WhenEmpty),
-        new("access", SettingKind.Text, OmitWhen.WhenEmpty),
-        new("cache_bytes", SettingKind.Integer, OmitWhen.WhenDefault),
-        new("public_url", SettingKind.Text),
-        new("domain", SettingKind.Text),
-        new("peer_gateways", SettingKind.Map, OmitWhen.WhenEmpty),
-        new("names_secret_file", SettingKind.Text, OmitWhen.WhenEmpty),
-        new("ssl_cert_file", SettingKind.Text, OmitWhen.WhenEmpty),
-        new("ssl_key_file", SettingKind.Text, OmitWhen.WhenEmpty),
-        new("log_file", SettingKind.Text, OmitWhen.WhenEmpty),
-        new("read_header_timeout", SettingKind.Text, OmitWhen.WhenDefault),
-        new("write_timeout", SettingKind.Text, OmitWhen.WhenDefault),
-        new("idle_timeout", SettingKind.Text, OmitWhen.WhenDefault),
-        new("max_header_bytes", SettingKind.Integer, OmitWhen.WhenDefault),
-    ]);
+    internal static readonly SettingTable Table = new("api.content");
 
-    static Schema ISection<ContentApiSection>.Schema => Keys;
+    private static readonly Schema Keys = new("api", "content", "CLUSTER_CONTENT", "content", Table.Settings);
 
-    public IReadOnlyList<Multiaddr> ListenAddresses { get; init; } = [Multiaddr.Parse("/ip4/127.0.0.1/tcp/9098")];
+    private SettingValues Values { get; init; } = SettingValues.Defaults;
 
-    /// <summary>The address of the HTTP gateway of the IPFS daemon; null for the one in its configuration.</summary>
-    public Multiaddr? IpfsGatewayAddress { get; init; }
+    private static readonly Declaration<IReadOnlyList<Multiaddr>> ListenAddressesKey = Table.Add(
+        "listen_multiaddress", Addresses, [Multiaddr.Parse("/ip4/127.0.0.1/tcp/9098")],
+        "Where the gateway listens, by TCP or at `/unix/...`.");
+
+    public IReadOnlyList<Multiaddr> ListenAddresses
+    {
+        get => Values.Get(ListenAddressesKey);
+        init => Values = Values.With(ListenAddressesKey, value);
+    }
+
+    private static readonly Declaration<Multiaddr?> IpfsGatewayAddressKey = Table.Add(
+        "ipfs_gateway_multiaddress", Address, null,
+        "Where this peer reaches the HTTP gateway of its IPFS daemon. By default, a listener on all interfaces is reached at the host "
+        + "of `ipfshttp.node_multiaddress`.",
+        OmitWhen.WhenEmpty, "`Addresses.Gateway` of the IPFS daemon");
+
+    public Multiaddr? IpfsGatewayAddress
+    {
+        get => Values.Get(IpfsGatewayAddressKey);
+        init => Values = Values.With(IpfsGatewayAddressKey, value);
+    }
+
+    private static readonly Declaration<ServedContent?> ServeKey = Table.Add(
+        "serve", Choice<ServedContent>(), null,
+        "What readers may request. Each value includes the ones before it. `sites` serves only sites. `pins` adds every pin. `blocks` "
+        + "adds single blocks and [routing](routing-and-names.md#routing). `stored` adds [whatever the IPFS daemons "
+        + "store](content-gateway.md#content-that-is-not-a-pin).",
+        OmitWhen.WhenEmpty, "`pins`, or `blocks` if the peer runs its own Kubo in the public network");
 
     /// <summary>The value in the file; null if the network decides. See <see cref="GetServe"/>.</summary>
-    public ServedContent? Serve { get; init; }
+    public ServedContent? Serve { get => Values.Get(ServeKey); init => Values = Values.With(ServeKey, value); }
+
+    private static readonly Declaration<string> AccessKey = Table.Add(
+        "access", Choice(Open, KeysOnly), "",
+        "With `keys`, pins need [a key or a signed link](content-gateway.md#keys-and-signed-links), and `serve` cannot exceed `pins`.",
+        OmitWhen.WhenEmpty, "`open`");
 
     /// <summary>Whether <c>access</c> is <c>keys</c>, so that pins are served only for keys and signed links. Sites stay public.</summary>
-    public bool NeedsKey { get; init; }
+    public bool NeedsKey
+    {
+        get => Values.Get(AccessKey) == KeysOnly;
+        init => Values = Values.With(AccessKey, value ? KeysOnly : IsExplicitlyOpen ? Open : "");
+    }
 
     /// <summary>Whether <c>access</c> is set to <c>open</c>, as opposed to being absent. No warning is then given about it.</summary>
-    public bool IsExplicitlyOpen { get; init; }
+    public bool IsExplicitlyOpen
+    {
+        get => Values.Get(AccessKey) == Open;
+        init => Values = Values.With(AccessKey, NeedsKey ? KeysOnly : value ? Open : "");
+    }
 
-    /// <summary>The memory for directories and small files, including those that are being read or sent.</summary>
-    public long CacheBytes { get; init; } = 64 << 20;
+    private static readonly Declaration<long> CacheBytesKey = Table.Add(
+        "cache_bytes", AtLeast(1 << 20) with { IgnoresEmpty = true }, 64 << 20,
+        "The memory for [the cache](content-gateway.md#the-cache) of directories and small files.",
+        OmitWhen.WhenDefault);
 
-    /// <summary>The URL under which readers reach the gateway, without a slash at the end; empty if there is none.</summary>
-    public string PublicUrl { get; init; } = "";
+    public long CacheBytes { get => Values.Get(CacheBytesKey); init => Values = Values.With(CacheBytesKey, value); }
 
-    /// <summary>The parent of the hosts <c>CID.ipfs.DOMAIN</c> and <c>SITE.DOMAIN</c>, in lower case.</summary>
-    public string Domain { get; init; } = LocalDomain;
+    private static readonly Declaration<string> PublicUrlKey = Table.Add(
+        "public_url", Text("a URL without a path", ParsePublicUrl, static url => url), "",
+        "The URL that links use, such as that of a load balancer.");
 
-    /// <summary>The gateways of the IPFS daemons of peers that cannot relay content themselves.</summary>
-    public IReadOnlyDictionary<PeerId, Uri> PeerGateways { get; init; } = new Dictionary<PeerId, Uri>();
+    /// <summary>The URL has no slash at the end, and is empty if there is none.</summary>
+    public string PublicUrl { get => Values.Get(PublicUrlKey); init => Values = Values.With(PublicUrlKey, value); }
 
-    /// <summary>The value in the file, relative to the configuration directory.</summary>
-    public string NamesSecretFile { get; init; } = "";
+    private static readonly Declaration<string> DomainKey = Table.Add(
+        "domain", Text("a host name", ParseDomain, static domain => domain), LocalDomain,
+        "The parent of the hosts `CID.ipfs.DOMAIN`, `NAME.ipns.DOMAIN` and `SITE.DOMAIN`.");
 
-    /// <summary>The path of the secret from which the IPNS keys of sites are derived; empty if this peer signs no names.</summary>
+    /// <summary>The name is in lower case.</summary>
+    public string Domain { get => Values.Get(DomainKey); init => Values = Values.With(DomainKey, value); }
+
+    private static readonly Declaration<IReadOnlyDictionary<PeerId, Uri>> PeerGatewaysKey = Table.Add(
+        "peer_gateways", UrlsByPeer, new Dictionary<PeerId, Uri>(),
+        "The URLs of the Kubo gateways of [older peers](content-gateway.md#older-peers-and-followers), by cluster peer ID.",
+        OmitWhen.WhenEmpty);
+
+    public IReadOnlyDictionary<PeerId, Uri> PeerGateways
+    {
+        get => Values.Get(PeerGatewaysKey);
+        init => Values = Values.With(PeerGatewaysKey, value);
+    }
+
+    private static readonly Declaration<string> NamesSecretFileKey = Table.Add(
+        "names_secret_file", FilePath, "",
+        "The secret from which the [IPNS keys of sites](routing-and-names.md#a-sites-own-name) are derived.",
+        OmitWhen.WhenEmpty);
+
+    public string NamesSecretFile { get => Values.Get(NamesSecretFileKey); init => Values = Values.With(NamesSecretFileKey, value); }
+
+    /// <summary>The absolute path of <see cref="NamesSecretFile"/>; empty if this peer signs no names.</summary>
     public string NamesSecretPath { get; init; } = "";
 
-    public string SslCertFile { get; init; } = "";
+    private static readonly Declaration<string> SslCertFileKey = Table.Add(
+        "ssl_cert_file", FilePath, "",
+        "The certificate for [TLS](access.md#tls).",
+        OmitWhen.WhenEmpty);
 
-    public string SslKeyFile { get; init; } = "";
+    public string SslCertFile { get => Values.Get(SslCertFileKey); init => Values = Values.With(SslCertFileKey, value); }
+
+    private static readonly Declaration<string> SslKeyFileKey = Table.Add(
+        "ssl_key_file", FilePath, "",
+        "The key of that certificate.",
+        OmitWhen.WhenEmpty);
+
+    public string SslKeyFile { get => Values.Get(SslKeyFileKey); init => Values = Values.With(SslKeyFileKey, value); }
 
     /// <summary>The paths of the certificate and the key; null without TLS.</summary>
     public (string Certificate, string Key)? Tls { get; init; }
 
-    public string LogFile { get; init; } = "";
+    private static readonly Declaration<string> LogFileKey = Table.Add(
+        "log_file", FilePath, "",
+        "A file for the access log. Without one, requests go to the peer's log.",
+        OmitWhen.WhenEmpty);
 
-    /// <summary>The path of the access log; empty if requests go to the peer's log.</summary>
+    public string LogFile { get => Values.Get(LogFileKey); init => Values = Values.With(LogFileKey, value); }
+
+    /// <summary>The absolute path of <see cref="LogFile"/>; empty if there is none.</summary>
     public string LogPath { get; init; } = "";
 
-    public GoDuration ReadHeaderTimeout { get; init; } = GoDuration.FromSeconds(5);
+    private static readonly Declaration<GoDuration> ReadHeaderTimeoutKey = Table.Add(
+        "read_header_timeout", Duration, GoDuration.FromSeconds(5),
+        "The time for the headers of a request to arrive. `0s` means no limit.",
+        OmitWhen.WhenDefault);
 
-    public GoDuration WriteTimeout { get; init; }
+    public GoDuration ReadHeaderTimeout
+    {
+        get => Values.Get(ReadHeaderTimeoutKey);
+        init => Values = Values.With(ReadHeaderTimeoutKey, value);
+    }
 
-    public GoDuration IdleTimeout { get; init; } = GoDuration.FromMinutes(2);
+    private static readonly Declaration<GoDuration> WriteTimeoutKey = Table.Add(
+        "write_timeout", Duration, GoDuration.Zero,
+        "The time for the whole response. `0s` means no limit.",
+        OmitWhen.WhenDefault);
 
-    /// <summary>The limit is higher than that of the other APIs, because browsers send the cookies of sites.</summary>
-    public int MaxHeaderBytes { get; init; } = 16 * 1024;
+    public GoDuration WriteTimeout { get => Values.Get(WriteTimeoutKey); init => Values = Values.With(WriteTimeoutKey, value); }
+
+    private static readonly Declaration<GoDuration> IdleTimeoutKey = Table.Add(
+        "idle_timeout", Duration, GoDuration.FromMinutes(2),
+        "How long a connection without a request stays open.",
+        OmitWhen.WhenDefault);
+
+    public GoDuration IdleTimeout { get => Values.Get(IdleTimeoutKey); init => Values = Values.With(IdleTimeoutKey, value); }
+
+    private static readonly Declaration<int> MaxHeaderBytesKey = Table.Add(
+        "max_header_bytes", Range(4096, 1 << 20) with { IgnoresEmpty = true }, 16 * 1024,
+        "The size of the request headers. It is higher than in the other APIs, because browsers send the cookies of sites.",
+        OmitWhen.WhenDefault);
+
+    public int MaxHeaderBytes { get => Values.Get(MaxHeaderBytesKey); init => Values = Values.With(MaxHeaderBytesKey, value); }
+
+    private static SettingType<IReadOnlyDictionary<PeerId, Uri>> UrlsByPeer => new(
+        SettingKind.Map,
+        "a map",
+        static (raw, name) => ParsePeerGateways((IReadOnlyDictionary<string, string>)raw, name),
+        static urls => urls.Count == 0 ? null : urls.ToDictionary(static url => url.Key.ToString(), static url => Format(url.Value)));
 
     /// <summary>Returns what is served. Blocks reveal what bitswap reveals, so they are the default only in the public network.</summary>
     /// <param name="network">The network of the peer's own Kubo; null for another IPFS daemon.</param>
@@ -119,48 +208,13 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
         (PublicUrl.Length > 0 && host == new Uri(PublicUrl).IdnHost)
         || (Domain != LocalDomain && (host == Domain || host.EndsWith("." + Domain, StringComparison.Ordinal))));
 
+    static Schema ISection<ContentApiSection>.Schema => Keys;
+
     static ContentApiSection ISection<ContentApiSection>.CreateDefault(LoadingContext context) => new();
 
     ContentApiSection ISection<ContentApiSection>.Apply(RawSettings raw, LoadingContext context)
     {
-        var listen = MultiaddrSettings.Parse(raw.List("listen_multiaddress"), "error parsing content.listen_multiaddress");
-        var (certificate, key) = (raw.Text("ssl_cert_file"), raw.Text("ssl_key_file"));
-        var (secret, log) = (raw.Text("names_secret_file"), raw.Text("log_file"));
-        var section = new ContentApiSection
-        {
-            ListenAddresses = listen.Count > 0 ? listen : ListenAddresses,
-            IpfsGatewayAddress = raw.Text("ipfs_gateway_multiaddress") is { Length: > 0 } gateway
-                ? MultiaddrSettings.Parse(gateway, "error parsing content.ipfs_gateway_multiaddress")
-                : null,
-            Serve = ParseServe(raw.Text("serve")),
-            NeedsKey = raw.Text("access") switch
-            {
-                "" or "open" => false,
-                "keys" => true,
-                var text => throw new ConfigurationException($"content.access: {GoQuote.Quote(text)} is unknown; use open or keys"),
-            },
-            IsExplicitlyOpen = raw.Text("access") == "open",
-            CacheBytes = raw.Integer("cache_bytes") switch
-            {
-                0 => CacheBytes,
-                >= MinCacheBytes and var bytes => bytes,
-                _ => throw new ConfigurationException($"content.cache_bytes is too small; use at least {MinCacheBytes}"),
-            },
-            PublicUrl = raw.Text("public_url") is { Length: > 0 } url ? Format(ParseUrl(url, "public_url")) : "",
-            Domain = ParseDomain(raw.TextOr("domain", LocalDomain)),
-            PeerGateways = ParsePeerGateways(raw.Map("peer_gateways")),
-            NamesSecretFile = secret,
-            NamesSecretPath = secret.Length == 0 ? "" : context.InFolder(secret),
-            SslCertFile = certificate,
-            SslKeyFile = key,
-            Tls = TlsFileValidator.Resolve(certificate, key, context),
-            LogFile = log,
-            LogPath = log.Length == 0 ? "" : context.InFolder(log),
-            ReadHeaderTimeout = ReadDuration(raw, "read_header_timeout", ReadHeaderTimeout),
-            WriteTimeout = ReadDuration(raw, "write_timeout", WriteTimeout),
-            IdleTimeout = ReadDuration(raw, "idle_timeout", IdleTimeout),
-            MaxHeaderBytes = raw.IntOr("max_header_bytes", MaxHeaderBytes),
-        };
+        var section = new ContentApiSection { Values = Table.Apply(Values, raw) };
         if (section is { NeedsKey: true, Serve: >= ServedContent.Blocks })
         {
             throw new ConfigurationException(
@@ -168,72 +222,43 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
                 + "set serve to pins");
         }
 
-        return section.MaxHeaderBytes is < MinHeaderBytes or > 1 << 20
-            ? throw new ConfigurationException("content.max_header_bytes is out of range; use 4096 to 1048576")
-            : section;
+        return section with
+        {
+            NamesSecretPath = section.NamesSecretFile.Length == 0 ? "" : context.InFolder(section.NamesSecretFile),
+            Tls = TlsFileValidator.Resolve(section.SslCertFile, section.SslKeyFile, context),
+            LogPath = section.LogFile.Length == 0 ? "" : context.InFolder(section.LogFile),
+        };
     }
 
-    RawSettings ISection<ContentApiSection>.ToRaw() => new()
-    {
-        ["listen_multiaddress"] = MultiaddrSettings.ToTexts(ListenAddresses),
-        ["ipfs_gateway_multiaddress"] = IpfsGatewayAddress?.ToString() ?? "",
-        ["serve"] = Serve?.ToString().ToLowerInvariant() ?? "",
-        ["access"] = NeedsKey ? "keys" : IsExplicitlyOpen ? "open" : "",
-        ["cache_bytes"] = CacheBytes,
-        ["public_url"] = PublicUrl,
-        ["domain"] = Domain,
-        ["peer_gateways"] = PeerGateways.Count == 0
-            ? null
-            : PeerGateways.ToDictionary(static entry => entry.Key.ToString(), static entry => Format(entry.Value)),
-        ["names_secret_file"] = NamesSecretFile,
-        ["ssl_cert_file"] = SslCertFile,
-        ["ssl_key_file"] = SslKeyFile,
-        ["log_file"] = LogFile,
-        ["read_header_timeout"] = ReadHeaderTimeout.ToString(),
-        ["write_timeout"] = WriteTimeout.ToString(),
-        ["idle_timeout"] = IdleTimeout.ToString(),
-        ["max_header_bytes"] = (long)MaxHeaderBytes,
-    };
+    RawSettings ISection<ContentApiSection>.ToRaw() => Table.Write(Values, new());
 
-    private static GoDuration ReadDuration(RawSettings raw, string key, GoDuration fallback) =>
-        raw.Duration(key, Component, fallback) is var value && value < GoDuration.Zero
-            ? throw new ConfigurationException($"content.{key} is negative; use 0s for no limit")
-            : value;
-
-    private static ServedContent? ParseServe(string text) => text switch
-    {
-        "" => null,
-        "sites" => ServedContent.Sites,
-        "pins" => ServedContent.Pins,
-        "blocks" => ServedContent.Blocks,
-        "stored" => ServedContent.Stored,
-        _ => throw new ConfigurationException($"content.serve: {GoQuote.Quote(text)} is unknown; use sites, pins, blocks or stored"),
-    };
-
-    private static string ParseDomain(string text) =>
-        text.Trim().TrimEnd('.') is var name && Uri.CheckHostName(name) == UriHostNameType.Dns && Ascii.IsValid(name)
-            ? name.ToLowerInvariant()
+    private static string ParseDomain(string text, string name) =>
+        text.Length == 0 ? LocalDomain
+        : text.Trim().TrimEnd('.') is var host && Uri.CheckHostName(host) == UriHostNameType.Dns && Ascii.IsValid(host)
+            ? host.ToLowerInvariant()
             : throw new ConfigurationException(
-                $"content.domain: {GoQuote.Quote(text)} is invalid; use an ASCII name such as example.net, without scheme or port");
+                $"{name}: {GoQuote.Quote(text)} is invalid; use an ASCII name such as example.net, without scheme or port");
+
+    private static string ParsePublicUrl(string text, string name) => text.Length == 0 ? "" : Format(ParseUrl(text, name));
 
     // Redirects and listings use absolute paths, so a gateway cannot live below a path.
-    private static Uri ParseUrl(string text, string key) =>
+    private static Uri ParseUrl(string text, string name) =>
         Uri.TryCreate(text.Trim(), UriKind.Absolute, out var url)
         && url is { Scheme: "http" or "https", UserInfo: "", AbsolutePath: "/", Query: "", Fragment: "" }
             ? url
             : throw new ConfigurationException(
-                $"content.{key} is invalid; use a URL such as https://files.example.net, without user, path or query");
+                $"{name} is invalid; use a URL such as https://files.example.net, without user, path or query");
 
     private static string Format(Uri url) => url.GetLeftPart(UriPartial.Authority);
 
-    private static Dictionary<PeerId, Uri> ParsePeerGateways(IReadOnlyDictionary<string, string>? entries)
+    private static Dictionary<PeerId, Uri> ParsePeerGateways(IReadOnlyDictionary<string, string> entries, string name)
     {
         var gateways = new Dictionary<PeerId, Uri>();
-        foreach (var (peer, url) in entries ?? new Dictionary<string, string>())
+        foreach (var (peer, url) in entries)
         {
             if (!PeerId.TryParse(peer, out var id, out _))
-                throw new ConfigurationException($"content.peer_gateways: {GoQuote.Quote(peer)} is not the ID of a cluster peer");
-            gateways[id] = ParseUrl(url, "peer_gateways");
+                throw new ConfigurationException($"{name}: {GoQuote.Quote(peer)} is not the ID of a cluster peer");
+            gateways[id] = ParseUrl(url, name);
         }
 
         return gateways;

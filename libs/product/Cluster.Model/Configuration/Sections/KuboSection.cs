@@ -1,63 +1,62 @@
 using Libp2p;
+using static Cluster.Model.Configuration.SettingTypes;
 
 namespace Cluster.Model.Configuration;
 
 /// <summary>The optional section <c>kubo</c>: the IPFS daemon of <c>daemon --with-ipfs</c>. v1.1.6 ignores it.</summary>
 public sealed record KuboSection : ISection<KuboSection>
 {
-    private static readonly Schema Keys = new("kubo", "kubo", "CLUSTER_KUBO", "kubo",
-    [
-        new("binary", SettingKind.Text, OmitWhen.WhenDefault),
-        new("folder", SettingKind.Text, OmitWhen.WhenDefault),
-        new("network", SettingKind.Text, OmitWhen.WhenEmpty),
-        new("swarm_port", SettingKind.Integer, OmitWhen.WhenEmpty),
-        new("gateway_multiaddress", SettingKind.Text, OmitWhen.WhenEmpty),
-    ]);
+    internal static readonly SettingTable Table = new("kubo");
+
+    private static readonly Schema Keys = new("kubo", "kubo", "CLUSTER_KUBO", "kubo", Table.Settings);
+
+    private SettingValues Values { get; init; } = SettingValues.Defaults;
+
+    private static readonly Declaration<string> BinaryKey = Table.Add(
+        "binary", FilePath with { IgnoresEmpty = true }, "ipfs",
+        "The program, as a path or as a name in the `PATH`. If the `PATH` has no `ipfs`, the peer takes the one that its package has "
+        + "brought.",
+        OmitWhen.WhenDefault);
+
+    public string Binary { get => Values.Get(BinaryKey); init => Values = Values.With(BinaryKey, value); }
+
+    private static readonly Declaration<string> FolderKey = Table.Add(
+        "folder", FilePath with { IgnoresEmpty = true }, "ipfs",
+        "The repository, relative to the configuration directory.",
+        OmitWhen.WhenDefault);
+
+    public string Folder { get => Values.Get(FolderKey); init => Values = Values.With(FolderKey, value); }
+
+    private static readonly Declaration<string> NetworkKey = Table.Add(
+        "network", Choice(IpfsNetworks.Public, IpfsNetworks.Private, IpfsNetworks.Local), "",
+        "The same as [`--ipfs-network`](peer.md#networks).",
+        OmitWhen.WhenEmpty, "that of the repository; `public` for a new one");
+
+    /// <summary>One of <see cref="IpfsNetworks"/>; empty for that of the repository.</summary>
+    public string Network { get => Values.Get(NetworkKey); init => Values = Values.With(NetworkKey, value); }
+
+    private static readonly Declaration<int> SwarmPortKey = Table.Add(
+        "swarm_port", Range(0, ushort.MaxValue), 0,
+        "The port for other IPFS daemons. The peer writes it into the repository, unless it is 0.",
+        OmitWhen.WhenEmpty, "4001; a free one in the network `local`");
+
+    public int SwarmPort { get => Values.Get(SwarmPortKey); init => Values = Values.With(SwarmPortKey, value); }
+
+    private static readonly Declaration<Multiaddr?> GatewayAddressKey = Table.Add(
+        "gateway_multiaddress", Address, null,
+        "The address of Kubo's gateway, through which the [content gateway](content-gateway.md) reads. The peer writes it into the "
+        + "repository if you set it.",
+        OmitWhen.WhenEmpty, "`/ip4/127.0.0.1/tcp/8080`");
+
+    /// <summary>Null keeps the address that the repository has.</summary>
+    public Multiaddr? GatewayAddress { get => Values.Get(GatewayAddressKey); init => Values = Values.With(GatewayAddressKey, value); }
 
     static Schema ISection<KuboSection>.Schema => Keys;
 
-    /// <summary>Kubo's program: a name in the <c>PATH</c>, or a path.</summary>
-    public string Binary { get; init; } = "ipfs";
-
-    /// <summary>Kubo's repository, relative to the configuration directory.</summary>
-    public string Folder { get; init; } = "ipfs";
-
-    /// <summary>One of <see cref="IpfsNetworks"/>; empty for that of the repository.</summary>
-    public string Network { get; init; } = "";
-
-    /// <summary>Port for other IPFS daemons; 0 keeps that of the repository.</summary>
-    public int SwarmPort { get; init; }
-
-    /// <summary>Address of Kubo's HTTP gateway; null keeps that of the repository.</summary>
-    public Multiaddr? GatewayAddress { get; init; }
-
     static KuboSection ISection<KuboSection>.CreateDefault(LoadingContext context) => new();
 
-    KuboSection ISection<KuboSection>.Apply(RawSettings raw, LoadingContext context)
-    {
-        var section = new KuboSection
-        {
-            Binary = raw.Text("binary") is { Length: > 0 } binary ? binary : Binary,
-            Folder = raw.Text("folder") is { Length: > 0 } folder ? folder : Folder,
-            Network = raw.Text("network"),
-            SwarmPort = (int)Math.Clamp(raw["swarm_port"] as long? ?? 0, -1, int.MaxValue),
-            GatewayAddress = raw.Text("gateway_multiaddress") is { Length: > 0 } gateway
-                ? MultiaddrSettings.Parse(gateway, "error parsing kubo.gateway_multiaddress")
-                : null,
-        };
-        if (section.Network.Length > 0 && !IpfsNetworks.Contains(section.Network))
-            throw new ConfigurationException("kubo.network is unknown; use public, private or local");
-        return section.SwarmPort is < 0 or > ushort.MaxValue
-            ? throw new ConfigurationException("kubo.swarm_port is out of range; use 1 to 65535")
-            : section;
-    }
+    KuboSection ISection<KuboSection>.Apply(RawSettings raw, LoadingContext context) =>
+        new() { Values = Table.Apply(Values, raw) };
 
-    RawSettings ISection<KuboSection>.ToRaw() => new()
-    {
-        ["binary"] = Binary,
-        ["folder"] = Folder,
-        ["network"] = Network,
-        ["swarm_port"] = (long)SwarmPort,
-        ["gateway_multiaddress"] = GatewayAddress?.ToString() ?? "",
-    };
+    RawSettings ISection<KuboSection>.ToRaw() => Table.Write(Values, new());
 }

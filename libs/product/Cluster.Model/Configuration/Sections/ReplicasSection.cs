@@ -1,121 +1,108 @@
+using static Cluster.Model.Configuration.SettingTypes;
+
 namespace Cluster.Model.Configuration;
 
 /// <summary>The optional section <c>replicas</c>, which v1.1.6 ignores.</summary>
 public sealed record ReplicasSection : ISection<ReplicasSection>
 {
-    private static readonly Schema Keys = new("replicas", "replicas", "CLUSTER_REPLICAS", "replicas",
-    [
-        new("copy_before_release", SettingKind.Boolean),
-        new("add_requires_minimum", SettingKind.Boolean),
-        new("repair_delay", SettingKind.Text),
-        new("concurrent_moves", SettingKind.Integer),
-        new("auto_rebalance", SettingKind.Boolean),
-        new("release_delay", SettingKind.Text),
-        new("scrub_interval", SettingKind.Text),
-        new("scrub_bytes_per_second", SettingKind.Integer),
-        new("unpin_history", SettingKind.Text),
-        new("min_retention", SettingKind.Text),
-        new("unpin_grace", SettingKind.Text),
-        new("gc_interval", SettingKind.Text),
-    ]);
+    internal static readonly SettingTable Table = new("replicas");
 
-    static Schema ISection<ReplicasSection>.Schema => Keys;
+    private static readonly Schema Keys = new("replicas", "replicas", "CLUSTER_REPLICAS", "replicas", Table.Settings);
 
-    /// <summary>Whether content that is allocated to other peers stays pinned until they confirm their copies.</summary>
-    public bool CopyBeforeRelease { get; init; } = true;
+    private SettingValues Values { get; init; } = SettingValues.Defaults;
 
-    /// <summary>Whether an add fails if fewer IPFS daemons than <c>replication_factor_min</c> store it.</summary>
-    public bool AddRequiresMinimum { get; init; } = true;
+    private static readonly Declaration<bool> CopyBeforeReleaseKey = Table.Add(
+        "copy_before_release", Flag, true,
+        "Keeps content that has moved to other peers until they confirm their copies. With false it is unpinned at once.");
 
-    /// <summary>Time that a live holder has to recover from a dead IPFS daemon, a failed pin or damage.</summary>
-    public GoDuration RepairDelay { get; init; } = GoDuration.FromSeconds(600);
+    public bool CopyBeforeRelease { get => Values.Get(CopyBeforeReleaseKey); init => Values = Values.With(CopyBeforeReleaseKey, value); }
 
-    /// <summary>Number of moves that one peer fetches at once. Small pins count less.</summary>
-    public int ConcurrentMoves { get; init; } = 4;
+    private static readonly Declaration<bool> AddRequiresMinimumKey = Table.Add(
+        "add_requires_minimum", Flag, true,
+        "Makes an add fail unless `replication_factor_min` IPFS daemons have pinned it. With false, one is enough.");
 
-    /// <summary>Whether a rebalance runs without being ordered.</summary>
-    public bool AutoRebalance { get; init; }
+    public bool AddRequiresMinimum
+    {
+        get => Values.Get(AddRequiresMinimumKey);
+        init => Values = Values.With(AddRequiresMinimumKey, value);
+    }
 
-    /// <summary>Minimum age of a copy that the local peer confirms. The IPFS daemon does not sync its blocks by default.</summary>
-    public GoDuration ReleaseDelay { get; init; } = GoDuration.FromSeconds(60);
+    private static readonly Declaration<GoDuration> RepairDelayKey = Table.Add(
+        "repair_delay", Duration, GoDuration.FromMinutes(10),
+        "How long a live holder may have a dead IPFS daemon, a failed pin or damage before it is replaced.");
 
-    /// <summary>Time after which the blocks of a copy are hashed again; zero for never.</summary>
-    public GoDuration ScrubInterval { get; init; } = GoDuration.FromSeconds(720 * 3600);
+    public GoDuration RepairDelay { get => Values.Get(RepairDelayKey); init => Values = Values.With(RepairDelayKey, value); }
 
-    /// <summary>Maximum rate at which scrubs read from the IPFS daemon.</summary>
-    public long ScrubBytesPerSecond { get; init; } = 20_000_000;
+    private static readonly Declaration<int> ConcurrentMovesKey = Table.Add(
+        "concurrent_moves", Range(1, 1024), 4,
+        "The number of moves that this peer fetches at once. Small pins count for less.");
 
-    /// <summary>Time for which the record of a removed pin can be restored.</summary>
-    public GoDuration UnpinHistory { get; init; } = GoDuration.FromHours(168);
+    public int ConcurrentMoves { get => Values.Get(ConcurrentMovesKey); init => Values = Values.With(ConcurrentMovesKey, value); }
 
-    /// <summary>Running time for which this peer keeps every removed or moved copy, whatever the cluster says.</summary>
-    public GoDuration MinRetention { get; init; }
+    private static readonly Declaration<bool> AutoRebalanceKey = Table.Add(
+        "auto_rebalance", Flag, false,
+        "[Rebalances](jobs.md#rebalance) without being asked.");
 
-    /// <summary>Time for which the content of a removed pin stays pinned in the IPFS daemon.</summary>
-    public GoDuration UnpinGrace { get; init; }
+    public bool AutoRebalance { get => Values.Get(AutoRebalanceKey); init => Values = Values.With(AutoRebalanceKey, value); }
 
-    /// <summary>
-    /// Interval at which the peer collects the garbage of its IPFS daemon; zero for never. With an interval it also collects when space is
-    /// short, and then ends <see cref="UnpinGrace"/> early if that is not enough.
-    /// </summary>
-    public GoDuration GcInterval { get; init; }
+    private static readonly Declaration<GoDuration> ReleaseDelayKey = Table.Add(
+        "release_delay", Duration, GoDuration.FromMinutes(1),
+        "How long this peer must hold a copy before it confirms it, because an IPFS daemon does not sync its blocks by default.");
+
+    public GoDuration ReleaseDelay { get => Values.Get(ReleaseDelayKey); init => Values = Values.With(ReleaseDelayKey, value); }
+
+    private static readonly Declaration<GoDuration> ScrubIntervalKey = Table.Add(
+        "scrub_interval", Duration, GoDuration.FromHours(720),
+        "How often each copy is [hashed again](../internals/healing.md). With `0s` that happens only after restarts and on request.");
+
+    public GoDuration ScrubInterval { get => Values.Get(ScrubIntervalKey); init => Values = Values.With(ScrubIntervalKey, value); }
+
+    private static readonly Declaration<long> ScrubBytesPerSecondKey = Table.Add(
+        "scrub_bytes_per_second", AtLeast(1), 20_000_000,
+        "The highest rate at which scrubs read from the IPFS daemon.");
+
+    public long ScrubBytesPerSecond
+    {
+        get => Values.Get(ScrubBytesPerSecondKey);
+        init => Values = Values.With(ScrubBytesPerSecondKey, value);
+    }
+
+    private static readonly Declaration<GoDuration> UnpinHistoryKey = Table.Add(
+        "unpin_history", Duration, GoDuration.FromHours(168),
+        "How long the record of a removed pin can be [restored](../content/remove.md). It is kept at least as long as `unpin_grace`.");
+
+    public GoDuration UnpinHistory { get => Values.Get(UnpinHistoryKey); init => Values = Values.With(UnpinHistoryKey, value); }
+
+    private static readonly Declaration<GoDuration> MinRetentionKey = Table.Add(
+        "min_retention", Duration, GoDuration.Zero,
+        "How long this peer [keeps removed and moved content](../operate/retention.md), whatever the cluster says. It is added to "
+        + "`unpin_history`. A downloaded configuration cannot set it.");
+
+    public GoDuration MinRetention { get => Values.Get(MinRetentionKey); init => Values = Values.With(MinRetentionKey, value); }
+
+    private static readonly Declaration<GoDuration> UnpinGraceKey = Table.Add(
+        "unpin_grace", Duration, GoDuration.Zero,
+        "How long the content of a removed pin stays pinned on this peer. `daemon --init --with-ipfs` writes 24h.");
+
+    public GoDuration UnpinGrace { get => Values.Get(UnpinGraceKey); init => Values = Values.With(UnpinGraceKey, value); }
+
+    private static readonly Declaration<GoDuration> GcIntervalKey = Table.Add(
+        "gc_interval", Duration, GoDuration.Zero,
+        "The running time after which the peer [collects garbage](../internals/space.md) in its IPFS daemon; 0s for never. With any "
+        + "other value it also collects when space is short, and ends `unpin_grace` early if that is not enough. `daemon --init "
+        + "--with-ipfs` writes 24h if it [creates the repository](peer.md#the-peers-own-kubo).");
+
+    public GoDuration GcInterval { get => Values.Get(GcIntervalKey); init => Values = Values.With(GcIntervalKey, value); }
 
     /// <summary>Time for which removed records are kept: content in its grace needs its record too.</summary>
     public TimeSpan HistoryTtl => (UnpinHistory > UnpinGrace ? UnpinHistory : UnpinGrace).ToTimeSpan() + MinRetention.ToTimeSpan();
 
+    static Schema ISection<ReplicasSection>.Schema => Keys;
+
     static ReplicasSection ISection<ReplicasSection>.CreateDefault(LoadingContext context) => new();
 
-    ReplicasSection ISection<ReplicasSection>.Apply(RawSettings raw, LoadingContext context)
-    {
-        var section = this with
-        {
-            CopyBeforeRelease = raw["copy_before_release"] as bool? ?? CopyBeforeRelease,
-            AddRequiresMinimum = raw["add_requires_minimum"] as bool? ?? AddRequiresMinimum,
-            RepairDelay = raw.Duration("repair_delay", "replicas", RepairDelay),
-            ConcurrentMoves = (int)Math.Clamp(raw["concurrent_moves"] as long? ?? ConcurrentMoves, 0, int.MaxValue),
-            AutoRebalance = raw["auto_rebalance"] as bool? ?? AutoRebalance,
-            ReleaseDelay = raw.Duration("release_delay", "replicas", ReleaseDelay),
-            ScrubInterval = raw.Duration("scrub_interval", "replicas", ScrubInterval),
-            ScrubBytesPerSecond = raw["scrub_bytes_per_second"] as long? ?? ScrubBytesPerSecond,
-            UnpinHistory = raw.Duration("unpin_history", "replicas", UnpinHistory),
-            MinRetention = raw.Duration("min_retention", "replicas", MinRetention),
-            UnpinGrace = raw.Duration("unpin_grace", "replicas", UnpinGrace),
-            GcInterval = raw.Duration("gc_interval", "replicas", GcInterval),
-        };
-        if (section.RepairDelay < GoDuration.Zero)
-            throw new ConfigurationException("replicas.repair_delay is negative; use 0s or more");
-        if (section.ConcurrentMoves is < 1 or > 1024)
-            throw new ConfigurationException("replicas.concurrent_moves is out of range; use 1 to 1024");
-        if (section.UnpinHistory < GoDuration.Zero)
-            throw new ConfigurationException("replicas.unpin_history is negative; use 0s or more");
-        if (section.MinRetention < GoDuration.Zero)
-            throw new ConfigurationException("replicas.min_retention is negative; use 0s or more");
-        if (section.UnpinGrace < GoDuration.Zero)
-            throw new ConfigurationException("replicas.unpin_grace is negative; use 0s or more");
-        if (section.GcInterval < GoDuration.Zero)
-            throw new ConfigurationException("replicas.gc_interval is negative; use 0s to disable automatic garbage collection");
-        if (section.ScrubInterval < GoDuration.Zero)
-            throw new ConfigurationException("replicas.scrub_interval is negative; use 0s to disable scrubs");
-        if (section.ScrubBytesPerSecond <= 0)
-            throw new ConfigurationException("replicas.scrub_bytes_per_second is too low; use 1 or more");
-        return section.ReleaseDelay < GoDuration.Zero
-            ? throw new ConfigurationException("replicas.release_delay is negative; use 0s or more")
-            : section;
-    }
+    ReplicasSection ISection<ReplicasSection>.Apply(RawSettings raw, LoadingContext context) =>
+        new() { Values = Table.Apply(Values, raw) };
 
-    RawSettings ISection<ReplicasSection>.ToRaw() => new()
-    {
-        ["copy_before_release"] = CopyBeforeRelease,
-        ["add_requires_minimum"] = AddRequiresMinimum,
-        ["repair_delay"] = RepairDelay.ToString(),
-        ["concurrent_moves"] = (long)ConcurrentMoves,
-        ["auto_rebalance"] = AutoRebalance,
-        ["release_delay"] = ReleaseDelay.ToString(),
-        ["scrub_interval"] = ScrubInterval.ToString(),
-        ["scrub_bytes_per_second"] = ScrubBytesPerSecond,
-        ["unpin_history"] = UnpinHistory.ToString(),
-        ["min_retention"] = MinRetention.ToString(),
-        ["unpin_grace"] = UnpinGrace.ToString(),
-        ["gc_interval"] = GcInterval.ToString(),
-    };
+    RawSettings ISection<ReplicasSection>.ToRaw() => Table.Write(Values, new());
 }

@@ -28,6 +28,10 @@ internal sealed class RawSettings
         _ => Equals(value, other),
     };
 
+    /// <summary>Whether a value is one of Go's zero values.</summary>
+    public static bool IsEmpty(object? value) =>
+        value is null or "" or false or 0L or 0UL or 0d or IReadOnlyCollection<string> { Count: 0 };
+
     /// <summary>Whether the key or group exists.</summary>
     public bool Has(string path) => _values.ContainsKey(path);
 

@@ -120,13 +120,10 @@ internal sealed class SettingsWriter(bool showHidden = false)
     private static bool IsHidden(Setting setting, object? value, object? byDefault) => setting.Hidden switch
     {
         OmitWhen.Always => true,
-        OmitWhen.WhenEmpty => IsEmpty(value),
-        OmitWhen.WhenDefault => IsEmpty(value) || Equals(value, byDefault),
+        OmitWhen.WhenEmpty => RawSettings.IsEmpty(value),
+        OmitWhen.WhenDefault => RawSettings.IsEmpty(value) || Equals(value, byDefault),
         _ => false,
     };
-
-    private static bool IsEmpty(object? value) =>
-        value is null or "" or false or 0L or 0UL or 0d or IReadOnlyCollection<string> { Count: 0 };
 
     private void Value(SettingKind kind, object? value)
     {
