@@ -21,6 +21,7 @@ using Cluster.Consensus.Sites;
 using Cluster.Consensus.Space;
 using Cluster.Consensus.Status;
 using Cluster.Consensus.Undo;
+using Cluster.Consensus.Users;
 using Cluster.Hosting.Clocks;
 using Cluster.Hosting.Workers;
 using Libp2p;
