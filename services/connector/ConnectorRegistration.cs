@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Cluster.Connector.Blocks;
 using Cluster.Connector.Clients;
 using Cluster.Connector.Deletion;
 using Cluster.Connector.Healing;
@@ -40,6 +41,10 @@ internal static class ConnectorRegistration
             service.Services.AddSingleton(folder);
         }
 
+        service.Services.AddSingleton(parts =>
+            new BlockTable(Path.Combine(service.Context.Folder, BlockTable.FolderName), parts.GetRequiredService<TimeProvider>(), logger));
+        service.Services.AddSingleton(parts =>
+            new BlockIndex(parts.GetRequiredService<KuboClient>(), parts.GetRequiredService<BlockTable>()));
         service.Services.AddSingleton<FetchGate>();
         service.Services.AddSingleton(parts =>
             new UploadRecords(Path.Combine(service.Context.Folder, "uploads"), parts.GetRequiredService<TimeProvider>(), logger));

@@ -1,3 +1,4 @@
+using Cluster.Connector.Blocks;
 using Cluster.Connector.Deletion;
 using Cluster.Connector.Healing;
 using Cluster.Connector.Space;
@@ -14,7 +15,10 @@ internal sealed class KeeperFixture(KuboClient kubo, string folder, TimeProvider
 
     public FetchGate Fetches { get; init; } = new();
 
-    public Deleter Deleter => field ??= new(kubo, Uploads, Fetches, _timeProvider, NullLogger.Instance);
+    /// <summary>By default the table keeps no rows.</summary>
+    public BlockIndex Blocks { get; init; } = new(kubo, new(null, TimeProvider.System, NullLogger.Instance));
+
+    public Deleter Deleter => field ??= new(kubo, Blocks, Uploads, Fetches, _timeProvider, NullLogger.Instance);
 
     private UploadRecords Uploads => field ??= new(folder, _timeProvider, NullLogger.Instance);
 

@@ -3,7 +3,7 @@ using Ipld;
 namespace KuboRpc;
 
 /// <summary>The requests of <see cref="KuboClient"/> that keep and delete content, so that a simulation can answer them.</summary>
-public interface IKuboStore : IKuboRepository
+public interface IKuboStore : IKuboRepository, IBlockHasher
 {
     /// <inheritdoc cref="KuboClient.IsUnpinDisabled"/>
     bool IsUnpinDisabled { get; }

@@ -1,3 +1,4 @@
+using Cluster.Connector.Blocks;
 using Cluster.Connector.Healing;
 using Cluster.Connector.Space;
 using Cluster.Connector.Uploads;
@@ -14,12 +15,16 @@ namespace Cluster.Connector.Deletion;
 /// The only class that removes a pin, a link or a block from the IPFS daemon, or starts a collection. Each method either needs the ticket
 /// of a check by the deletion rule, or makes sure itself that no content is given up. Thread-safe.
 /// </summary>
-public sealed partial class Deleter(IKuboStore client, UploadRecords uploads, FetchGate fetches, TimeProvider timeProvider, ILogger logger)
+public sealed partial class Deleter(
+    IKuboStore client, BlockIndex blocks, UploadRecords uploads, FetchGate fetches, TimeProvider timeProvider, ILogger logger)
 {
     private readonly UploadJournal _journal = uploads.Journal;
 
     /// <summary>Pauses the pins while blocks are deleted.</summary>
     public FetchGate Fetches => fetches;
+
+    /// <summary>The links and sizes of the stored blocks.</summary>
+    public BlockIndex Blocks => blocks;
 
     /// <summary>Deletes a copy, or all of it but its root block. Returns false if an upload has voided the check.</summary>
     /// <param name="request">Has no ticket if it comes from a tracker of the previous release. The anchors of the CID then stay.</param>

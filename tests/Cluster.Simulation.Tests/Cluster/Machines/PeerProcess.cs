@@ -151,6 +151,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
     public void Dispose()
     {
         _tracker.Dispose();
+        Connector.Table.Close(isClean: false);
         _ = _services.DisposeAsync().AsTask();
     }
 

@@ -24,7 +24,7 @@ internal sealed partial class SimConnector
     private PinKeeper Keeper => field ??= new(
         this,
         Records,
-        new Deleter(this, Records, new(), process.Clock, new SimLogger(process)),
+        new Deleter(this, Index, Records, new(), process.Clock, new SimLogger(process)),
         new PinsetClient(process.CreateGatewayChannel(), process.CreateGatewayChannel(), process.Clock, new SimLogger(process)),
         process.Clock,
         new SimLogger(process));

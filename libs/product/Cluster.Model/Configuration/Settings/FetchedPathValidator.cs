@@ -13,7 +13,7 @@ internal static class FetchedPathValidator
     [
         "service.json", "identity.json", "fetched-service.json", "cluster.lock", "max-size", "share",
         "service-token", "service-key.pem", "service-certificate.pem",
-        "consensus", "tracker", "uploads", "healing", "run", "ipfs", "kubo",
+        "consensus", "tracker", "uploads", "healing", "block-table", "run", "ipfs", "kubo",
     ];
 
     /// <exception cref="ConfigurationException">A setting names a program or a forbidden path, and no variable replaces it.</exception>

@@ -1,0 +1,23 @@
+using Ipld;
+
+namespace KuboRpc;
+
+/// <summary>The result of reading a stored block and comparing it with its hash.</summary>
+/// <param name="State">The state is <see cref="LocalBlockState.Read"/> only if the bytes match the hash.</param>
+/// <param name="Size">The bytes that were read.</param>
+/// <param name="Links">The distinct links; null unless the block matches its hash and can be decoded.</param>
+public sealed record HashedBlock(LocalBlockState State, int Size = 0, IReadOnlyList<Cid>? Links = null)
+{
+    /// <summary>Whether its links state such small sizes that one request for all of them is cheaper than one for each.</summary>
+    public bool HasSmallChildren { get; init; }
+}
+
+/// <summary>The requests of <see cref="KuboClient"/> that hash stored blocks, so that a simulation can answer them.</summary>
+public interface IBlockHasher
+{
+    /// <inheritdoc cref="KuboClient.HashBlockAsync"/>
+    Task<HashedBlock> HashBlockAsync(Cid cid, CancellationToken cancellationToken);
+
+    /// <inheritdoc cref="KuboClient.HashBelowAsync"/>
+    Task HashBelowAsync(Cid root, Func<Cid, HashedBlock, Task<bool>> onBlock, CancellationToken cancellationToken) => Task.CompletedTask;
+}

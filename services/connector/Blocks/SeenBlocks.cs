@@ -1,0 +1,51 @@
+using Ipld;
+
+namespace Cluster.Connector.Blocks;
+
+/// <summary>
+/// An exact set of CIDs for one walk. What exceeds its memory moves into the database of the table, unless that cannot be written. The set
+/// forgets those CIDs if the <see cref="BlockTable.Generation"/> changes. Not thread-safe.
+/// </summary>
+public sealed class SeenBlocks(BlockTable table) : IDisposable
+{
+    private static long _sets;
+
+    private readonly byte[] _prefix = [.. Prefix, .. BitConverter.GetBytes(Interlocked.Increment(ref _sets))];
+    private readonly HashSet<Cid> _recent = [];
+    private bool _hasSpilled;
+
+    /// <summary>The number of CIDs that stay in memory.</summary>
+    public int MaxInMemory { get; init; } = 100_000;
+
+    /// <summary>The number of CIDs that were added.</summary>
+    public long Count { get; private set; }
+
+    internal static ReadOnlySpan<byte> Prefix => "s"u8;
+
+    /// <summary>Returns whether the CID is new.</summary>
+    public bool Add(Cid cid)
+    {
+        if (_recent.Contains(cid) || (_hasSpilled && table.Read(database => database.Contains(GetKey(cid)))))
+            return false;
+        _recent.Add(cid);
+        Count++;
+        if (_recent.Count % MaxInMemory == 0 && _recent.Chunk(4096).All(TrySpill))
+            _recent.Clear();
+        return true;
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        if (_hasSpilled)
+            table.TryWrite((_, batch) => batch.DeletePrefix(_prefix));
+    }
+
+    private bool TrySpill(Cid[] cids)
+    {
+        _hasSpilled = true;
+        return table.TryWrite((_, batch) => Array.ForEach(cids, cid => batch.Put(GetKey(cid), default)));
+    }
+
+    private byte[] GetKey(Cid cid) => [.. _prefix, .. cid.Bytes];
+}
