@@ -18,7 +18,7 @@ public sealed partial class ClusterClient
     {
         ArgumentNullException.ThrowIfNull(request);
         var call = CreateFrameCall(request, (stream, token) => WriteFrameAsync(stream, request, token));
-        return ReceiveFramesAsync<TResponse>(request, call with { IsBodyRepeatable = true }, cancellationToken)
+        return ReceiveFramesAsync<TResponse>(call with { IsBodyRepeatable = true }, cancellationToken)
             .Where(static message => message.CalculateSize() > 0);
     }
 
@@ -36,7 +36,7 @@ public sealed partial class ClusterClient
             await foreach (var request in requests.WithCancellation(token))
                 await WriteFrameAsync(stream, request, token);
         });
-        return await ReceiveFramesAsync<TResponse>(new TRequest(), call, cancellationToken).ToListAsync(cancellationToken) is [var response]
+        return await ReceiveFramesAsync<TResponse>(call, cancellationToken).ToListAsync(cancellationToken) is [var response]
             ? response
             : throw new ClusterApiException(new ApiError(0, "the response does not have exactly one message"));
     }
@@ -58,32 +58,27 @@ public sealed partial class ClusterClient
     private static async Task<IMessage?> ReadFrameAsync<T>(Stream body, byte[] header, CancellationToken cancellationToken)
         where T : IMessage, new()
     {
-        while (true)
+        await body.ReadExactlyAsync(header, cancellationToken);
+        if (!ConnectEnvelope.TryReadHeader(header, out var flag, out var size)
+            || flag is not (ConnectEnvelope.Message or ConnectEnvelope.End))
         {
-            await body.ReadExactlyAsync(header, cancellationToken);
-            if (!ConnectEnvelope.TryReadHeader(header, out var flag, out var size))
-                throw new IOException("the response has an invalid frame");
-            var buffer = ArrayPool<byte>.Shared.Rent(size);
-            try
-            {
-                await body.ReadExactlyAsync(buffer.AsMemory(0, size), cancellationToken);
-                var payload = buffer.AsMemory(0, size);
-                switch (flag)
-                {
-                    case ConnectEnvelope.Message:
-                        IMessage message = new T();
-                        message.MergeFrom(payload.Span);
-                        return message;
-                    case ConnectEnvelope.End or ApiFrames.End:
-                        return (flag == ApiFrames.End ? ReadReleasedEnd(payload) : ReadEnd(payload)) is { } error ? throw error : null;
-                    case not ApiFrames.KeepAlive:
-                        throw new IOException("the response has an invalid frame");
-                }
-            }
-            finally
-            {
-                ArrayPool<byte>.Shared.Return(buffer);
-            }
+            throw new IOException("the response has an invalid frame");
+        }
+
+        var buffer = ArrayPool<byte>.Shared.Rent(size);
+        try
+        {
+            var payload = buffer.AsMemory(0, size);
+            await body.ReadExactlyAsync(payload, cancellationToken);
+            if (flag == ConnectEnvelope.End)
+                return ReadEnd(payload) is { } error ? throw error : null;
+            IMessage message = new T();
+            message.MergeFrom(payload.Span);
+            return message;
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
         }
     }
 
@@ -108,11 +103,10 @@ public sealed partial class ClusterClient
             json.ValueKind == JsonValueKind.Object && json.TryGetProperty(name, out var value) ? value : default;
     }
 
-    private async IAsyncEnumerable<T> ReceiveFramesAsync<T>(
-        IMessage request, HttpRequest call, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private async IAsyncEnumerable<T> ReceiveFramesAsync<T>(HttpRequest call, [EnumeratorCancellation] CancellationToken cancellationToken)
         where T : IMessage, new()
     {
-        await using var body = new ResponseStream(await OpenFramesAsync(request, call, cancellationToken));
+        await using var body = new ResponseStream(await OpenAsync(call, cancellationToken));
         var header = new byte[ConnectEnvelope.HeaderSize];
         while (true)
         {

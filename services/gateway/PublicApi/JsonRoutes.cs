@@ -44,9 +44,7 @@ internal static class JsonRoutes
         return new Route(rule.PatternCase.ToString().ToUpperInvariant(), pattern, method.Permission, context =>
         {
             var requests = new JsonRequestReader(context, method.Descriptor, rule.Body, pathFields);
-            return Backup.ReleasedFrameCall.Applies(context, method)
-                ? Backup.ReleasedFrameCall.InvokeAsync(context, method, timeProvider)
-                : InvokeAsync(context, method, requests, rule.ResponseBody, timeProvider);
+            return InvokeAsync(context, method, requests, rule.ResponseBody, timeProvider);
         });
     }
 }

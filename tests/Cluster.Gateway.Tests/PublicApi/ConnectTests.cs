@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
-using Cluster.Gateway.Http;
 using Cluster.Gateway.PublicApi;
 using Cluster.Gateway.Tests.Http;
 using Cluster.RestClient;
@@ -14,12 +13,10 @@ namespace Cluster.Gateway.Tests.PublicApi;
 
 public sealed class ConnectTests
 {
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task The_client_streams_both_ways_with_a_peer_of_this_or_the_previous_release(bool hasConnect)
+    [Fact]
+    public async Task The_client_streams_both_ways()
     {
-        await using var api = await StartAsync(hasConnect);
+        await using var api = await StartAsync();
         var (requests, lines) = (AsyncEnumerable.Repeat(new RestoreContentRequest(), 3), new List<string>());
 
         var response = await api.Client.SendFramesAsync<RestoreContentRequest, RestoreContentResponse>(requests, default);
@@ -34,35 +31,27 @@ public sealed class ConnectTests
         Assert.Equal((404, "gone", ErrorCause.NotPinned), (error.Error.Code, error.Error.Message, error.Cause));
     }
 
-    [Theory]
-    [InlineData("ipfscluster.api.v1.", "application/connect+proto", "02", "not_found")]
-    [InlineData("", "application/x-protobuf-frames", "80", "404")]
-    public async Task A_response_has_the_bytes_of_its_protocol(string package, string type, string endFlag, string code)
+    [Fact]
+    public async Task A_response_has_the_bytes_of_the_protocol()
     {
-        await using var api = await StartAsync(hasConnect: true);
-        using var request = new ByteArrayContent(new byte[5]) { Headers = { ContentType = new(type) } };
+        await using var api = await StartAsync();
+        using var request = new ByteArrayContent(new byte[5]) { Headers = { ContentType = new("application/connect+proto") } };
 
-        using var response = await api.Http.PostAsync($"/api/v1/{package}BackupService/ExportPinset", request);
+        using var response = await api.Http.PostAsync("/api/v1/ipfscluster.api.v1.BackupService/ExportPinset", request);
 
         var body = await response.Content.ReadAsByteArrayAsync();
         var end = JsonNode.Parse(body.AsSpan(18))!;
-        Assert.Equal(type, response.Content.Headers.ContentType?.MediaType);
-        Assert.StartsWith("0000000000" + "00000000030A0161" + endFlag, Convert.ToHexString(body));
-        Assert.Equal(code, (end["error"] ?? end)["code"]!.ToString());
+        Assert.Equal("application/connect+proto", response.Content.Headers.ContentType?.MediaType);
+        Assert.StartsWith("0000000000" + "00000000030A0161" + "02", Convert.ToHexString(body));
+        Assert.Equal("not_found", end["error"]!["code"]!.ToString());
     }
 
-    private static async Task<PublicApiFixture> StartAsync(bool hasConnect)
+    private static async Task<PublicApiFixture> StartAsync()
     {
         var service = new ApiService(BackupService.Descriptor, binder => BackupService.BindService(binder, new FakeBackups()));
         var lifetime = new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance);
         var router = new PublicApiRouter(() => [service], () => [], lifetime, TimeProvider.System, NullLogger.Instance);
-        IApiExtension extension = hasConnect ? router : new WithoutConnect(new Router(router.Routes));
-        return new(await TestApiServer.StartAsync(options => options with { Extension = extension }), router, lifetime);
-    }
-
-    private sealed class WithoutConnect(Router router) : IApiExtension
-    {
-        public (Router Router, ApiErrors Errors)? Find(RequestContext context) => (router, new PublicApiErrors(isGrpc: false));
+        return new(await TestApiServer.StartAsync(options => options with { Extension = router }), router, lifetime);
     }
 
     private sealed class FakeBackups : BackupService.BackupServiceBase

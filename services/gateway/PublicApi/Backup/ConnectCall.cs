@@ -10,7 +10,7 @@ using Grpc.Core;
 namespace Cluster.Gateway.PublicApi.Backup;
 
 /// <summary>One call in the Connect protocol. Only its writes are thread-safe.</summary>
-internal class ConnectCall(RequestContext context, ApiMethod method)
+internal sealed class ConnectCall(RequestContext context, ApiMethod method)
     : IAsyncStreamReader<IMessage>, IServerStreamWriter<IMessage>, IDisposable
 {
     // Proxies close a connection that is silent for a minute.
@@ -21,14 +21,6 @@ internal class ConnectCall(RequestContext context, ApiMethod method)
     public IMessage Current { get; private set; } = null!;
 
     public WriteOptions? WriteOptions { get; set; }
-
-    protected RequestContext Context => context;
-
-    protected ApiMethod Method => method;
-
-    protected virtual string ContentType => ConnectEnvelope.ContentType;
-
-    protected virtual byte KeepAliveFlag => ConnectEnvelope.Message;
 
     /// <summary>Returns the routes of the streaming methods of <c>BackupService</c>.</summary>
     public static IEnumerable<Route> CreateRoutes(IEnumerable<ApiMethod> methods, TimeProvider timeProvider) => methods
@@ -78,7 +70,7 @@ internal class ConnectCall(RequestContext context, ApiMethod method)
     public void Dispose() => _lock.Dispose();
 
     /// <summary>Calls the method, and sends its responses and its end.</summary>
-    protected async Task RunAsync(TimeProvider timeProvider)
+    private async Task RunAsync(TimeProvider timeProvider)
     {
         var call = new ApiCallContext(context, method, DateTime.MaxValue, _ => Task.CompletedTask) { Cancellation = context.Aborted };
         try
@@ -92,7 +84,7 @@ internal class ConnectCall(RequestContext context, ApiMethod method)
         }
     }
 
-    protected virtual Task EndAsync(RpcException? error) => SendAsync(ConnectEnvelope.End, end => WriteEnd(end, error), context.Aborted);
+    private Task EndAsync(RpcException? error) => SendAsync(ConnectEnvelope.End, end => WriteEnd(end, error), context.Aborted);
 
     private static void WriteEnd(PooledBufferWriter output, RpcException? error)
     {
@@ -139,7 +131,7 @@ internal class ConnectCall(RequestContext context, ApiMethod method)
             {
                 await handler.WaitAsync(KeepAliveInterval, timeProvider).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (!handler.IsCompleted)
-                    await SendAsync(KeepAliveFlag, static _ => { }, context.Aborted);
+                    await SendAsync(ConnectEnvelope.Message, static _ => { }, context.Aborted);
             }
         }
         finally
@@ -148,7 +140,7 @@ internal class ConnectCall(RequestContext context, ApiMethod method)
         }
     }
 
-    protected async Task SendAsync(byte flag, Action<PooledBufferWriter> writePayload, CancellationToken cancellationToken)
+    private async Task SendAsync(byte flag, Action<PooledBufferWriter> writePayload, CancellationToken cancellationToken)
     {
         using var frame = new PooledBufferWriter();
         frame.Advance(ConnectEnvelope.HeaderSize);
@@ -172,7 +164,7 @@ internal class ConnectCall(RequestContext context, ApiMethod method)
     {
         context.SetJsonHeaders();
         var headers = context.ResponseHeaders;
-        headers.ContentType = ContentType;
+        headers.ContentType = ConnectEnvelope.ContentType;
         headers.XContentTypeOptions = "nosniff";
         headers.CacheControl = "no-store";
         headers["X-Accel-Buffering"] = "no";
