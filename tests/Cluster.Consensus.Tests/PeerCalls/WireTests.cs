@@ -152,7 +152,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         await CheckAsync("block", StoredBlocksHandler.SingleMethod, new() { Cid = cid, Pin = cid }, null);
         await CheckAsync("counts", TrackerCountsHandler.Method, new(), PeerFailure.NotTrusted);
         await CheckAsync("gc-turn", CollectionTurn.Method, new(), null);
-        await CheckAsync("site-styles", OlderGateways.Method, new(), null);
+        await CheckAsync("site-styles", SiteStylesHandler.Method, new(), null);
         await CheckAsync("holds", HoldsHandler.Method, new() { Cid = cid }, PeerFailure.NotTrusted);
         await CheckAsync("exposure", ExposureHandler.Method, new() { SearchCid = cid, ForceSearch = true }, PeerFailure.NotTrusted);
         await CheckAsync("purge", PinPurger.Method, new() { Cids = { cid } }, PeerFailure.NotTrusted);

@@ -249,18 +249,6 @@ public sealed class CandidateTests : IAsyncLifetime
         Assert.Equal(63, VersionHost.GetLabel(site, Newest)!.Length);
     }
 
-    [Fact]
-    public async Task A_publisher_is_warned_of_the_peers_that_know_no_styles()
-    {
-        var members = new FakePeersetConsensus((SinglePeerConsensus)_peer.Consensus, TestPeer.Self);
-        members.Members.UnionWith(Enumerable.Range(0, 3).Select(TestPeer.Id));
-        members.Trusted.UnionWith(members.Members);
-        var gateways = new OlderGateways(members, _peer.Holders, _peer.Metrics);
-        Assert.Null(await gateways.WarnAsync(default));
-        _peer.Holders.Older.Add(TestPeer.Id(2));
-        Assert.Contains("older release (p2)", await gateways.WarnAsync(default));
-    }
-
     private async Task PublishAsync(VersionDraft draft)
     {
         await _peer.PublishAsync(draft);

@@ -10,8 +10,8 @@ namespace Cluster.Consensus.Sites;
 /// <summary>The contract <c>ipfscluster.api.v1.SiteService</c>. The gateway checks the caller's role and relays it.</summary>
 internal sealed class SiteApiService(
     SiteStore sites, SiteAdministration administration, SitePublisher publisher, SiteMapper mapper, VersionCopies copies,
-    VersionChecker checker, OlderGateways olderGateways, IConsensus consensus, ISiteNames names, IVersionProver prover,
-    TimeProvider timeProvider) : SiteService.SiteServiceBase
+    VersionChecker checker, IConsensus consensus, ISiteNames names, IVersionProver prover, TimeProvider timeProvider)
+    : SiteService.SiteServiceBase
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
 
@@ -52,7 +52,7 @@ internal sealed class SiteApiService(
             EndsUpload = request.EndUpload,
         };
         var publishing = publisher.PublishAsync(context.GetScope(), request.Name, draft, context.CancellationToken);
-        var message = await DescribeAsync(publishing, context);
+        var message = await DescribeAsync(publishing);
 
         // People publish a site again when it is broken. An upload has had its copies hashed already, but a bare CID has not.
         if (await publishing is { IsUnchanged: true, Version.IsWaiting: false } same && !request.EndUpload
@@ -65,10 +65,10 @@ internal sealed class SiteApiService(
     }
 
     public override Task<SiteVersion> RollBackSite(RollBackSiteRequest request, ServerCallContext context) =>
-        DescribeAsync(publisher.RollBackAsync(context.GetScope(), request.Name, request.Version, context.CancellationToken), context);
+        DescribeAsync(publisher.RollBackAsync(context.GetScope(), request.Name, request.Version, context.CancellationToken));
 
     public override Task<SiteVersion> PromoteSite(PromoteSiteRequest request, ServerCallContext context) =>
-        DescribeAsync(publisher.PromoteAsync(context.GetScope(), request.Name, request.Version, context.CancellationToken), context);
+        DescribeAsync(publisher.PromoteAsync(context.GetScope(), request.Name, request.Version, context.CancellationToken));
 
     public override async Task<ListSiteVersionsResponse> ListSiteVersions(ListSiteVersionsRequest request, ServerCallContext context)
     {
@@ -114,30 +114,20 @@ internal sealed class SiteApiService(
 
     private SiteVersion Describe(Records.SiteVersion version) => mapper.ToMessage(sites.Catalog, version);
 
-    private async Task<SiteVersion> DescribeAsync(Task<Publication> publishing, ServerCallContext context)
+    private async Task<SiteVersion> DescribeAsync(Task<Publication> publishing)
     {
         var (version, isUnchanged) = await publishing;
         var message = Describe(version);
         message.Unchanged = isUnchanged;
-        if ((version.HasWebStyle || version.IsPreview) && await olderGateways.WarnAsync(context.CancellationToken) is { } warning)
-            message.Warnings.Add(warning);
         return message;
     }
 
     /// <summary>A new style applies to the served version at once, although that was checked for the former one.</summary>
-    private async Task<List<string>> WarnOfStyleAsync(Records.Site site, CancellationToken cancellationToken)
-    {
-        var warnings = new List<string>();
-        if (sites.Catalog.GetServed(site.Id) is { } served && served.HasWebStyle != site.HasWebStyle
-            && await copies.CountAsync([served], cancellationToken) is [var progress])
-        {
-            warnings.AddRange(await checker.CheckStyleAsync(site, served, progress.Holders, cancellationToken));
-        }
-
-        if (site.HasWebStyle && await olderGateways.WarnAsync(cancellationToken) is { } warning)
-            warnings.Add(warning);
-        return warnings;
-    }
+    private async Task<IEnumerable<string>> WarnOfStyleAsync(Records.Site site, CancellationToken cancellationToken) =>
+        sites.Catalog.GetServed(site.Id) is { } served && served.HasWebStyle != site.HasWebStyle
+        && await copies.CountAsync([served], cancellationToken) is [var progress]
+            ? await checker.CheckStyleAsync(site, served, progress.Holders, cancellationToken)
+            : [];
 
     private async Task<Site> DescribeWithNameAsync(Records.Site site, ServerCallContext context)
     {

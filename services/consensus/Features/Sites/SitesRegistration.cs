@@ -16,8 +16,7 @@ internal static class SitesRegistration
         services.AddSingleton<SiteMapper>();
         services.AddSingleton<VersionCopies>();
         services.AddSingleton<VersionChecker>();
-        services.AddSingleton<OlderGateways>();
-        services.AddPeerHandler(OlderGateways.Method, static _ => OlderGateways.HandleAsync);
+        services.AddPeerHandler(SiteStylesHandler.Method, static _ => SiteStylesHandler.HandleAsync);
         services.AddSingleton<PromotionWorker>();
         services.AddSingleton<DenialAdministration>();
         services.AddSingleton<IServedNames, ServedSites>();
