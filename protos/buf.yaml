@@ -14,9 +14,16 @@ lint:
 breaking:
   use:
     - FILE
-  # The last release had neither option. Its Java package is kept, and Go stubs needed an M option, which takes precedence.
+  # What was removed on purpose since the last release. The changelog names each successor, and a release empties this list.
   ignore_only:
-    FILE_SAME_GO_PACKAGE:
-      - ipfscluster/v1
-    FILE_SAME_JAVA_PACKAGE:
-      - ipfscluster/v1
+    SERVICE_NO_DELETE:
+      - ipfscluster/v1/census.proto
+      - ipfscluster/v1/placement.proto
+      - ipfscluster/v1/undo.proto
+    RPC_NO_DELETE:
+      - ipfscluster/v1/figures.proto
+      - ipfscluster/v1/search.proto
+    MESSAGE_NO_DELETE:
+      - ipfscluster/v1/census.proto
+      - ipfscluster/v1/figures.proto
+      - ipfscluster/v1/placement.proto

@@ -12,7 +12,6 @@ using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Pins;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Reach;
-using Cluster.Consensus.Released;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Routing;
 using Cluster.Consensus.Search;
@@ -75,6 +74,5 @@ public static class FeatureRegistration
         services.AddReach();
         services.AddDeltas(options);
         services.AddLinks(identity, options);
-        services.AddReleasedContracts();
     }
 }

@@ -57,11 +57,10 @@ internal static class PinLookup
     {
         try
         {
-            var removal = new RemovedSelection { Cid = cid };
-            var (call, isListed) = await peer.OpenAsync(
-                "ListRemoved", options => peer.Undo.ListRemoved(removal, options), ServiceClients.CallDeadline, cancellationToken);
-            call.Dispose();
-            return isListed;
+            var request = new Contracts.Api.V1.GetRemovedPinRequest { Cid = cid.ToCid().ToString() };
+            await peer.UnaryAsync(
+                "GetRemovedPin", o => peer.RemovedPins.GetRemovedPinAsync(request, o), ServiceClients.CallDeadline, cancellationToken);
+            return true;
         }
         catch (RpcException error) when (error.StatusCode is not (StatusCode.Cancelled or StatusCode.DeadlineExceeded))
         {

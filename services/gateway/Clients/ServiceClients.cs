@@ -58,7 +58,7 @@ public sealed class ServiceClients
         Files = new(WithCaller(channels, ServiceName.Connector));
         StoredBlocks = new(channels(ServiceName.Connector));
         Monitor = new(WithCaller(channels, ServiceName.Monitor));
-        Undo = new(WithCaller(channels, ServiceName.Consensus));
+        RemovedPins = new(WithCaller(channels, ServiceName.Consensus));
         Events = new(WithCaller(channels, ServiceName.Consensus));
         Routing = new(WithCaller(channels, ServiceName.Consensus));
         Access = new(WithCaller(channels, ServiceName.Consensus));
@@ -99,7 +99,7 @@ public sealed class ServiceClients
     public StoredBlockService.StoredBlockServiceClient StoredBlocks { get; }
 
     /// <summary>Client for removed pins.</summary>
-    public UndoService.UndoServiceClient Undo { get; }
+    public Contracts.Api.V1.RemovedPinService.RemovedPinServiceClient RemovedPins { get; }
 
     /// <summary>Client of the monitor service.</summary>
     public Monitor.MonitorClient Monitor { get; }

@@ -101,7 +101,7 @@ public sealed class StopCheckTests : IAsyncLifetime
         await AssertRejectedAsync("pins that this peer has not heard of");
 
         async Task<long> CountAsync() => (await _peer.Get<CopyQueries>()
-            .CountAsync(new() { Stopping = { Google.Protobuf.ByteString.CopyFrom(Id(2).Bytes) } }, default)).LastCopies;
+            .SummarizeAsync(new() { Stopping = { Google.Protobuf.ByteString.CopyFrom(Id(2).Bytes) } }, default)).LastCopies;
 
         async Task AssertRejectedAsync(string reason) =>
             Assert.Contains(reason, (await Assert.ThrowsAsync<ClusterException>(CountAsync)).Message, StringComparison.Ordinal);

@@ -16,7 +16,7 @@ public static class IdempotentMethods
     [
         "grpc.health.v1.Health",
         .. Qualify(Internal, "KeptRootService", "OpenUploadService", "SettlingService"),
-        .. Qualify(Internal, "AccessService", "CensusService", "ClusterScrubService", "Connector", "ContentService", "CopyReportService"),
+        .. Qualify(Internal, "AccessService", "ClusterScrubService", "Connector", "ContentService", "CopyReportService"),
         .. Qualify(Internal, "RoundService", "SpaceService", "SpareService"),
         .. Qualify(Internal, "CopyService", "FiguresService", "FileService", "HealingService", "JournalService", "Monitor"),
         .. Qualify(Internal, "PeerNetwork", "ReleaseService", "ScrubService", "SearchService", "SeriesService", "ServiceInfo"),
@@ -34,9 +34,7 @@ public static class IdempotentMethods
 
         // The gateway chooses the ID of a new request, so a repetition writes the same one.
         .. Qualify(Internal + "PinningService/", "Add", "Get", "Replace", "Remove", "List"),
-        .. Qualify(Internal + "PlacementService/", "StartOrder", "CancelOrder", "ListOrders", "MovePin", "SurveyMoves"),
         .. Qualify(Internal + "GraceService/", "EndGrace", "MeasureGrace"),
-        .. Qualify(Internal + "UndoService/", "ListRemoved"),
     ];
 
     /// <summary>Returns whether a method, given as <c>/package.Service/Method</c>, may be repeated.</summary>

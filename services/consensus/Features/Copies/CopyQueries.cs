@@ -23,10 +23,7 @@ public sealed class CopyQueries(
 
     private readonly SharedCount _refreshedCount = new(census, new CensusQuery { Refresh = true, SizesFrom = local.Id });
 
-    public async Task<V1.CountCopiesResponse> CountAsync(V1.CountCopiesRequest request, CancellationToken cancellationToken) =>
-        ToMessage(await SummarizeAsync(request, cancellationToken));
-
-    /// <summary>Counts for the public API, which has figures that the released internal contract lacks.</summary>
+    /// <summary>Counts pins by health and copies by peer.</summary>
     public async Task<Api.CountCopiesResponse> CountForApiAsync(V1.CountCopiesRequest request, CancellationToken cancellationToken) =>
         ToApi(await SummarizeAsync(request, cancellationToken));
 

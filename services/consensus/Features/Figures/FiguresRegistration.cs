@@ -19,6 +19,7 @@ internal static class FiguresRegistration
         services.AddSingleton<ClusterFigures>();
         services.AddSingleton<PeerDirectory>();
         services.AddSingleton<OverviewBuilder>();
+        services.AddGrpcService<FiguresApiService>();
         services.AddGrpcService<PeerApiService>();
         services.AddGrpcService<OverviewApiService>();
     }

@@ -11,21 +11,19 @@ namespace Cluster.Consensus.Placement;
 public sealed class JobRequests(
     IConsensus consensus, TimeProvider timeProvider, PlacementCommands commands, MoveSurvey survey, IClusterDagReader dags)
 {
-    public async Task<V1.StartOrderResponse> StartAsync(V1.StartOrderRequest request, CancellationToken cancellationToken)
+    public async Task StartAsync(V1.StartOrderRequest request, CancellationToken cancellationToken)
     {
         var (type, peer) = Read(request.Order);
         var duration = TimeSpan.FromTicks(request.DurationNanoseconds / TimeSpan.NanosecondsPerTick);
         await (type == ClusterJobType.Maintenance
             ? commands.StartMaintenanceAsync(peer, duration, cancellationToken)
             : commands.StartAsync(type, peer, cancellationToken));
-        return new V1.StartOrderResponse();
     }
 
-    public async Task<V1.CancelOrderResponse> CancelAsync(V1.CancelOrderRequest request, CancellationToken cancellationToken)
+    public async Task CancelAsync(V1.CancelOrderRequest request, CancellationToken cancellationToken)
     {
         var (type, peer) = Read(request.Order);
         await commands.CancelAsync(type, peer, cancellationToken);
-        return new V1.CancelOrderResponse();
     }
 
     public async Task<V1.ListOrdersResponse> ListAsync(V1.ListOrdersRequest request, CancellationToken cancellationToken)
@@ -42,13 +40,12 @@ public sealed class JobRequests(
         return new V1.ListOrdersResponse { Entries = { entries } };
     }
 
-    public async Task<V1.MovePinResponse> MoveAsync(V1.MovePinRequest request, CancellationToken cancellationToken)
+    public async Task MoveAsync(V1.MovePinRequest request, CancellationToken cancellationToken)
     {
         PeerId[] peers = [.. request.Peers.Select(static peer => peer.ToPeerId())];
         await consensus.SynchronizeAsync(cancellationToken);
         foreach (var cid in await dags.GetStoredCidsAsync(consensus.State, request.Cid.ToCid(), cancellationToken))
             await commands.MoveAsync(cid, peers, cancellationToken);
-        return new V1.MovePinResponse();
     }
 
     public async Task<V1.MoveReport> SurveyAsync(V1.SurveyMovesRequest request, CancellationToken cancellationToken)

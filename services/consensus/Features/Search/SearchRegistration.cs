@@ -1,3 +1,5 @@
+using Cluster.Hosting;
+
 namespace Cluster.Consensus.Search;
 
 /// <summary>Adds the search for pins.</summary>
@@ -9,5 +11,6 @@ internal static class SearchRegistration
         services.AddSingleton<PinCounter>();
         services.AddSingleton<UnpinCheckerFactory>();
         services.AddSingleton<PinQueries>();
+        services.AddGrpcService<UnpinCheckApiService>();
     }
 }

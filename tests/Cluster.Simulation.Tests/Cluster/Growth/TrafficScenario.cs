@@ -4,6 +4,7 @@ using Cluster.Consensus.CrdtReplication;
 using Cluster.Contracts.V1;
 using Cluster.Tracker;
 using Libp2p.Pubsub;
+using Api = Cluster.Contracts.Api.V1;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
@@ -85,14 +86,14 @@ internal sealed class TrafficScenario(SimCluster cluster, GossipsubOptions gossi
 
     private async Task ReadOneAsync()
     {
-        var request = new CountPinsRequest { Cids = { cluster.Contents[0].Cid } };
-        var count = (await new SearchService.SearchServiceClient(Contacted.Channel).CountPinsAsync(request)).Counts[0];
-        if (count.Pin.Good != Copies)
-            cluster.Fail($"a read has found {count.Pin.Good} copies");
+        var request = new Api.BatchGetPinStatusesRequest { Cids = { cluster.Contents[0].CidText } };
+        var count = (await new Api.PinService.PinServiceClient(Contacted.Channel).BatchGetPinStatusesAsync(request)).Statuses[0];
+        if (count.GoodCopies != Copies)
+            cluster.Fail($"a read has found {count.GoodCopies} copies");
     }
 
     private async Task CountAllAsync() =>
-        await new CensusService.CensusServiceClient(Contacted.Channel).CountCopiesAsync(new CountCopiesRequest());
+        await new Api.CopyService.CopyServiceClient(Contacted.Channel).CountCopiesAsync(new());
 
     private async Task RepairAsync()
     {

@@ -45,6 +45,9 @@ internal sealed class Content(string name, SimBlock root, SimBlock leaf, params 
     /// <summary>The CID as gRPC messages carry it.</summary>
     public ByteString Cid { get; } = root.Cid.ToByteString();
 
+    /// <summary>The CID as the public API takes it.</summary>
+    public string CidText { get; } = root.Cid.ToString();
+
     /// <summary>Whether a node outside the cluster offers the blocks.</summary>
     public bool IsPublished { get; set; }
 

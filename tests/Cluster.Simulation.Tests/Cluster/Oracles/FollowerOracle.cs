@@ -1,4 +1,4 @@
-using Cluster.Contracts.V1;
+using Cluster.Contracts.Api.V1;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
@@ -13,7 +13,7 @@ internal sealed class FollowerOracle(SimCluster cluster)
     public async Task CheckAsync()
     {
         var (peer, end) = (cluster.PickPeer()!, cluster.Scheduler.Now + Patience);
-        var census = new CensusService.CensusServiceClient(peer.Channel);
+        var census = new CopyService.CopyServiceClient(peer.Channel);
         while ((await census.CountCopiesAsync(new())).Peers.Select(FindError).OfType<string>().FirstOrDefault() is { } error)
         {
             if (cluster.Scheduler.Now > end)
@@ -22,12 +22,12 @@ internal sealed class FollowerOracle(SimCluster cluster)
         }
     }
 
-    private string? FindError(CountCopiesResponse.Types.Holder counted)
+    private string? FindError(PeerCopies counted)
     {
-        if (cluster.Machines.Find(machine => machine.Peer == counted.Peer.Id) is not { IsFollower: true } follower)
+        if (cluster.Machines.Find(machine => $"{machine.Id}" == counted.Peer.Id) is not { IsFollower: true } follower)
             return null;
-        var good = counted.Copies.GetValueOrDefault((int)CopyState.Good);
-        if (counted.Presence == PeerPresence.FailedSample)
+        var good = counted.Good;
+        if (counted.State == PeerState.FailedSample)
         {
             cluster.Count("followers that failed a sample");
             return follower.HasLostBlocks ? null : $"does not count {follower}, which has never lost a block";
@@ -36,7 +36,7 @@ internal sealed class FollowerOracle(SimCluster cluster)
         // A liar does have the copies that need no leaf, which are lists of shards and direct pins, and the shards that it was sent since.
         var real = cluster.AllContents.Count(content => follower.Repo.KeepsRoot(content)
             && (follower.Repo.Keeps(content) || cluster.Oracle.GetLedger(content).MayHaveBeenDirect));
-        if (follower.IsLying && (long)good > real)
+        if (follower.IsLying && good > real)
             return $"counts {good} copies on {follower}, which has {real}";
         if (counted.Sampled > 0)
             cluster.Count("followers that passed their samples");

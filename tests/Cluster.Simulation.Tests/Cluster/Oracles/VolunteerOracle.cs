@@ -1,6 +1,7 @@
-using Cluster.Contracts.V1;
+using Cluster.Contracts.Api.V1;
 using Cluster.Tracker.Deletion;
 using Cluster.Tracker.Share;
+using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
@@ -87,10 +88,10 @@ internal sealed class VolunteerOracle(SimCluster cluster)
         if (!File.Exists(path))
             return false;
         using var file = File.OpenRead(path);
-        var lacksRoom = ShareSummary.Parser.ParseDelimitedFrom(file).WithoutRoom > 0 || machine.Repo.Bytes >= machine.Budget;
+        var lacksRoom = V1.ShareSummary.Parser.ParseDelimitedFrom(file).WithoutRoom > 0 || machine.Repo.Bytes >= machine.Budget;
         while (file.Position < file.Length)
         {
-            if (ShareRecord.Parser.ParseDelimitedFrom(file) is var record && record.Cid == content.Cid)
+            if (V1.ShareRecord.Parser.ParseDelimitedFrom(file) is var record && record.Cid == content.Cid)
                 return record.Skipped || (record.Size != 0 && lacksRoom);
         }
 
@@ -102,7 +103,7 @@ internal sealed class VolunteerOracle(SimCluster cluster)
 
     private async Task CheckAtRestAsync()
     {
-        var (census, end) = (new CensusService.CensusServiceClient(cluster.PickPeer()!.Channel), cluster.Scheduler.Now + Patience);
+        var (census, end) = (new CopyService.CopyServiceClient(cluster.PickPeer()!.Channel), cluster.Scheduler.Now + Patience);
         for (var since = cluster.Scheduler.Now; cluster.Scheduler.Now - since < Rest; await cluster.Scheduler.DelayAsync(PollInterval))
         {
             if ((await census.CountCopiesAsync(new())).Peers.Select(FindError).OfType<string>().FirstOrDefault() is not { } error)
@@ -113,11 +114,11 @@ internal sealed class VolunteerOracle(SimCluster cluster)
         }
     }
 
-    private string? FindError(CountCopiesResponse.Types.Holder counted)
+    private string? FindError(PeerCopies counted)
     {
-        if (cluster.Machines.Find(machine => machine.Peer == counted.Peer.Id) is not { IsVolunteer: true } volunteer)
+        if (cluster.Machines.Find(machine => $"{machine.Id}" == counted.Peer.Id) is not { IsVolunteer: true } volunteer)
             return null;
-        var (good, pins) = (counted.Copies.GetValueOrDefault((int)CopyState.Good), volunteer.Repo.Pins.Union(volunteer.Repo.DirectPins));
+        var (good, pins) = (counted.Good, volunteer.Repo.Pins.Union(volunteer.Repo.DirectPins));
         if (good > pins.Count())
             return $"check 27: {good} copies count on {volunteer}, which has fewer";
 

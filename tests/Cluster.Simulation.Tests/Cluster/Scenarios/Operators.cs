@@ -1,6 +1,7 @@
-using Cluster.Contracts.V1;
-using Google.Protobuf;
+using Cluster.Contracts.Api.V1;
+using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
+using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
@@ -19,12 +20,12 @@ internal sealed class Operators(SimCluster cluster, Faults faults)
     {
         var question = _oracle.BeginQuestion(peer.Machine);
         var checkShards = cluster.Shards.BeginHealthCheck(peer.Machine);
-        var count = await new CensusService.CensusServiceClient(peer.Channel).CountCopiesAsync(new CountCopiesRequest());
-        if (count.Pins.Any(pins => (PinHealth)pins.Key is PinHealth.Degraded or PinHealth.Unavailable && pins.Value > 0))
+        var count = await new CopyService.CopyServiceClient(peer.Channel).CountCopiesAsync(new CountCopiesRequest());
+        if (count.Pins.Degraded + count.Pins.Unavailable > 0)
             return;
         cluster.Note("health checks passed", $"health copies passes on {peer.Machine}");
         checkShards();
-        _oracle.CheckHealthy(question, count.Peers.Count(holder => holder.Presence == PeerPresence.Present));
+        _oracle.CheckHealthy(question, count.Peers.Count(holder => holder.State == PeerState.Present));
     });
 
     /// <summary>Runs <c>peers ok-to-stop</c>, and destroys the machine if the answer is yes.</summary>
@@ -33,8 +34,8 @@ internal sealed class Operators(SimCluster cluster, Faults faults)
     public Task StopIfSafeAsync(Machine chosen) => RetireAsync("peers ok-to-stop", chosen, async (peer, machine) =>
     {
         var question = _oracle.BeginQuestion(peer.Machine);
-        var request = new CountCopiesRequest { Stopping = { machine.Peer } };
-        if ((await new CensusService.CensusServiceClient(peer.Channel).CountCopiesAsync(request)).LastCopies > 0)
+        var request = new CheckStopRequest { Peers = { $"{machine.Id}" } };
+        if (!(await new CopyService.CopyServiceClient(peer.Channel).CheckStopAsync(request)).Ok)
             return;
         cluster.Note("machines destroyed after ok-to-stop", $"{peer.Machine} says that {machine} is ok to stop, and it is destroyed");
         _oracle.CheckDestruction(question, machine, () => faults.Destroy(machine));
@@ -43,14 +44,14 @@ internal sealed class Operators(SimCluster cluster, Faults faults)
     /// <summary>Runs <c>peers drain --wait</c>, and destroys the machine if that succeeds.</summary>
     public Task DrainAsync() => RetireAsync("peers drain", _random.Pick(cluster.Machines), async (peer, machine) =>
     {
-        var (placement, order) = (Connect(peer), new PlacementOrder { Type = OrderType.Drain, Peer = machine.Peer });
+        var (jobs, id) = (Connect(peer), $"{machine.Id}");
         _oracle.OnDraining(machine);
         cluster.Note("drains", $"{machine} is drained through {peer.Machine}");
-        await placement.StartOrderAsync(new StartOrderRequest { Order = order });
+        await jobs.StartDrainAsync(new() { Peer = id });
         for (var end = cluster.Scheduler.Now + DrainPatience; cluster.Scheduler.Now < end; await cluster.Scheduler.DelayAsync(PollInterval))
         {
             var question = _oracle.BeginQuestion(peer.Machine);
-            var report = (await placement.SurveyMovesAsync(new SurveyMovesRequest { Order = order })).Report;
+            var report = await jobs.GetDrainAsync(new() { Peer = id });
             if (!report.Ordered || (report.Settled && report.Blocked > 0))
                 break;
             if (!report.Settled)
@@ -61,37 +62,36 @@ internal sealed class Operators(SimCluster cluster, Faults faults)
         }
 
         if (cluster.Machines.Contains(machine))
-            await placement.CancelOrderAsync(new CancelOrderRequest { Order = order });
+            await jobs.CancelDrainAsync(new() { Peer = id });
     });
 
     /// <summary>Runs <c>peers maintenance</c>, and reboots the machine if that is allowed.</summary>
     public Task MaintainAsync() => CallAsync("peers maintenance", async peer =>
     {
         var machine = _random.Pick(cluster.Machines);
-        var order = new PlacementOrder { Type = OrderType.Maintenance, Peer = machine.Peer };
-        await Connect(peer).StartOrderAsync(new StartOrderRequest { Order = order, DurationNanoseconds = 40_000_000_000 });
+        await Connect(peer).StartMaintenanceAsync(new() { Peer = $"{machine.Id}", Duration = new Duration { Seconds = 40 } });
         cluster.Note("maintenances", $"{machine} enters maintenance through {peer.Machine}");
         await faults.RebootAsync(machine);
     });
 
-    public Task RebalanceAsync() => OrderAsync(OrderType.Rebalance);
+    public Task RebalanceAsync() => OrderAsync(JobType.Rebalance);
 
-    public Task RepairAsync() => OrderAsync(OrderType.Repair);
+    public Task RepairAsync() => OrderAsync(JobType.Repair);
 
     public Task MoveAsync() => CallAsync("pin move", async peer =>
     {
         var movable = cluster.Files.Count > 0 && _random.OneIn(2) ? [.. cluster.Files.Select(file => file.Root)] : cluster.Contents;
         var (content, targets) = (_random.Pick(movable), _random.Sample(cluster.Machines, _random.Next(1, 3)));
         _oracle.SetSettledHolders(content, []);
-        await Connect(peer).MovePinAsync(new MovePinRequest { Cid = content.Cid, Peers = { targets.Select(target => target.Peer) } });
+        await Connect(peer).StartMoveAsync(new() { Cid = content.CidText, Peers = { targets.Select(target => $"{target.Id}") } });
         _oracle.SetSettledHolders(content, []);
         cluster.Note("moves", $"{content} is moved to {string.Join(' ', targets.AsEnumerable())} through {peer.Machine}", content);
     });
 
     public Task ScrubAsync() => CallAsync("scrub", async peer =>
     {
-        var request = new ScrubPeersRequest { Scrub = new() { Start = true } };
-        await new ClusterScrubService.ClusterScrubServiceClient(peer.Channel).ScrubPeersAsync(request);
+        var request = new V1.ScrubPeersRequest { Scrub = new() { Start = true } };
+        await new V1.ClusterScrubService.ClusterScrubServiceClient(peer.Channel).ScrubPeersAsync(request);
         cluster.Note("scrubs", $"all copies are scrubbed through {peer.Machine}");
     });
 
@@ -101,27 +101,30 @@ internal sealed class Operators(SimCluster cluster, Faults faults)
         foreach (var gone in cluster.TrustedPeers.Except(cluster.Machines.Select(machine => machine.Id)))
         {
             // The drain of a forgotten peer is rejected if nothing waits for it, which must not keep the next one from being drained.
-            var order = new PlacementOrder { Type = OrderType.Drain, Peer = ByteString.CopyFrom(gone.Bytes) };
-            await CallAsync("peers drain", _ => Connect(peer).StartOrderAsync(new() { Order = order }).ResponseAsync, through: peer);
+            await CallAsync("peers drain", _ => Connect(peer).StartDrainAsync(new() { Peer = $"{gone}" }).ResponseAsync, through: peer);
         }
     });
 
     /// <summary>Cancels the drains and maintenances of the machines that still exist.</summary>
     public Task CancelOrdersAsync() => CallAsync("cancelling the orders", async peer =>
     {
-        HashSet<ByteString> existing = [.. cluster.Machines.Select(machine => machine.Peer)];
-        var orders = await Connect(peer).ListOrdersAsync(new ListOrdersRequest());
-        foreach (var order in orders.Entries.Select(entry => entry.Order).Where(order => existing.Contains(order.Peer)))
-            await Connect(peer).CancelOrderAsync(new CancelOrderRequest { Order = order });
+        HashSet<string> existing = [.. cluster.Machines.Select(machine => $"{machine.Id}")];
+        var jobs = Connect(peer);
+        foreach (var job in (await jobs.ListJobsAsync(new())).Jobs.Where(job => existing.Contains(job.Peer)))
+        {
+            await (job.Type == JobType.Drain
+                ? jobs.CancelDrainAsync(new() { Peer = job.Peer })
+                : jobs.CancelMaintenanceAsync(new() { Peer = job.Peer }));
+        }
     });
 
-    private static PlacementService.PlacementServiceClient Connect(PeerProcess peer) => new(peer.Channel);
+    private static JobService.JobServiceClient Connect(PeerProcess peer) => new(peer.Channel);
 
-    private Task OrderAsync(OrderType type) => CallAsync($"the order {type}", async peer =>
+    private Task OrderAsync(JobType type) => CallAsync($"the order {type}", async peer =>
     {
-        if (type == OrderType.Rebalance)
+        if (type == JobType.Rebalance)
             _oracle.OnDisturbed(cluster.Machines);
-        await Connect(peer).StartOrderAsync(new StartOrderRequest { Order = new() { Type = type } });
+        await (type == JobType.Rebalance ? Connect(peer).StartRebalanceAsync(new()) : Connect(peer).StartRepairAsync(new()));
         cluster.Note($"orders of a {type}", $"{type} is ordered through {peer.Machine}");
     });
 

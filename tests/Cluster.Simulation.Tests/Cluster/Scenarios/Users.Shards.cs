@@ -1,5 +1,6 @@
 using Cluster.Contracts.V1;
 using Grpc.Core;
+using Api = Cluster.Contracts.Api.V1;
 using ClusterClient = Cluster.Contracts.V1.Cluster.ClusterClient;
 
 namespace Cluster.Simulation.Tests.Clusters;
@@ -71,13 +72,12 @@ internal sealed partial class Users
     {
         calls[0].Text = $"{Wish.Administrator} restores {file}";
         var checkConfirmed = cluster.Shards.BeginRestore(calls[0].Peer, file.Shards);
-        using var restore = new UndoService.UndoServiceClient(calls[0].Peer.Channel).Restore(new RemovedSelection { Cid = file.Root.Cid });
-        var root = (await restore.ResponseStream.ReadAllAsync().ToListAsync()).SelectMany(page => page.Items).Last();
-        if (root.Pin.Type != PinType.Meta)
+        var root = await ConnectRemoved(calls[0].Peer).RestorePinAsync(new() { Cid = file.Root.CidText });
+        if (root.Pin.Type != Api.PinType.Meta)
             throw new RpcException(new Status(StatusCode.Unknown, "its last pin was one of the whole file"));
-        if (!root.Unconfirmed)
+        if (!root.ContentUnconfirmed)
             checkConfirmed();
-        AddWishes(file, calls, root.Pin);
+        AddWishes(file, calls, ToRecord(root.Pin));
     });
 
     public async Task PurgeShardedAsync()
@@ -117,6 +117,19 @@ internal sealed partial class Users
     private static string GetParty(ShardedFile file, UserCall call) => call.Content == file.Root ? Wish.Administrator : file.ToString();
 
     /// <summary>Notes the wish for a root, with the options that the peer has acknowledged, and the same wish for each part.</summary>
+    private static Api.RemovedPinService.RemovedPinServiceClient ConnectRemoved(PeerProcess peer) => new(peer.Channel);
+
+    /// <summary>Converts the fields of a restored pin that a ledger reads.</summary>
+    private static Pin ToRecord(Api.Pin pin) => new()
+    {
+        Options = new()
+        {
+            ReplicationFactorMin = pin.MinCopies,
+            ReplicationFactorMax = pin.MaxCopies,
+            ExpireAt = pin.ExpireTime is { } time ? new() { Seconds = time.Seconds, Nanos = time.Nanos } : null,
+        },
+    };
+
     private static void AddWishes(ShardedFile file, UserCall[] calls, Pin root)
     {
         var expiry = ToRunTime(root.Options.ExpireAt);
@@ -134,7 +147,7 @@ internal sealed partial class Users
         try
         {
             cluster.Graces.OnPurging(cluster.Files.FirstOrDefault(file => file.Root == content)?.Parts ?? [content]);
-            await new UndoService.UndoServiceClient(peer.Channel).PurgeAsync(new PurgeRequest { Cid = content.Cid });
+            await ConnectRemoved(peer).PurgePinAsync(new() { Cid = content.CidText });
             cluster.Note("purges", $"{Wish.Administrator} purges {content} through {peer.Machine}");
         }
         catch (RpcException error)

@@ -60,17 +60,16 @@ internal sealed partial class Users(SimCluster cluster)
         if (call.Ledger.MayHaveBeenDirect)
             call.BeginDirect(isCertain: false);
         var checkConfirmed = cluster.Shards.BeginRestore(call.Peer, [call.Content]);
-        using var restore = new UndoService.UndoServiceClient(call.Peer.Channel).Restore(new RemovedSelection { Cid = call.Content.Cid });
-        var item = (await restore.ResponseStream.ReadAllAsync().ToListAsync()).SelectMany(page => page.Items).Single();
-        if (item.Skipped.Length > 0)
-            throw new RpcException(new Status(StatusCode.FailedPrecondition, item.Skipped));
-        if (!item.Unconfirmed && item.Pin.MaxDepth != 0)
+        var item = await ConnectRemoved(call.Peer).RestorePinAsync(new() { Cid = call.Content.CidText });
+        if (item.SkipReason.Length > 0)
+            throw new RpcException(new Status(StatusCode.FailedPrecondition, item.SkipReason));
+        if (!item.ContentUnconfirmed && item.Pin.MaxDepth != 0)
             checkConfirmed();
 
         // A restore brings back the wishes of other parties too, and the answer does not say whose they are.
         var isOwn = call.Ledger.IsAdministratorsAlone;
         call.Ledger.Revive(call.Known);
-        call.AddCopiedWish(item.Pin, isOwn ? WishState.Standing : WishState.Doubtful);
+        call.AddCopiedWish(ToRecord(item.Pin), isOwn ? WishState.Standing : WishState.Doubtful);
     });
 
     public Task AddRequestAsync() => CallAsync("requests", PickContent(isUnused: _random.OneIn(4)), async call =>

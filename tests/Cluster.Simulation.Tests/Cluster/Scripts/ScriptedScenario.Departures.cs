@@ -1,7 +1,7 @@
 using Cluster.Consensus;
 using Cluster.Consensus.Copies;
 using Cluster.Consensus.Replication;
-using V1 = Cluster.Contracts.V1;
+using Api = Cluster.Contracts.Api.V1;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
@@ -79,24 +79,24 @@ internal sealed partial class ScriptedScenario
         await PutAsync(CreatePin(twice, last, dead));
         await UntilAsync(() => dead.Repo.Keeps(Subject) && dead.Repo.Keeps(twice));
         dead.KillPeer();
-        var placement = new V1.PlacementService.PlacementServiceClient(Peer.Channel);
-        var order = new V1.PlacementOrder { Type = V1.OrderType.Drain, Peer = dead.Peer };
+        var jobs = new Api.JobService.JobServiceClient(Peer.Channel);
+        var id = $"{dead.Id}";
 
         await SurveyAsync();
-        await placement.StartOrderAsync(new() { Order = order });
+        await jobs.StartDrainAsync(new() { Peer = id });
         var first = await SurveyAsync();
         Assert.False(first.Settled);
-        Assert.Contains("its last ping", first.Pins.Single(pin => pin.Stage == V1.MoveStage.Queued).Obstacle);
+        Assert.Contains("its last ping", first.Pins.Single(pin => pin.Stage == Api.MoveStage.Queued).Obstacle);
         await UntilAsync(() => !Recorded!.IsAllocatedTo(dead.Id));
 
         Assert.Single((await SurveyAsync()).Pins);
 
         // The dry run and all later reports name the same pin and the same cure.
-        async Task<V1.MoveReport> SurveyAsync()
+        async Task<Api.MoveReport> SurveyAsync()
         {
-            var report = (await placement.SurveyMovesAsync(new() { Order = order })).Report;
-            var blocked = Assert.Single(report.Pins, pin => pin.Stage == V1.MoveStage.Blocked);
-            Assert.Equal(twice.Cid, blocked.Cid);
+            var report = await jobs.GetDrainAsync(new() { Peer = id });
+            var blocked = Assert.Single(report.Pins, pin => pin.Stage == Api.MoveStage.Blocked);
+            Assert.Equal(twice.CidText, blocked.Cid);
             Assert.Contains("add a peer", blocked.Obstacle);
             return report;
         }
@@ -105,12 +105,12 @@ internal sealed partial class ScriptedScenario
     /// <summary>Returns whether <c>peers drain --wait</c> succeeds within 100 seconds.</summary>
     private async Task<bool> TryDrainAsync(Machine machine)
     {
-        var placement = new V1.PlacementService.PlacementServiceClient(Peer.Channel);
-        var order = new V1.PlacementOrder { Type = V1.OrderType.Drain, Peer = machine.Peer };
-        await placement.StartOrderAsync(new() { Order = order });
+        var jobs = new Api.JobService.JobServiceClient(Peer.Channel);
+        var id = $"{machine.Id}";
+        await jobs.StartDrainAsync(new() { Peer = id });
         for (var polls = 0; polls < 20; polls++, await PassAsync(5))
         {
-            if ((await placement.SurveyMovesAsync(new() { Order = order })).Report is { Settled: true, Blocked: 0 })
+            if (await jobs.GetDrainAsync(new() { Peer = id }) is { Settled: true, Blocked: 0 })
                 return true;
         }
 
@@ -118,5 +118,5 @@ internal sealed partial class ScriptedScenario
     }
 
     private async Task<long> CountLastCopiesAsync(Machine machine) =>
-        (await Peer.Get<CopyQueries>().CountAsync(new() { Stopping = { machine.Peer } }, default)).LastCopies;
+        (await Peer.Get<CopyQueries>().SummarizeAsync(new() { Stopping = { machine.Peer } }, default)).LastCopies;
 }

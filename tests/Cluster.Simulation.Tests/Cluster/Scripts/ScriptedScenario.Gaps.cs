@@ -43,7 +43,7 @@ internal sealed partial class ScriptedScenario
         Follower.Side = 0;
         await PassAsync(30);
 
-        var count = await Peer.Get<CopyQueries>().CountAsync(new(), default);
+        var count = await Peer.Get<CopyQueries>().SummarizeAsync(new(), default);
         Assert.Equal(cluster.Machines.Count, count.Peers.Count(holder => holder.Presence == V1.PeerPresence.Present));
         await Peer.Consensus.CommitAsync([StateOperation.Remove(Subject.Root.Cid)], default);
         await UntilAsync(() => !Follower.Repo.Secures(Subject));

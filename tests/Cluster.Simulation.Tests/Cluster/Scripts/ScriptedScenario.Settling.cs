@@ -1,4 +1,5 @@
 using Cluster.Consensus.Replication;
+using Api = Cluster.Contracts.Api.V1;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Simulation.Tests.Clusters;
@@ -133,8 +134,8 @@ internal sealed partial class ScriptedScenario
         Holder.StartPeer();
     }
 
-    private async Task DrainAsync(Machine dead) => await new V1.PlacementService.PlacementServiceClient(Holder.Process!.Channel)
-        .StartOrderAsync(new() { Order = new() { Type = V1.OrderType.Drain, Peer = dead.Peer } });
+    private async Task DrainAsync(Machine dead) =>
+        await new Api.JobService.JobServiceClient(Holder.Process!.Channel).StartDrainAsync(new() { Peer = $"{dead.Id}" });
 
     private async Task<V1.BeginCheckResponse> BeginCheckAsync() =>
         await new V1.Connector.ConnectorClient(Holder.Process!.Channel).BeginCheckAsync(new() { Cids = { Subject.Cid } });
