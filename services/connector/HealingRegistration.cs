@@ -32,13 +32,17 @@ internal static class HealingRegistration
         service.Services.AddSingleton(parts =>
         {
             var source = parts.GetRequiredService<SpareBlocks>().Before(peers.FetchAsync);
-            var healer = new ContentHealer(parts.GetRequiredService<IBlockRepository>(), parts.GetRequiredService<PinSuspender>(), source);
+            var healer = new ContentHealer(parts.GetRequiredService<IBlockRepository>(), parts.GetRequiredService<PinSuspender>(), source)
+            {
+                LongWay = parts.GetRequiredService<LongWayNotice>(),
+            };
             var healed = parts.GetRequiredService<Meter>().CreateCounter<long>(
                 "ipfscluster_blocks_healed_total", description: "Total number of missing or corrupt blocks that were replaced");
             healer.BlockHealed += () => healed.Add(1);
             return healer;
         });
         service.Services.AddSingleton<SpareBlocks>();
+        service.Services.AddSingleton<LongWayNotice>();
         service.Services.AddSingleton(parts => new UploadHealer(
             parts.GetRequiredService<ContentVerifier>(),
             parts.GetRequiredService<ContentHealer>(),

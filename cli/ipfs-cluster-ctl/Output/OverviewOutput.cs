@@ -23,6 +23,8 @@ internal static class OverviewOutput
             text.Append("\nIndex  ").Append(index.Percent).Append(" % built; lists of the Pinning Service API wait for it");
         foreach (var job in overview.Jobs)
             text.Append("\nJob    ").Append(FormatJob(job, overview));
+        foreach (var note in overview.Notes)
+            text.Append("\nNote   ").Append(TerminalText.Escape(note));
         text.Append("\n\n").Append(PeerTables.FormatPeers(overview.Peers, now, width, withIds: false));
         if (overview.Pins is { } pins && pins.Degraded + pins.Unavailable > 0)
             text.Append("\n\"health copies --list\" shows the pins that lack copies.\n");

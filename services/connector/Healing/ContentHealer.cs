@@ -18,6 +18,9 @@ public sealed class ContentHealer(IBlockRepository repository, PinSuspender pins
     /// <summary>Raised for each block that is whole again.</summary>
     public event Action? BlockHealed;
 
+    /// <summary>Is told when a block can only be replaced by deleting it.</summary>
+    public LongWayNotice? LongWay { get; init; }
+
     /// <summary>Heals a copy, then restores the pins that this has suspended.</summary>
     /// <returns>The first reason why damage or a suspended pin is left, or null.</returns>
     /// <exception cref="KuboException">The IPFS daemon is away.</exception>
@@ -68,6 +71,7 @@ public sealed class ContentHealer(IBlockRepository repository, PinSuspender pins
         var walker = new DamageWalker(repository, root, direct);
         while (await CollectAsync(root, walker, obstacles, cancellationToken) is { Count: > 0 } batch)
         {
+            using var notice = LongWay?.Begin();
             if (await _replacer.ReplaceAsync(root, batch, cancellationToken) is { } obstacle)
             {
                 obstacles.Add(obstacle);
@@ -82,7 +86,7 @@ public sealed class ContentHealer(IBlockRepository repository, PinSuspender pins
         }
     }
 
-    /// <summary>Stores the next missing blocks, and returns good bytes for the next corrupt ones.</summary>
+    /// <summary>Stores or overwrites the next bad blocks, and returns good bytes for those that must be deleted first.</summary>
     private async Task<List<KuboBlock>> CollectAsync(
         Cid root, DamageWalker walker, List<string> obstacles, CancellationToken cancellationToken)
     {
@@ -99,11 +103,20 @@ public sealed class ContentHealer(IBlockRepository repository, PinSuspender pins
             if (isMissing && await IsHealedAsync(walker, cid, cancellationToken))
                 continue;
 
-            // An unreadable block ignores a put, and is replaced like a corrupt one.
-            if (data is not null)
-                batch.Add(new KuboBlock(cid, data));
-            else
+            if (data is null)
+            {
                 obstacles.Add($"no reachable peer has a good copy of block {cid}");
+                continue;
+            }
+
+            // An unreadable block ignores a put, and is replaced like a corrupt one.
+            var isReplaced = await repository.OverwriteAsync(new KuboBlock(cid, data), cancellationToken);
+            if (await IsHealedAsync(walker, cid, cancellationToken))
+                continue;
+            if (isReplaced)
+                obstacles.Add($"the IPFS daemon cannot read block {cid}, although its file was replaced; check its disk");
+            else
+                batch.Add(new KuboBlock(cid, data));
         }
 
         return batch;

@@ -21,6 +21,10 @@ public interface IBlockRepository
     /// <summary>Stores a block, unless there is one with its CID.</summary>
     Task PutAsync(KuboBlock block, CancellationToken cancellationToken);
 
+    /// <summary>Tries to replace the stored bytes of a block by good ones in one step, which touches no pin.</summary>
+    /// <returns>True if the block's file was replaced. False if it was only offered to an IPFS daemon that may ignore it.</returns>
+    Task<bool> OverwriteAsync(KuboBlock block, CancellationToken cancellationToken);
+
     /// <summary>Removes the stored forms of good blocks. Returns those that stay, with the pin that holds each if it is known.</summary>
     Task<IReadOnlyList<(Cid Block, Cid? Pin)>> RemoveAsync(IReadOnlyList<KuboBlock> blocks, CancellationToken cancellationToken);
 

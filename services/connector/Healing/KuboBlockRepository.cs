@@ -1,12 +1,16 @@
 using Cluster.Connector.Deletion;
 using Cluster.Connector.Uploads;
+using Cluster.Contracts;
+using Cluster.Hosting.Stores;
+using DurableFiles;
 using Ipld;
 using KuboRpc;
 
 namespace Cluster.Connector.Healing;
 
-/// <summary>The steps of healing as requests to Kubo.</summary>
-internal sealed class KuboBlockRepository(KuboClient client, UploadTracker uploads, Deleter deleter) : IBlockRepository
+/// <summary>The steps of healing as requests to Kubo, and as writes in the directory of the peer's own Kubo.</summary>
+internal sealed class KuboBlockRepository(KuboClient client, UploadTracker uploads, Deleter deleter, BlockFolder? folder = null)
+    : IBlockRepository
 {
     private static readonly TimeSpan SearchTime = TimeSpan.FromSeconds(15);
 
@@ -45,6 +49,22 @@ internal sealed class KuboBlockRepository(KuboClient client, UploadTracker uploa
         // Kubo's cache still lists a block that repo/verify has deleted, and ignores a put until a read has failed.
         if (await ReadAsync(block.Cid, cancellationToken) is null)
             await client.PutBlockAsync(block, cancellationToken);
+    }
+
+    public async Task<bool> OverwriteAsync(KuboBlock block, CancellationToken cancellationToken)
+    {
+        // Bytes that we cannot hash must not replace a file that may be good. Kubo hashes what is put, and stores it under that hash.
+        if (folder is null || BlockHash.Matches(block.Cid, block.Data.Span) != true)
+        {
+            await client.PutBlockAsync(block, cancellationToken);
+            return false;
+        }
+
+        // Kubo skips names that begin with a dot. Copies are healed one at a time, so one name is enough.
+        var path = folder.GetPath(block.Cid.Multihash);
+        var options = new AtomicFileOptions { TemporaryPath = Path.Join(Path.GetDirectoryName(path), ".healing") };
+        AtomicFile.Write(path, block.Data.Span, options, cancellationToken);
+        return true;
     }
 
     public async Task<IReadOnlyList<(Cid Block, Cid? Pin)>> RemoveAsync(

@@ -19,6 +19,10 @@ public sealed class HealingApiService(ContentHealer healer, IBlockRepository rep
     }
 
     /// <inheritdoc/>
+    public override Task<DescribeHealingResponse> DescribeHealing(DescribeHealingRequest request, ServerCallContext context) =>
+        Task.FromResult(new DescribeHealingResponse { Note = healer.LongWay?.Describe() ?? string.Empty });
+
+    /// <inheritdoc/>
     public override async Task<ReadBlockResponse> ReadBlock(ReadBlockRequest request, ServerCallContext context) =>
         await GrpcErrors.MapAsync(context, application, ended => repository.ReadAsync(request.Cid.ToCid(), ended)) is { } data
             ? new ReadBlockResponse { Data = UnsafeByteOperations.UnsafeWrap(data) }

@@ -10,7 +10,10 @@ public sealed class ScrubSimulationTests
     public async Task Damage_is_reported_and_healing_loses_nothing()
     {
         HashSet<string> expected =
-            ["block removed", "block dropped", "garbage collected", "power cut", "crash", "healed", "not healed", "all healed"];
+        [
+            "file replaced", "block removed", "block dropped", "garbage collected", "power cut", "crash", "healed", "not healed",
+            "all healed",
+        ];
         Assert.Superset(expected, await RunAsync(200, BrokenScrubRule.None));
     }
 

@@ -25,6 +25,9 @@ internal sealed class SimRepository(ScrubWorld world) : IBlockRepository, IHeali
 
     public bool MayUnpin { get; } = !world.Happens(6);
 
+    /// <summary>Whether this is the peer's own Kubo, whose files can be replaced.</summary>
+    public bool IsOwn { get; } = world.Happens(4);
+
     public bool IsTidy => Pins.Count == 0 && _protected.Count == 0;
 
     public bool IsGood(Cid cid) => Stored.GetValueOrDefault(cid) is [not Garbled];
@@ -51,6 +54,14 @@ internal sealed class SimRepository(ScrubWorld world) : IBlockRepository, IHeali
 
     public Task PutAsync(KuboBlock block, CancellationToken cancellationToken) =>
         ChangeAsync(() => Stored.TryAdd(block.Cid, block.Data.ToArray()));
+
+    public async Task<bool> OverwriteAsync(KuboBlock block, CancellationToken cancellationToken)
+    {
+        await (IsOwn ? ChangeAsync(() => Stored[block.Cid] = block.Data.ToArray()) : PutAsync(block, cancellationToken));
+        if (IsOwn)
+            world.Events.Add("file replaced");
+        return IsOwn;
+    }
 
     public async Task<IReadOnlyList<(Cid Block, Cid? Pin)>> RemoveAsync(
         IReadOnlyList<KuboBlock> blocks, CancellationToken cancellationToken)
@@ -98,7 +109,11 @@ internal sealed class SimRepository(ScrubWorld world) : IBlockRepository, IHeali
     public Task UnprotectAsync(SuspendedPin pin, CancellationToken cancellationToken) =>
         ChangeAsync(() => _protected.RemoveAll(entry => entry.Id == pin.Id));
 
-    public Task UnpinAsync(SuspendedPin pin, CancellationToken cancellationToken) => ChangeAsync(() => Pinned.Remove(pin.Cid));
+    public Task UnpinAsync(SuspendedPin pin, CancellationToken cancellationToken) => ChangeAsync(() =>
+    {
+        world.Require(!IsOwn, "invariant 4: healing has removed a pin of the peer's own Kubo");
+        Pinned.Remove(pin.Cid);
+    });
 
     public Task PinAsync(SuspendedPin pin, CancellationToken cancellationToken) => ChangeAsync(() =>
     {

@@ -1,5 +1,7 @@
 using Cluster.Consensus.PeerCalls;
 using Cluster.Hosting.Stores;
+using Cluster.Hosting.Workers;
+using Grpc.Core;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
@@ -7,8 +9,16 @@ namespace Cluster.Consensus.Figures;
 
 /// <summary>Returns the counts of the local tracker to a peer that collects the figures of the cluster. Thread-safe.</summary>
 public sealed class TrackerCountsHandler(
-    V1.Tracker.TrackerClient tracker, V1.ScrubService.ScrubServiceClient scrubs, PeerNotices notices, ClusterOptions options)
+    V1.Tracker.TrackerClient tracker,
+    V1.ScrubService.ScrubServiceClient scrubs,
+    V1.HealingService.HealingServiceClient healing,
+    PeerNotices notices,
+    ClusterOptions options,
+    TimeProvider timeProvider)
 {
+    /// <summary>A call waits for a connector that is restarting, which must not cost the counts.</summary>
+    private static readonly TimeSpan NoteTimeout = TimeSpan.FromMilliseconds(300);
+
     public static PeerMethod<V1.TrackerCountsRequest, V1.TrackerCounts> Method { get; } = new()
     {
         Protocol = "/cluster-micro/counts/1.0.0",
@@ -30,9 +40,24 @@ public sealed class TrackerCountsHandler(
             CollectionObstacle = obstacle is null ? "" : HoldText.Advise(obstacle),
             ClockJump = Format(notices.ClockJump),
             IpfsReplacement = Format(notices.IpfsReplacement),
+            HealingNote = await ReadHealingNoteAsync(cancellationToken),
             GatewayAccess = request.WithGatewayAccess ? (int)options.GatewayAccess : 0,
         };
     }
 
     private static string Format(V1.Finding? finding) => finding is { IsNote: false } ? $"{finding.Description} {finding.Cure}" : "";
+
+    private async Task<string> ReadHealingNoteAsync(CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(NoteTimeout, timeProvider, cancellationToken);
+        try
+        {
+            return (await healing.DescribeHealingAsync(new(), cancellationToken: deadline.Token)).Note;
+        }
+        catch (Exception error) when (error is RpcException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        {
+            // A connector that does not respond is reported as an IPFS daemon that is down.
+            return "";
+        }
+    }
 }

@@ -78,6 +78,13 @@ internal static class ProblemFinder
         }
     }
 
+    /// <summary>Returns a note for each peer whose IPFS daemon makes healing read the whole store.</summary>
+    public static IEnumerable<string> FindSlowHealing(IEnumerable<Contracts.V1.PeerFigures> peers) =>
+        from figures in peers
+        where figures.Counts is { HealingNote.Length: > 0 }
+        let peer = new Peer { Id = ApiFields.FormatPeer(figures.Peer.Id), Name = figures.Peer.Name }
+        select $"{GetName(peer)} {figures.Counts.HealingNote}";
+
     /// <summary>Returns the problem of a site whose readers get an error.</summary>
     public static Problem DescribeUnserved(string site, string reason) => new()
     {
