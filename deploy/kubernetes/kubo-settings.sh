@@ -23,9 +23,16 @@ if [ ! -e "$filters" ]; then
   echo "$list" | while IFS='"' read -r _ filter _; do [ -z "$filter" ] || echo "$filter"; done >"$filters"
 fi
 
-# The content gateway reads from Kubo's gateway. A reader must not make Kubo fetch anything, and must never get a damaged block.
-ipfs config --json Gateway.NoFetch true
-ipfs config --json Datastore.HashOnRead true
+# The settings of every deployment. The programs embed this file, and "daemon --with-ipfs" applies the same list. The first word says when:
+# "always", "unset" if the operator has given no value, or "gateway" if the peer has a content gateway, as it does in these containers.
+while read -r when key value _; do
+  [ "$when" != unset ] || [ "$(ipfs config "$key" </dev/null 2>/dev/null || echo null)" = null ] || continue
+  ipfs config --json "$key" "$value" </dev/null
+done <<'SETTINGS'
+always  Datastore.HashOnRead true     A damaged block must never be served as if it were good.
+unset   Import.BatchMaxSize  4194304  With the default, each running upload takes 40 MB more memory and is no faster.
+gateway Gateway.NoFetch      true     Readers of the content gateway must cause no fetch.
+SETTINGS
 
 if [ -n "${IPFS_STORAGE_MAX-}" ]; then
   ipfs config Datastore.StorageMax "$IPFS_STORAGE_MAX"

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Configuration;
 using Cluster.Hosting.Lifetime;
+using Cluster.Supervision;
 using KuboRpc;
 using static System.FormattableString;
 
@@ -21,12 +22,12 @@ internal static class MemoryDiagnosis
         using var document = JsonDocument.Parse(settings);
         var batchBytes = ImportBatch.GetBytes(document.RootElement);
         var imports = memory.GetImports(batchBytes);
-        if (imports >= Math.Min(AmpleImports, memory.GetImports(MemoryBudget.ImportBatchBytes)))
+        if (imports >= Math.Min(AmpleImports, memory.GetImports(KuboSetting.ImportBatchBytes)))
             return null;
         return Findings.Create(
             "memory",
             Invariant($"the IPFS daemon keeps up to {batchBytes >> 20} MiB in memory for each upload, so only {imports} run at a time"),
-            IpfsCures.Configure(Invariant($"--json Import.BatchMaxSize {MemoryBudget.ImportBatchBytes}"), repository),
+            IpfsCures.Configure(Invariant($"--json Import.BatchMaxSize {KuboSetting.ImportBatchBytes}"), repository),
             isNote: true);
     }
 }

@@ -34,10 +34,13 @@ public sealed class AddressFilterTests
             var first = await RunAsync($"ipfs init --profile=server,autoconf-off; IPFS_MEMBER_NETWORK=172.18.0.5/16 '{script}'");
             Assert.False(new KuboConfiguration(first).HasUnsyncedBlocks);
             Assert.True((bool)first["Gateway"]!["NoFetch"]! && (bool)first["Datastore"]!["HashOnRead"]!);
+            Assert.Equal(KuboSetting.ImportBatchBytes, (long)first["Import"]!["BatchMaxSize"]!);
             Assert.Matches(@"^\d+MB$", (string?)first["Datastore"]!["StorageMax"]);
             AssertFilters(GetFilters(first), "172.18.0.1 172.18.255.255", "172.17.255.255 172.19.0.0 172.31.0.1 10.0.0.1 fd00::1");
 
-            var second = await RunAsync($"IPFS_STORAGE_MAX=95GB IPFS_MEMBER_NETWORK=10.244.1.7/16 '{script}'");
+            var second = await RunAsync(
+                $"ipfs config --json Import.BatchMaxSize 7; IPFS_STORAGE_MAX=95GB IPFS_MEMBER_NETWORK=10.244.1.7/16 '{script}'");
+            Assert.Equal(7, (long)second["Import"]!["BatchMaxSize"]!);
             Assert.Equal("95GB", (string?)second["Datastore"]!["StorageMax"]);
             AssertFilters(GetFilters(second), "10.244.0.1 10.244.200.1", "172.18.0.1 10.245.0.0 10.0.0.1");
             Assert.True(JsonNode.DeepEquals(second["Swarm"]!["AddrFilters"], second["Addresses"]!["NoAnnounce"]));

@@ -22,9 +22,6 @@ public sealed record MemoryBudget(long MachineBytes)
     /// <summary>The most uploads that a peer accepts at once, however much memory it has.</summary>
     public const int MaxUploads = 128;
 
-    /// <summary>The batch size of the peer's own Kubo. With the default, a large import takes 40 MB more and is no faster.</summary>
-    public const long ImportBatchBytes = 4 * MiB;
-
     private const long KiB = 1 << 10;
     private const long MiB = 1 << 20;
 

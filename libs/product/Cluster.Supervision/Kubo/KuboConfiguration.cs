@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Cluster.Hosting.Lifetime;
 using Cluster.Hosting.Stores;
 using Cluster.Model.Configuration;
 using Libp2p;
@@ -101,17 +100,8 @@ public sealed partial class KuboConfiguration(JsonNode? root)
             Set("Addresses.Gateway", gateway.ToString());
         if (configuration.Kubo.SwarmPort is > 0 and var port)
             SetTexts("Addresses.Swarm", GetTexts("Addresses.Swarm").Select(text => Port().Replace(text, Invariant($"{port}"))));
-
-        // A damaged block must never be served as if it were good.
-        Set("Datastore.HashOnRead", true);
-
-        // With its default, Kubo keeps about 40 MB in memory for each running upload.
-        if (Get("Import.BatchMaxSize") is null)
-            Set("Import.BatchMaxSize", MemoryBudget.ImportBatchBytes);
-
-        // Readers of the content gateway must cause no fetch.
-        if (configuration.RunsContentApi)
-            Set("Gateway.NoFetch", true);
+        foreach (var setting in KuboSetting.All.Where(each => each.Applies(Get(each.Key) is not null, configuration.RunsContentApi)))
+            Set(setting.Key, JsonNode.Parse(setting.Json)!);
     }
 
     /// <summary>Sets the limit of the repository. Exactly 10 GB would pass for Kubo's default, which the connector ignores.</summary>
