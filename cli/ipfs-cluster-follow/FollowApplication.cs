@@ -96,7 +96,7 @@ internal static class FollowApplication
     /// <summary>Of all commands, only <c>run</c> writes into the folder of a follower that exists.</summary>
     private static Task<int> RunAsOwnerAsync(Invocation invocation, Follower follower, CancellationToken cancellationToken)
     {
-        PeerOwner.Assume(follower.Folder, invocation.Error.WriteLine);
+        PeerOwner.Assume(follower.Folder, invocation.Error.WriteLine, listens: true);
         return PeerOwner.IsAssumed && invocation.Boolean("install")
             ? invocation.FailAsync("--install needs a login of the user who owns this follower, not root, su or sudo")
             : RunCommand.RunAsync(invocation, follower, cancellationToken);

@@ -46,7 +46,7 @@ internal static class DaemonCommand
         DaemonLog.Initializing(logger);
         var bootstrap = CheckBootstrap(invocation.Text("bootstrap"));
         var options = await SetupOptions.ParseAsync(invocation, cancellationToken);
-        PeerOwner.Assume(run.Folder, invocation.Error.WriteLine);
+        PeerOwner.Assume(run.Folder, invocation.Error.WriteLine, listens: true);
         using var held = ExecutionLock.Acquire(run.Folder.Root);
 
         var environment = ServiceEnvironment(invocation, run, bootstrap);

@@ -24,7 +24,7 @@ internal static class StateCrdtCommands
             new Command("dot", "draw the history for Graphviz")
             {
                 Options = [Option.Text("write to this file instead of standard output", "file", "f")],
-                Action = Opened(WriteDotAsync),
+                Action = CommandContext.WithErrorHandling(WriteDotAsync),
             },
             new Command("mark-dirty", "have the peer search the history for missing parts") { Action = Opened((invocation, run, store, _) => MarkAsync(invocation, run, store, dirty: true)) },
             new Command("mark-clean", "cancel the search that mark-dirty has ordered") { Action = Opened((invocation, run, store, _) => MarkAsync(invocation, run, store, dirty: false)) },
@@ -42,22 +42,26 @@ internal static class StateCrdtCommands
     }
 
     private static Func<Invocation, CancellationToken, Task<int>> Opened(Func<Invocation, CommandContext, PinStore, CancellationToken, Task> command) =>
-        CommandContext.WithErrorHandling(async (invocation, run, cancellationToken) =>
+        CommandContext.WithErrorHandling((invocation, run, token) =>
+            RunAsync(invocation, run, openFiles: null, store => command(invocation, run, store, token), token));
+
+    private static async Task<int> RunAsync(
+        Invocation invocation, CommandContext run, Action? openFiles, Func<PinStore, Task> command, CancellationToken cancellationToken)
+    {
+        PeerOwner.Assume(run.Folder, invocation.Error.WriteLine, openFiles);
+        using var held = ExecutionLock.Acquire(run.Folder.Root);
+        var peer = await OfflinePeer.LoadAsync(invocation, run, consensus: "", cancellationToken);
+        using var database = peer.OpenDatabase(run.Loggers.CreateLogger("service"), cancellationToken);
+        try
         {
-            PeerOwner.Assume(run.Folder, invocation.Error.WriteLine);
-            using var held = ExecutionLock.Acquire(run.Folder.Root);
-            var peer = await OfflinePeer.LoadAsync(invocation, run, consensus: "", cancellationToken);
-            using var database = peer.OpenDatabase(run.Loggers.CreateLogger("service"), cancellationToken);
-            try
-            {
-                await command(invocation, run, PinStore.Open(database), cancellationToken);
-                return 0;
-            }
-            catch (Exception error) when (error is StorageException or CrdtFormatException or IOException)
-            {
-                throw new StartupException("reading the CRDT store", error.Message, error);
-            }
-        });
+            await command(PinStore.Open(database));
+            return 0;
+        }
+        catch (Exception error) when (error is StorageException or CrdtFormatException or IOException)
+        {
+            throw new StartupException("reading the CRDT store", error.Message, error);
+        }
+    }
 
     private static async Task PrintInfoAsync(Invocation invocation, CommandContext run, PinStore store, CancellationToken cancellationToken)
     {
@@ -71,16 +75,22 @@ internal static class StateCrdtCommands
             $"Number of heads: {crdt.Heads.Count}. Current max-height: {crdt.MaxHeight}. Dirty: {(crdt.IsDirty ? "true" : "false")}\nHeads: [{heads}]");
     }
 
-    private static async Task WriteDotAsync(Invocation invocation, CommandContext run, PinStore store, CancellationToken cancellationToken)
+    private static async Task<int> WriteDotAsync(Invocation invocation, CommandContext run, CancellationToken cancellationToken)
     {
         var path = invocation.Text("file");
-        await using var file = path.Length > 0 ? StateExportCommand.Create(run.Folder, path) : null;
-        var service = run.Loggers.CreateLogger("service");
-        StateCommandLog.WritingDot(service);
-        var utf8 = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
-        await using (var writer = new StreamWriter(file ?? invocation.Channels.OutputBytes, utf8, 64 << 10, leaveOpen: true))
-            await DagDotWriter.WriteAsync(new CrdtStoreReader(store), writer, cancellationToken);
-        StateCommandLog.WroteDot(service, path);
+        using var target = new OutputFile(run.Folder, path);
+        return await RunAsync(invocation, run, target.OpenAsCaller, WriteAsync, cancellationToken);
+
+        async Task WriteAsync(PinStore store)
+        {
+            await using var file = target.Create();
+            var service = run.Loggers.CreateLogger("service");
+            StateCommandLog.WritingDot(service);
+            var utf8 = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
+            await using (var writer = new StreamWriter(file ?? invocation.Channels.OutputBytes, utf8, 64 << 10, leaveOpen: true))
+                await DagDotWriter.WriteAsync(new CrdtStoreReader(store), writer, cancellationToken);
+            StateCommandLog.WroteDot(service, path);
+        }
     }
 
     private static async Task MarkAsync(Invocation invocation, CommandContext run, PinStore store, bool dirty)

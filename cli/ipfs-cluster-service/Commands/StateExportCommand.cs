@@ -27,13 +27,13 @@ internal static class StateExportCommand
 
     private static async Task<int> RunAsync(Invocation invocation, CommandContext run, CancellationToken cancellationToken)
     {
-        PeerOwner.Assume(run.Folder, invocation.Error.WriteLine);
+        using var target = new OutputFile(run.Folder, invocation.Text("file"));
+        PeerOwner.Assume(run.Folder, invocation.Error.WriteLine, target.OpenAsCaller);
         using var held = ExecutionLock.Acquire(run.Folder.Root);
         var peer = await OfflinePeer.LoadAsync(invocation, run, invocation.Text("consensus"), cancellationToken);
         var service = run.Loggers.CreateLogger("service");
         using var database = invocation.Boolean("salvage") ? null : peer.OpenDatabase(service, cancellationToken);
-        var path = invocation.Text("file");
-        await using var file = path.Length > 0 ? Create(run.Folder, path) : null;
+        await using var file = target.Create();
         long count;
         try
         {
@@ -73,17 +73,5 @@ internal static class StateExportCommand
         }
 
         return export.Count;
-    }
-
-    internal static FileStream Create(ConfigurationFolder folder, string path)
-    {
-        try
-        {
-            return PeerOwner.CreateOutput(folder, path);
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            throw new StartupException("creating output file", ConfigurationFile.Reason(path, error), error);
-        }
     }
 }

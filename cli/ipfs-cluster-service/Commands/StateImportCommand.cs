@@ -33,19 +33,23 @@ internal static class StateImportCommand
 
     private static async Task<int> RunAsync(Invocation invocation, CommandContext run, CancellationToken cancellationToken)
     {
-        PeerOwner.Assume(run.Folder, invocation.Error.WriteLine);
+        var path = invocation.Argument(0);
+
+        // Pipes such as /dev/stdin have no length either, but are links.
+        var isEmpty = path.Length > 0 && new FileInfo(path) is { Exists: true, LinkTarget: null, Length: 0 };
+        FileStream? opened = null;
+        PeerOwner.Assume(run.Folder, invocation.Error.WriteLine, () => opened = path.Length > 0 ? OpenFile(path) : null);
+        await using var callersFile = opened;
         using var held = ExecutionLock.Acquire(run.Folder.Root);
         var logger = run.Loggers.CreateLogger("service");
-        // Pipes such as /dev/stdin have no length either, but are links.
-        if (!invocation.Boolean("force") && invocation.Argument(0) is { Length: > 0 } path
-            && PeerOwner.AsCaller(() => new FileInfo(path) is { Exists: true, LinkTarget: null, Length: 0 }))
+        if (!invocation.Boolean("force") && isEmpty)
             StateCommandLog.EmptyInput(logger);
         if (!invocation.Boolean("force")
             && !await Confirmation.ConfirmAsync(invocation, "The pinset (state) of this peer will be replaced.", cancellationToken))
             return 0;
 
         var peer = await OfflinePeer.LoadAsync(invocation, run, invocation.Text("consensus"), cancellationToken);
-        await using var input = await OpenAsync(invocation, cancellationToken);
+        await using var input = callersFile ?? (path.Length > 0 ? OpenFile(path) : await OpenInputAsync(invocation, cancellationToken));
         var options = OptionsOf(invocation) with { Defaults = new(peer.Configuration.Cluster.Replication, peer.Id) };
         var keys = 0;
         options = options with { OnKey = () => Interlocked.Increment(ref keys) };
@@ -97,20 +101,18 @@ internal static class StateImportCommand
         };
     }
 
-    private static async Task<Stream> OpenAsync(Invocation invocation, CancellationToken cancellationToken)
+    private static async Task<Stream> OpenInputAsync(Invocation invocation, CancellationToken cancellationToken)
     {
-        var path = invocation.Argument(0);
-        if (path.Length == 0)
-        {
-            await invocation.Output.WriteAsync("reading from stdin, Ctrl-D to finish\n");
-            await invocation.Output.FlushAsync(cancellationToken);
-            return invocation.Channels.InputBytes;
-        }
+        await invocation.Output.WriteAsync("reading from stdin, Ctrl-D to finish\n");
+        await invocation.Output.FlushAsync(cancellationToken);
+        return invocation.Channels.InputBytes;
+    }
 
+    private static FileStream OpenFile(string path)
+    {
         try
         {
-            return PeerOwner.AsCaller(
-                () => new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, 1, FileOptions.SequentialScan));
+            return new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, 1, FileOptions.SequentialScan);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

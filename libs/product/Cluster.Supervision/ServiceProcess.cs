@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Cluster.Hosting;
+using Cluster.Hosting.Configuration;
 
 namespace Cluster.Supervision;
 
@@ -41,7 +42,7 @@ internal sealed class ServiceProcess
         var start = new ProcessStartInfo(program, arguments) { RedirectStandardInput = true, RedirectStandardError = readsErrors };
         foreach (var (name, value) in environment)
             start.Environment[name] = value;
-        return new ServiceProcess(Process.Start(start)!);
+        return new ServiceProcess(PeerOwner.WithLowPorts(() => Process.Start(start)!));
     }
 
     /// <summary>Requests a graceful stop. The end of the input without this request means that the supervisor died.</summary>

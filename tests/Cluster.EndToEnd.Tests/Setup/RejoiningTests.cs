@@ -70,7 +70,10 @@ public sealed class RejoiningTests
         await one.RunAsync("chmod 755 .; install -d -m 700 -o 4321 -g 4321 peer; install -d -m 700 private hidden hidden/work");
 
         // The owner cannot reach root's working directory.
-        await one.StartAsync($"env -C hidden/work {Service} --config ../../peer daemon --init --with-ipfs --ipfs-network local");
+        const string LowPort = "CLUSTER_CONTENT_LISTENMULTIADDRESS=/ip4/127.0.0.1/tcp/80";
+        await one.StartAsync($"env -C hidden/work {LowPort} {Service} --config ../../peer daemon --init --with-ipfs --ipfs-network local");
+        await one.ObserveAsync("curl -si 127.0.0.1:80", static text => text.StartsWith("HTTP/"));
+        Assert.Matches(@"Uid:(\s+4321){4}\s", await one.RunAsync($"grep Uid /proc/{one.ProcessId}/status"));
         await one.RunAsync("echo kept >file; ipfs-cluster-ctl add file");
         Assert.Equal(0, await one.SignalAsync("TERM"));
         await one.RunAsync($"""

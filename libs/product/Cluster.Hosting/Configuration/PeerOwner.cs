@@ -17,39 +17,52 @@ public static partial class PeerOwner
     private const int MayWrite = 2;
     private const int MayEnter = 1;
 
-    private static uint? _user;
+    private static LowPortThread? _lowPorts;
 
     /// <summary>Whether this process has changed to the owner of a peer.</summary>
-    public static bool IsAssumed => _user is not null;
+    public static bool IsAssumed { get; private set; }
 
-    /// <summary>Continues as the owner of the peer, if this process is root's and the peer is not.</summary>
-    public static void Assume(ConfigurationFolder folder, Action<string> notify)
+    /// <summary>Continues as the owner of the peer for good, if this process is root's and the peer is not.</summary>
+    /// <param name="folder">The peer's directory.</param>
+    /// <param name="notify">Tells the user.</param>
+    /// <param name="openFiles">
+    /// Opens the files that need the caller's rights. It is called only for the peer of another user. Those rights never come back,
+    /// because the threads of a database would create root's files meanwhile.
+    /// </param>
+    /// <param name="listens">Whether the command starts the peer, which may then still listen on ports below 1024.</param>
+    public static void Assume(ConfigurationFolder folder, Action<string> notify, Action? openFiles = null, bool listens = false)
     {
         if (!OperatingSystem.IsLinux() || GetEffectiveUserId() != 0 || FindOwner(folder) is not { User: not 0 } owner)
             return;
+        openFiles?.Invoke();
         try
         {
             var callersGroup = GetEffectiveGroupId();
             var name = JoinGroups(owner);
 
-            // The saved ID stays root's for AsCaller. A child process does not inherit it.
-            Check(SetUserIds(owner.User, owner.User, 0));
+            // access() judges by the real ID, so the process still works as root while it asks.
+            Check(SetUserIds(owner.User, Unchanged, Unchanged));
 
             // The owner cannot run a peer in a directory of root's, such as a copy in root's home or a volume with a mounted identity.
             var canRunPeer = Access(folder.Root, MayWrite | MayEnter) == 0;
             if (!canRunPeer || Access(AppContext.BaseDirectory, MayRead | MayEnter) != 0)
             {
-                Check(SetUserIds(0, 0, 0));
+                Check(SetUserIds(0, Unchanged, Unchanged));
                 Check(SetGroupId(callersGroup));
                 if (canRunPeer)
                     Warn($"that user may not read the programs in {AppContext.BaseDirectory}");
                 return;
             }
 
+            var lowPorts = listens ? LowPortThread.Start() : null;
+            Check(SetUserIds(owner.User, owner.User, owner.User));
+            lowPorts?.DropOtherRights();
+            _lowPorts = lowPorts;
+
             // Kubo looks for denylists below these directories, and does not start if it may not read them.
             Environment.SetEnvironmentVariable("HOME", folder.Root);
             Environment.SetEnvironmentVariable("XDG_CONFIG_HOME", null);
-            _user = owner.User;
+            IsAssumed = true;
             notify($"working as the user {name}, who owns this peer");
         }
         catch (Win32Exception error)
@@ -61,35 +74,8 @@ public static partial class PeerOwner
             + $"Before that user starts it, run: chown -R {owner.User} {folder.Root}");
     }
 
-    /// <summary>Creates a file that the command line names. Outside the peer's directory, it belongs to the caller.</summary>
-    public static FileStream CreateOutput(ConfigurationFolder folder, string path)
-    {
-        return StoreLocation.IsWithin(Path.GetFullPath(path), Path.GetFullPath(folder.Root)) ? Create() : AsCaller(Create);
-
-        FileStream Create() => new(path, FileMode.Create, FileAccess.Write, FileShare.Read);
-    }
-
-    /// <summary>Opens a file that the command line names, with the rights of the caller.</summary>
-    public static T AsCaller<T>(Func<T> open)
-    {
-        if (_user is not { } user)
-            return open();
-        Switch(0);
-        try
-        {
-            return open();
-        }
-        finally
-        {
-            Switch(user);
-        }
-
-        static void Switch(uint user)
-        {
-            if (SetUserIds(Unchanged, user, Unchanged) != 0)
-                throw new StartupException("changing the user", Marshal.GetLastPInvokeErrorMessage());
-        }
-    }
+    /// <summary>Binds a port or starts a process with the right to use ports below 1024, if the caller has had that right.</summary>
+    public static T WithLowPorts<T>(Func<T> work) => _lowPorts is { } thread ? thread.Run(work) : work();
 
     /// <summary>
     /// Only a running peer writes <c>clock.json</c>, so that file tells its user best. Root may well run a peer in a directory that belongs

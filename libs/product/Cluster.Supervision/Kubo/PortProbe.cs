@@ -29,7 +29,7 @@ public static class PortProbe
     {
         foreach (var address in addresses)
         {
-            if (FindError(address) is { } reason)
+            if (PeerOwner.WithLowPorts(() => FindError(address)) is { } reason)
                 yield return Findings.Create("ports", $"cannot listen on {address}: {reason}", $"free the port, or change {setting}");
         }
     }
