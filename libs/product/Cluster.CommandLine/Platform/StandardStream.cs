@@ -6,6 +6,7 @@ namespace Cluster.CommandLine.Platform;
 /// <summary>
 /// Standard input, output or error. On Unix, the streams of .NET's console switch the terminal to application mode and leave it so, replace
 /// its line editing, and hide that a pipe has lost its reader. This stream uses the descriptor directly, and never closes it.
+/// Output that the caller has closed is dropped, as in v1.1.6, while a closed input is an error and must not pass for an empty one.
 /// </summary>
 public sealed class StandardStream : Stream
 {
@@ -14,12 +15,14 @@ public sealed class StandardStream : Stream
     private const int ErrorDescriptor = 2;
 
     private readonly int _descriptor;
+    private readonly bool _isClosed;
     private readonly Stream? _windows;
     private readonly Action? _onBrokenPipe;
 
     private StandardStream(int descriptor, Action? onBrokenPipe)
     {
         (_descriptor, _onBrokenPipe) = (descriptor, onBrokenPipe);
+        _isClosed = !OperatingSystem.IsWindows() && !UnixCalls.IsInherited(descriptor);
         _windows = !OperatingSystem.IsWindows() ? null : descriptor switch
         {
             InputDescriptor => Console.OpenStandardInput(),
@@ -55,7 +58,8 @@ public sealed class StandardStream : Stream
         Console.SetError(new StreamWriter(OpenError(), Utf8) { AutoFlush = true });
     }
 
-    public override int Read(Span<byte> buffer) => _windows?.Read(buffer) ?? UnixCalls.Read(_descriptor, buffer);
+    public override int Read(Span<byte> buffer) =>
+        _isClosed ? throw new IOException("standard input is closed") : _windows?.Read(buffer) ?? UnixCalls.Read(_descriptor, buffer);
 
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
@@ -74,6 +78,8 @@ public sealed class StandardStream : Stream
 
     public override void Write(ReadOnlySpan<byte> buffer)
     {
+        if (_isClosed)
+            return;
         try
         {
             if (_windows is null)
@@ -84,6 +90,10 @@ public sealed class StandardStream : Stream
         catch (IOException error) when (_windows is null ? error.HResult == UnixCalls.BrokenPipe : WindowsConsole.IsBrokenPipe(error))
         {
             _onBrokenPipe?.Invoke();
+        }
+        catch (IOException) when (_descriptor == ErrorDescriptor)
+        {
+            // There is no other place to report that, and a lost note must not fail the work.
         }
     }
 

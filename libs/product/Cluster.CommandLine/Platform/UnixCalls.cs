@@ -36,6 +36,16 @@ internal static partial class UnixCalls
         }
     }
 
+    /// <summary>
+    /// Returns whether the process has inherited a descriptor. If the shell has closed it, the runtime may have reused its number. Such a
+    /// descriptor is marked to be closed on exec, which an inherited one cannot be.
+    /// </summary>
+    public static bool IsInherited(int descriptor)
+    {
+        const int GetFlags = 1, CloseOnExec = 1;
+        return ControlFile(descriptor, GetFlags) is >= 0 and var flags && (flags & CloseOnExec) == 0;
+    }
+
     /// <summary>Returns the columns of a terminal; 0 if they are unknown.</summary>
     public static unsafe int GetColumns(int descriptor)
     {
@@ -75,6 +85,9 @@ internal static partial class UnixCalls
 
     [LibraryImport(Library, EntryPoint = "write", SetLastError = true)]
     private static partial nint WriteSome(int descriptor, ReadOnlySpan<byte> bytes, nint count);
+
+    [LibraryImport(Library, EntryPoint = "fcntl")]
+    private static partial int ControlFile(int descriptor, int command);
 
     [LibraryImport(Library, EntryPoint = "poll")]
     private static partial int Poll(ref PollRequest request, nuint count, int timeout);
