@@ -38,6 +38,12 @@ public sealed class AwsCredentialChainTests : IDisposable
             role_arn = first
             source_profile = base
             mfa_serial = device
+            [profile colons]
+            role_arn: arn:aws:iam::1:role/a=b
+            source_profile:padded
+            [profile padded]
+            aws_access_key_id = with:colon
+            aws_secret_access_key : made-up==
             [profile regional]
             region = eu-west-1
             """);
@@ -50,6 +56,7 @@ public sealed class AwsCredentialChainTests : IDisposable
     [InlineData("AWS_DEFAULT_PROFILE=chained", "second from first from base")]
     [InlineData("AWS_PROFILE=own", "third from own")]
     [InlineData("AWS_PROFILE=nightly AWS_ACCESS_KEY_ID=given AWS_SECRET_ACCESS_KEY=made-up", "given")]
+    [InlineData("AWS_PROFILE=colons", "arn:aws:iam::1:role/a=b from with:colon")]
     [InlineData("AWS_PROFILE=regional", "the machine")]
     public void The_identity_is_that_of_the_AWS_command_line(string variables, string expected) =>
         Assert.Equal(expected, Describe(Find(CreateSettings(variables))));

@@ -33,7 +33,7 @@ internal sealed class AwsProfiles(string? configPath, string? credentialsPath)
             {
                 (isInside, parent) = (matches, string.Empty);
             }
-            else if (isInside && line.Split('=', 2, StringSplitOptions.TrimEntries) is [[not ('#' or ';'), ..] key, var value])
+            else if (isInside && line.Split(['=', ':'], 2, StringSplitOptions.TrimEntries) is [[not ('#' or ';'), ..] key, var value])
             {
                 parent = value.Length == 0 ? key + "." : char.IsWhiteSpace(line[0]) ? parent : string.Empty;
                 if (value.Length > 0)
