@@ -29,8 +29,8 @@ internal sealed class FakePinset : IPinsetReader
     public Task<PinRecord?> GetAsync(Cid cid, CancellationToken cancellationToken) =>
         IsDown ? throw new RpcException(new Status(StatusCode.Unavailable, "down")) : Task.FromResult(Records.GetValueOrDefault(cid));
 
-    public IAsyncEnumerable<(Cid Root, bool IfWhole)> ListUnpinnedRootsAsync(CancellationToken cancellationToken) => Records.Keys
-        .ToAsyncEnumerable().Where(async (cid, token) => await GetAsync(cid, token) is { IsLocal: true })
+    public IAsyncEnumerable<(Cid Root, bool IfWhole)> ListUnpinnedRootsAsync(bool isOrdered, CancellationToken cancellationToken) =>
+        Records.Keys.ToAsyncEnumerable().Where(async (cid, token) => await GetAsync(cid, token) is { IsLocal: true })
         .Select(cid => (cid, HasRejectedFetches));
 
     public Task<OpenUploads> SettleAsync(SettleUploadsRequest request, CancellationToken cancellationToken) => OpenUploads is { } open

@@ -238,7 +238,7 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
         var garbage = await PutAsync(Multicodec.Raw);
         var (slow, late, fetching) = await StartFetchAsync(keeper);
 
-        using var collection = await keeper.PrepareCollectionAsync(default);
+        using var collection = await keeper.PrepareCollectionAsync(isOrdered: false, default);
         var removed = await collection.RunAsync(default).ToListAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1));
 
         Assert.Contains(new RepoGcItem(garbage, ""), removed);

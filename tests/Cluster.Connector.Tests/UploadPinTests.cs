@@ -263,7 +263,7 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
         Commit();
         _pinset.Records[Cid.Parse("baga6ea4seaqbl57jueukxbfj4uo4w3vajwkofia2yz3gwzxmdavoqxrhtfhgeta")] = _pinset.Records[Root];
 
-        using var collection = await _pins.PrepareCollectionAsync(default);
+        using var collection = await _pins.PrepareCollectionAsync(isOrdered: false, default);
         await _kubo.PutBlockAsync(late);
         await collection.RunAsync(default).CountAsync();
 
@@ -284,7 +284,7 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
         Commit();
         _pinset.HasRejectedFetches = true;
 
-        using var collection = await _pins.PrepareCollectionAsync(default);
+        using var collection = await _pins.PrepareCollectionAsync(isOrdered: false, default);
         foreach (var block in _blocks[early..(early + late)])
             await _kubo.PutBlockAsync(block);
         await collection.RunAsync(default).CountAsync();

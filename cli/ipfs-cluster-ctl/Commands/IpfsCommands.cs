@@ -30,7 +30,8 @@ internal static class IpfsCommands
                     pinset, as with a disk that has survived its machine. Such blocks may be the
                     only copy of something. Run this once the peer is in its cluster and all that
                     you need is pinned. The peer keeps the blocks of listed pins, and the next
-                    garbage collection deletes the others.
+                    garbage collection deletes the others. After a first start beside an IPFS
+                    daemon that you run yourself, only automatic collections need this command.
 
                     The peer refuses unless another peer has sent it the pinset since its start,
                     so a single peer needs --force.

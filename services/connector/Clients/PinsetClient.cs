@@ -57,10 +57,13 @@ internal sealed class PinsetClient(CallInvoker consensus, CallInvoker tracker, T
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<(Cid Root, bool IfWhole)> ListUnpinnedRootsAsync(
-        [EnumeratorCancellation] CancellationToken cancellationToken)
+        bool isOrdered, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var deadline = timeProvider.GetUtcNow().UtcDateTime + ListTimeout;
-        using var call = new KeptRootService.KeptRootServiceClient(tracker).ListUnpinnedRoots(new(), null, deadline, cancellationToken);
+        var roots = new KeptRootService.KeptRootServiceClient(tracker);
+        using var call = isOrdered
+            ? roots.ListUnpinnedRootsForOrder(new(), null, deadline, cancellationToken)
+            : roots.ListUnpinnedRoots(new(), null, deadline, cancellationToken);
         await foreach (var page in call.ResponseStream.ReadAllAsync(cancellationToken))
         {
             foreach (var cid in page.Cids)

@@ -19,12 +19,12 @@ public sealed partial class Deleter
 
     /// <summary>Anchors the blocks that a collection must spare. That can take long, so uploads and fetches go on meanwhile.</summary>
     /// <exception cref="RpcException">The peer may not collect, or the blocks could not be protected.</exception>
-    internal async Task<Collection> PrepareCollectionAsync(IPinsetReader pinset, CancellationToken cancellationToken)
+    internal async Task<Collection> PrepareCollectionAsync(IPinsetReader pinset, bool isOrdered, CancellationToken cancellationToken)
     {
         // Collections take turns, because one would delete the anchor that another is still building.
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await Interlocked.Exchange(ref _lastCollection, ended.Task);
-        var collection = new Collection(this, client, uploads, pinset, ended, timeProvider);
+        var collection = new Collection(this, client, uploads, pinset, isOrdered, ended, timeProvider);
         try
         {
             await collection.PrepareAsync(cancellationToken);
@@ -39,7 +39,7 @@ public sealed partial class Deleter
 
     /// <summary>A prepared collection. Unless it runs to its end, the sweeper removes its anchors. Not thread-safe.</summary>
     internal sealed class Collection(
-        Deleter deleter, IKuboStore client, UploadRecords uploads, IPinsetReader pinset, TaskCompletionSource ended,
+        Deleter deleter, IKuboStore client, UploadRecords uploads, IPinsetReader pinset, bool isOrdered, TaskCompletionSource ended,
         TimeProvider timeProvider) : IDisposable
     {
         private const int MaxLinks = 512;
@@ -94,7 +94,7 @@ public sealed partial class Deleter
 
         private async IAsyncEnumerable<Cid> ListKeptAsync([EnumeratorCancellation] CancellationToken cancellationToken)
         {
-            await foreach (var chunk in pinset.ListUnpinnedRootsAsync(cancellationToken).Chunk(StoredPartsWalk.BlocksPerLookup))
+            await foreach (var chunk in pinset.ListUnpinnedRootsAsync(isOrdered, cancellationToken).Chunk(StoredPartsWalk.BlocksPerLookup))
             {
                 var ifWhole = chunk.ToLookup(static kept => kept.IfWhole, static kept => kept.Root);
                 foreach (var root in ifWhole[false].Concat(await _wholeness.SelectWholeAsync([.. ifWhole[true]], cancellationToken)))

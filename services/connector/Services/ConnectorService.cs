@@ -223,7 +223,7 @@ public sealed partial class ConnectorService(
     /// <inheritdoc/>
     public override Task RepoGc(Empty request, IServerStreamWriter<RepoGcResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
-        using var collection = await pins.PrepareCollectionAsync(cancelled);
+        using var collection = await pins.PrepareCollectionAsync(isOrdered: true, cancelled);
         using var withoutUploads = await uploads.BeginCollectionAsync(cancelled);
         await context.WriteResponseHeadersAsync([]);
         return await CollectAsync(collection, responseStream, cancelled);
@@ -232,7 +232,7 @@ public sealed partial class ConnectorService(
     /// <inheritdoc/>
     public override Task Collect(CollectRequest request, IServerStreamWriter<RepoGcResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
-        using var collection = await pins.PrepareCollectionAsync(cancelled);
+        using var collection = await pins.PrepareCollectionAsync(isOrdered: false, cancelled);
         var (gap, waited) = await uploads.TryBeginCollectionAsync(TimeSpan.FromSeconds(request.MaxWaitSeconds), cancelled);
         using var withoutUploads = gap;
         await responseStream.WriteAsync(new RepoGcResponse { PutOff = gap is null, WaitedMs = (ulong)waited.TotalMilliseconds }, CancellationToken.None);

@@ -10,8 +10,10 @@ public interface IPinsetReader
     Task<PinRecord?> GetAsync(Cid cid, CancellationToken cancellationToken);
 
     /// <summary>Returns the roots that this peer keeps but its IPFS daemon does not pin, once the pinset has caught up.</summary>
+    /// <param name="isOrdered">Whether an operator has ordered the collection.</param>
+    /// <param name="cancellationToken">Cancels the listing.</param>
     /// <returns>Each root, and whether it is kept only if all its blocks are stored.</returns>
-    IAsyncEnumerable<(Cid Root, bool IfWhole)> ListUnpinnedRootsAsync(CancellationToken cancellationToken);
+    IAsyncEnumerable<(Cid Root, bool IfWhole)> ListUnpinnedRootsAsync(bool isOrdered, CancellationToken cancellationToken);
 
     /// <summary>Merges the changes of a peer, and returns the uploads that it may still commit.</summary>
     Task<OpenUploads> SettleAsync(SettleUploadsRequest request, CancellationToken cancellationToken);

@@ -117,8 +117,8 @@ public sealed class PinKeeper(
         TaskGroup.RunAsync([Settler.RunAsync, Sweeper.RunAsync], cancellationToken);
 
     /// <inheritdoc cref="Deleter.PrepareCollectionAsync"/>
-    internal Task<Deleter.Collection> PrepareCollectionAsync(CancellationToken cancellationToken) =>
-        deleter.PrepareCollectionAsync(pinset, cancellationToken);
+    internal Task<Deleter.Collection> PrepareCollectionAsync(bool isOrdered, CancellationToken cancellationToken) =>
+        deleter.PrepareCollectionAsync(pinset, isOrdered, cancellationToken);
 
     /// <summary>Starts an upload.</summary>
     internal UploadSession BeginUpload() => new(client, _journal, uploads.Gate, uploads.Unsettled, timeProvider)

@@ -88,6 +88,9 @@ public sealed record ClusterOptions
     /// <summary>The network of the IPFS daemon if the peer runs that itself; otherwise null.</summary>
     public string? SupervisedNetwork { get; init; }
 
+    /// <summary>Whether the operator runs the IPFS daemon, and the peer had never used one before this start.</summary>
+    public bool IsFirstStart { get; init; }
+
     /// <summary>Whether peers connect their IPFS daemons. With a <c>connect_swarms_delay</c> of 0 the operator does that.</summary>
     public bool ConnectsIpfsDaemons { get; init; } = true;
 

@@ -39,6 +39,7 @@ internal static class ConsensusRegistration
         var peering = PeeringOptions.From(configuration, identity, service.Context.Options);
         settings = settings with { JoinAddresses = peering.GetJoinAddresses(identity.Id) };
         settings = settings with { SupervisedNetwork = service.Context.Options.Variable(ServiceOptions.IpfsNetworkVariable) };
+        settings = settings with { IsFirstStart = recorder.IsFirstStart && string.IsNullOrEmpty(settings.SupervisedNetwork) };
         var workers = new WorkerRunner(Failures.IsExpected, AlignedTimeProvider.From(TimeProvider.System), logger);
         var network = new ClusterNetwork(peering, TimeProvider.System, service.Context.Loggers) { Workers = workers };
         var mode = PinsetDatabase.WithRecoveryAdvice(configuration, () => configuration.Consensus == "raft"

@@ -25,14 +25,31 @@ public sealed class KeptRootApiService(
     internal ShareScheduler? Share { get; init; }
 
     /// <inheritdoc/>
-    public override async Task ListUnpinnedRoots(
-        Empty request, IServerStreamWriter<UnpinnedRoots> responseStream, ServerCallContext context)
+    public override Task ListUnpinnedRoots(Empty request, IServerStreamWriter<UnpinnedRoots> responseStream, ServerCallContext context) =>
+        ListAsync(isOrdered: false, responseStream, context);
+
+    /// <inheritdoc/>
+    public override Task ListUnpinnedRootsForOrder(
+        Empty request, IServerStreamWriter<UnpinnedRoots> responseStream, ServerCallContext context) =>
+        ListAsync(isOrdered: true, responseStream, context);
+
+    /// <summary>The blocks of a first fetch that does not fit are not kept, because they would fill the peer for good.</summary>
+    internal static bool KeepsBlocks(TrackedPin pin) => pin.State is TrackedPinState.Remote or TrackedPinState.Sharded
+        ? pin.MayBePinned
+        : pin.HasHadCopy || pin is not { State: TrackedPinState.PinError or TrackedPinState.PinQueued, LacksSpace: true, MayBeLost: false };
+
+    private async Task ListAsync(bool isOrdered, IServerStreamWriter<UnpinnedRoots> responseStream, ServerCallContext context)
     {
-        // A volunteer's wait ends with the catching up.
-        if (Share is null)
-            ThrowIfBlocksAreOld();
+        // A volunteer's wait ends with the catching up, and so may that of an order.
+        if (Share is null && (!isOrdered || oldBlocks is { Holding.Epoch.IsEmpty: false, NeedsNoPermission: false }))
+            ThrowIfBlocksAreOld(isOrdered);
         var pinset = await CatchUpAsync(context.CancellationToken);
         oldBlocks.CompleteUpgrade(pinset.Source);
+        if (Share is null && isOrdered)
+        {
+            await oldBlocks.OrderAsync(pinset, context.CancellationToken);
+            ThrowIfBlocksAreOld(isOrdered);
+        }
 
         // These come first, so that a pin which the volunteer takes meanwhile is found among the rows.
         var pending = Share?.ListPendingAsync(context.CancellationToken) ?? AsyncEnumerable.Empty<Cid>();
@@ -54,17 +71,12 @@ public sealed class KeptRootApiService(
 
         // The IPFS daemon or the pinset may have been exchanged a moment ago.
         await oldBlocks.InspectAsync(pinset.Epoch, context.CancellationToken);
-        ThrowIfBlocksAreOld();
+        ThrowIfBlocksAreOld(isOrdered);
     }
 
-    /// <summary>The blocks of a first fetch that does not fit are not kept, because they would fill the peer for good.</summary>
-    internal static bool KeepsBlocks(TrackedPin pin) => pin.State is TrackedPinState.Remote or TrackedPinState.Sharded
-        ? pin.MayBePinned
-        : pin.HasHadCopy || pin is not { State: TrackedPinState.PinError or TrackedPinState.PinQueued, LacksSpace: true, MayBeLost: false };
-
-    private void ThrowIfBlocksAreOld()
+    private void ThrowIfBlocksAreOld(bool isOrdered)
     {
-        if (holds.FindOldBlocks() is not { } hold)
+        if (holds.FindOldBlocks() is not { } hold || (isOrdered && oldBlocks is { NeedsNoPermission: true, Holding.AdmitsOrders: true }))
             return;
         oldBlocks.OnRefused();
         throw new RpcException(new Status(StatusCode.FailedPrecondition, HoldText.Advise(hold)));

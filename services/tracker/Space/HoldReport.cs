@@ -72,8 +72,10 @@ public sealed class HoldReport(PinTracker tracker, HoldList holds, OldBlocks old
             (hold.Message, hold.NeedsOperator) = ("it keeps them until it has run for its replicas.min_retention", false);
         else if (tracker.IsVolunteer)
             hold.Message = "it waits for the pinset";
-        else if (origin.IsAllowed)
+        else if (OriginRule.IsLastOfferDue(origin))
             hold.Message = "it is still pinning those of listed pins" + (oldBlocks.OfferError is { } error ? $": {error}" : "");
+        else if (oldBlocks.NeedsNoPermission)
+            hold.Message = "only \"ipfs gc\" collects" + (origin.AdmitsOrders ? "" : ", once the peer has the pinset of those it names");
         return hold;
     }
 

@@ -69,8 +69,9 @@ internal sealed class OldBlockOffer(
             }
 
             var ticks = Math.Clamp(timeProvider.GetElapsedTime(began).Ticks * RestFactor, MinRest.Ticks, MaxRest.Ticks);
-            rest = oldBlocks.OfferError is not null && holds.Record.Origin is not { HasOldBlocks: true, IsAllowed: false } ? MinRest
-                : oldBlocks.Holding is null ? Timeout.InfiniteTimeSpan
+            var isUrgent = holds.Record.Origin is not { HasOldBlocks: true } origin || OriginRule.IsLastOfferDue(origin);
+            rest = oldBlocks.OfferError is not null && isUrgent ? MinRest
+                : oldBlocks.Holding is null or { AdmitsOrders: true } ? Timeout.InfiniteTimeSpan
                 : TimeSpan.FromTicks(ticks);
         }
     }
@@ -83,15 +84,16 @@ internal sealed class OldBlockOffer(
             oldBlocks.CompleteUpgrade(caughtUp.Source);
         }
 
-        // The pinset has caught up before the permission was stored.
-        var isLast = oldBlocks.Holding is { IsAllowed: true };
+        // The pinset has caught up before the permission or the order was stored.
+        var isLast = oldBlocks.Holding is { } held && OriginRule.IsLastOfferDue(held);
         var pinset = await CallAsync(token => _state.InfoAsync(new(), cancellationToken: token).ResponseAsync, cancellationToken);
+        oldBlocks.NoteStart(pinset);
         if (mustInspect)
             await oldBlocks.InspectAsync(pinset.Epoch, cancellationToken);
 
         // A volunteer chooses its share again, and finds the blocks by itself.
-        if (oldBlocks.Holding is not { } origin || tracker.IsVolunteer || origin.IsAllowed != isLast
-            || (!isLast && pinset.Sequence <= origin.OfferedSequence))
+        if (oldBlocks.Holding is not { } origin || tracker.IsVolunteer || OriginRule.IsLastOfferDue(origin) != isLast
+            || (!isLast && (origin.AdmitsOrders || pinset.Sequence <= origin.OfferedSequence)))
         {
             return;
         }
@@ -114,8 +116,12 @@ internal sealed class OldBlockOffer(
         }
 
         var isStored = TryUpdate(origin, stored =>
-            (stored.OfferedSequence, stored.OfferAfter, stored.HasOldBlocks) = (sequence, ByteString.Empty, !isLast));
-        if (isStored && isLast)
+        {
+            (stored.OfferedSequence, stored.OfferAfter) = (sequence, ByteString.Empty);
+            (stored.HasOldBlocks, stored.AdmitsOrders) = (!origin.IsAllowed, origin.IsOrdered);
+            stored.HasRefused &= !isLast;
+        });
+        if (isStored && origin.IsAllowed)
             SpaceLog.CollectionsAllowed(logger);
     }
 
@@ -139,9 +145,10 @@ internal sealed class OldBlockOffer(
     /// </summary>
     private async Task<List<Pin>> SelectNewAsync(Pin[] pins, StoreOrigin origin, CancellationToken cancellationToken)
     {
+        var isLast = OriginRule.IsLastOfferDue(origin);
         var isForLast = pins.ToLookup(
-            pin => pin.Timestamp.ToDateTimeOffset().ToUnixTimeSeconds() > origin.FoundTime || (origin.IsAllowed && IsKeptWithoutPin(pin)));
-        List<Pin> selected = origin.IsAllowed ? [.. isForLast[true]] : [];
+            pin => pin.Timestamp.ToDateTimeOffset().ToUnixTimeSeconds() > origin.FoundTime || (isLast && IsKeptWithoutPin(pin)));
+        List<Pin> selected = isLast ? [.. isForLast[true]] : [];
         for (var cids = isForLast[false].Select(static pin => pin.Cid).ToArray(); cids.Length > 0;)
         {
             var request = new StateGetRequest { Cids = { cids }, MinSequence = origin.OfferedSequence + 1, Paged = true };
@@ -191,13 +198,14 @@ internal sealed class OldBlockOffer(
         return true;
     }
 
-    /// <summary>Stores the progress of an offer, unless the store has changed or a permission has arrived since it began.</summary>
+    /// <summary>Stores the progress of an offer, unless the store has changed or the last offer has become due meanwhile.</summary>
     private bool TryUpdate(StoreOrigin begun, Action<StoreOrigin> change)
     {
         var isSame = false;
         holds.Update(record =>
         {
-            isSame = (record.Origin.FoundMs, record.Origin.IsAllowed) == (begun.FoundMs, begun.IsAllowed);
+            isSame = (record.Origin.FoundMs, record.Origin.IsAllowed, record.Origin.IsOrdered)
+                == (begun.FoundMs, begun.IsAllowed, begun.IsOrdered);
             if (isSame)
                 change(record.Origin);
         });

@@ -7,12 +7,14 @@ namespace Cluster.Tracker.Space;
 
 /// <summary>
 /// Keeps the one fact on which garbage collection depends: whether the store has blocks that are older than this peer's records. Such
-/// blocks may be the only copy of anything, so nothing is collected until an operator allows it. Thread-safe.
+/// blocks may be the only copy of anything, so nothing is collected until an operator allows it or, after a first start, orders it.
+/// Thread-safe.
 /// </summary>
 public sealed class OldBlocks(
     PinTracker tracker, HoldList holds, Connector.ConnectorClient connector, TimeProvider timeProvider, ILogger logger)
 {
     private static readonly TimeSpan InspectionTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan OfferPollInterval = TimeSpan.FromMilliseconds(100);
 
     private Task _lastInspection = Task.CompletedTask;
 
@@ -29,6 +31,9 @@ public sealed class OldBlocks(
     /// </remarks>
     public StoreOrigin? Holding => holds.Record.Origin is { HasOldBlocks: true } origin
         && !(tracker.IsVolunteer && tracker.Sequence.Current > 0 && GetRemainingRetention(origin) <= TimeSpan.Zero) ? origin : null;
+
+    /// <inheritdoc cref="OriginRule.NeedsNoPermission"/>
+    public bool NeedsNoPermission => OriginRule.NeedsNoPermission(holds.Record, tracker.Settings);
 
     /// <summary>Old blocks may belong to removed content, so a minimum retention covers them from the time when they were found.</summary>
     public TimeSpan GetRemainingRetention(StoreOrigin origin) => tracker.Settings.MinRetention - holds.GetAge(origin.FoundMs);
@@ -50,7 +55,7 @@ public sealed class OldBlocks(
             var before = holds.Record.Origin;
             holds.Update(record =>
             {
-                record.Origin = isKnown ? record.Origin : CreateOrigin(hasOldBlocks: !store.IsEmpty);
+                record.Origin = isKnown ? record.Origin : CreateOrigin(hasOldBlocks: !store.IsEmpty, isFirst: record.Origin is null);
                 record.Origin.IpfsId = store.IpfsId;
                 record.Origin.Epoch = epoch.IsEmpty ? record.Origin.Epoch : epoch;
             });
@@ -87,6 +92,36 @@ public sealed class OldBlocks(
         Changed.Set();
     }
 
+    /// <summary>Remembers a first start, because the IPFS daemon may answer only after the next one.</summary>
+    public void NoteStart(StateInfoResponse pinset)
+    {
+        if (pinset.IsFirstStart && holds.Record.FirstEpoch.IsEmpty)
+            holds.Update(record => record.FirstEpoch = pinset.Epoch);
+    }
+
+    /// <summary>Makes the last offer for a collection that an operator has ordered, if that needs no permission.</summary>
+    /// <param name="pinset">The pinset after it has caught up.</param>
+    /// <param name="cancellationToken">Ends the wait, but not the offer.</param>
+    public async Task OrderAsync(StateInfoResponse pinset, CancellationToken cancellationToken)
+    {
+        NoteStart(pinset);
+        await InspectAsync(pinset.Epoch, cancellationToken);
+        if (!NeedsNoPermission || Holding is not { AdmitsOrders: false, IsAllowed: false } origin)
+            return;
+        if (!origin.IsOrdered)
+        {
+            // A peer that names others may stand beside the surviving disk of a member, with the last copies of their pins.
+            if (pinset is { Source: not PinsetSource.Cluster, StandsAlone: false })
+                return;
+            holds.Update(static record => (record.Origin.IsOrdered, record.Origin.OfferAfter) = (true, ByteString.Empty));
+        }
+
+        OfferError = null;
+        Changed.Set();
+        while (Holding is { IsOrdered: true, AdmitsOrders: false } && OfferError is null)
+            await Task.Delay(OfferPollInterval, timeProvider, cancellationToken);
+    }
+
     /// <summary>Notes that the old blocks have kept a collection from running.</summary>
     public void OnRefused() => holds.Update(static record => record.Origin.HasRefused = true);
 
@@ -117,8 +152,9 @@ public sealed class OldBlocks(
         return null;
     }
 
-    private StoreOrigin CreateOrigin(bool hasOldBlocks) => new()
+    private StoreOrigin CreateOrigin(bool hasOldBlocks, bool isFirst) => new()
     {
+        IsFirst = isFirst,
         Marks = tracker.Settings.BlockMarks,
         HasOldBlocks = hasOldBlocks,
         FoundMs = holds.Now,

@@ -21,6 +21,17 @@ public static class OriginRule
             : null;
 
     /// <summary>
+    /// Returns whether an operator's order may collect the old blocks without a permission. That holds for those that a peer has found at
+    /// its first start beside the operator's own IPFS daemon, as long as it has that store and those records.
+    /// </summary>
+    public static bool NeedsNoPermission(SpaceRecord record, TrackerOptions options) =>
+        record.Origin is { IsFirst: true, Epoch: { IsEmpty: false } epoch } && epoch == record.FirstEpoch
+        && options.MinRetention <= TimeSpan.Zero;
+
+    /// <summary>Returns whether the last offer is due, which also covers the pins that are younger than the records.</summary>
+    public static bool IsLastOfferDue(StoreOrigin origin) => origin is { IsAllowed: true } or { IsOrdered: true, AdmitsOrders: false };
+
+    /// <summary>
     /// Returns the origin for an index without a list, which is null unless an earlier release has used it. A peer that was collecting
     /// garbage goes on doing so, and one that was holding back waits for its operator.
     /// </summary>

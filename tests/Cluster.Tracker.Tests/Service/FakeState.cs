@@ -69,12 +69,15 @@ internal sealed class FakeState : Contracts.V1.State.StateBase
     public ulong? AnnouncedTotal { get; set; }
 
     public override Task<StateInfoResponse> Info(Empty request, ServerCallContext context) =>
-        Task.FromResult(new StateInfoResponse { Sequence = Sequence });
+        Task.FromResult(new StateInfoResponse(Peer) { Sequence = Sequence });
+
+    /// <summary>The other facts that it tells about the peer.</summary>
+    public StateInfoResponse Peer { get; } = new();
 
     public PinsetSource Source { get; set; } = PinsetSource.Cluster;
 
     public override Task<StateInfoResponse> CatchUp(Empty request, ServerCallContext context) =>
-        Task.FromResult(new StateInfoResponse { Sequence = Sequence, Source = Source });
+        Task.FromResult(new StateInfoResponse(Peer) { Sequence = Sequence, Source = Source });
 
     public override Task<StateGetResponse> Get(StateGetRequest request, ServerCallContext context)
     {

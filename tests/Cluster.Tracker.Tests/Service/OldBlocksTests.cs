@@ -52,6 +52,43 @@ public sealed class OldBlocksTests
     }
 
     [Theory]
+    [InlineData(true, PinsetSource.NotJoined, true, 0, true)]
+    [InlineData(true, PinsetSource.Cluster, false, 0, true)]
+    [InlineData(true, PinsetSource.Local, false, 0, false)]
+    [InlineData(true, PinsetSource.NotJoined, false, 0, false)]
+    [InlineData(true, PinsetSource.Cluster, true, 1, false)]
+    [InlineData(false, PinsetSource.Cluster, true, 0, false)]
+    public async Task After_a_first_start_only_an_ordered_collection_needs_no_permission(
+        bool isFirstStart, PinsetSource source, bool standsAlone, int retention, bool collects)
+    {
+        await using var peer = new TrackerFixture(new() { MinRetention = TimeSpan.FromHours(retention) });
+        (peer.Connector.HasBlocks, peer.State.Source) = (true, source);
+        (peer.State.Peer.Epoch, peer.State.Peer.IsFirstStart, peer.State.Peer.StandsAlone) = (Epoch, isFirstStart, standsAlone);
+        await peer.StartAsync();
+
+        Assert.Equal(collects, await peer.MayCollectAsync(isOrdered: true));
+        Assert.False(await peer.MayCollectAsync(isOrdered: false));
+    }
+
+    [Fact]
+    public async Task A_first_start_counts_after_a_restart_but_not_after_the_loss_of_the_pinset()
+    {
+        await using var peer = new TrackerFixture();
+        (peer.Connector.HasBlocks, peer.State.Source) = (true, PinsetSource.NotJoined);
+        (peer.State.Peer.Epoch, peer.State.Peer.IsFirstStart) = (Epoch, true);
+        await peer.StartAsync();
+        Assert.False(await peer.MayCollectAsync(isOrdered: true));
+
+        await peer.StopTrackerAsync();
+        (peer.State.Peer.IsFirstStart, peer.State.Source) = (false, PinsetSource.Cluster);
+        await peer.StartTrackerAsync();
+        Assert.True(await peer.MayCollectAsync(isOrdered: true));
+
+        peer.State.Peer.Epoch = ByteString.CopyFromUtf8("another");
+        Assert.False(await peer.MayCollectAsync(isOrdered: true));
+    }
+
+    [Theory]
     [InlineData(PinsetSource.NotJoined, PinsetSource.Cluster, true)]
     [InlineData(PinsetSource.Local, PinsetSource.NotJoined, false)]
     [InlineData(PinsetSource.Cluster, PinsetSource.NotJoined, false)]

@@ -30,8 +30,10 @@ internal sealed class TrackerFixture : IAsyncDisposable
         Settings = settings ?? new TrackerOptions();
         _state = Server("state", s => s.AddSingleton(State), a => a.MapGrpcService<FakeState>());
         _connector = Server("connector", s => s.AddSingleton(Connector), a => a.MapGrpcService<FakeConnector>());
-        _tracker = Server("tracker", s => s.AddSingleton(_parts!.Service).AddSingleton(_parts.Reports).AddSingleton(_parts.Copies).AddSingleton(_parts.Space), a =>
+        _tracker = Server("tracker", s => s.AddSingleton(_parts!.Service).AddSingleton(_parts.Reports).AddSingleton(_parts.Copies).AddSingleton(_parts.Space)
+            .AddSingleton(_parts.KeptRoots), a =>
         {
+            a.MapGrpcService<Cluster.Tracker.Services.KeptRootApiService>();
             a.MapGrpcService<Cluster.Tracker.Space.SpaceApiService>();
             a.MapGrpcService<Cluster.Tracker.Services.TrackerService>();
             a.MapGrpcService<Cluster.Tracker.Services.CopyReportApiService>();
@@ -141,6 +143,24 @@ internal sealed class TrackerFixture : IAsyncDisposable
 
     public async Task<AllowCollectionsResponse> AllowCollectionsAsync(bool force) =>
         await new SpaceService.SpaceServiceClient(_channels[^1]).AllowCollectionsAsync(new() { Force = force }, deadline: Soon);
+
+    /// <summary>Asks for the roots that a collection must spare, and returns whether the tracker lets it run.</summary>
+    public async Task<bool> MayCollectAsync(bool isOrdered)
+    {
+        var roots = new KeptRootService.KeptRootServiceClient(_channels[^1]);
+        using var call = isOrdered
+            ? roots.ListUnpinnedRootsForOrder(new(), deadline: Soon)
+            : roots.ListUnpinnedRoots(new(), deadline: Soon);
+        try
+        {
+            await call.ResponseStream.ReadAllAsync().CountAsync();
+            return true;
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.FailedPrecondition)
+        {
+            return false;
+        }
+    }
 
     public async Task<Confirmation> ProbeAsync(Cid cid)
     {

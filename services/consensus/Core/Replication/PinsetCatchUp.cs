@@ -33,6 +33,10 @@ public sealed class PinsetCatchUp(
         return !isEmpty && hasMetOthers ? GetSourceInCluster() : PinsetSource.Local;
     }
 
+    /// <summary>Returns whether nothing tells this peer of a pinset that is more complete than its own.</summary>
+    public async Task<bool> StandsAloneAsync(CancellationToken cancellationToken) =>
+        !await network.NamesPeers.WaitAsync(cancellationToken) && !consensus.AwaitsOlderChanges();
+
     private PinsetSource GetSourceInCluster() => consensus.AwaitsOlderChanges() ? PinsetSource.Local : PinsetSource.Cluster;
 
     /// <summary>A drained peer is no member any more, but its order shows that it was one.</summary>

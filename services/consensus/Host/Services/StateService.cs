@@ -32,6 +32,7 @@ public class StateService(
         var source = await catchUp.WaitAsync(context.CancellationToken);
         var info = await Info(request, context);
         info.Source = source;
+        info.StandsAlone = await catchUp.StandsAloneAsync(context.CancellationToken);
         return info;
     }
 
@@ -99,6 +100,7 @@ public class StateService(
             Epoch = UnsafeByteOperations.UnsafeWrap(totals.Epoch),
             Pins = totals.Count,
             Consensus = consensus.Kind,
+            IsFirstStart = settings.IsFirstStart,
         });
     }
 

@@ -23,7 +23,12 @@ internal sealed partial class PinsetRecorder
         Check.Require();
         _pinset = StoreLocation.FromPinset(context.Configuration);
         (_hadData, _isCovered) = (Directory.Exists(_pinset.Folder), StoreCheck.CoversPinset(context.Configuration));
-        WasClosed = _isCovered && File.Read().IsClosed;
+        var record = File.Read();
+        WasClosed = _isCovered && record.IsClosed;
+
+        // A start that has failed early may have recorded the pinset. A clock without that entry shows that the record is lost.
+        IsFirstStart = record is { IpfsDaemon: null, IpfsNetwork: null }
+            && (record.Stores.ContainsKey(_pinset.Name) || !Path.Exists(Path.Combine(context.Folder, "clock.json")));
     }
 
     public StoreRecordFile File { get; }
@@ -31,6 +36,9 @@ internal sealed partial class PinsetRecorder
     public StoreCheck Check { get; }
 
     public bool WasClosed { get; }
+
+    /// <summary>Whether the peer has never used an IPFS daemon, so that it cannot have lost the records of one's blocks.</summary>
+    public bool IsFirstStart { get; }
 
     /// <summary>Records the pinset after it has been opened, and before it takes a write.</summary>
     public void RecordOpened(PinStore state)

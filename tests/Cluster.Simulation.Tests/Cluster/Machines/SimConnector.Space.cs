@@ -145,7 +145,7 @@ internal sealed partial class SimConnector : IKuboRepository
 
     private async Task CollectAsync(TimeSpan maxWait, IServerStreamWriter<RepoGcResponse> responses, CancellationToken cancellationToken)
     {
-        using var collection = await Keeper.PrepareCollectionAsync(cancellationToken);
+        using var collection = await Keeper.PrepareCollectionAsync(isOrdered: false, cancellationToken);
         var (gap, waited) = await Uploads.TryBeginCollectionAsync(maxWait, cancellationToken);
         using var withoutUploads = gap;
         await responses.WriteAsync(new() { PutOff = gap is null, WaitedMs = (ulong)waited.TotalMilliseconds }, CancellationToken.None);
