@@ -18,12 +18,16 @@ public sealed class FollowTranscriptTests(ITestOutputHelper output)
 
     private const string OtherDaemon = "the IPFS daemon of the tests has other addresses than the recorded one";
 
+    private const string OldBlocks = "an import has replaced the records of the follower, so a collection needs \"ipfs allow-gc\"";
+
     /// <summary>Steps with expected differences, and the reasons. Steps that record a fault of v1.1.6 are marked in the transcripts.</summary>
     private static readonly Dictionary<string, string> Exceptions = new()
     {
         ["run: list of f/mine"] = Folders,
         ["run --init: list of f/fresh"] = Folders,
         ["peers at a follower: stdout"] = OtherDaemon,
+        ["gc at a follower: exit"] = OldBlocks,
+        ["gc at a follower: stdout"] = OldBlocks,
         ["info: bad configuration: stderr"] = "the message also names the file that is no valid configuration",
         ["unknown flag: exit"] = WrongOption,
         ["unknown flag after the name: exit"] = WrongOption,
