@@ -1,4 +1,5 @@
 using System.Buffers;
+using Ipld;
 
 namespace Crdt;
 
@@ -24,12 +25,12 @@ public sealed class DagNode
         Span<byte> cid = stackalloc byte[BlockId.CidLength];
         foreach (var link in Links.Order())
         {
-            ProtobufWriter.Begin(output, 2, ProtobufWriter.SizeOfBytes(BlockId.CidLength) + LinkTail.Length);
+            ProtobufEncoder.Begin(output, 2, ProtobufEncoder.SizeOfBytes(BlockId.CidLength) + LinkTail.Length);
             link.WriteCid(cid);
-            ProtobufWriter.Bytes(output, 1, cid);
+            ProtobufEncoder.Bytes(output, 1, cid);
             output.Write(LinkTail);
         }
-        ProtobufWriter.Begin(output, 1, Delta.Size);
+        ProtobufEncoder.Begin(output, 1, Delta.Size);
         Delta.WriteTo(output);
         return output.WrittenSpan.ToArray();
     }
@@ -40,7 +41,7 @@ public sealed class DagNode
     {
         List<BlockId> links = [];
         ReadOnlyMemory<byte> data = default;
-        var reader = new ProtobufReader(bytes.Span);
+        var reader = CrdtProtobuf.Read(bytes.Span);
         while (reader.Next())
         {
             if (reader is { Field: 1, IsBytes: true })
@@ -61,7 +62,7 @@ public sealed class DagNode
     public static IReadOnlyList<BlockId> ParseLinks(ReadOnlySpan<byte> bytes)
     {
         List<BlockId> links = [];
-        var reader = new ProtobufReader(bytes);
+        var reader = CrdtProtobuf.Read(bytes);
         while (reader.Next())
         {
             if (reader is not { Field: 2, IsBytes: true }) continue;
@@ -73,7 +74,7 @@ public sealed class DagNode
 
     private static BlockId ParseLink(ReadOnlySpan<byte> bytes)
     {
-        var reader = new ProtobufReader(bytes);
+        var reader = CrdtProtobuf.Read(bytes);
         while (reader.Next())
             if (reader is { Field: 1, IsBytes: true }) return BlockId.FromCid(reader.Bytes);
         throw new CrdtFormatException("a link without a CID");

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Ipld;
 
 namespace Crdt;
 
@@ -50,13 +51,13 @@ public sealed class Delta
     public ulong Priority { get; init; }
 
     /// <summary>Bytes that an addition adds to the encoding.</summary>
-    public static int SizeOf(DeltaElement element) => ProtobufWriter.SizeOfBytes(ContentSize(element.Key, null, element.Value.Length));
+    public static int SizeOf(DeltaElement element) => ProtobufEncoder.SizeOfBytes(ContentSize(element.Key, null, element.Value.Length));
 
     /// <summary>Bytes that a removal adds to the encoding.</summary>
-    public static int SizeOf(DeltaTombstone tombstone) => ProtobufWriter.SizeOfBytes(ContentSize(tombstone));
+    public static int SizeOf(DeltaTombstone tombstone) => ProtobufEncoder.SizeOfBytes(ContentSize(tombstone));
 
     /// <summary>Bytes of the encoding.</summary>
-    public int Size => Elements.Sum(SizeOf) + Tombstones.Sum(SizeOf) + (Priority == 0 ? 0 : 1 + ProtobufWriter.SizeOfVarint(Priority))
+    public int Size => Elements.Sum(SizeOf) + Tombstones.Sum(SizeOf) + (Priority == 0 ? 0 : 1 + Varint.Size(Priority))
         + (((Stamp.IsDefined ? 1 : 0) + LinkStamps.Count) * StampFieldSize);
 
     /// <summary>Writes the protobuf form, with the same fields in the same order as go-ds-crdt.</summary>
@@ -64,19 +65,19 @@ public sealed class Delta
     {
         foreach (var element in Elements)
         {
-            ProtobufWriter.Begin(output, 1, ContentSize(element.Key, null, element.Value.Length));
-            ProtobufWriter.Text(output, 1, element.Key);
-            if (!element.Value.IsEmpty) ProtobufWriter.Bytes(output, 3, element.Value.Span);
+            ProtobufEncoder.Begin(output, 1, ContentSize(element.Key, null, element.Value.Length));
+            ProtobufEncoder.Text(output, 1, element.Key);
+            if (!element.Value.IsEmpty) ProtobufEncoder.Bytes(output, 3, element.Value.Span);
         }
         foreach (var tombstone in Tombstones)
         {
-            ProtobufWriter.Begin(output, 2, ContentSize(tombstone));
-            ProtobufWriter.Text(output, 1, tombstone.Key);
-            ProtobufWriter.Text(output, 2, tombstone.Id);
-            if (tombstone.Note.Length > 0) ProtobufWriter.Text(output, 3, tombstone.Note);
+            ProtobufEncoder.Begin(output, 2, ContentSize(tombstone));
+            ProtobufEncoder.Text(output, 1, tombstone.Key);
+            ProtobufEncoder.Text(output, 2, tombstone.Id);
+            if (tombstone.Note.Length > 0) ProtobufEncoder.Text(output, 3, tombstone.Note);
             if (tombstone.Stamp.IsDefined) WriteStamp(output, StampField, tombstone.Stamp);
         }
-        if (Priority != 0) ProtobufWriter.Number(output, 3, Priority);
+        if (Priority != 0) ProtobufEncoder.Number(output, 3, Priority);
         if (Stamp.IsDefined) WriteStamp(output, StampField, Stamp);
         foreach (var stamp in LinkStamps) WriteStamp(output, LinkStampField, stamp);
     }
@@ -92,7 +93,7 @@ public sealed class Delta
         List<DeltaElement> elements = [];
         List<DeltaTombstone> tombstones = [];
         ulong priority = 0;
-        var reader = new ProtobufReader(bytes);
+        var reader = CrdtProtobuf.Read(bytes);
         while (reader.Next())
         {
             if (withChanges && reader is { Field: 1, IsBytes: true })
@@ -105,7 +106,7 @@ public sealed class Delta
                 var (key, id, note, target) = ParseElement(reader.Bytes);
                 tombstones.Add(new DeltaTombstone(key, id) { Stamp = target, Note = Encoding.UTF8.GetString(note) });
             }
-            else if (reader is { Field: 3, IsBytes: false })
+            else if (reader is { Field: 3, WireType: ProtobufCursor.VarintType })
             {
                 priority = reader.Number;
             }
@@ -125,7 +126,7 @@ public sealed class Delta
 
     private static void WriteStamp(ArrayBufferWriter<byte> output, int field, Stamp stamp)
     {
-        ProtobufWriter.Begin(output, field, Stamp.Length);
+        ProtobufEncoder.Begin(output, field, Stamp.Length);
         stamp.Write(output.GetSpan(Stamp.Length));
         output.Advance(Stamp.Length);
     }
@@ -135,7 +136,7 @@ public sealed class Delta
         string key = "", id = "";
         byte[] value = [];
         Stamp stamp = default;
-        var reader = new ProtobufReader(bytes);
+        var reader = CrdtProtobuf.Read(bytes);
         while (reader.Next())
         {
             if (!reader.IsBytes) continue;
@@ -151,7 +152,7 @@ public sealed class Delta
         ContentSize(tombstone.Key, tombstone.Id, Encoding.UTF8.GetByteCount(tombstone.Note)) + (tombstone.Stamp.IsDefined ? StampFieldSize : 0);
 
     private static int ContentSize(string key, string? id, int value) =>
-        ProtobufWriter.SizeOfBytes(Encoding.UTF8.GetByteCount(key))
-        + (id is null ? 0 : ProtobufWriter.SizeOfBytes(Encoding.UTF8.GetByteCount(id)))
-        + (value == 0 ? 0 : ProtobufWriter.SizeOfBytes(value));
+        ProtobufEncoder.SizeOfBytes(Encoding.UTF8.GetByteCount(key))
+        + (id is null ? 0 : ProtobufEncoder.SizeOfBytes(Encoding.UTF8.GetByteCount(id)))
+        + (value == 0 ? 0 : ProtobufEncoder.SizeOfBytes(value));
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Ipld;
 
 namespace Crdt;
 
@@ -16,8 +17,8 @@ public static class HeadsBroadcast
         foreach (var head in heads)
         {
             head.WriteCid(cid);
-            ProtobufWriter.Begin(output, 1, ProtobufWriter.SizeOfBytes(BlockId.CidLength));
-            ProtobufWriter.Bytes(output, 1, cid);
+            ProtobufEncoder.Begin(output, 1, ProtobufEncoder.SizeOfBytes(BlockId.CidLength));
+            ProtobufEncoder.Bytes(output, 1, cid);
         }
         return output.WrittenSpan.ToArray();
     }
@@ -28,12 +29,12 @@ public static class HeadsBroadcast
     {
         if (message.Length == BlockId.CidLength && message[0] == 1) return [BlockId.FromCid(message)];
         List<BlockId> heads = [];
-        var reader = new ProtobufReader(message);
+        var reader = CrdtProtobuf.Read(message);
         while (reader.Next())
         {
             if (reader is not { Field: 1, IsBytes: true }) continue;
             if (heads.Count == MaxHeads) throw new CrdtFormatException($"a broadcast names more than {MaxHeads} heads");
-            var head = new ProtobufReader(reader.Bytes);
+            var head = CrdtProtobuf.Read(reader.Bytes);
             while (head.Next())
                 if (head is { Field: 1, IsBytes: true }) heads.Add(BlockId.FromCid(head.Bytes));
         }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Ipld;
 
 namespace Crdt;
 
@@ -14,7 +15,7 @@ internal sealed record KeyEntry(NodeRef Node, ulong Priority = 0, byte[]? Value 
     {
         ReadOnlySpan<byte> node = default;
         (ulong priority, byte[]? value, byte[]? greatest) = (0, null, null);
-        for (var reader = new ProtobufReader(bytes); reader.Next();)
+        for (var reader = CrdtProtobuf.Read(bytes); reader.Next();)
         {
             if (reader.Field == 1)
                 node = reader.Bytes;
@@ -40,19 +41,19 @@ internal sealed record KeyEntry(NodeRef Node, ulong Priority = 0, byte[]? Value 
     public ReadOnlySpan<byte> Encode(bool isWinner = false)
     {
         var output = new ArrayBufferWriter<byte>(Node.Length + 24 + (isWinner ? 0 : Value?.Length ?? 0));
-        ProtobufWriter.Bytes(output, 1, Node.ToBytes());
+        ProtobufEncoder.Bytes(output, 1, Node.ToBytes());
         if (isWinner)
         {
-            ProtobufWriter.Number(output, 5, 1);
+            ProtobufEncoder.Number(output, 5, 1);
         }
         else if (Value is not null)
         {
-            ProtobufWriter.Number(output, 2, Priority);
-            ProtobufWriter.Bytes(output, 3, Value);
+            ProtobufEncoder.Number(output, 2, Priority);
+            ProtobufEncoder.Bytes(output, 3, Value);
         }
 
         if (Greatest is not null)
-            ProtobufWriter.Bytes(output, 4, Greatest);
+            ProtobufEncoder.Bytes(output, 4, Greatest);
         return output.WrittenSpan;
     }
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Ipld;
 
 namespace Crdt;
 
@@ -43,7 +44,7 @@ internal sealed class KeyRecord(ICrdtTransaction store, byte[] row)
             return record;
         }
 
-        for (var reader = new ProtobufReader(bytes[1..]); reader.Next();)
+        for (var reader = CrdtProtobuf.Read(bytes[1..]); reader.Next();)
         {
             if (reader.Field == 1) record.Value = reader.Bytes.ToArray();
             else if (reader.Field == 2) record.Priority = reader.Number;
@@ -110,14 +111,14 @@ internal sealed class KeyRecord(ICrdtTransaction store, byte[] row)
 
         var output = new ArrayBufferWriter<byte>(80 + (Value?.Length ?? 0));
         output.Write([Format]);
-        if (Value is not null) ProtobufWriter.Bytes(output, 1, Value);
-        ProtobufWriter.Number(output, 2, Priority);
+        if (Value is not null) ProtobufEncoder.Bytes(output, 1, Value);
+        ProtobufEncoder.Number(output, 2, Priority);
         foreach (var entry in _inline)
         {
             var isWinner = Value is not null && entry.Value is not null && entry.Priority == Priority && Value.SequenceEqual(entry.Value);
-            ProtobufWriter.Bytes(output, 3, entry.Encode(isWinner));
+            ProtobufEncoder.Bytes(output, 3, entry.Encode(isWinner));
         }
-        if (_rows > 0) ProtobufWriter.Number(output, 4, (ulong)_rows);
+        if (_rows > 0) ProtobufEncoder.Number(output, 4, (ulong)_rows);
         store.Put(row, output.WrittenSpan);
     }
 }

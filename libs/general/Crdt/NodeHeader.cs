@@ -7,7 +7,7 @@ public readonly record struct NodeHeader(Stamp Stamp, ulong Height, IReadOnlyLis
     public static NodeHeader Parse(ReadOnlySpan<byte> block)
     {
         ReadOnlySpan<byte> data = default;
-        for (var reader = new ProtobufReader(block); reader.Next();)
+        for (var reader = CrdtProtobuf.Read(block); reader.Next();)
         {
             if (reader is { Field: 1, IsBytes: true })
                 data = reader.Bytes;

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Ipld;
 
 namespace Crdt.States;
 
@@ -15,7 +16,7 @@ internal sealed record Frontier(List<(NodeRef Node, ulong Height)> Tips, List<Mi
     public static Frontier Parse(ReadOnlySpan<byte> page)
     {
         var (frontier, height) = (new Frontier([], []), 0UL);
-        for (var reader = new ProtobufReader(page[1..]); reader.Next();)
+        for (var reader = CrdtProtobuf.Read(page[1..]); reader.Next();)
         {
             if (reader.Field == 1)
                 height = reader.Number;
@@ -33,12 +34,12 @@ internal sealed record Frontier(List<(NodeRef Node, ulong Height)> Tips, List<Mi
         var output = new ArrayBufferWriter<byte>();
         foreach (var (node, height) in Tips)
         {
-            ProtobufWriter.Number(output, 1, height);
-            ProtobufWriter.Bytes(output, 2, node.ToBytes());
+            ProtobufEncoder.Number(output, 1, height);
+            ProtobufEncoder.Bytes(output, 2, node.ToBytes());
         }
 
         foreach (var link in Missing)
-            ProtobufWriter.Bytes(output, 3, link.ToBytes());
+            ProtobufEncoder.Bytes(output, 3, link.ToBytes());
         return [(byte)PageKind.Frontier, .. output.WrittenSpan];
     }
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Ipld;
 
 namespace Crdt.States;
 
@@ -12,7 +13,7 @@ internal static class SeenPageCodec
         var output = new ArrayBufferWriter<byte>();
         foreach (var (field, bytes) in writers.Concat(marks).Concat(frontier.Tips.Select(static tip => (2, tip.Node.ToBytes()))))
         {
-            ProtobufWriter.Bytes(output, field, bytes);
+            ProtobufEncoder.Bytes(output, field, bytes);
             if (output.WrittenCount < maxBytes)
                 continue;
             yield return [(byte)PageKind.Seen, .. output.WrittenSpan];
@@ -25,7 +26,7 @@ internal static class SeenPageCodec
     /// <summary>Adds a page to the seen set whose keys have a prefix.</summary>
     public static void Apply(ICrdtTransaction transaction, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> page)
     {
-        for (var reader = new ProtobufReader(page[1..]); reader.Next();)
+        for (var reader = CrdtProtobuf.Read(page[1..]); reader.Next();)
         {
             if (reader.Field == 1 && reader.Bytes.Length > Stamp.WriterLength)
             {

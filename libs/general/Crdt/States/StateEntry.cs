@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text.Unicode;
+using Ipld;
 
 namespace Crdt.States;
 
@@ -47,8 +48,8 @@ internal sealed record StateEntry(byte[] Row, KeyEntry Entry)
         var output = new ArrayBufferWriter<byte>();
         foreach (var (row, entry) in entries)
         {
-            ProtobufWriter.Bytes(output, 1, row.AsSpan(1));
-            ProtobufWriter.Bytes(output, 2, entry.Encode());
+            ProtobufEncoder.Bytes(output, 1, row.AsSpan(1));
+            ProtobufEncoder.Bytes(output, 2, entry.Encode());
         }
 
         return [(byte)PageKind.Entries, .. output.WrittenSpan];
@@ -57,7 +58,7 @@ internal sealed record StateEntry(byte[] Row, KeyEntry Entry)
     public static List<StateEntry> ParsePage(ReadOnlySpan<byte> page)
     {
         List<StateEntry> entries = [];
-        for (var reader = new ProtobufReader(page[1..]); reader.Next();)
+        for (var reader = CrdtProtobuf.Read(page[1..]); reader.Next();)
         {
             var key = reader.Bytes;
             if (reader.Field != 1 || !Utf8.IsValid(key) || !reader.Next() || reader.Field != 2)

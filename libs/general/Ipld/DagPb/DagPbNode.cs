@@ -56,14 +56,14 @@ public sealed record DagPbNode(IReadOnlyList<DagPbLink> Links, ReadOnlyMemory<by
     /// <exception cref="IpldDecodeException">The block is not dag-pb; the message is that of go-codec-dagpb.</exception>
     public static DagPbNode Decode(ReadOnlySpan<byte> block)
     {
-        var reader = new ProtobufReader(block);
+        var reader = BlockProtobuf.Read(block);
         var links = new List<DagPbLink>();
         byte[]? data = null;
         var linksEnded = false;
-        while (!reader.IsAtEnd)
+        while (reader.NextTag())
         {
-            var (field, wireType) = reader.ReadTag();
-            if (wireType != ProtobufReader.BytesType)
+            var (field, wireType) = (reader.Field, reader.WireType);
+            if (wireType != ProtobufCursor.BytesType)
             {
                 throw new IpldDecodeException($"protobuf: (PBNode) invalid wireType, expected 2, got {wireType}");
             }
@@ -103,20 +103,20 @@ public sealed record DagPbNode(IReadOnlyList<DagPbLink> Links, ReadOnlyMemory<by
 
     private static DagPbLink DecodeLink(ReadOnlySpan<byte> source)
     {
-        var reader = new ProtobufReader(source);
+        var reader = BlockProtobuf.Read(source);
         Cid hash = default;
         byte[]? name = null;
         ulong? size = null;
-        while (!reader.IsAtEnd)
+        while (reader.NextTag())
         {
-            var (field, wireType) = reader.ReadTag();
+            var (field, wireType) = (reader.Field, reader.WireType);
             switch (field)
             {
                 case 1:
                     ThrowIf(hash.IsDefined, "duplicate Hash section");
                     ThrowIf(name is not null, "invalid order, found Name before Hash");
                     ThrowIf(size is not null, "invalid order, found Tsize before Hash");
-                    ThrowIf(wireType != ProtobufReader.BytesType, $"wrong wireType ({wireType}) for Hash");
+                    ThrowIf(wireType != ProtobufCursor.BytesType, $"wrong wireType ({wireType}) for Hash");
                     if (!Cid.TryRead(reader.ReadBytes(), out hash, out _, out var error))
                     {
                         throw new IpldDecodeException($"invalid Hash field found in link, expected CID ({error})");
@@ -126,12 +126,12 @@ public sealed record DagPbNode(IReadOnlyList<DagPbLink> Links, ReadOnlyMemory<by
                 case 2:
                     ThrowIf(name is not null, "duplicate Name section");
                     ThrowIf(size is not null, "invalid order, found Tsize before Name");
-                    ThrowIf(wireType != ProtobufReader.BytesType, $"wrong wireType ({wireType}) for Name");
+                    ThrowIf(wireType != ProtobufCursor.BytesType, $"wrong wireType ({wireType}) for Name");
                     name = reader.ReadBytes().ToArray();
                     break;
                 case 3:
                     ThrowIf(size is not null, "duplicate Tsize section");
-                    ThrowIf(wireType != ProtobufReader.VarintType, $"wrong wireType ({wireType}) for Tsize");
+                    ThrowIf(wireType != ProtobufCursor.VarintType, $"wrong wireType ({wireType}) for Tsize");
                     size = reader.ReadVarint();
                     break;
                 default:

@@ -103,7 +103,7 @@ public sealed record UnixFsNode
             if (time.Nanoseconds is { } nanoseconds)
             {
                 var at = writer.Position;
-                bytes[at] = (2 << 3) | ProtobufReader.Fixed32Type;
+                bytes[at] = (2 << 3) | ProtobufCursor.Fixed32Type;
                 System.Buffers.Binary.BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(at + 1), nanoseconds);
             }
         }
@@ -115,7 +115,7 @@ public sealed record UnixFsNode
     /// <exception cref="IpldDecodeException">The bytes are not the protobuf, or the required type is missing.</exception>
     public static UnixFsNode Decode(ReadOnlySpan<byte> source)
     {
-        var reader = new ProtobufReader(source);
+        var reader = BlockProtobuf.Read(source);
         UnixFsType? type = null;
         byte[]? data = null;
         ulong? fileSize = null;
@@ -124,47 +124,47 @@ public sealed record UnixFsNode
         uint? mode = null;
         (long, uint?)? mtime = null;
         var blockSizes = new List<ulong>();
-        while (!reader.IsAtEnd)
+        while (reader.NextTag())
         {
-            var (field, wireType) = reader.ReadTag();
+            var (field, wireType) = (reader.Field, reader.WireType);
             switch (field, wireType)
             {
-                case (TypeField, ProtobufReader.VarintType):
+                case (TypeField, ProtobufCursor.VarintType):
                     var number = reader.ReadVarint();
                     // proto2 treats an unknown enum value as an unknown field.
                     type = number <= (ulong)UnixFsType.HamtShard ? (UnixFsType)number : type;
                     break;
-                case (DataField, ProtobufReader.BytesType):
+                case (DataField, ProtobufCursor.BytesType):
                     data = reader.ReadBytes().ToArray();
                     break;
-                case (FileSizeField, ProtobufReader.VarintType):
+                case (FileSizeField, ProtobufCursor.VarintType):
                     fileSize = reader.ReadVarint();
                     break;
-                case (BlockSizesField, ProtobufReader.VarintType):
+                case (BlockSizesField, ProtobufCursor.VarintType):
                     blockSizes.Add(reader.ReadVarint());
                     break;
-                case (BlockSizesField, ProtobufReader.BytesType):
-                    var packed = new ProtobufReader(reader.ReadBytes());
+                case (BlockSizesField, ProtobufCursor.BytesType):
+                    var packed = BlockProtobuf.Read(reader.ReadBytes());
                     while (!packed.IsAtEnd)
                     {
                         blockSizes.Add(packed.ReadVarint());
                     }
 
                     break;
-                case (HashTypeField, ProtobufReader.VarintType):
+                case (HashTypeField, ProtobufCursor.VarintType):
                     hashType = reader.ReadVarint();
                     break;
-                case (FanoutField, ProtobufReader.VarintType):
+                case (FanoutField, ProtobufCursor.VarintType):
                     fanout = reader.ReadVarint();
                     break;
-                case (ModeField, ProtobufReader.VarintType):
+                case (ModeField, ProtobufCursor.VarintType):
                     mode = (uint)reader.ReadVarint();
                     break;
-                case (MtimeField, ProtobufReader.BytesType):
+                case (MtimeField, ProtobufCursor.BytesType):
                     mtime = DecodeTime(reader.ReadBytes());
                     break;
                 default:
-                    reader.Skip(field, wireType);
+                    reader.Skip();
                     break;
             }
         }
@@ -184,22 +184,22 @@ public sealed record UnixFsNode
 
     private static (long Seconds, uint? Nanoseconds) DecodeTime(ReadOnlySpan<byte> source)
     {
-        var reader = new ProtobufReader(source);
+        var reader = BlockProtobuf.Read(source);
         long seconds = 0;
         uint? nanoseconds = null;
-        while (!reader.IsAtEnd)
+        while (reader.NextTag())
         {
-            var (field, wireType) = reader.ReadTag();
+            var (field, wireType) = (reader.Field, reader.WireType);
             switch (field, wireType)
             {
-                case (1, ProtobufReader.VarintType):
+                case (1, ProtobufCursor.VarintType):
                     seconds = (long)reader.ReadVarint();
                     break;
-                case (2, ProtobufReader.Fixed32Type):
+                case (2, ProtobufCursor.Fixed32Type):
                     nanoseconds = reader.ReadFixed32();
                     break;
                 default:
-                    reader.Skip(field, wireType);
+                    reader.Skip();
                     break;
             }
         }

@@ -1,4 +1,5 @@
 using System.Text;
+using Ipld;
 
 namespace Cluster.Model;
 
@@ -14,13 +15,7 @@ public ref struct ProtobufWriter(Span<byte> target, bool counting = false)
     public int Length { get; private set; }
 
     /// <summary>Bytes of a number.</summary>
-    public static int VarintSize(ulong value)
-    {
-        var size = 1;
-        for (; value >= 0x80; value >>= 7)
-            size++;
-        return size;
-    }
+    public static int VarintSize(ulong value) => Ipld.Varint.Size(value);
 
     /// <summary>The form in which signed numbers near zero are short.</summary>
     public static ulong ZigZag(int value) => (uint)((value << 1) ^ (value >> 31));
@@ -28,10 +23,8 @@ public ref struct ProtobufWriter(Span<byte> target, bool counting = false)
     /// <summary>Writes a number.</summary>
     public void Varint(int field, ulong value)
     {
-        if (value == 0)
-            return;
-        Raw((ulong)(field << 3));
-        Raw(value);
+        if (value != 0)
+            Length += _counting ? ProtobufEncoder.SizeOfNumber(field, value) : ProtobufEncoder.Number(_target[Length..], field, value);
     }
 
     /// <summary>Writes a signed number.</summary>
@@ -66,22 +59,6 @@ public ref struct ProtobufWriter(Span<byte> target, bool counting = false)
     }
 
     /// <summary>Writes tag and length of a field; the caller writes the content.</summary>
-    public void Header(int field, int length)
-    {
-        Raw((ulong)(field << 3 | 2));
-        Raw((ulong)length);
-    }
-
-    private void Raw(ulong value)
-    {
-        if (_counting)
-        {
-            Length += VarintSize(value);
-            return;
-        }
-
-        for (; value >= 0x80; value >>= 7)
-            _target[Length++] = (byte)(value | 0x80);
-        _target[Length++] = (byte)value;
-    }
+    public void Header(int field, int length) =>
+        Length += _counting ? ProtobufEncoder.SizeOfNumber(field, (ulong)length) : ProtobufEncoder.Begin(_target[Length..], field, length);
 }
