@@ -1,6 +1,7 @@
 using Cluster.Model;
 using Cluster.Model.Configuration;
 using Cluster.Tracker.Deletion;
+using Retries;
 
 namespace Cluster.Tracker;
 
@@ -142,17 +143,12 @@ public sealed record TrackerOptions
     /// Wait before try number <paramref name="attempts"/> + 1: a quarter of the recover interval, doubled with each failure up to the
     /// interval itself. So what fails once heals sooner than with v1.1.6.
     /// </summary>
-    public TimeSpan Backoff(int attempts)
-    {
-        var doublings = Math.Clamp(attempts - 1, 0, 2);
-        var wait = PinRecoverInterval.Ticks / 4 * (1L << doublings);
-        return TimeSpan.FromTicks(Math.Max(1, Math.Min(wait, PinRecoverInterval.Ticks)));
-    }
+    public TimeSpan Backoff(int attempts) => GetBackoff(attempts, PinRecoverInterval);
 
     /// <summary>The same for content that was not found: doubled with each failure up to <see cref="MaxSearchDelay"/>.</summary>
-    public TimeSpan SearchBackoff(int attempts)
-    {
-        var wait = PinRecoverInterval.TotalSeconds / 4 * Math.Pow(2, Math.Clamp(attempts - 1, 0, 40));
-        return TimeSpan.FromSeconds(Math.Max(0.001, Math.Min(wait, Math.Max(MaxSearchDelay.TotalSeconds, PinRecoverInterval.TotalSeconds))));
-    }
+    public TimeSpan SearchBackoff(int attempts) =>
+        GetBackoff(attempts, MaxSearchDelay > PinRecoverInterval ? MaxSearchDelay : PinRecoverInterval);
+
+    private TimeSpan GetBackoff(int attempts, TimeSpan max) =>
+        new Backoff(TimeSpan.FromTicks(Math.Max(1, PinRecoverInterval.Ticks / 4)), max).After(attempts - 1);
 }

@@ -77,9 +77,9 @@ public sealed class S3Tests : IDisposable
         var end = clock.GetUtcNow().AddMinutes(minutes);
         var running = new StoreRetry(clock, _location.Warnings.Add)
             .RunAsync(() => clock.GetUtcNow() < end ? throw new TransientStoreException("busy") : Task.FromResult(1), default);
-        for (var attempt = 1; attempt <= Math.Min(minutes, 5); attempt++)
+        foreach (var seconds in ((int[])[1, 2, 4, 8, 10]).Take(minutes))
         {
-            await Eventually.HoldsAsync(() => clock.TimersIn(TimeSpan.FromSeconds(attempt)) > 0);
+            await Eventually.HoldsAsync(() => clock.TimersIn(TimeSpan.FromSeconds(seconds)) > 0);
             clock.Advance(TimeSpan.FromMinutes(1));
         }
 

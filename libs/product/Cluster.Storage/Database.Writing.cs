@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Cluster.Storage.Native;
+using Retries;
 
 namespace Cluster.Storage;
 
@@ -8,7 +9,7 @@ public sealed partial class Database
     /// <summary>Timeout of a write that the engine delays although the device has space; a recovery after a full device takes up to five seconds.</summary>
     private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(60);
 
-    private static readonly TimeSpan MaxStallDelay = TimeSpan.FromMilliseconds(20);
+    private static readonly Backoff StallDelays = new(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(20));
 
     /// <summary>
     /// Writes a batch as one. With <see cref="Durability.Synced"/> the calling thread waits for the disk; everything written
@@ -22,7 +23,7 @@ public sealed partial class Database
 
         // Read before the write: afterwards the number may include buffered writes of other threads.
         var synced = durability == Durability.Synced ? LastSequence + (ulong)batch.Count : 0;
-        for (var delay = TimeSpan.FromMilliseconds(1); ; delay = delay * 2 < MaxStallDelay ? delay * 2 : MaxStallDelay)
+        for (var delay = StallDelays.First; ; delay = StallDelays.Next(delay))
         {
             RocksDb.rocksdb_write(_handle, options, batch.Native, out var error);
             GC.KeepAlive(batch);

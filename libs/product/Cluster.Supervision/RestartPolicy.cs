@@ -1,3 +1,5 @@
+using Retries;
+
 namespace Cluster.Supervision;
 
 /// <summary>Delay before a service is restarted: none the first time, then doubling while the service does not stay up.</summary>
@@ -19,9 +21,6 @@ internal sealed class RestartPolicy
     public TimeSpan NextPause(TimeSpan ran)
     {
         ends = ran >= Healthy ? 1 : ends + 1;
-        if (ends == 1)
-            return TimeSpan.Zero;
-        var pause = MinDelay * Math.Pow(2, Math.Min(ends - 2, 30));
-        return pause < MaxDelay ? pause : MaxDelay;
+        return ends == 1 ? TimeSpan.Zero : new Backoff(MinDelay, MaxDelay).After(ends - 2);
     }
 }

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Cluster.Connector.Healing;
 using Cluster.Hosting.Stores;
 using KuboRpc;
+using Retries;
 
 namespace Cluster.Connector.HostedServices;
 
@@ -11,8 +12,7 @@ internal sealed class HealingWorker(
     KuboClient client, IpfsHealthWatcher health, ContentHealer healer, PinSuspender pins, TimeProvider timeProvider, ILogger logger)
     : BackgroundService
 {
-    private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan MaxInterval = TimeSpan.FromHours(1);
+    private static readonly Backoff Intervals = new(TimeSpan.FromSeconds(30), TimeSpan.FromHours(1));
 
     /// <summary>Returns whether a <c>Datastore.Spec</c> has a flatfs with <c>sync: false</c>, at any depth.</summary>
     internal static bool HasUnsyncedFlatfs(string spec) =>
@@ -22,12 +22,12 @@ internal sealed class HealingWorker(
     {
         await health.WatchAsync(stoppingToken).FirstAsync(state => state.Up, stoppingToken);
         await WarnIfUnsyncedAsync(stoppingToken);
-        var interval = MinInterval;
+        var interval = Intervals.First;
         while (true)
         {
             foreach (var pin in pins.Pins)
                 await RestoreAsync(pin, stoppingToken);
-            interval = pins.Pins.Count == 0 ? MinInterval : TimeSpan.FromTicks(Math.Min(interval.Ticks * 2, MaxInterval.Ticks));
+            interval = pins.Pins.Count == 0 ? Intervals.First : Intervals.Next(interval);
             await Task.Delay(interval, timeProvider, stoppingToken);
             await health.WatchAsync(stoppingToken).FirstAsync(state => state.Up, stoppingToken);
         }

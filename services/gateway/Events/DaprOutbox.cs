@@ -3,6 +3,7 @@ using Cluster.Hosting.Workers;
 using Dapr;
 using Dapr.Client;
 using Microsoft.Extensions.Logging;
+using Retries;
 
 namespace Cluster.Gateway.Events;
 
@@ -18,10 +19,9 @@ internal sealed class DaprOutbox(DaprClient dapr, PinEventOptions options, TimeP
     private const int MinOversizedLength = 32 << 10;
 
     private static readonly TimeSpan PublishTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan MinBackoff = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(30);
+    private static readonly Backoff Delays = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(30));
 
-    private TimeSpan _backoff = MinBackoff;
+    private TimeSpan _backoff = Delays.First;
     private volatile string _lastError = string.Empty;
 
     /// <summary>The events to repeat, those of one subject in their order.</summary>
@@ -47,7 +47,7 @@ internal sealed class DaprOutbox(DaprClient dapr, PinEventOptions options, TimeP
     public async Task RetryAsync(CancellationToken cancellationToken)
     {
         Rejected = await PublishAsync(Rejected, mayTruncate: true, cancellationToken);
-        _backoff = Rejected.Count == 0 ? MinBackoff : _backoff * 2 < MaxBackoff ? _backoff * 2 : MaxBackoff;
+        _backoff = Rejected.Count == 0 ? Delays.First : Delays.Next(_backoff);
         if (Rejected.Count > 0)
             PinEventLog.Interrupted(logger, _backoff.TotalSeconds, _lastError);
     }

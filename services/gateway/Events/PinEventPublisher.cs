@@ -6,6 +6,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Retries;
 
 namespace Cluster.Gateway.Events;
 
@@ -17,21 +18,20 @@ internal sealed class PinEventPublisher(
     JournalService.JournalServiceClient journal, State.StateClient state, DaprClient dapr, PinEventOptions options, TimeProvider clock, ILogger logger)
     : BackgroundService
 {
-    private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(30);
+    private static readonly Backoff Delays = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(30));
 
     private readonly DaprOutbox _outbox = new(dapr, options, clock, logger);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var delay = MinDelay;
+        var delay = Delays.First;
         try
         {
             while (true)
             {
                 try
                 {
-                    await PublishAsync(() => delay = MinDelay, stoppingToken);
+                    await PublishAsync(() => delay = Delays.First, stoppingToken);
                 }
                 catch (Exception error) when (error is RpcException or DaprException or IOException && !stoppingToken.IsCancellationRequested)
                 {
@@ -39,7 +39,7 @@ internal sealed class PinEventPublisher(
                 }
 
                 await Task.Delay(delay, clock, stoppingToken);
-                delay = delay * 2 < MaxDelay ? delay * 2 : MaxDelay;
+                delay = Delays.Next(delay);
             }
         }
         catch (Exception) when (stoppingToken.IsCancellationRequested)

@@ -3,6 +3,7 @@ using Cluster.Tracker.Clients;
 using Cluster.Tracker.Operations;
 using Cluster.Tracker.Pinset;
 using Grpc.Core;
+using Retries;
 
 namespace Cluster.Tracker.Reconciliation;
 
@@ -13,8 +14,7 @@ namespace Cluster.Tracker.Reconciliation;
 /// </summary>
 public sealed class RecoveryScheduler
 {
-    private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(1);
+    private static readonly Backoff RetryDelays = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
 
     // A listing completes only pins that were queued when it began: so it waits for the end of a burst, for a limited time.
     private static readonly TimeSpan QuietPeriod = TimeSpan.FromMilliseconds(500);
@@ -66,7 +66,7 @@ public sealed class RecoveryScheduler
     public async Task RunAsync(CancellationToken cancellation)
     {
         await _watcher.InitialSyncCompleted.WaitAsync(cancellation);
-        var retry = FirstRetry;
+        var retry = RetryDelays.First;
         while (true)
         {
             var (recover, compare, backlog) = GetDueWork();
@@ -75,7 +75,7 @@ public sealed class RecoveryScheduler
                 try
                 {
                     await CompareAsync(recover, backlog, cancellation);
-                    retry = FirstRetry;
+                    retry = RetryDelays.First;
                     if (recover)
                         ScheduleRecovery(_tracker.Settings.PinRecoverInterval);
                 }
@@ -86,7 +86,7 @@ public sealed class RecoveryScheduler
                         ScheduleRecovery(retry);
                     if (backlog)
                         Change(() => (_burstSince, _backlogAt) = (Now, Now + retry));
-                    retry = retry * 2 < MaxRetryDelay ? retry * 2 : MaxRetryDelay;
+                    retry = RetryDelays.Next(retry);
                 }
             }
 

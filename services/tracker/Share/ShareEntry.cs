@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Ipld;
+using Retries;
 
 namespace Cluster.Tracker.Share;
 
@@ -31,7 +32,7 @@ public sealed class ShareEntry(Cid cid, ulong rank)
     /// <summary>About ten minutes of attempts, which outlast a restart of the IPFS daemon.</summary>
     private const int MaxPassingFailures = 7;
 
-    private static readonly TimeSpan MinBackoff = TimeSpan.FromSeconds(5);
+    private static readonly Backoff RetryDelays = new(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(5 << 14));
 
     public Cid Cid => cid;
 
@@ -67,5 +68,5 @@ public sealed class ShareEntry(Cid cid, ulong rank)
     public bool IsPending => Choice != ShareChoice.Skipped && Failures <= (Size == 0 ? MaxPassingFailures : 0);
 
     /// <summary>Puts the next attempt off, twice as long after each failure and for about a day at most.</summary>
-    public void Postpone(TimeSpan now) => RetryAt = now + (MinBackoff * (1 << Math.Min(Failures++, 14)));
+    public void Postpone(TimeSpan now) => RetryAt = now + RetryDelays.After(Failures++);
 }

@@ -1,3 +1,5 @@
+using Retries;
+
 namespace Cluster.Backup;
 
 /// <summary>A request to a store has failed for a reason that may pass.</summary>
@@ -9,7 +11,7 @@ internal sealed class StoreRetry(TimeProvider timeProvider, Action<string> warn)
     /// <summary>A writer could not use a longer wait, because it has lost its lock by then.</summary>
     public static readonly TimeSpan Timeout = LockedStore.StopAfter;
 
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(10);
+    private static readonly Backoff Delays = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(10));
     private static readonly TimeSpan NoteInterval = TimeSpan.FromSeconds(30);
 
     public TimeProvider Time => timeProvider;
@@ -18,7 +20,7 @@ internal sealed class StoreRetry(TimeProvider timeProvider, Action<string> warn)
     {
         long? firstFailure = null;
         var nextNote = TimeSpan.Zero;
-        for (var attempt = 1; ; attempt++)
+        for (var delay = Delays.First; ; delay = Delays.Next(delay))
         {
             try
             {
@@ -35,7 +37,7 @@ internal sealed class StoreRetry(TimeProvider timeProvider, Action<string> warn)
                     nextNote = waited + NoteInterval;
                 }
 
-                await Task.Delay(TimeSpan.FromSeconds(Math.Min(attempt, MaxDelay.TotalSeconds)), timeProvider, cancellationToken);
+                await Task.Delay(delay, timeProvider, cancellationToken);
             }
         }
     }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Cluster.Hosting.Discovery;
 using Cluster.Hosting.Workers;
+using Retries;
 
 namespace Cluster.Hosting.Clients;
 
@@ -14,13 +15,12 @@ internal sealed class ServiceConnectCallback(ServiceEndpoint endpoint, ConsulAge
     /// <summary>Timeout for connecting. A restart with a large database takes about a second; longer outages are reported.</summary>
     public static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
-    private static readonly TimeSpan MinRetryDelay = TimeSpan.FromMilliseconds(5);
-    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMilliseconds(100);
+    private static readonly Backoff RetryDelays = new(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(100));
 
     public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)
     {
         var started = clock.GetTimestamp();
-        var pause = MinRetryDelay;
+        var pause = RetryDelays.First;
 
         // The first failed connection makes the runtime build its tables for stack traces, 2 MB that it never frees.
         while (endpoint is ServiceEndpoint.Socket unix && !File.Exists(unix.SocketPath) && clock.GetElapsedTime(started) < ConnectTimeout)
@@ -49,7 +49,7 @@ internal sealed class ServiceConnectCallback(ServiceEndpoint endpoint, ConsulAge
         async Task PauseAsync()
         {
             await Task.Delay(pause, clock, cancellationToken);
-            pause = pause * 2 > MaxRetryDelay ? MaxRetryDelay : pause * 2;
+            pause = RetryDelays.Next(pause);
         }
     }
 

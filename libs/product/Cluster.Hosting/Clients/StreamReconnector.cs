@@ -1,12 +1,12 @@
 using Grpc.Core;
+using Retries;
 
 namespace Cluster.Hosting.Clients;
 
 /// <summary>Keeps a stream to another service open: opens it again when it ends, with increasing delays while the service is unavailable.</summary>
 public static class StreamReconnector
 {
-    private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(1);
+    private static readonly Backoff Delays = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(1));
 
     /// <summary>A service that restarts is back earlier, and not worth a log line.</summary>
     private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(3);
@@ -20,7 +20,7 @@ public static class StreamReconnector
         ArgumentNullException.ThrowIfNull(stream);
         ArgumentNullException.ThrowIfNull(reportUnavailable);
         ArgumentNullException.ThrowIfNull(timeProvider);
-        var delay = MinDelay;
+        var delay = Delays.First;
         long? lost = null;
         var isReported = false;
         while (!cancellationToken.IsCancellationRequested)
@@ -31,7 +31,7 @@ public static class StreamReconnector
                 await stream(
                     () =>
                     {
-                        delay = MinDelay;
+                        delay = Delays.First;
                         lost = null;
                         isReported = false;
                     },
@@ -53,7 +53,7 @@ public static class StreamReconnector
             }
 
             await Task.Delay(delay, timeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            delay = delay * 2 < MaxDelay ? delay * 2 : MaxDelay;
+            delay = Delays.Next(delay);
         }
     }
 }

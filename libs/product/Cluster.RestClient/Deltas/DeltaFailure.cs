@@ -1,4 +1,5 @@
 using Cluster.Contracts;
+using Retries;
 
 namespace Cluster.RestClient;
 
@@ -6,6 +7,8 @@ namespace Cluster.RestClient;
 internal static class DeltaFailure
 {
     private const int MaxRepetitions = 3;
+
+    private static readonly Backoff Delays = new(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(8));
 
     /// <summary>Returns whether the list of known blocks is out of date, or the contacted peer lags behind it.</summary>
     public static bool IsStale(ClusterApiException error) => error.Cause is ErrorCause.BlocksMissing or ErrorCause.NotPinned;
@@ -15,7 +18,7 @@ internal static class DeltaFailure
     /// <param name="repetitions">How often the request has been repeated already.</param>
     public static TimeSpan? GetDelay(ClusterApiException error, int repetitions) =>
         repetitions < (IsTransient(error) ? MaxRepetitions : error.Cause == ErrorCause.BlocksMissing ? 1 : 0)
-            ? TimeSpan.FromSeconds(2 << repetitions)
+            ? Delays.After(repetitions)
             : null;
 
     /// <summary>

@@ -1,3 +1,5 @@
+using Retries;
+
 namespace Cluster.Consensus.Space;
 
 /// <summary>
@@ -75,7 +77,7 @@ public sealed class CollectionPlanner(TimeSpan interval)
         _minRestUntil = now + LimitRest(duration);
 
         // A futile collection says nothing about later unpins, unless the earlier ones have freed as little.
-        _restAfterUnpinsUntil = now + LimitRest(duration * Math.Min(FutileRestFactor, 1 << _futileUnpins));
+        _restAfterUnpinsUntil = now + LimitRest(new Backoff(duration, duration * FutileRestFactor).After(_futileUnpins));
 
         // The blocks of a paused upload are pinned. If it is rejected now, the peer stays full until the next collection.
         _restUntil = now + LimitRest(wasUseful || after.HasWaitingUploads ? duration : duration * FutileRestFactor);

@@ -1,6 +1,7 @@
 using Cluster.Hosting.Workers;
 using Cluster.Pinset;
 using Cluster.Pinset.SystemRecords;
+using Retries;
 
 namespace Cluster.Consensus.Users;
 
@@ -17,7 +18,7 @@ internal sealed class RequestAuditWorker(
     private static readonly TimeSpan MaxFetchDelay = TimeSpan.FromSeconds(15);
 
     /// <summary>Content whose holders are away may stay unmeasured for long, so it is asked for less and less often.</summary>
-    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMinutes(1);
+    private static readonly Backoff IdleDelays = new(MinDelay, TimeSpan.FromMinutes(1));
 
     private Task _changed = Task.CompletedTask;
     private TimeSpan _backoff = MinDelay;
@@ -26,7 +27,7 @@ internal sealed class RequestAuditWorker(
 
     public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
-        _backoff = _changed.IsCompleted ? MinDelay : Min(_backoff * 2, MaxBackoff);
+        _backoff = _changed.IsCompleted ? MinDelay : IdleDelays.Next(_backoff);
         _changed = state.Owners.WhenChanged;
         var started = timeProvider.GetTimestamp();
 

@@ -3,6 +3,7 @@ using Cluster.Consensus.PeerRpc;
 using Cluster.Consensus.Replication;
 using Libp2p;
 using Microsoft.Extensions.Logging;
+using Retries;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Peering;
@@ -14,8 +15,7 @@ public sealed class ClusterJoiner(
     ClusterNetwork network, PeerstoreManager known, PeerReconnector keeper, MetricGossip metrics, PeeringOptions settings, IConsensus consensus,
     IRemotePeers remote, IPinTracker tracker, Func<CancellationToken, Task> connectDaemons, ILoggerFactory loggers) : IAsyncDisposable
 {
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(8);
+    private static readonly Backoff RetryDelays = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(8));
 
     private readonly ILogger _cluster = loggers.CreateLogger("cluster");
     private readonly ILogger _service = loggers.CreateLogger("service");
@@ -83,13 +83,13 @@ public sealed class ClusterJoiner(
     private async Task BootstrapAsync(CancellationToken cancellationToken)
     {
         // In Raft mode a peer is nothing until a cluster has taken it in; the others may start later.
-        var pause = RetryDelay;
+        var pause = RetryDelays.First;
         while (!await TryBootstrapAsync(cancellationToken) && consensus.HasExplicitPeerset && settings.Bootstrap.Count > 0)
         {
             try
             {
                 await Task.Delay(pause, network.Host.Options.Time, cancellationToken);
-                pause = pause < MaxRetryDelay ? 2 * pause : pause;
+                pause = RetryDelays.Next(pause);
             }
             catch (OperationCanceledException)
             {

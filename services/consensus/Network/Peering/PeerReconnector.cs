@@ -2,6 +2,7 @@ using Cluster.Consensus.PeerRpc;
 using Cluster.Hosting.Workers;
 using Libp2p;
 using Microsoft.Extensions.Logging;
+using Retries;
 
 namespace Cluster.Consensus.Peering;
 
@@ -252,9 +253,9 @@ public sealed class PeerReconnector : IHostObserver, IAsyncDisposable
             var attempt = AttemptOf(peer);
             news = attempt.LastFailure != failure;
             attempt.LastFailure = failure;
-            var pause = InitialBackoff * Math.Pow(2, Math.Min(attempt.Failures++, 10));
             var longest = isUrgent ? MaxBackoff : MaxBackoff * Math.Max(1, _candidateCount / MaxDialsPerBackoff);
-            attempt.Next = _time.GetElapsedTime(0) + ((pause < longest ? pause : longest) * (0.75 + (_network.Host.Options.Random.NextDouble() / 2)));
+            var pause = new Backoff(InitialBackoff, longest).After(Math.Min(attempt.Failures++, 10));
+            attempt.Next = _time.GetElapsedTime(0) + (pause * (0.75 + (_network.Host.Options.Random.NextDouble() / 2)));
         }
 
         if (failure == DialFailure.OtherNetwork)

@@ -3,6 +3,7 @@ using Cluster.Model;
 using DurableFiles;
 using Libp2p;
 using Microsoft.Extensions.Logging;
+using Retries;
 
 namespace Cluster.Consensus.Peering;
 
@@ -205,7 +206,7 @@ public sealed class PeerstoreManager(Libp2pHost host, PeeringOptions settings, I
             }
 
             var pace = open.Count > 0 ? Pace.After(interval) : names.Length > 0 ? Pace.After(ResolveInterval) : Pace.Done;
-            interval = interval * 2 < ResolveInterval ? interval * 2 : ResolveInterval;
+            interval = new Backoff(InitialResolveInterval, ResolveInterval).Next(interval);
             return pace;
         }
     }

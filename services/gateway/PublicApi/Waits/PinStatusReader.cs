@@ -6,6 +6,7 @@ using Cluster.Hosting.Clients;
 using Cluster.Hosting.PublicApi;
 using Google.Protobuf;
 using Grpc.Core;
+using Retries;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Gateway.PublicApi.Waits;
@@ -14,8 +15,7 @@ namespace Cluster.Gateway.PublicApi.Waits;
 internal sealed class PinStatusReader(ServiceClients peer)
 {
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(1);
+    private static readonly Backoff Polls = new(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(1), Factor: 1.5);
 
     private readonly PinService.PinServiceClient _pins = new(peer.Consensus);
 
@@ -89,7 +89,7 @@ internal sealed class PinStatusReader(ServiceClients peer)
         List<T> pending, PinWait? wait, Func<T[], Task<IEnumerable<T>>> check, CancellationToken cancellationToken)
     {
         var started = peer.Time.GetTimestamp();
-        for (var interval = MinPollInterval; ; interval = interval * 1.5 < MaxPollInterval ? interval * 1.5 : MaxPollInterval)
+        for (var interval = Polls.First; ; interval = Polls.Next(interval))
         {
             var chunks = pending.Chunk(ApiLimits.MaxStatuses);
             pending = [];

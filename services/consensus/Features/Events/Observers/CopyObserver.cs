@@ -10,6 +10,7 @@ using Cluster.Pinset.Journal;
 using Cluster.Pinset.Records;
 using Cluster.Storage;
 using Ipld;
+using Retries;
 using Event = Cluster.Contracts.Api.V1.Event;
 
 namespace Cluster.Consensus.Events;
@@ -27,8 +28,7 @@ internal sealed class CopyObserver(
     /// <summary>When more users wait for the same content, all of its owners get the event.</summary>
     private const int MaxWriters = 256;
 
-    private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
+    private static readonly Backoff Delays = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(5), Factor: 1.5);
     private static readonly TimeSpan ScanInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(15);
 
@@ -40,7 +40,7 @@ internal sealed class CopyObserver(
     private JournalPosition? _position;
     private ulong _countedSequence;
     private Cid _recountAfter;
-    private TimeSpan _backoff = MinDelay;
+    private TimeSpan _backoff = Delays.First;
 
     public string Name => "copy-events";
 
@@ -52,10 +52,10 @@ internal sealed class CopyObserver(
             return Pace.Idle;
         using var deadline = new Deadline(StepTimeout, timeProvider, cancellationToken);
         var began = timeProvider.GetTimestamp();
-        _backoff = Min(_backoff * 1.5, MaxDelay);
+        _backoff = Delays.Next(_backoff);
         await CountNewAsync(position, deadline.Token);
         await RecountAsync(deadline.Token);
-        var pause = Min(timeProvider.GetElapsedTime(began) * DelayFactor, MaxDelay / 2) + TimeSpan.FromMilliseconds(1);
+        var pause = Min(timeProvider.GetElapsedTime(began) * DelayFactor, Delays.Max / 2) + TimeSpan.FromMilliseconds(1);
         if (timeProvider.GetElapsedTime(0) >= _scanAt)
             await ScanAsync(deadline.Token);
         return _recountAfter.IsDefined ? Pace.After(pause) : Pace.IdleFor(pause + _backoff).NotBefore(pause);
@@ -99,7 +99,7 @@ internal sealed class CopyObserver(
 
         Commit(batch, events, entries[^1].Position);
         _countedSequence = _position?.Offset >= end.Offset ? sequence : Math.Max(_countedSequence, entries.Max(entry => entry.Sequence));
-        _backoff = MinDelay;
+        _backoff = Delays.First;
         if (entries.Any(entry => entry.Kind == JournalKind.Observed && Event.Parser.ParseFrom(entry.Body.Span).Type == EventTypes.PeerAway))
             _scanAt = default;
     }

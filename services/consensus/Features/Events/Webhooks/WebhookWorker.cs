@@ -3,6 +3,7 @@ using Cluster.Contracts.Api.V1;
 using Cluster.Hosting.Workers;
 using Cluster.Pinset.Journal;
 using Google.Protobuf.WellKnownTypes;
+using Retries;
 
 namespace Cluster.Consensus.Events;
 
@@ -20,8 +21,7 @@ internal sealed class WebhookWorker(Webhook webhook, WebhookDependencies depende
 
     private const int MaxRunning = 8;
 
-    private static readonly TimeSpan MinBackoff = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan MaxBackoff = TimeSpan.FromHours(1);
+    private static readonly Backoff RetryDelays = new(TimeSpan.FromSeconds(5), TimeSpan.FromHours(1));
     private static readonly TimeSpan MaxPause = TimeSpan.FromDays(1);
 
     private readonly WebhookStore _store = new(dependencies.State.Database, webhook.Name);
@@ -37,7 +37,7 @@ internal sealed class WebhookWorker(Webhook webhook, WebhookDependencies depende
 
     public string Name { get; } = $"webhook-{webhook.Name}";
 
-    public TimeSpan RetryDelay => MinBackoff;
+    public TimeSpan RetryDelay => RetryDelays.First;
 
     private bool CanRead => !_webhook.Disabled && _new.Count == 0 && _webhook.QueuedCount < MaxQueued;
 
@@ -134,7 +134,7 @@ internal sealed class WebhookWorker(Webhook webhook, WebhookDependencies depende
                 continue;
             }
 
-            var backoff = TimeSpan.FromSeconds(Math.Min(MinBackoff.TotalSeconds * Math.Pow(2, attempt.Failures), MaxBackoff.TotalSeconds));
+            var backoff = RetryDelays.After(attempt.Failures);
             if (error is { IsBusy: true })
                 Pause(error.RetryAfter ?? backoff);
             var isRepeated = error is not null && failures < MaxAttempts;

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Cluster.Consensus.Replication;
 using Cluster.Hosting.Workers;
+using Retries;
 
 namespace Cluster.Consensus.Placement;
 
@@ -10,11 +11,10 @@ public abstract class MoveWorker(IConsensus consensus) : IWorker
     /// <summary>The pause while there is no work.</summary>
     protected static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan MinBackoff = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan PromptDelay = TimeSpan.FromMilliseconds(200);
+    private static readonly Backoff PromptDelays = new(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(200));
 
     private Task _jobsChanged = Task.CompletedTask;
-    private TimeSpan _delay = MinBackoff;
+    private TimeSpan _delay = PromptDelays.First;
     private bool _isCaughtUp;
 
     /// <inheritdoc/>
@@ -24,10 +24,10 @@ public abstract class MoveWorker(IConsensus consensus) : IWorker
     protected abstract bool IsBusy { get; }
 
     /// <summary>The pause after a step that got further.</summary>
-    protected virtual TimeSpan DelayAfterProgress => MinBackoff;
+    protected virtual TimeSpan DelayAfterProgress => PromptDelays.First;
 
     /// <summary>The longest pause while work is in progress.</summary>
-    protected virtual TimeSpan MaxBusyDelay => PromptDelay;
+    protected virtual TimeSpan MaxBusyDelay => PromptDelays.Max;
 
     /// <inheritdoc/>
     public async Task<Pace> StepAsync(CancellationToken cancellationToken)
@@ -40,7 +40,7 @@ public abstract class MoveWorker(IConsensus consensus) : IWorker
         if (await AdvanceAsync(cancellationToken))
             _delay = DelayAfterProgress;
         else if (IsBusy)
-            _delay = Min(Lengthen(_delay), MaxBusyDelay);
+            _delay = Lengthen(_delay);
         else
             _delay = IdleInterval;
         return Pace.IdleFor(_delay);
@@ -53,9 +53,8 @@ public abstract class MoveWorker(IConsensus consensus) : IWorker
     protected abstract Task<bool> AdvanceAsync(CancellationToken cancellationToken);
 
     /// <summary>Long pauses grow slowly, so that the end of a long transfer is noticed within a sixth of its duration.</summary>
-    private static TimeSpan Lengthen(TimeSpan delay) => delay < PromptDelay ? Min(delay * 2, PromptDelay) : delay * 1.15;
-
-    private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
+    private TimeSpan Lengthen(TimeSpan delay) =>
+        (delay < PromptDelays.Max ? PromptDelays : new(PromptDelays.Max, MaxBusyDelay, Factor: 1.15)).Next(delay);
 }
 
 /// <summary>Runs the <see cref="MoveStarter"/> and publishes the number of its pending moves.</summary>

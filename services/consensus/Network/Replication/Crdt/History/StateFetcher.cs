@@ -4,6 +4,7 @@ using Cluster.Pinset.CrdtStore;
 using Crdt;
 using Crdt.States;
 using Libp2p;
+using Retries;
 
 namespace Cluster.Consensus.CrdtReplication;
 
@@ -16,7 +17,7 @@ internal sealed class StateFetcher(HistoryDependencies dependencies, IStateExcha
     private readonly CrdtStoreReader _set = new(dependencies.Store);
     private readonly TimeSpan _interval = dependencies.Options.HistoryInterval;
     private MissingLink[] _missing = [];
-    private int _backoff = 1;
+    private int _failures;
     private bool _wasEmpty;
     private long _merges;
 
@@ -45,8 +46,8 @@ internal sealed class StateFetcher(HistoryDependencies dependencies, IStateExcha
 
         _missing = [.. MissingLink.ReadAll(_set).Take(StateProtocol.MaxLinks)];
         if (_missing.Length > 0)
-            return Pace.After(MinDelay * _backoff);
-        _backoff = 1;
+            return Pace.After(new Backoff(MinDelay, MinDelay + (_interval * 3)).After(_failures));
+        _failures = 0;
         _writer.SetStateDue(false);
         return Pace.Idle;
     }
@@ -57,10 +58,7 @@ internal sealed class StateFetcher(HistoryDependencies dependencies, IStateExcha
     {
         var stalled = Array.FindAll(wasMissing, link => link.IsMissingIn(_set));
         var sources = stalled.Length > 0 ? await FindSourcesAsync(stalled, cancellationToken) : [];
-        if (await TryMergeAsync(sources, cancellationToken) || stalled.Length == 0)
-            _backoff = 1;
-        else if (MinDelay * _backoff <= _interval * 3)
-            _backoff *= 2;
+        _failures = await TryMergeAsync(sources, cancellationToken) || stalled.Length == 0 ? 0 : _failures + 1;
     }
 
     /// <summary>Returns the peers that have merged a node whose block no peer has.</summary>
