@@ -49,6 +49,7 @@ internal static class HttpScenarios
             await SmallAddScenario.AdaptAsync(relaxed);
             if (scenario == "add-shard.json") await ShardScenario.AdaptAsync(relaxed);
             if (scenario == "ipfs-down.json") await CollectionScenario.AdaptAsync(relaxed);
+            if (scenario == "ipfs-down.json") await FailedAddScenario.AdaptAsync(relaxed);
             (code, lines) = await ScenarioRunner.ReplayAsync(relaxed);
         }
         finally

@@ -34,8 +34,6 @@ internal sealed class BlockStreamer : IAsyncDisposable
     // A small add reports the failure of all peers at its end, a larger one immediately.
     private const long EarlyFailureBytes = 4 * 1024 * 1024;
 
-    private const int MaxNamedPeers = 3;
-
     private static readonly TimeSpan AbortTimeout = TimeSpan.FromSeconds(15);
 
     private readonly List<BlockDestination> _destinations;
@@ -113,7 +111,7 @@ internal sealed class BlockStreamer : IAsyncDisposable
         }
 
         await RestDuringAsync(_window.WaitForRoomAsync(cancellationToken)).ConfigureAwait(false);
-        if (Pacer.Bytes > EarlyFailureBytes) ThrowIfAllFailed();
+        if (Pacer.Bytes > EarlyFailureBytes) await ThrowIfAllFailedAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Waits until all blocks are stored and pinned. Failed peers are logged.</summary>
@@ -134,7 +132,7 @@ internal sealed class BlockStreamer : IAsyncDisposable
             else GatewayLog.DestinationFailed(_logger, name, error.Reason);
         }
 
-        ThrowIfAllFailed();
+        await ThrowIfAllFailedAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Lets the peers keep their pins.</summary>
@@ -174,18 +172,10 @@ internal sealed class BlockStreamer : IAsyncDisposable
         }
     }
 
-    private void ThrowIfAllFailed()
+    private async ValueTask ThrowIfAllFailedAsync(CancellationToken cancellationToken)
     {
         if (_destinations.Exists(destination => destination.HasActivePeer)) return;
-        ErrorCause cause = FailureCause;
-        string[] reasons = [.. Failures.Where(failure => failure.Error.Cause == cause).Select(failure => failure.Error.Reason)];
-        string text = cause switch
-        {
-            ErrorCause.CopyNotHealed => $"{AllFailed}: {reasons[0]}",
-            ErrorCause.PeerFull => $"{AllFailed}: {string.Join("; ", reasons.Take(MaxNamedPeers))}",
-            ErrorCause.DiskFull => $"{AllFailed}: the disk of the IPFS daemon is full: {reasons[0]}",
-            _ => AllFailed,
-        };
-        throw new AddException(text) { Cause = cause };
+        string failures = await FailureList.DescribeAsync(_client, Failures, cancellationToken).ConfigureAwait(false);
+        throw new AddException(failures.Length > 0 ? $"{AllFailed}: {failures}" : AllFailed) { Cause = FailureCause };
     }
 }

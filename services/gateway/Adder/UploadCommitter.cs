@@ -33,7 +33,7 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
     {
         AddStep step = goal.DecideAfterUpload(upload.Peers.Count - upload.Failures.Count);
         if (step == AddStep.Fail)
-            throw CreateError(pins[0].Cid.ToCid());
+            throw await CreateErrorAsync(pins[0].Cid.ToCid(), cancellationToken);
         if (step == AddStep.Substitute)
         {
             foreach (Pin pin in pins)
@@ -190,16 +190,17 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.ResourceExhausted)
         {
-            throw CreateError(pin.Cid.ToCid());
+            throw await CreateErrorAsync(pin.Cid.ToCid(), cancellationToken);
         }
 
         pin.Allocations.Clear();
-        pin.Allocations.Add(goal.Substitute(upload.Peers, request.Excluded, candidates.Peers) ?? throw CreateError(pin.Cid.ToCid()));
+        pin.Allocations.Add(goal.Substitute(upload.Peers, request.Excluded, candidates.Peers)
+            ?? throw await CreateErrorAsync(pin.Cid.ToCid(), cancellationToken));
     }
 
-    private AddException CreateError(Cid root) => new(
+    private async Task<AddException> CreateErrorAsync(Cid root, CancellationToken cancellationToken) => new(
         goal.Describe(upload.Peers.Count - upload.Failures.Count, root)
-        + string.Concat(upload.Failures.Select(static each => $"; {each.Peer.ToPeerId()}: {each.Error.Reason.ReplaceLineEndings(" ")}")))
+        + (upload.Failures.Count > 0 ? "; " + await FailureList.DescribeAsync(peer, upload.Failures, cancellationToken) : ""))
     {
         Cause = upload.FailureCause,
     };

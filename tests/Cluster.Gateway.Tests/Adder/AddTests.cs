@@ -144,7 +144,7 @@ public sealed class AddTests
         peer.Connector.IsDown = true;
         RawAnswer answer = peer.Request("POST", "/add", File, Multipart);
         Assert.Equal(Added + "\n", answer.Body);
-        Assert.Equal(["X-Stream-Error=failed to put block on all destinations"], answer.Trailers.Select(t => $"{t.Key}={t.Value}"));
+        Assert.Matches("^X-Stream-Error=failed to put block on all destinations: peer .+: .+", answer.Trailers.Select(t => $"{t.Key}={t.Value}").Single());
         Assert.Empty(peer.Cluster.Pins);
     }
 
@@ -157,8 +157,8 @@ public sealed class AddTests
         for (int i = 0; i < 5; i++)
         {
             RawAnswer answer = peer.Request("POST", "/add", LargeFile, Multipart);
-            Assert.Equal(
-                "failed to put block on all destinations: the disk of the IPFS daemon is full: no space left on device", Assert.Single(answer.Trailers).Value);
+            Assert.Matches(
+                "^failed to put block on all destinations: peer .+: the disk of the IPFS daemon is full: no space left on device$", Assert.Single(answer.Trailers).Value);
         }
     }
 
@@ -197,7 +197,7 @@ public sealed class AddTests
         await using FakePeer peer = await FakePeer.StartAsync();
         (peer.Cluster.BlockPeers, peer.Cluster.MinCopies) = ([FakePeer.PeerBytes, Others[0]], 2);
         peer.Network.Failing[Others[0]] = "failed to dial";
-        Assert.Matches(@"^stored 1 of 2 copies of Qmbvk\w+; 12D\w+: failed to dial$", Assert.Single(peer.Request("POST", "/add", File, Multipart).Trailers).Value);
+        Assert.Matches(@"^stored 1 of 2 copies of Qmbvk\w+; peer 12D\w+: failed to dial$", Assert.Single(peer.Request("POST", "/add", File, Multipart).Trailers).Value);
         Assert.Empty(peer.Cluster.Pins);
     }
 
@@ -248,7 +248,7 @@ public sealed class AddTests
         peer.Cluster.BlockPeers = Others;
         foreach (var other in Others) peer.Network.Failing[other] = "failed to dial";
         RawAnswer answer = peer.Request("POST", "/add", LargeFile, Multipart);
-        Assert.Equal(["X-Stream-Error=failed to put block on all destinations"], answer.Trailers.Select(t => $"{t.Key}={t.Value}"));
+        Assert.Matches("^failed to put block on all destinations: peer \\w+: failed to dial; peer \\w+: failed to dial$", Assert.Single(answer.Trailers).Value);
         Assert.Empty(peer.Cluster.Pins);
         Assert.Empty(peer.Connector.Blocks);
     }

@@ -72,7 +72,7 @@ public sealed class DirectImportTests
         await using FakePeer peer = await FakePeer.StartAsync(daemon.Daemon);
         RawAnswer answer = peer.Request("POST", "/add", File, Multipart);
         string error = Assert.Single(answer.Trailers).Value;
-        Assert.StartsWith("failed to put block on all destinations: the disk of the IPFS daemon is full", error, StringComparison.Ordinal);
+        Assert.Matches("^failed to put block on all destinations: peer .+: the disk of the IPFS daemon is full", error);
         Assert.EndsWith("no space left on device", error, StringComparison.Ordinal);
         Assert.Empty(peer.Cluster.Pins);
     }

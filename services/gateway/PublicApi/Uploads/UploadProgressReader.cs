@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Adder;
@@ -18,31 +17,16 @@ internal sealed class UploadProgressReader(ServiceClients peer)
         if (waits.Count == 0)
             return new();
 
-        var pings = (await peer.SendAsync(peer.Monitor.LatestAsync, new V1.LatestRequest { Name = "ping" }, cancellationToken)).Metrics;
+        var names = await PingNames.ReadAsync(peer, cancellationToken);
         var peers = waits.OrderBy(static wait => wait.Stage).ThenBy(static wait => wait.BytesPerSecond).DistinctBy(static wait => wait.Peer)
             .Select(wait => new AwaitedPeer
             {
                 Peer = wait.Peer.ToPeerId().ToString(),
-                PeerName = pings.FirstOrDefault(ping => ping.Peer == wait.Peer) is { } found ? ReadName(found.Value) : "",
+                PeerName = names.GetValueOrDefault(wait.Peer, ""),
                 Stage = wait.Stage,
                 BytesPerSecond = wait.BytesPerSecond,
             });
         return new() { AwaitedPeers = { peers } };
-    }
-
-    /// <summary>Any peer may publish any text as its ping.</summary>
-    private static string ReadName(string ping)
-    {
-        try
-        {
-            using var document = JsonDocument.Parse(ping);
-            return document.RootElement is { ValueKind: JsonValueKind.Object } root
-                && root.TryGetProperty("peer_name", out var name) && name.ValueKind == JsonValueKind.String ? name.GetString()! : "";
-        }
-        catch (Exception error) when (error is JsonException or InvalidOperationException)
-        {
-            return "";
-        }
     }
 
     private async Task<IEnumerable<UploadWait>> ReadHoldersAsync(CopyWait wait, CancellationToken cancellationToken)
