@@ -142,6 +142,8 @@ export const text = {
     recounting: 'The numbers below may be wrong until the next count finishes.',
     onlyPeer: 'If its disk fails, your content is lost. Add a second machine to keep another copy.',
     singleCopies: 'If the disk with that copy fails, the content is lost. Edit those pins to keep at least 2 copies.',
+    lastCopy: 'If one more disk fails, content is lost. Bring the missing peers back, or add a machine.',
+    refused: 'The cluster has lost its majority. Start the peers that are offline.',
     verdicts: {
       replicated: 'All pins are fully replicated',
       onlyPeer: 'Your content is on only one machine',
@@ -153,6 +155,8 @@ export const text = {
       stale: 'These numbers are out of date',
       unavailable: (count: Count) => `${counted(count, 'pin has', 'pins have')} no available copy`,
       degraded: (count: Count) => `${counted(count, 'pin has', 'pins have')} too few copies`,
+      lastCopy: (count: Count) => `${counted(count, 'pin is', 'pins are')} down to one copy`,
+      refused: 'Changes are refused',
       pending: (count: Count) => `${counted(count, 'pin is', 'pins are')} still being fetched`,
     },
     healthy: (peers: number) => `${peers === 1 ? 'The peer is' : `All ${peers} peers are`} online, and no copies have failed.`,
@@ -172,6 +176,7 @@ export const text = {
 
   health: {
     healthy: { title: 'Healthy', meaning: 'with enough copies' },
+    lastCopy: { title: 'Last copy', meaning: 'with one copy while peers are missing' },
     degraded: { title: 'Degraded', meaning: 'with too few copies' },
     unavailable: { title: 'Unavailable', meaning: 'with no available copy' },
     pending: { title: 'Pending', meaning: 'still being fetched' },
@@ -233,6 +238,10 @@ export const text = {
       maintenance: 'Repair is paused, because the peer is in maintenance.',
       ordered: 'A repair is running.',
       unneeded: 'No repair is needed: all pins have enough copies on other peers.',
+      lastCopy: 'Some pins have their last copy on another peer. Bring this one back or add a machine.',
+      refused: 'Nothing can be repaired until the majority is back.',
+      drain: 'If the machine is gone for good, drain it, which dismisses it from the cluster.',
+      remove: 'If the machine is gone for good, dismiss it with "ipfs-cluster-ctl peers rm".',
       noSpare: 'Repair cannot replace its copies, because the other peers already have theirs. Bring it back or add a machine.',
       off: 'No repair has been started, and automatic repair is turned off on the peer that you are connected to.',
       copying: (count: number) => `Automatic repair is on, and the other peers are fetching ${copies(count)}.`,

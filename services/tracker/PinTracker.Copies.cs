@@ -82,7 +82,8 @@ public sealed partial class PinTracker
         SpareCopy Describe(TrackedPin pin)
         {
             var since = pin.Spare == SpareKind.Narrowed ? pin.Created : pin.Since;
-            return AddAwaitedPin(new(pin.Cid, since, pin.Size, _core.Deletions.Explain(pin, needed)) { Remaining = GetRemaining(pin) });
+            var copy = new SpareCopy(pin.Cid, since, pin.Size, _core.Deletions.Explain(pin, needed)) { Remaining = GetRemaining(pin) };
+            return pin.KeepsRecursivePin && copy.Obstacle.Reason == SpareReason.Confirmation ? copy : AddAwaitedPin(copy);
         }
     }
 

@@ -39,6 +39,6 @@ public sealed class RegistrationTests
         Assert.Distinct(names);
         Assert.Superset(new HashSet<string> { "move-starter", "crdt-rebroadcast", "crdt-state-merger" }, names.ToHashSet());
         Assert.Superset(new HashSet<string> { "metric-receiver", "metric-relay", "alert-watcher", "ipfs-swarm" }, names.ToHashSet());
-        Assert.Equal(isFollower == "false", names.Contains("census-metrics"));
+        Assert.Contains("health-metrics", names);
     }
 }

@@ -65,6 +65,19 @@ public sealed class CopyCommandTests
         Assert.Matches("^PEER .*\na .* old blocks  with: ctl allow-gc a\n$", list.Output);
     }
 
+    [Fact]
+    public async Task A_purge_of_many_CIDs_goes_on_after_one_that_fails()
+    {
+        await using var peer = new StubPeer(
+            StubPeer.Json(Names), StubPeer.Json("""{"peers":[{"peer":"x","error":"away"}]}"""),
+            StubPeer.Json("""{"peers":[{"peer":"x","purged":true}]}"""));
+
+        var run = await CtlResult.OfAsync("--host", peer.Host, "pin", "purge", "bafkqaaa", "bafkqaalb");
+
+        Assert.Equal(1, run.Exit);
+        Assert.Matches("^bafkqaaa . .+: not purged: away\nbafkqaalb . .+: purged\n$", run.Output);
+    }
+
     [Theory]
     [InlineData("""{"ok":true}""", 0)]
     [InlineData("""{"lastCopies":"3"}""", 1)]

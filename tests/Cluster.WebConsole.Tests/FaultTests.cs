@@ -50,6 +50,27 @@ public sealed class FaultTests(ClusterFixture fixture, BrowserFixture browser) :
     }
 
     [BrowserFact]
+    public async Task A_last_copy_is_not_called_enough()
+    {
+        var members = fixture.Cluster.Members;
+        var cid = await members[0].Ipfs.AddFileAsync([1, 2, 3]);
+        await fixture.Peer.PinAsync(cid, "replication=-1");
+        await Tab.LoadAsync("");
+        await Tab.SeeAsync("All pins are fully replicated");
+
+        foreach (var member in members.Skip(1))
+            await member.Peer.StopDaemonAsync();
+
+        await Tab.SeeAsync("1 pin is down to one copy");
+        await Tab.SeeAsync("drain it, which dismisses it");
+        await Expect(Tab.Page.Locator(".health .shares .good")).ToHaveCountAsync(0);
+        await Expect(Tab.Page.GetByText("all pins have enough copies")).ToHaveCountAsync(0);
+        foreach (var member in members.Skip(1))
+            await member.Peer.StartDaemonAsync();
+        await Tab.SeeAsync("All 3 peers are online");
+    }
+
+    [BrowserFact]
     public async Task A_stopped_IPFS_daemon_is_announced_and_its_copy_is_repaired()
     {
         var members = fixture.Cluster.Members;

@@ -48,7 +48,8 @@ internal static class CopyCommands
             Exits with 0 if every pin of the given peers has a reliable copy on another
             peer, and with 1 if not. Copies on peers that are draining or in maintenance
             do not count. The other peers hash their copies unless they did so within a
-            day, and the command waits for that.
+            day, and the command waits for that. In Raft mode it exits with 2 if the
+            members that stay are no majority.
 
             This is advice and reserves nothing: name all peers that will be down together
             in one command.

@@ -15,9 +15,10 @@ internal static class HealthSpareCommand
             A copy is spare if its pin was removed or has moved to other peers. Its peer
             deletes it as soon as that is safe. This command shows how many spare copies
             each peer has, what they wait for, and the time or the command that ends the
-            wait. It also shows uploads without a record, and what holds up garbage
-            collection. Times count only while the peer runs, except for a grace. The size
-            leaves out copies that their peer has not measured.
+            wait. It also shows unfinished uploads, the file system of each IPFS daemon,
+            and what holds up garbage collection. Times count only while the peer runs,
+            except for a grace and for unfinished uploads. The size leaves out copies that
+            their peer has not measured.
 
             Example:
               ipfs-cluster-ctl health spare --list
@@ -92,7 +93,9 @@ internal static class HealthSpareCommand
                 each.Peer,
                 each.Group.Copies > 0 ? $"{each.Group.Copies}" : "-",
                 each.Group.SizeBytes > 0 ? HumanReadable.Bytes((ulong)each.Group.SizeBytes) : "-",
-                each.Group.Reason == SpareReason.Leftover ? "-" : HumanReadable.Age(GoTime.FromUnix(each.Group.OldestTime.Seconds), now),
+                each.Group.Reason is SpareReason.Leftover or SpareReason.IpfsFiles
+                    ? "-"
+                    : HumanReadable.Age(GoTime.FromUnix(each.Group.OldestTime.Seconds), now),
                 each.Group.Message,
                 FormatEnd(each.Group),
             ]));

@@ -35,18 +35,18 @@ internal static class UndoCommands
         Action = CtlContext.Command(RestoreAsync),
     };
 
-    public static Command Purge { get; } = new("purge", "Make the unpin of an item final")
+    public static Command Purge { get; } = new("purge", "Make the unpins of items final")
     {
         Description = """
-            Ends replicas.unpin_grace for an unpinned item, so that garbage collection
-            can free its space, and drops it from 'pin ls --removed' on all peers.
+            Ends replicas.unpin_grace for unpinned items, so that garbage collection
+            can free their space, and drops them from 'pin ls --removed' on all peers.
             The exit code is 1 if a peer could not do so. Repeat the command then.
 
             Example:
               ipfs-cluster-ctl pin purge bafy...
 
             """,
-        Arguments = "<CID>",
+        Arguments = "<CID>...",
         Action = CtlContext.Command(PurgeAsync),
     };
 
@@ -113,20 +113,50 @@ internal static class UndoCommands
 
     private static async Task PurgeAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
-        if (invocation.Arguments is not [var cid])
-            throw new CommandException("parsing arguments", "give one CID");
-        var request = new PurgePinRequest { Cid = (await CidArgument.ResolveAsync(invocation, cid, cancellationToken)).ToString() };
+        if (invocation.Arguments.Count == 0)
+            throw new CommandException("parsing arguments", "give at least one CID");
+
+        // A purge is final, so a mistyped argument stops the command before the first one.
+        List<string> cids = [];
+        foreach (var argument in invocation.Arguments)
+            cids.Add((await CidArgument.ResolveAsync(invocation, argument, cancellationToken)).ToString());
         var names = await PeerNames.ReadAsync(context, cancellationToken);
-        var peers = (await context.Client.CallAsync<PurgePinResponse>(request, cancellationToken)).Peers;
-        foreach (var peer in peers)
+        if (cids is [var only])
         {
-            var result = peer.Error.Length > 0 ? $"not purged: {ErrorWording.Simplify(peer.Error)}"
-                : peer.Purged ? "purged" : "kept no content";
-            await PrintAsync(invocation, context, peer, $"{names.GetName(peer.Peer)}: {result}");
+            if (await PurgeOneAsync(only, prefix: "") is > 0 and var peers)
+                throw new CommandException("purging", $"peers that may still have the content: {peers}");
+            return;
         }
 
-        if (peers.Count(peer => peer.Error.Length > 0) is > 0 and var failed)
-            throw new CommandException("purging", $"peers that may still have the content: {failed}");
+        var failed = 0;
+        foreach (var cid in cids.Distinct())
+        {
+            try
+            {
+                failed += await PurgeOneAsync(cid, prefix: $"{cid} | ") > 0 ? 1 : 0;
+            }
+            catch (RestClient.ClusterApiException error) when (error.Error.Code is >= 400 and < 500)
+            {
+                failed++;
+                await invocation.Error.WriteAsync(TerminalText.Escape($"{cid} | not purged: {error.Message}") + "\n");
+            }
+        }
+
+        if (failed > 0)
+            throw new CommandException("purging", $"CIDs whose content may still be kept: {failed}");
+
+        async Task<int> PurgeOneAsync(string cid, string prefix)
+        {
+            var peers = (await context.Client.CallAsync<PurgePinResponse>(new PurgePinRequest { Cid = cid }, cancellationToken)).Peers;
+            foreach (var peer in peers)
+            {
+                var result = peer.Error.Length > 0 ? $"not purged: {ErrorWording.Simplify(peer.Error)}"
+                    : peer.Purged ? "purged" : "kept no content";
+                await PrintAsync(invocation, context, peer, $"{prefix}{names.GetName(peer.Peer)}: {result}");
+            }
+
+            return peers.Count(static peer => peer.Error.Length > 0);
+        }
     }
 
     private static async Task<(string? Cid, Duration? MaxAge)> ParseSelectionAsync(

@@ -15,7 +15,7 @@ internal static class CopyOutput
         degraded    {summary.Pins.Degraded,9}
         unavailable {summary.Pins.Unavailable,9}
         pending     {summary.Pins.Pending,9}
-        {FormatRules(summary.Pins)}{FormatVolunteers(summary.Volunteers)}
+        {FormatLastCopies(summary.Pins)}{FormatRules(summary.Pins)}{FormatVolunteers(summary.Volunteers)}
         Copies by peer:
         {Sort(summary.Peers.Select(FormatPeer))}
         """;
@@ -32,6 +32,9 @@ internal static class CopyOutput
 
     public static string FormatCount(int good, int needed) =>
         good > needed ? $"{good} copies (min {needed})" : $"{good} of {needed} copies";
+
+    private static string FormatLastCopies(PinHealthCounts pins) =>
+        pins.LastCopy == 0 ? string.Empty : $"\nPins that are down to one copy while peers are missing: {pins.LastCopy}\n";
 
     private static string FormatRules(PinHealthCounts pins) => pins.BreakingRule + pins.LimitedByRule == 0 ? string.Empty : $"""
 

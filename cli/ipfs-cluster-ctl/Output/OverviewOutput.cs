@@ -37,6 +37,8 @@ internal static class OverviewOutput
             "Healthy, but all content is on one machine. \"ipfs-cluster-service invite\" adds another.",
         Verdict.Healthy => "Healthy: there are no problems.",
         Verdict.Warning => "Warning: something needs attention.",
+        Verdict.Critical when overview.Problems.Any(static problem => problem.Type == ProblemType.NoMajority) =>
+            "Critical: changes are refused, because the majority is lost.",
         Verdict.Critical => "Critical: content or a peer cannot be reached.",
         _ when overview.Follower => "Unknown: a follower cannot count the copies of the other peers.",
         _ => "Unknown: the copies are still being counted. Try again in a moment.",
@@ -50,7 +52,8 @@ internal static class OverviewOutput
             (pins.Unavailable, "unavailable"),
         ];
         var counts = string.Join(", ", states.Where(state => state.Count > 0).Select(state => $"{state.Count} {state.Name}"));
-        return counts.Length > 0 ? counts : $"{overview.PinCount}";
+        var lastCopies = overview.Pins is { LastCopy: > 0 and var last } ? $" ({last} down to one copy)" : "";
+        return counts.Length > 0 ? counts + lastCopies : $"{overview.PinCount}";
     }
 
     private static string FormatBackup(BackupStatus backup, Overview overview, GoTime now)

@@ -6,18 +6,23 @@ import { Status } from '../ui/Status';
 
 export function HealthCounts({ cluster: { pins } }: { cluster: Overview }) {
   if (!pins) return null;
-  const parts = [
-    { tone: 'good', words: text.health.healthy, count: Number(pins.healthy) + Number(pins.misplaced) },
+  const lastCopies = Number(pins.lastCopyAtMinimum);
+  const all = [
+    { tone: 'good', words: text.health.healthy, count: Number(pins.healthy) + Number(pins.misplaced) - lastCopies },
+    { tone: 'warning', words: text.health.lastCopy, count: lastCopies },
     { tone: 'warning', words: text.health.degraded, count: Number(pins.degraded) },
     { tone: 'bad', words: text.health.unavailable, count: Number(pins.unavailable) },
     { tone: 'busy', words: text.health.pending, count: Number(pins.pending) },
   ] as const;
+  const parts = all.filter(({ words, count }) => count > 0 || words !== text.health.lastCopy);
   return (
     <div class={isCountOutdated.value ? 'health outdated' : 'health'}>
-      <div class="shares">{parts.map(({ tone, count }) => count > 0 && <span key={tone} class={tone} style={{ flexGrow: count }} />)}</div>
+      <div class="shares">
+        {parts.map(({ tone, words, count }) => count > 0 && <span key={words.title} class={tone} style={{ flexGrow: count }} />)}
+      </div>
       <dl>
         {parts.map(({ tone, words, count }) => (
-          <div key={tone} class={count > 0 ? undefined : 'zero'}>
+          <div key={words.title} class={count > 0 ? undefined : 'zero'}>
             <dt>
               <Status tone={tone}>{words.title}</Status>
             </dt>

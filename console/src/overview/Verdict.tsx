@@ -3,7 +3,7 @@ import type { Overview } from '../api/schema';
 import { links } from '../links';
 import { AddMachineButton } from '../peers/AddMachineButton';
 import { MAX_ROWS } from '../pins/PinWindow';
-import { connectionError, isCountOutdated, secondsSince } from '../state/cluster';
+import { connectionError, isCountOutdated, refusesChanges, secondsSince } from '../state/cluster';
 import { text } from '../text';
 import { Icon } from '../ui/Icon';
 import { Status, type Tone } from '../ui/Status';
@@ -19,12 +19,14 @@ function judge(cluster: Overview): [Tone, string, string?] {
   const { pins, pinCount, follower, verdict, peers } = cluster;
   const headlines = words.verdicts;
   if (connectionError.value) return ['neutral', headlines.stale];
+  if (refusesChanges(cluster)) return ['bad', headlines.refused, words.refused];
   if (!pins) return ['neutral', follower ? headlines.notCounted : headlines.counting];
   const needsAttention = verdict === 'VERDICT_WARNING' || verdict === 'VERDICT_CRITICAL';
   if (isCountOutdated.value)
     return needsAttention ? ['warning', headlines.attention, words.recounting] : ['neutral', headlines.counting, words.recounting];
   if (pins.unavailable !== '0') return ['bad', headlines.unavailable(pins.unavailable)];
   if (pins.degraded !== '0') return ['warning', headlines.degraded(pins.degraded)];
+  if (pins.lastCopy !== '0') return ['warning', headlines.lastCopy(pins.lastCopy), words.lastCopy];
   if (needsAttention) return ['warning', headlines.attention];
   if (pinCount === '0') return ['good', headlines.ready];
   if (pins.pending !== '0') return ['busy', headlines.pending(pins.pending)];

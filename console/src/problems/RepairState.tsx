@@ -1,13 +1,14 @@
 import type { Overview, Problem } from '../api/schema';
 import { isAway } from '../peers/peerState';
-import { findPeer, isCountOutdated, overview } from '../state/cluster';
+import { findPeer, isCountOutdated, overview, refusesChanges } from '../state/cluster';
 import { text } from '../text';
 
 function describe({ jobs, pins, peers, counts, minCopies, automaticRepair }: Overview, problem: Problem) {
   const words = text.problems.repair;
   if (jobs.some((job) => job.type === 'JOB_TYPE_REPAIR' && !job.progress?.settled)) return words.ordered;
   if (findPeer(problem.peer?.id)?.maintenanceEndTime) return words.maintenance;
-  if (pins?.degraded === '0' && pins.unavailable === '0' && !isCountOutdated.value) return words.unneeded;
+  if (pins?.degraded === '0' && pins.unavailable === '0' && !isCountOutdated.value)
+    return pins.lastCopy === '0' ? words.unneeded : words.lastCopy;
   const fetching = Number(counts?.waiting ?? 0) + Number(counts?.pinning ?? 0);
   if (automaticRepair && fetching > 0) return words.copying(fetching);
 
@@ -19,6 +20,20 @@ function describe({ jobs, pins, peers, counts, minCopies, automaticRepair }: Ove
   return automaticRepair ? words.waiting : words.off;
 }
 
-/** Says whether the copies of an offline peer are being replaced, and if not, why. */
-export const RepairState = ({ problem }: { problem: Problem }) =>
-  overview.value && !overview.value.follower ? <small>{describe(overview.value, problem)}</small> : null;
+function adviseDismissal({ consensus }: Overview, { type, severity, peer }: Problem) {
+  if (type !== 'PROBLEM_TYPE_PEER_AWAY' || severity !== 'VERDICT_CRITICAL') return '';
+  if (consensus === 'raft') return text.problems.repair.remove;
+  return findPeer(peer?.id)?.draining ? '' : text.problems.repair.drain;
+}
+
+/** Says whether the copies of an offline peer are being replaced, and if not, why. It also tells how to dismiss a dead machine. */
+export function RepairState({ problem }: { problem: Problem }) {
+  const cluster = overview.value;
+  if (!cluster || cluster.follower) return null;
+  if (refusesChanges(cluster)) return <small>{text.problems.repair.refused}</small>;
+  return (
+    <small>
+      <span>{describe(cluster, problem)}</span> {adviseDismissal(cluster, problem)}
+    </small>
+  );
+}

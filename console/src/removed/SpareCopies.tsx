@@ -8,6 +8,8 @@ import { Table } from '../ui/Table';
 import { UserText } from '../ui/UserText';
 import { Time } from '../ui/values';
 
+const UNDATED = ['SPARE_REASON_LEFTOVER', 'SPARE_REASON_IPFS_FILES'];
+
 export function SpareCopies() {
   const report = useCall('CopyService/CountSpareCopies', {}, 30_000);
   const peers = report.data?.peers.map((each) => ({ ...each, id: each.peer?.id, name: peerName(each.peer?.id, each.peer?.name) })) ?? [];
@@ -28,7 +30,7 @@ export function SpareCopies() {
                 { title: text.columns.size, cell: ({ sizeBytes }) => (Number(sizeBytes) > 0 ? bytes(sizeBytes) : '') },
                 {
                   title: text.columns.since,
-                  cell: ({ reason, oldestTime }) => (reason === 'SPARE_REASON_LEFTOVER' ? '' : <Time isInList value={oldestTime} />),
+                  cell: ({ reason, oldestTime }) => (UNDATED.includes(reason) ? '' : <Time isInList value={oldestTime} />),
                 },
                 { title: text.columns.cause, cell: ({ message }) => <UserText>{message}</UserText> },
                 {

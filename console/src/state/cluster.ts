@@ -67,3 +67,6 @@ export function watchOverview() {
     );
   });
 }
+
+/** Returns whether a Raft cluster has lost its majority. */
+export const refusesChanges = ({ problems }: Overview) => problems.some(({ type }) => type === 'PROBLEM_TYPE_NO_MAJORITY');

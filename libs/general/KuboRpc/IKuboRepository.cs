@@ -18,6 +18,9 @@ public interface IKuboRepository
     Task<ulong> EstimateMissingAsync(Cid cid, ulong maxFetchedBytes, CancellationToken cancellationToken) =>
         GetStatedSizeAsync(cid, missingOnly: true, cancellationToken);
 
+    /// <summary>Has the IPFS daemon write a tiny block that it does not have yet. The next garbage collection deletes it.</summary>
+    Task TestWriteAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
     /// <inheritdoc cref="KuboClient.IsPinnedAsync"/>
     Task<bool> IsPinnedAsync(Cid cid, CancellationToken cancellationToken = default);
 

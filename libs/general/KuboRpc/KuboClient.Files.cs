@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Ipld;
 using KuboRpc.Json;
 
@@ -16,6 +17,26 @@ public sealed partial class KuboClient
         using var document = await response.ReadDocumentAsync();
         var size = JsonFields.Size(document.RootElement, "CumulativeSize");
         return size - Math.Min(size, JsonFields.Size(document.RootElement, "SizeLocal"));
+    }
+
+    /// <summary>Returns the size that a path of the MFS states, which includes the blocks that are not stored.</summary>
+    public async Task<ulong> GetFilesSizeAsync(string path, CancellationToken cancellationToken = default)
+    {
+        using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
+        using var response = await _transport.PostAsync($"files/stat?arg={JsonFields.Escape(path)}&offline=true", timeout);
+        using var document = await response.ReadDocumentAsync();
+        return JsonFields.Size(document.RootElement, "CumulativeSize");
+    }
+
+    /// <summary>Returns the names in the root directory of the MFS.</summary>
+    public async Task<List<string>> ListFilesAsync(CancellationToken cancellationToken = default)
+    {
+        using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
+        using var response = await _transport.PostAsync("files/ls?arg=/&U=true&offline=true", timeout);
+        using var document = await response.ReadDocumentAsync();
+        return document.RootElement.TryGetProperty("Entries", out var entries) && entries.ValueKind == JsonValueKind.Array
+            ? [.. entries.EnumerateArray().Select(static entry => entry.GetProperty("Name").GetString() ?? "")]
+            : [];
     }
 
     /// <summary>Links a stored UnixFS node into the MFS. Garbage collections then keep all blocks that they reach from it.</summary>

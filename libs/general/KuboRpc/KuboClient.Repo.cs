@@ -12,6 +12,12 @@ public readonly record struct RepoStat(ulong RepoSize, ulong StorageMax)
     /// <summary>The bytes that the disk of the blocks can still take. Null unless measured, since Kubo does not say.</summary>
     public ulong? DiskRoom { get; init; }
 
+    /// <summary>Whether the caller sees the disk of the blocks as read-only. The IPFS daemon may have another view of it.</summary>
+    public bool SeemsReadOnly { get; init; }
+
+    /// <summary>The error of the IPFS daemon if it is known to be unable to write although it has space; otherwise null.</summary>
+    public string? StoreError { get; init; }
+
     /// <summary>Whether deleted blocks are known to keep their space until the datastore compacts its files.</summary>
     public bool NeedsCompaction { get; init; }
 

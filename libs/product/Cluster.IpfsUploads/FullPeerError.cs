@@ -5,15 +5,18 @@ using static System.FormattableString;
 
 namespace Cluster.IpfsUploads;
 
-/// <summary>The error with which a full peer rejects an upload.</summary>
+/// <summary>The error with which a peer that offers no room rejects an upload.</summary>
 public static class FullPeerError
 {
     /// <summary>Returns the error for a peer and the size of its repository.</summary>
     /// <param name="peerName">The name of the peer.</param>
     /// <param name="stat">The size of its repository.</param>
     /// <param name="hold">What keeps it from freeing space, with the cure; null if a garbage collection would help.</param>
-    public static RpcException Create(string peerName, RepoStat stat, string? hold = null) => new Status(
-        StatusCode.ResourceExhausted, $"peer \"{peerName}\" is full: {Describe(stat, hold)}").ToException(ErrorCause.PeerFull);
+    public static RpcException Create(string peerName, RepoStat stat, string? hold = null)
+    {
+        var state = stat.StoreError is { } error ? $"cannot store anything: {error}" : $"is full: {Describe(stat, hold)}";
+        return new Status(StatusCode.ResourceExhausted, $"peer \"{peerName}\" {state}").ToException(ErrorCause.PeerFull);
+    }
 
     private static string Describe(RepoStat stat, string? hold)
     {

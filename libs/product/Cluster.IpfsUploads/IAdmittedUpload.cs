@@ -21,5 +21,6 @@ public interface IAdmittedUpload : IImportPacer, IDisposable
 
     /// <summary>Gives up the pins of the upload. It takes no token, because it must also run after a cancellation.</summary>
     /// <param name="fullDiskError">The error of the IPFS daemon if its disk is full, and otherwise empty.</param>
-    Task FailAsync(string fullDiskError);
+    /// <param name="hasDaemonFailed">Whether it has reported another error, so that it may be unable to write.</param>
+    Task FailAsync(string fullDiskError, bool hasDaemonFailed = false);
 }

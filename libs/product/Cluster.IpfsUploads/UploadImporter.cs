@@ -79,7 +79,9 @@ public sealed class UploadImporter(IKuboImporter kubo, IUploadKeeper keeper, Tim
         catch (Exception error)
         {
             // A small upload does not mark the peer as full, so that adds work again as soon as the disk has room.
-            await upload.FailAsync(!isSmall && error is KuboException { Cause: KuboErrorCause.DiskFull } ? error.Message : "");
+            await upload.FailAsync(
+                !isSmall && error is KuboException { Cause: KuboErrorCause.DiskFull } ? error.Message : "",
+                error is KuboException { MayBeWriteError: true });
             throw;
         }
     }

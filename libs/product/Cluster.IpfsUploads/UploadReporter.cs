@@ -79,7 +79,8 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, ILiven
         EndAsync(new() { Stored = new() { Blocks = (uint)Math.Min(stored.Blocks, uint.MaxValue), Bytes = (ulong)stored.Bytes } });
 
     /// <inheritdoc/>
-    public Task FailAsync(string fullDiskError) => EndAsync(new() { Failed = new(), FullDiskError = fullDiskError });
+    public Task FailAsync(string fullDiskError, bool hasDaemonFailed = false) =>
+        EndAsync(new() { Failed = new(), FullDiskError = fullDiskError, HasDaemonFailed = hasDaemonFailed });
 
     /// <inheritdoc/>
     public void Dispose() => _call?.Dispose();

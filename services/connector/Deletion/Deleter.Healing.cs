@@ -63,5 +63,5 @@ public sealed partial class Deleter
     internal IAsyncEnumerable<Cid> RemoveCorruptBlocksAsync(CancellationToken cancellationToken) =>
         client.RemoveCorruptBlocksAsync(cancellationToken);
 
-    private static string GetPath(SuspendedPin pin) => $"/ipfs-cluster-healing-{pin.Id:N}";
+    private static string GetPath(SuspendedPin pin) => $"/{Space.UserFiles.OwnPrefix}{pin.Id:N}";
 }

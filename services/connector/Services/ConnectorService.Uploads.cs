@@ -126,7 +126,7 @@ public sealed partial class ConnectorService
                 await upload.CompleteAsync(new(request.Stored.Blocks, (long)request.Stored.Bytes));
                 break;
             case Step.Failed:
-                await upload.FailAsync(request.FullDiskError);
+                await upload.FailAsync(request.FullDiskError, request.HasDaemonFailed);
                 break;
         }
 

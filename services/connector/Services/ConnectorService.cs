@@ -195,6 +195,7 @@ public sealed partial class ConnectorService(
             StorageMax = stat.StorageMax,
             LimitedByDisk = stat.IsLimitedByDisk,
             NeedsCompaction = stat.NeedsCompaction,
+            StoreError = stat.StoreError ?? "",
             HasDoubtfulFetch = pins.Room.HasDoubtfulFetch,
             WantedBytes = pins.Room.WantedBytes,
             Unpins = observer.Unpins - pins.Deleter.CollectionUnpins,
@@ -202,6 +203,10 @@ public sealed partial class ConnectorService(
             WaitingUploads = (uint)keeper.Admission.WaitingUploads,
         };
     });
+
+    /// <inheritdoc/>
+    public override Task<MeasureFilesResponse> MeasureFiles(Empty request, ServerCallContext context) => CallAsync(context, async cancelled =>
+        new MeasureFilesResponse { Bytes = await Space.UserFiles.MeasureAsync(client, cancelled) });
 
     /// <inheritdoc/>
     public override Task<GetStatedSizeResponse> GetStatedSize(GetStatedSizeRequest request, ServerCallContext context) =>

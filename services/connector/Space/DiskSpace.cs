@@ -15,12 +15,21 @@ internal readonly partial record struct DiskSpace(ulong Bytes, ulong FreeBytes, 
     // The reserve of a small disk is one part in so many.
     private const ulong ReserveDivisor = 10;
 
+    // ST_RDONLY
+    private const ulong ReadOnlyFlag = 1;
+
+    /// <summary>Whether this process sees the file system as read-only.</summary>
+    public bool IsReadOnly { get; init; }
+
     /// <summary>The free bytes that blocks must not use.</summary>
     public ulong Reserve => Math.Min(ReservedBytes, Bytes / ReserveDivisor);
 
     /// <summary>Measures the file system of a directory. Returns null if that fails, or if it states no size.</summary>
     public static DiskSpace? Read(string folder) => ReadStatus(folder, out var status) == 0 && status.Blocks > 0
         ? new(status.Blocks * status.BlockSize, status.AvailableBlocks * status.BlockSize, status.Inodes, status.AvailableInodes)
+        {
+            IsReadOnly = (status.Flags & ReadOnlyFlag) != 0,
+        }
         : null;
 
     /// <summary>Returns the bytes of blocks that fit at most without using the reserve.</summary>
@@ -41,5 +50,5 @@ internal readonly partial record struct DiskSpace(ulong Bytes, ulong FreeBytes, 
     [StructLayout(LayoutKind.Sequential, Size = 112)]
     private readonly record struct Status(
         ulong TransferSize, ulong BlockSize, ulong Blocks, ulong FreeBlocks, ulong AvailableBlocks,
-        ulong Inodes, ulong FreeInodes, ulong AvailableInodes);
+        ulong Inodes, ulong FreeInodes, ulong AvailableInodes, ulong Id, ulong Flags);
 }

@@ -52,7 +52,20 @@ internal sealed class MeasuredRepository(KuboClient kubo, TimeProvider timeProvi
         DiskSpace? disk = layout.BlocksFolder is { } folder && DiskSpace.Read(folder) is { } measured
             ? _corrector.AddLateSpace(measured, stat.RepoSize)
             : null;
-        return stat with { DiskRoom = disk?.GetRoom(hasFilePerBlock: !layout.NeedsCompaction), NeedsCompaction = layout.NeedsCompaction };
+        return stat with
+        {
+            DiskRoom = disk?.GetRoom(hasFilePerBlock: !layout.NeedsCompaction),
+            NeedsCompaction = layout.NeedsCompaction,
+            SeemsReadOnly = disk is { IsReadOnly: true },
+        };
+    }
+
+    public Task TestWriteAsync(CancellationToken cancellationToken)
+    {
+        // Kubo skips the write of a block that it has.
+        var data = Guid.NewGuid().ToByteArray();
+        var cid = Cid.CreateV1(Multicodec.Raw, MultihashSum.Compute(MultihashCode.Sha2_256, data));
+        return kubo.PutBlockAsync(new(cid, data), cancellationToken);
     }
 
     public async Task<ulong> EstimateMissingAsync(Cid cid, ulong maxFetchedBytes, CancellationToken cancellationToken)

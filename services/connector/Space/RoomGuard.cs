@@ -35,6 +35,7 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
     private static readonly TimeSpan FullTtl = TimeSpan.FromMinutes(15);
 
     private readonly Lock _lock = new();
+    private readonly WriteCheck _writes = new(client, timeProvider, logger);
     private (long At, ulong RepoSize, ulong? DiskRoom)? _full;
     private (long At, ulong Room, ulong StorageMax)? _last;
     private int _doubtfulFetches;
@@ -64,11 +65,13 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
 
     /// <summary>
     /// Returns the size of the repository, with its maximum lowered to what the disk allows. After "no space left", the disk counts as
-    /// full until space is freed or time passes.
+    /// full until space is freed or time passes. An IPFS daemon that cannot write has no room either.
     /// </summary>
     public async Task<RepoStat> GetStatAsync(CancellationToken cancellationToken)
     {
         var stat = await client.RepoStatAsync(cancellationToken);
+        await _writes.UpdateAsync(stat.SeemsReadOnly, cancellationToken);
+        stat = AddStoreError(stat);
         _isTight = stat.Room < AmpleRoom;
         _hasDefaultLimit = stat is { StorageMax: KuboDefaultStorageMax, DiskRoom: null or >= AmpleRoom };
         lock (_lock)
@@ -117,7 +120,7 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
             return null;
         try
         {
-            var stat = await client.RepoStatAsync(cancellationToken);
+            var stat = await ReadStatAsync(cancellationToken);
             return GetRoom(stat, isAllocated: false) == 0 ? stat : null;
         }
         catch (KuboException error)
@@ -127,12 +130,17 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
         }
     }
 
-    /// <summary>Notes an error of the IPFS daemon if it says that its disk is full.</summary>
+    /// <summary>Notes an error of the IPFS daemon if it says that its disk is full, or may mean that it cannot write.</summary>
     public void Observe(Exception error)
     {
         if (error is KuboException { Cause: KuboErrorCause.DiskFull })
             OnDiskFull(error.Message);
+        else if (error is KuboException { Cause: KuboErrorCause.ReadOnly } readOnly)
+            _writes.Suspect(readOnly);
     }
+
+    /// <summary>Notes that the IPFS daemon has failed a request that writes, for another reason than a lack of space.</summary>
+    public void OnWriteFailed() => _writes.Suspect(null);
 
     /// <summary>Notes that the IPFS daemon could not write for lack of space.</summary>
     public void OnDiskFull(string reason)
@@ -173,12 +181,19 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
         catch (KuboException error)
         {
             Observe(error);
+            if (error.MayBeWriteError)
+                OnWriteFailed();
             throw;
         }
     }
 
     private static ulong GetRoom(RepoStat stat, bool isAllocated) =>
         isAllocated || stat.StorageMax != KuboDefaultStorageMax ? stat.Room : stat.DiskRoom ?? ulong.MaxValue;
+
+    private async Task<RepoStat> ReadStatAsync(CancellationToken cancellationToken) =>
+        AddStoreError(await client.RepoStatAsync(cancellationToken));
+
+    private RepoStat AddStoreError(RepoStat stat) => _writes.Error is { } error ? stat with { DiskRoom = 0, StoreError = error } : stat;
 
     private ulong GetLastRoom()
     {
@@ -232,7 +247,7 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
         {
             while (await WaitForCheckAsync(cancellationToken))
             {
-                var stat = await client.RepoStatAsync(cancellationToken);
+                var stat = await ReadStatAsync(cancellationToken);
                 if ((verdict.IsDoubtful ? GetRoom(stat, request.IsAllocated) : stat.DiskRoom) != 0)
                     continue;
                 if (await JudgeAsync(request, roomBefore, cancellationToken) is { IsDoubtful: false, SeesDisk: false } last)
@@ -265,12 +280,14 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
         try
         {
             var size = await client.GetStatedSizeAsync(cid, missingOnly: false, cancellationToken);
-            var stat = await client.RepoStatAsync(cancellationToken);
+            var stat = await ReadStatAsync(cancellationToken);
             var room = GetRoom(stat, request.IsAllocated);
             if (size <= room)
                 return new(SeesDisk: stat.DiskRoom is not null);
             if (await client.IsPinnedAsync(cid, cancellationToken))
                 return default;
+            if (stat.StoreError is { } storeError)
+                return new(new NoRoomException(storeError));
             if (room > 0 && await client.EstimateMissingAsync(cid, room / SamplingDivisor, cancellationToken) <= room)
                 return new(IsDoubtful: true);
 

@@ -7,6 +7,9 @@ internal static partial class SpaceLog
     [LoggerMessage(2620, LogLevel.Error, "the disk of the IPFS daemon is full, so this peer takes no allocations for now: {Reason}")]
     public static partial void DiskFull(ILogger logger, string reason);
 
+    [LoggerMessage(2690, LogLevel.Error, "the IPFS daemon cannot write, so this peer takes no allocations for now: {Reason}")]
+    public static partial void CannotStore(ILogger logger, string reason);
+
     [LoggerMessage(2621, LogLevel.Debug, "could not read the size of {Cid}: {Reason}")]
     public static partial void SizeUnknown(ILogger logger, Cid cid, string reason);
 

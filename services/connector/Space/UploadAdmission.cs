@@ -69,7 +69,7 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
         if (!isLast)
             await room.RefreshAsync(cancellationToken);
         if (await room.FindFullAsync(cancellationToken) is { } stat)
-            return MakesRoom ? true : throw await DescribeAsync(stat, cancellationToken);
+            return MakesRoom && stat.StoreError is null ? true : throw await DescribeAsync(stat, cancellationToken);
 
         var hasJustPaused = pausedAt is { } at && timeProvider.GetElapsedTime(at) < MinYieldInterval;
         var holdsUpCollection = uploads.IsCollectionWaiting && room.NeedsRoom;
@@ -92,7 +92,7 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
         {
             while (await room.FindFullAsync(cancellationToken) is { } stat)
             {
-                var isRejected = Volatile.Read(ref _rejections) != rejections;
+                var isRejected = Volatile.Read(ref _rejections) != rejections || stat.StoreError is not null;
                 if (!MakesRoom || isRejected || timeProvider.GetElapsedTime(started) >= RoomTimeout)
                     throw await DescribeAsync(stat, cancellationToken);
                 await Task.Delay(RoomPollInterval, timeProvider, cancellationToken);

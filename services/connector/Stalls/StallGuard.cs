@@ -32,6 +32,9 @@ public sealed class StallGuard(IKuboRepository kubo, IStallRemedies remedies, Ti
         request.IsBatchOnly ? kubo.PinAsync(request, progress, cancellationToken) : FetchAsync(request, progress, cancellationToken);
 
     /// <inheritdoc/>
+    public Task TestWriteAsync(CancellationToken cancellationToken) => kubo.TestWriteAsync(cancellationToken);
+
+    /// <inheritdoc/>
     public Task<RepoStat> RepoStatAsync(CancellationToken cancellationToken = default) => kubo.RepoStatAsync(cancellationToken);
 
     /// <inheritdoc/>

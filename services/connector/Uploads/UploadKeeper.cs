@@ -87,11 +87,13 @@ public sealed class UploadKeeper(UploadAdmission admission, PinKeeper pins, Canc
             return Task.CompletedTask;
         }
 
-        public Task FailAsync(string fullDiskError)
+        public Task FailAsync(string fullDiskError, bool hasDaemonFailed = false)
         {
             observer?.BlockStreamFailed();
             if (fullDiskError.Length > 0)
                 pins.Room.OnDiskFull(fullDiskError);
+            if (hasDaemonFailed)
+                pins.Room.OnWriteFailed();
             return pins.FailAsync(_session, stopping);
         }
 

@@ -89,7 +89,7 @@ internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyLi
         info.Status is TrackerStatus.PinError or TrackerStatus.ClusterError
         || (firstAttempts.TryGetValue(info.Peer, out int first) && info.AttemptCount - first >= MaxAttempts);
 
-    private static string Describe(PinInfo info) => $"; {info.Peer.ToPeerId()}: " + info switch
+    private static string Describe(PinInfo info) => $"; {FailureList.Name(info.Peer, info.PeerName)}: " + info switch
     {
         { Error.Length: > 0 } => info.Error.ReplaceLineEndings(" "),
         { Status: TrackerStatus.Pinning } => $"is at attempt {info.AttemptCount} of its pin",

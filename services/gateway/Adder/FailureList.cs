@@ -30,6 +30,10 @@ internal static class FailureList
         }
     }
 
+    /// <summary>Returns a peer by its name, or by its ID if it has no name that fits into an error.</summary>
+    public static string Name(ByteString peer, string? name) =>
+        name is { Length: > 0 and <= MaxNameLength } && !name.Any(char.IsControl) ? $"peer \"{name}\"" : $"peer {peer.ToPeerId()}";
+
     /// <summary>Returns the list, in which the causes that the sender can do something about come first.</summary>
     public static string Describe(IReadOnlyList<(ByteString Peer, DestinationError Error)> failures, Dictionary<ByteString, string> names)
     {
@@ -39,13 +43,13 @@ internal static class FailureList
         {
             if (length >= MaxLength)
                 break;
-            var name = names.GetValueOrDefault(peer) is { Length: > 0 and <= MaxNameLength } known ? $"\"{known}\"" : $"{peer.ToPeerId()}";
+            var name = Name(peer, names.GetValueOrDefault(peer));
             var entry = error.Cause switch
             {
                 // A full peer names itself.
                 ErrorCause.PeerFull => error.Reason,
-                ErrorCause.DiskFull => $"peer {name}: the disk of the IPFS daemon is full: {error.Reason}",
-                _ => $"peer {name}: {error.Reason}",
+                ErrorCause.DiskFull => $"{name}: the disk of the IPFS daemon is full: {error.Reason}",
+                _ => $"{name}: {error.Reason}",
             };
             entries.Add(string.Concat(entry.Trim().Take(MaxLength).Select(static each => char.IsControl(each) ? ' ' : each)));
             length += entries[^1].Length;

@@ -8,6 +8,10 @@ namespace Cluster.Monitor.Clients;
 public sealed class InformerDataSource(Connector.ConnectorClient connector, Tracker.TrackerClient tracker, ILogger logger)
 {
     private volatile bool _isFull;
+    private volatile bool _cannotStore;
+
+    /// <summary>Whether the IPFS daemon was unable to write when its repository was last measured.</summary>
+    public bool CannotStore => _cannotStore;
 
     /// <summary>Returns the size of the IPFS repository in bytes.</summary>
     public async Task<(ulong RepoSize, ulong StorageMax)?> RepoSizeAsync(CancellationToken cancellationToken)
@@ -17,7 +21,8 @@ public sealed class InformerDataSource(Connector.ConnectorClient connector, Trac
             var stat = await connector.RepoStatAsync(new Empty(), cancellationToken: cancellationToken);
             MonitorLog.RepoSize(logger, stat.RepoSize, stat.StorageMax);
             // The size is requested every few seconds.
-            var isFull = stat.StorageMax <= stat.RepoSize;
+            _cannotStore = stat.StoreError.Length > 0;
+            var isFull = stat.StorageMax <= stat.RepoSize && !_cannotStore;
             if (isFull && !_isFull)
                 MonitorLog.NoFreeSpace(logger);
             _isFull = isFull;

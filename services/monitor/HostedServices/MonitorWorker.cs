@@ -41,6 +41,7 @@ public sealed class MonitorWorker : BackgroundService
         _ping = Loop(new PingInformer(settings.PeerName, settings.PingInterval, () => _daemon.Identity, () => _daemon.IsUp)
         {
             IsFull = () => _isFull,
+            CannotStore = () => questions.CannotStore,
         });
         _informers = [.. Configured(settings, questions, meter).Select(informer => Loop(informer, _ping))];
         daemon.IpfsAvailable += () =>
@@ -82,8 +83,11 @@ public sealed class MonitorWorker : BackgroundService
                 published =>
                 {
                     Volatile.Write(ref weight, published);
-                    SetFull(disk.MetricType != "reposize" && published == 0);
-                });
+                    SetFull(questions.CannotStore || (disk.MetricType != "reposize" && published == 0));
+                })
+            {
+                CannotStore = () => questions.CannotStore,
+            };
         }
         if (settings.PinQueue is { } queue)
             yield return new PinQueueInformer(queue.WeightBucketSize, queue.MetricTtl.ToTimeSpan(), questions.QueueSizeAsync);

@@ -21,6 +21,9 @@ public sealed class DiskInformer(
     DiskMetric metric, TimeSpan timeToLive, Func<CancellationToken, Task<(ulong RepoSize, ulong StorageMax)?>> daemon, Action<long>? published = null)
     : IInformer
 {
+    /// <summary>Returns whether the IPFS daemon cannot write. It then has no valid metric of either kind.</summary>
+    public Func<bool> CannotStore { get; init; } = static () => false;
+
     /// <inheritdoc/>
     public string Name => "disk";
 
@@ -33,7 +36,8 @@ public sealed class DiskInformer(
         var name = metric == DiskMetric.FreeSpace ? "freespace" : "reposize";
         if (await daemon(cancellationToken) is not { } size)
             return [new InformerMetric(name, "0", false)];
-        var finding = metric == DiskMetric.RepoSize ? Used(name, size.RepoSize) : Free(name, size.RepoSize, size.StorageMax);
+        var finding = CannotStore() ? new(name, "0", false)
+            : metric == DiskMetric.RepoSize ? Used(name, size.RepoSize) : Free(name, size.RepoSize, size.StorageMax);
         published?.Invoke(finding.Weight);
         return [finding];
     }

@@ -23,6 +23,9 @@ public sealed class PingInformer(string peerName, TimeSpan interval, Func<IpfsId
     /// <summary>Returns whether the repository of the IPFS daemon was full when it was last measured.</summary>
     public Func<bool> IsFull { get; init; } = static () => false;
 
+    /// <summary>Returns whether it is full because the IPFS daemon cannot write.</summary>
+    public Func<bool> CannotStore { get; init; } = static () => false;
+
     /// <inheritdoc/>
     public string Name => "ping";
 
@@ -57,6 +60,8 @@ public sealed class PingInformer(string peerName, TimeSpan interval, Func<IpfsId
                 json.WriteBoolean("ipfs_down", true);
             else if (IsFull())
                 json.WriteBoolean("ipfs_full", true);
+            if (CannotStore())
+                json.WriteBoolean("ipfs_unwritable", true);
             json.WriteEndObject();
         }
         return System.Text.Encoding.UTF8.GetString(text.GetBuffer(), 0, (int)text.Length);

@@ -19,11 +19,14 @@ public sealed class HoldReport(PinTracker tracker, HoldList holds, OldBlocks old
 
     public TimeSpan TimeSinceCollection => holds.GetAge(holds.Record.CollectedMs);
 
+    private string LocalId => peer.Id.IsEmpty ? "" : ApiFields.FormatPeer(ByteString.CopyFrom(peer.Id.Span));
+
     /// <summary>Lists the entries that wait for an operator or for another peer. It reads no row, so they have no counts.</summary>
     public List<SpareGroup> ListHolds() =>
     [
         .. ListCollectionHolds(),
-        .. holds.ListAwaitedPeers().Select(obstacle => AddEnd(new() { Reason = obstacle.Reason, AwaitedPeer = obstacle.Peer })),
+        .. holds.ListAwaitedPeers().Where(obstacle => obstacle.Peer != LocalId)
+            .Select(obstacle => AddEnd(new() { Reason = obstacle.Reason, AwaitedPeer = obstacle.Peer })),
     ];
 
     /// <summary>Lists the uploads that keep blocks, and that the deletion rule has not judged yet.</summary>
@@ -63,8 +66,7 @@ public sealed class HoldReport(PinTracker tracker, HoldList holds, OldBlocks old
         if (oldBlocks.Holding is not { } origin)
             return null;
         var isManual = !tracker.IsVolunteer && !origin.IsAllowed;
-        var id = ApiFields.FormatPeer(ByteString.CopyFrom(peer.Id.Span));
-        var hold = Create(SpareReason.OldBlocks, origin.FoundMs, isManual ? $"{Program} ipfs allow-gc {id}" : "");
+        var hold = Create(SpareReason.OldBlocks, origin.FoundMs, isManual ? $"{Program} ipfs allow-gc {LocalId}" : "");
 
         // A peer that never collects loses nothing by the wait.
         hold.NeedsOperator = isManual && (origin.HasRefused || tracker.Settings.GcInterval > TimeSpan.Zero);
@@ -107,12 +109,21 @@ public sealed class HoldReport(PinTracker tracker, HoldList holds, OldBlocks old
     {
         if (group.Reason == SpareReason.Grace)
             group.Command = $"{Program} pin purge CID";
+
+        // Such a copy is the rest of a pin that has become direct, and no other peer will ever take it over.
+        if (group is { Reason: SpareReason.Confirmation, AwaitedCid: "" })
+            group.Command = $"{Program} pin rm CID";
+
+        // The consensus service knows the holders of the awaited pin, and replaces this command if another one would do.
         if (group.AwaitedCid.Length > 0)
         {
             group.Command = $"{Program} pin rm {group.AwaitedCid}";
             group.ClearRemainingSeconds();
         }
 
+        // A peer settles its own uploads by itself.
+        if (group.AwaitedPeer == LocalId)
+            group.AwaitedPeer = "";
         if (group.AwaitedPeer.Length == 0)
             return group;
         group.Command = $"{Program} peers drain {group.AwaitedPeer}";

@@ -1,6 +1,8 @@
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Placement;
 using Cluster.Consensus.Tests.PeerRpc;
 using Cluster.Model;
+using Cluster.Pinset.SystemRecords;
 using Google.Protobuf;
 using static Cluster.Contracts.V1.CopyState;
 using V1 = Cluster.Contracts.V1;
@@ -48,6 +50,27 @@ public sealed class CopyCensusTests : IAsyncLifetime
         foreach (var (peer, state) in new[] { first, second, other }.Index().Where(copy => copy.Item != Unspecified))
             _reports.Set(peer, (0, Failed), (1, state), (3, Failed));
         Assert.Equal([expected], await ListAsync());
+    }
+
+    [Theory]
+    [InlineData(false, 2, 1)]
+    [InlineData(true, 1, 0)]
+    public async Task Pins_that_are_down_to_one_copy_are_counted_until_the_dead_are_drained(bool isDrained, int last, int atMinimum)
+    {
+        var single = CreatePin(3, 1, 0) with { Options = TestPeer.Factors(1, 1) };
+        await _peer.ForceAsync(CreatePin(1, -1), CreatePin(2, 2, 0, 1), single);
+        Assert.Equal(0, (await Census.TakeAsync(new(), null, default)).DownToOneCopy);
+        foreach (var dead in new[] { TestPeer.Id(1), TestPeer.Id(2) })
+        {
+            Consensus.Members.Remove(dead);
+            _reports.Errors[dead] = new ClusterException(ClusterErrorKind.Unavailable, "down");
+            if (isDrained)
+                await _peer.Get<ClusterJobWriter>().SetAsync(ClusterJobType.Drain, dead, null, default);
+        }
+
+        var summary = await Census.TakeAsync(new(), null, default);
+
+        Assert.Equal((2, last, atMinimum), (summary.Pins[PinHealth.Healthy], summary.DownToOneCopy, summary.DownToOneCopyAtMinimum));
     }
 
     [Fact]
@@ -261,19 +284,6 @@ public sealed class CopyCensusTests : IAsyncLifetime
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 5000 * 12);
         Assert.True(counting.IsCompleted);
         Assert.Equal(5000, (await counting).Pins[PinHealth.Healthy]);
-    }
-
-    [Fact]
-    public async Task A_scrape_starts_the_count_that_the_next_one_shows()
-    {
-        await _peer.ForceAsync(CreatePin(1, 2, 0, 7));
-        using var worker = new CensusMetricsWorker(Census, _peer.Clock);
-        var due = worker.FirstStep.WaitAsync(worker, _peer.Clock, default);
-        Assert.False(due.IsCompleted);
-        Assert.Empty(worker.Observe());
-        await due;
-        await worker.StepAsync(default);
-        Assert.Equal("degraded", worker.Observe().Single(pins => pins.Value == 1).Tags[0].Value);
     }
 
     [Theory]

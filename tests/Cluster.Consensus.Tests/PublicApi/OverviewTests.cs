@@ -35,6 +35,7 @@ public sealed class OverviewTests
     [InlineData("'pins':{'healthy':1},'countOutdated':true", "Unknown")]
     [InlineData("'pins':{},'problems':[{'type':'PROBLEM_TYPE_NOT_JOINED','severity':'VERDICT_WARNING'}]", "Warning NotJoined:0")]
     [InlineData("'pins':{'degraded':2,'unavailable':1}", "Critical PinsUnavailable:1 PinsDegraded:2")]
+    [InlineData("'pins':{'healthy':3,'lastCopy':2}", "Warning PinsOnLastCopy:2")]
     [InlineData("'pins':{},'peers':[{'space':{'usedBytes':899,'capacityBytes':1000}}]", "Healthy")]
     [InlineData("'peers':[{'space':{'usedBytes':900,'capacityBytes':1000},'counts':{'failed':3}}]", "Warning CopiesFailed:3 PeerFull:90")]
     [InlineData("'peers':[{'id':'away','state':'PEER_STATE_UNREACHABLE'}]", "Critical PeerAway:4")]
@@ -64,7 +65,7 @@ public sealed class OverviewTests
         var settings = new ClusterOptions { DefaultReplication = new(-1, -1), DisableRepinning = true };
         var steps = new ApiSteps(TimeProvider.System, NullLogger.Instance);
         await using var server = await GrpcTestServer.StartAsync(
-            new OverviewApiService(null!, null!, null!, null!, settings, null!, null!, steps, TimeProvider.System, null!));
+            new OverviewApiService(null!, null!, null!, null!, settings, null!, null!, steps, TimeProvider.System));
         var overview = await new OverviewService.OverviewServiceClient(server.Channel)
             .GetOverviewAsync(new() { Brief = brief }, headers: [CallerHeader.Create(new() { User = "anna", Role = role })]);
 
@@ -73,6 +74,24 @@ public sealed class OverviewTests
         expected.Release = Cluster.Hosting.Release.Description;
         Assert.Equal(expected, overview);
     }
+
+    [Theory]
+    [InlineData("crdt", "peers drain away")]
+    [InlineData("raft", "peers rm away")]
+    public void The_problem_of_a_dead_machine_says_how_to_dismiss_it(string mode, string command)
+    {
+        var overview = new Overview { Consensus = mode, Peers = { new Peer { Id = "away", State = PeerState.Unreachable } } };
+        ProblemFinder.Judge(overview, [], null, []);
+        Assert.Contains(command, Assert.Single(overview.Problems).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(0, 0, false)]
+    [InlineData(3, 2, false)]
+    [InlineData(3, 1, true)]
+    [InlineData(4, 2, true)]
+    public void Changes_are_called_refused_only_without_a_majority(int members, int responding, bool isRefused) =>
+        Assert.Equal(isRefused, ProblemFinder.FindLostMajority(members, responding) is { Severity: Verdict.Critical });
 
     [Fact]
     public void Too_few_peers_and_a_failed_count_are_problems()

@@ -21,9 +21,10 @@ public sealed class SafeStopTests
     [InlineData("raft", "replication=2")]
     public async Task A_peer_may_stop_only_after_the_other_copy_is_whole(string mode, string factors)
     {
-        await using var cluster = await StartAsync(mode, 2);
+        await using var cluster = await StartAsync(mode, mode == "raft" ? 3 : 2);
         var (staying, leaving) = (cluster.Members[0], cluster.Members[1]);
-        var (cid, file) = await PinWithRotAsync(cluster, factors);
+        var holders = mode == "raft" ? $"&user-allocations={staying.Id},{leaving.Id}" : "";
+        var (cid, file) = await PinWithRotAsync(cluster, factors + holders);
         await RunAsync(staying, 0, "peers ok-to-stop peer2");
         await leaving.Ipfs.KillAsync();
         Assert.Equal(1, await new[] { staying.Ipfs }.CountCopiesAsync(cid, file));

@@ -17,6 +17,7 @@ internal sealed partial class GuideFixture(Network network, List<ModestMachine> 
         name => new MachineFixture(network, name.Item, PublishedPrograms.Out, limits.ElementAtOrDefault(name.Index)));
 
     private readonly HashSet<string> _running = [];
+    private string _finalVerdict = "Healthy|Warning";
 
     public GuideTranscript Transcript { get; } = new();
 
@@ -53,12 +54,20 @@ internal sealed partial class GuideFixture(Network network, List<ModestMachine> 
         Guide.Instruction { Verb: "cluster" } cluster => StartClusterAsync(cluster.Arguments.Split(' ')),
         Guide.Instruction { Verb: "start" } start => StartAsync(start.Arguments, Daemon),
         Guide.Instruction { Verb: "stop" } stop => StopAsync(stop.Arguments),
-        Guide.Instruction { Verb: "destroy" } destroy => _machines[destroy.Arguments].DisposeAsync().AsTask(),
+        Guide.Instruction { Verb: "destroy" } destroy => DestroyAsync(destroy.Arguments),
+        Guide.Instruction { Verb: "ends" } ends => Task.FromResult(_finalVerdict = ends.Arguments),
         Guide.Instruction { Verb: "run" } run when run.Arguments.Split(' ', 2) is [var name, var command] => RunAsync(name, command),
         Guide.Instruction { Verb: "wait" } wait when wait.Arguments.Split(' ', 2) is [var name, var command] =>
             _machines[name].ObserveAsync(InShell(name, command), static _ => true),
         _ => throw new InvalidOperationException($"The guide has a step that the test does not know: {step}"),
     };
+
+    /// <summary>Waits until <c>health</c> on the first running peer has the verdict that the reader expects after the last step.</summary>
+    public Task CheckHealthAsync() => Names.FirstOrDefault(_running.Contains) is { } name
+        ? _machines[name].ObserveAsync(
+            InShell(name, "ipfs-cluster-ctl health summary 2>&1 || true"),
+            output => Regex.IsMatch(output, $"^({_finalVerdict})[:,]", RegexOptions.Multiline))
+        : Task.CompletedTask;
 
     public async ValueTask DisposeAsync()
     {
@@ -167,6 +176,12 @@ internal sealed partial class GuideFixture(Network network, List<ModestMachine> 
         // Of the reader's variables, a peer gets only the settings of its Kubo.
         const string settings = "$([ ! -e ~/.variables ] || bash -c '. ~/.variables; env' | grep ^CLUSTER_KUBO_)";
         await _machines[name].StartAsync($"{settings} {command}");
+    }
+
+    private async Task DestroyAsync(string name)
+    {
+        _running.Remove(name);
+        await _machines[name].DisposeAsync();
     }
 
     private async Task StopAsync(string name)

@@ -51,6 +51,7 @@ public sealed class GuideTests
         }
 
         Assert.True(reader.Transcript.Differences.Count == 0, string.Join('\n', reader.Transcript.Differences));
+        await reader.CheckHealthAsync();
         Assert.Equal(0, reader.MemoryKills);
     }
 

@@ -59,4 +59,7 @@ public enum KuboErrorCause
 
     /// <summary>A stored block is corrupt, which the IPFS daemon notices with <c>Datastore.HashOnRead</c>.</summary>
     HashMismatch,
+
+    /// <summary>A file system of the repository is read-only, as ext4 becomes after an error.</summary>
+    ReadOnly,
 }

@@ -18,6 +18,7 @@ public static class KuboErrorClassifier
         (KuboErrorCause.IsDirectory, ["this dag node is a directory"]),
         (KuboErrorCause.NotUnixFs, ["not unixfs node", "unknown node type"]),
         (KuboErrorCause.DiskFull, ["no space left on device", "disk quota exceeded", "not enough space", "ENOSPC"]),
+        (KuboErrorCause.ReadOnly, ["read-only file system"]),
         (KuboErrorCause.OutOfResources, ["too many open files", "cannot allocate memory"]),
 
         // This client never reads the response of a request that it has cancelled, so "context canceled" is not its own doing.

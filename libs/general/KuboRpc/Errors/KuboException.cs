@@ -11,6 +11,10 @@ public abstract class KuboException(string message, Exception? inner = null) : E
     /// </summary>
     public virtual bool IsDaemonAway => Cause == KuboErrorCause.ShuttingDown;
 
+    /// <summary>Whether the IPFS daemon has reported an error that a disk which rejects writes can cause, other than a full one.</summary>
+    public bool MayBeWriteError => this is KuboResponseException or InvalidKuboResponseException
+        && !IsDaemonAway && Cause is KuboErrorCause.Other or KuboErrorCause.ReadOnly or KuboErrorCause.OutOfResources;
+
     /// <summary>The cause of the error.</summary>
     public KuboErrorCause Cause { get; protected init; }
 }
@@ -93,6 +97,10 @@ public sealed class NoRoomException : KuboException
     public NoRoomException(ulong needed, ulong room)
         : base($"no space left: the content needs {needed} more bytes, and {room} are free. "
             + "Free space or raise Datastore.StorageMax of the IPFS daemon") => Cause = KuboErrorCause.NoRoom;
+
+    /// <summary>Creates the exception from the error with which the IPFS daemon fails to write.</summary>
+    public NoRoomException(string storeError)
+        : base($"the IPFS daemon cannot store anything: {storeError}") => Cause = KuboErrorCause.NoRoom;
 }
 
 /// <summary>Thrown when a pin that may only join a batch needs a request of its own.</summary>

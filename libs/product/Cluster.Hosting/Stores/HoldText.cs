@@ -21,7 +21,8 @@ public static class HoldText
         {
             SpareReason.Retention => "the minimum retention has not passed",
             SpareReason.Grace => "the grace has not passed",
-            SpareReason.Update => "an unfinished update may need the blocks",
+            SpareReason.Update => "an unfinished update may need the blocks" + (peer.Length > 0 ? $", and its holder {peer} is down" : ""),
+            SpareReason.Confirmation when peer.Length > 0 => $"its new holder {peer} is down, so it may be the last copy",
             SpareReason.Upload => peer.Length > 0 ? $"an upload is not settled until {peer} answers" : "an upload is not settled",
             SpareReason.Member => $"member {peer} has not answered",
             SpareReason.Checking => hold.Message.Length > 0 ? $"the check has failed: {hold.Message}" : "the deletion is under way",

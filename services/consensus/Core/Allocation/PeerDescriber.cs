@@ -61,7 +61,7 @@ public sealed class PeerDescriber(
         if (HasJob(ClusterJobType.Maintenance))
             return (PeerObstacle.Maintenance, "is in maintenance");
         if (ping.IsFull)
-            return (PeerObstacle.Full, "is full");
+            return (PeerObstacle.Full, ping.CannotStore ? "has an IPFS daemon that cannot write to its disk" : "is full");
         if (missingTags.Count > 0)
             return (PeerObstacle.MissingTag, $"lacks the tag {string.Join(" and the tag ", missingTags)}, which allocate_by requires");
 

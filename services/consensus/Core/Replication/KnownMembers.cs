@@ -44,6 +44,9 @@ public sealed class KnownMembers
         consensus.State.Jobs.Removed += OnJobRemoved;
     }
 
+    /// <summary>Whether a drain was cancelled lately, so that its peer is to be remembered again if it goes on running.</summary>
+    public bool AwaitsReturn => !_drainEndedAt.IsEmpty && !_consensus.HasExplicitPeerset;
+
     /// <summary>Returns the members that a peer has stored in the database of its pinset.</summary>
     public static List<PeerId> ListStored(Database database)
     {
@@ -69,7 +72,7 @@ public sealed class KnownMembers
             var remembered = _silentSince ??= Load();
             var drained = draining.Union(TakeRecentlyDrained()).ToList();
             Forget(remembered, drained.Where(remembered.ContainsKey));
-            Remember(remembered, present.Except(drained));
+            Remember(remembered, present.Except(draining).Except(_drainEndedAt.Keys));
 
             var absent = remembered.Keys.Union(snapshot.GetAllocatedPeers()).Except(draining).Where(_consensus.IsTrusted);
             var quorum = new Quorum(present.Union(absent).ToHashSet());

@@ -15,7 +15,7 @@ internal static class CopiesRegistration
     public static void AddCopies(this IServiceCollection services, ClusterOptions options)
     {
         AddSampling(services, options);
-        AddCensus(services, options);
+        AddCensus(services);
         AddBlockReader(services);
         AddRelease(services, options);
         AddScrubbing(services);
@@ -41,7 +41,7 @@ internal static class CopiesRegistration
         services.AddWorker<SampleRecheckWorker>();
     }
 
-    private static void AddCensus(IServiceCollection services, ClusterOptions options)
+    private static void AddCensus(IServiceCollection services)
     {
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.CopyReportService.CopyReportServiceClient(channel));
         services.AddSingleton(static provider => new PeerDescriber(
@@ -62,10 +62,6 @@ internal static class CopiesRegistration
         services.AddSingleton<CopyQueries>();
         services.AddGrpcService<PublisherApiService>();
         services.AddGrpcService<CopyApiService>();
-
-        // The other peers do not report to a follower.
-        if (!options.FollowerMode)
-            services.AddWorker<CensusMetricsWorker>();
     }
 
     private static void AddBlockReader(IServiceCollection services)
@@ -107,6 +103,7 @@ internal static class CopiesRegistration
         services.AddPeerHandler(UnreportedUploads.Method, static provider => provider.GetRequiredService<UnreportedUploads>().HandleAsync);
         services.AddGrpcService<ReleaseApiService>();
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.SpareService.SpareServiceClient(channel));
+        services.AddSingleton<UnlistedContent>();
         services.AddSingleton<SpareReporter>();
         services.AddSingleton<ISpaceWaits>(static provider => provider.GetRequiredService<SpareReporter>());
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.SpaceService.SpaceServiceClient(channel));

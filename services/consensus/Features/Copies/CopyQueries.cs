@@ -32,6 +32,7 @@ public sealed class CopyQueries(
     {
         var count = CopyMapper.ToMessage(ToMessage(summary));
         (count.Pins.BreakingRule, count.Pins.LimitedByRule) = (summary.BreakingRule, summary.LimitedByRule);
+        (count.Pins.LastCopy, count.Pins.LastCopyAtMinimum) = (summary.DownToOneCopy, summary.DownToOneCopyAtMinimum);
         if (summary.Peers.Count(peer => metrics.IsVolunteer(peer.Peer)) is > 0 and var volunteers)
             count.Volunteers = new(summary.Coverage) { Peers = volunteers };
         return count;
@@ -137,12 +138,21 @@ public sealed class CopyQueries(
             : await census.TakeAsync(query, null, cancellationToken);
     }
 
-    /// <exception cref="ClusterException">No known pin stands against the stop, but a peer may have one that is unknown here.</exception>
+    /// <exception cref="ClusterException">
+    /// No known pin stands against the stop, but it would cost the Raft majority, or a peer may have a pin that is unknown here.
+    /// </exception>
     private async Task<CensusSummary> CheckStopAsync(CensusQuery query, CancellationToken cancellationToken)
     {
         // The peers are asked before the census, because that makes them merge the records of all senders that do respond.
         var unreported = await Task.WhenAll(query.Leaving.Select(peer => uploads.FindAsync(peer, cancellationToken)));
         var summary = await CreateStopCheck().CountAsync(query, cancellationToken);
+        if (consensus.HasExplicitPeerset && summary.LastCopies == summary.Verifying)
+        {
+            var away = consensus.State.Jobs.GetPeers(ClusterJobType.Maintenance, timeProvider.GetUtcNow()).Union(query.Leaving);
+            if (MajorityRule.FindObstacle(await knownMembers.GetQuorumAsync(cancellationToken), summary, away) is { } obstacle)
+                throw new ClusterException(ClusterErrorKind.FailedPrecondition, obstacle);
+        }
+
         var doubt = query.Leaving.Zip(unreported, FindDoubt).FirstOrDefault(static reason => reason is not null);
         return summary.LastCopies > 0 || doubt is null ? summary : throw new ClusterException(ClusterErrorKind.FailedPrecondition, doubt);
 

@@ -14,7 +14,7 @@ namespace Cluster.Consensus.Copies;
 /// <summary>Both sides of the report of the copies that wait for deletion. Thread-safe.</summary>
 internal sealed class SpareReporter(
     IPeerCalls calls, IConsensus consensus, KnownMembers known, MetricCache metrics, LocalPeer local,
-    V1.SpareService.SpareServiceClient tracker, TimeProvider timeProvider) : ISpaceWaits
+    V1.SpareService.SpareServiceClient tracker, UnlistedContent unlisted, TimeProvider timeProvider) : ISpaceWaits
 {
     private const string NotTrusted = "it does not trust the contacted peer";
     private const int MaxCidBytes = 2 << 20;
@@ -41,6 +41,9 @@ internal sealed class SpareReporter(
         HashSet<PeerId> live = [calls.LocalPeer, .. await consensus.PeersAsync(cancellationToken)];
         var peers = live.Union((await known.GetQuorumAsync(cancellationToken)).Members).ToDictionary(static peer => peer, GetName);
         var request = new V1.ReportSpareCopiesRequest { CidBytes = listsCids ? (uint)(MaxCidBytes / live.Count) : 0 };
+        var advice = new SpareAdvice(
+            metrics.Latest("ping").Select(static ping => ping.Peer).Append(local.Id).ToHashSet(),
+            [.. consensus.State.Jobs.GetPeers(Pinset.SystemRecords.ClusterJobType.Maintenance, timeProvider.GetUtcNow())]);
         var reports = await Task.WhenAll(peers.Select(async peer =>
         {
             var report = live.Contains(peer.Key)
@@ -48,7 +51,11 @@ internal sealed class SpareReporter(
                 : new PeerSpareCopies { Error = "it sends no pings" };
             report.Peer = peer.Value;
             foreach (var group in report.Groups.Append(report.Garbage).OfType<SpareGroup>())
-                group.Message = HoldText.Describe(group, peers.Values.FirstOrDefault(other => other.Id == group.AwaitedPeer)?.Name);
+            {
+                advice.Correct(group, Ipld.Cid.TryParse(group.AwaitedCid, out var cid, out _) ? consensus.State.Find(cid) : null);
+                group.Message = HoldText.Describe(group, GetAwaitedName(group));
+            }
+
             return report;
         }));
         return new() { Peers = { reports.OrderBy(static report => report.Peer.Name, StringComparer.Ordinal) } };
@@ -64,9 +71,12 @@ internal sealed class SpareReporter(
     {
         try
         {
+            var files = unlisted.FindFilesAsync(cancellationToken);
             var report = await tracker.ReportSpareCopiesAsync(request, cancellationToken: cancellationToken);
             if (consensus.ListWaitsForChanges() is [_, ..] waits && waits.Max() >= MinReportedGap)
                 report.Groups.Add(DescribeGap(waits));
+            var cidBytes = request.CidBytes - report.Groups.SelectMany(static group => group.Cids).Sum(static cid => (long)cid.Length);
+            report.Groups.Add(new[] { unlisted.FindUploads(Math.Min(cidBytes, MaxCidBytes)), await files }.OfType<SpareGroup>());
             return report;
         }
         catch (RpcException error) when (!cancellationToken.IsCancellationRequested)
@@ -82,6 +92,8 @@ internal sealed class SpareReporter(
         WaitedSeconds = (long)waits.Max().TotalSeconds,
         RemainingSeconds = (long)(KnownMembers.SilenceTtl - waits.Min()).TotalSeconds,
     };
+
+    private string? GetAwaitedName(SpareGroup group) => PeerId.TryParse(group.AwaitedPeer, out var peer, out _) ? GetName(peer).Name : null;
 
     private PeerName GetName(PeerId peer)
     {

@@ -27,6 +27,14 @@ public sealed class ClusterFigures(
             UnjoinedAddresses = { await reader.GetUnjoinedAddressesAsync(cancellationToken) },
             ExpiryObstacle = await expiry.RunAsync(cancellationToken) is { } found ? $"{found.Description} {found.Cure}" : "",
         };
+        if (consensus is { HasExplicitPeerset: true, Leader: null })
+        {
+            var members = await consensus.PeersAsync(cancellationToken);
+            figures.LeaderlessMembers = members.Count;
+            figures.RespondingMembers = figures.Peers.Count(peer =>
+                (peer.Local || peer.Presence != PeerPresence.Unreachable) && members.Contains(peer.Peer.Id.ToPeerId()));
+        }
+
         if (listIndex.Percent is { } percent)
             figures.ListIndexPercent = percent;
         if (consensus.State.LastBackup is { } backup)

@@ -1,5 +1,6 @@
 using Cluster.Consensus.PeerCalls;
 using Cluster.Hosting;
+using Cluster.Hosting.Workers;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Figures;
@@ -19,6 +20,8 @@ internal static class FiguresRegistration
         services.AddSingleton<ClusterFigures>();
         services.AddSingleton<PeerDirectory>();
         services.AddSingleton<OverviewBuilder>();
+        services.AddSingleton<SharedOverview>();
+        services.AddWorker<HealthMetricsWorker>();
         services.AddGrpcService<FiguresApiService>();
         services.AddGrpcService<PeerApiService>();
         services.AddGrpcService<OverviewApiService>();

@@ -6,7 +6,6 @@ using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Hosting.Workers;
-using Cluster.Pinset.SystemRecords;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
@@ -21,7 +20,6 @@ public sealed class PeerFiguresReader(
     private const int MaxTextLength = 500;
 
     private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan AbsenceTtl = TimeSpan.FromDays(1);
 
     private readonly SlowPeers _slowPeers = new(timeProvider);
     private volatile Dictionary<PeerId, V1.RepoStatResponse> _lastSpace = [];
@@ -30,11 +28,11 @@ public sealed class PeerFiguresReader(
     public V1.NamedPeer GetName(PeerId peer) =>
         new() { Id = peer.ToByteString(), Name = Cut(peer == local.Id ? local.Name : metrics.PingOf(peer).PeerName) };
 
-    /// <summary>Returns the figures of the members, of allocated peers and of those that went away lately.</summary>
+    /// <summary>Returns the figures of the peerset, of the known members and of allocated peers.</summary>
     public async Task<V1.PeerFigures[]> ReadAsync(CancellationToken cancellationToken)
     {
         var (lastSeen, live) = (metrics.GetLastSeen(), placement.GetLivePeers());
-        var all = await Task.WhenAll((await GetPeersAsync(lastSeen, cancellationToken)).Select(async peer =>
+        var all = await Task.WhenAll((await GetPeersAsync(cancellationToken)).Select(async peer =>
         {
             var figures = new V1.PeerFigures
             {
@@ -80,22 +78,21 @@ public sealed class PeerFiguresReader(
 
     private static string Cut(string text) => text.Length > MaxTextLength ? text[..MaxTextLength] : text;
 
-    private async Task<HashSet<PeerId>> GetPeersAsync(Dictionary<PeerId, DateTimeOffset> lastSeen, CancellationToken cancellationToken)
+    private async Task<HashSet<PeerId>> GetPeersAsync(CancellationToken cancellationToken)
     {
-        // In CRDT mode a dead peer drops out of the peerset, and pins on all peers name no allocations.
-        var recent = lastSeen.Where(seen => timeProvider.GetUtcNow() - seen.Value < AbsenceTtl).Select(seen => seen.Key)
-            .Where(peer => consensus.IsMember(peer) && consensus.IsTrusted(peer) && placement.FindJob(ClusterJobType.Drain, peer) is null);
+        // In CRDT mode a dead peer drops out of the peerset, and stays a known member until a drain dismisses it.
         var members = await consensus.PeersAsync(cancellationToken);
         var known = await knownMembers.GetQuorumAsync(cancellationToken);
         using var snapshot = consensus.State.CreateSnapshot();
-        return [local.Id, .. members, .. known.Members, .. snapshot.GetAllocatedPeers(), .. recent];
+        return [local.Id, .. members, .. known.Members, .. snapshot.GetAllocatedPeers()];
     }
 
     private async Task FillAsync(PeerId peer, V1.PeerFigures figures, CancellationToken cancellationToken)
     {
         var daemon = figures.Local ? ipfs : remote.DaemonOf(peer);
+        var request = new V1.TrackerCountsRequest { WithGatewayAccess = true };
         var errors = await Task.WhenAll(
-            CallAsync(async ended => figures.Counts = await RequestCountsAsync(peer, ended), cancellationToken),
+            CallAsync(async ended => figures.Counts = await RequestCountsAsync(peer, request, ended), cancellationToken),
             CallAsync(async ended => figures.Space = await daemon.RepoStatAsync(ended), cancellationToken));
         var ping = metrics.PingOf(peer);
         var (presence, error) = PresenceRule.Apply(errors[0], errors[1], ping.IsDaemonDown || ping.HasNoDaemon);
@@ -103,6 +100,8 @@ public sealed class PeerFiguresReader(
         if (_slowPeers.IsExcused(peer, hasTimedOut && placement.GetLivePeers().Contains(peer)))
             presence = PeerPresence.Lagging;
         (figures.Presence, figures.Error) = (presence, Cut(error));
+        if (presence == PeerPresence.Present && figures.Space is { } space && space.StorageMax <= space.RepoSize)
+            await AddStoreErrorAsync(peer, figures.Counts!, cancellationToken);
         if (figures.Counts?.Scrub is { } scrub)
             (scrub.Error, scrub.Damage) = (Cut(scrub.Error), string.Empty);
         if (figures.Counts is { } counts)
@@ -113,8 +112,15 @@ public sealed class PeerFiguresReader(
         }
     }
 
-    private async Task<V1.TrackerCounts> RequestCountsAsync(PeerId peer, CancellationToken cancellationToken) =>
-        (await calls.CallAsync(peer, TrackerCountsHandler.Method, new() { WithGatewayAccess = true }, cancellationToken)).GetValueOrThrow();
+    /// <summary>Asks a peer that offers no room for the reason. Without an answer it is reported as full.</summary>
+    private Task<ClusterException?> AddStoreErrorAsync(PeerId peer, V1.TrackerCounts counts, CancellationToken cancellationToken) =>
+        CallAsync(
+            async ended => counts.StoreError = Cut((await RequestCountsAsync(peer, new() { WithStoreError = true }, ended)).StoreError),
+            cancellationToken);
+
+    private async Task<V1.TrackerCounts> RequestCountsAsync(
+        PeerId peer, V1.TrackerCountsRequest request, CancellationToken cancellationToken) =>
+        (await calls.CallAsync(peer, TrackerCountsHandler.Method, request, cancellationToken)).GetValueOrThrow();
 
     private async Task<ClusterException?> CallAsync(Func<CancellationToken, Task> call, CancellationToken cancellationToken)
     {

@@ -12,6 +12,7 @@ public sealed class TrackerCountsHandler(
     V1.Tracker.TrackerClient tracker,
     V1.ScrubService.ScrubServiceClient scrubs,
     V1.HealingService.HealingServiceClient healing,
+    V1.Connector.ConnectorClient connector,
     PeerNotices notices,
     ClusterOptions options,
     TimeProvider timeProvider)
@@ -42,6 +43,9 @@ public sealed class TrackerCountsHandler(
             IpfsReplacement = Format(notices.IpfsReplacement),
             HealingNote = await ReadHealingNoteAsync(cancellationToken),
             GatewayAccess = request.WithGatewayAccess ? (int)options.GatewayAccess : 0,
+            StoreError = request.WithStoreError
+                ? (await connector.RepoStatAsync(new V1.Empty(), cancellationToken: cancellationToken)).StoreError
+                : "",
         };
     }
 

@@ -20,7 +20,7 @@ internal sealed class KnownMembersWorker(IConsensus consensus, KnownMembers know
     public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
         var peerset = await consensus.PeersAsync(cancellationToken);
-        if (!peerset.SequenceEqual(_remembered))
+        if (!peerset.SequenceEqual(_remembered) || known.AwaitsReturn)
         {
             var quorum = await known.GetQuorumAsync(cancellationToken);
             using var snapshot = consensus.State.CreateSnapshot();

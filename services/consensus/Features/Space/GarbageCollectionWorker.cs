@@ -37,6 +37,10 @@ public sealed class GarbageCollectionWorker(
             _planner.Resume(await room.GetTimeSinceCollectionAsync(cancellationToken), Now);
         _hasResumed = true;
         var space = await reader.ReadAsync(cancellationToken);
+
+        // No collection helps such a peer, and it must not give up removed content for room that it cannot use.
+        if (space.CannotStore)
+            return Pace.After(CheckInterval);
         if (!_planner.NeedsCollection(space, Now))
             await NoteObstacleAsync(string.Empty, cancellationToken);
         var isDue = _planner.IsCollectionDue(space, Now) && !await MustWaitForTrackerAsync(cancellationToken);

@@ -23,6 +23,9 @@ public sealed record RepoSpace(long Size, long Max, long Unpins = 0)
     /// <summary>Whether deleted blocks keep their space until the datastore compacts its files.</summary>
     public bool NeedsCompaction { get; init; }
 
+    /// <summary>Whether the IPFS daemon cannot write, so that it has no room however much is freed.</summary>
+    public bool CannotStore { get; init; }
+
     /// <summary>The bytes that still fit.</summary>
     public long Room => Math.Max(0, Max - Size);
 

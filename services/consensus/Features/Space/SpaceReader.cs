@@ -24,6 +24,7 @@ public sealed class SpaceReader(PeerId localPeer, IConsensus consensus, V1.Conne
             HasWaitingUploads = stat.WaitingUploads > 0,
             HasDoubtfulFetch = stat.HasDoubtfulFetch,
             NeedsCompaction = stat.NeedsCompaction,
+            CannotStore = stat.StoreError.Length > 0,
         };
     }
 

@@ -40,7 +40,8 @@ internal sealed class SimUploadKeeper(IUploadKeeper inner, PeerProcess process) 
         }
 
         // The tasks of a killed peer end with exceptions, whose handlers a real process would never reach.
-        public Task FailAsync(string fullDiskError) => process.IsAlive ? inner.FailAsync(fullDiskError) : Task.CompletedTask;
+        public Task FailAsync(string fullDiskError, bool hasDaemonFailed = false) =>
+            process.IsAlive ? inner.FailAsync(fullDiskError, hasDaemonFailed) : Task.CompletedTask;
 
         public ValueTask<bool> MustPauseAsync(bool isLast, CancellationToken cancellationToken) =>
             inner.MustPauseAsync(isLast, cancellationToken);

@@ -28,6 +28,15 @@ public sealed record CensusSummary(IReadOnlyDictionary<PinHealth, long> Pins, lo
     public long LimitedByRule { get; init; }
 
     /// <summary>
+    /// The number of pins that ask for several copies and have one, while a member or a holder is missing. Their health does not show
+    /// that, because the target of a pin on all peers shrinks with the survivors.
+    /// </summary>
+    public long DownToOneCopy { get; init; }
+
+    /// <summary>Those of <see cref="DownToOneCopy"/> that are not degraded.</summary>
+    public long DownToOneCopyAtMinimum { get; init; }
+
+    /// <summary>
     /// The peers that may have a copy and have not said which: known members, allocated and draining peers without a complete report.
     /// It is empty after a count that has ended with the holders (<see cref="CensusQuery.StartsWithHolders"/>).
     /// </summary>

@@ -74,6 +74,7 @@ public sealed class CopyCensus(
         {
             LosesIpfsDaemons = query.LosesIpfsDaemons,
             UnknownUntil = GetUnknownUntil(reports, quorum),
+            MissesMember = MissesMember(reports, quorum),
         };
         var answered = reports.Where(static report => report.HasAnswered).Select(static report => report.Peer).ToList();
         var walk = new CensusWalk(consensus.State, counter, rules, streams, query, knownMembers.GetStanding(quorum, answered), visit)
@@ -120,6 +121,11 @@ public sealed class CopyCensus(
     }
 
     private bool SendsPings(PeerId peer) => metrics.Latest("ping").Any(ping => ping.Peer == peer);
+
+    private bool MissesMember(PeerReport[] reports, Quorum quorum) => quorum.Members
+        .Except(reports.Where(static report => report.Presence is not (PeerPresence.Unreachable or PeerPresence.IpfsDown))
+            .Select(static report => report.Peer))
+        .Any(peer => !metrics.IsVolunteer(peer) && consensus.State.Jobs.Find(ClusterJobType.Drain, peer, timeProvider.GetUtcNow()) is null);
 
     /// <summary>Returns the time, in Unix seconds, up to which a peer that cannot report now may have accepted content.</summary>
     private long GetUnknownUntil(PeerReport[] reports, Quorum quorum)

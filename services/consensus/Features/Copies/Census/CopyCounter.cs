@@ -30,6 +30,8 @@ public sealed class CopyCounter
     private long _lastCopies;
     private long _breakingRule;
     private long _limitedByRule;
+    private long _downToOneCopy;
+    private long _downToOneCopyAtMinimum;
 
     /// <param name="reports">One for each member, allocated peer and leaving peer, after its first page.</param>
     public CopyCounter(IReadOnlyList<PeerReport> reports)
@@ -54,6 +56,9 @@ public sealed class CopyCounter
 
     /// <summary>Pins made up to this time, in Unix seconds, may have their only copy on a peer that does not answer now.</summary>
     public long UnknownUntil { get; init; } = long.MinValue;
+
+    /// <summary>Whether a known member or its IPFS daemon does not respond, and no drain has dismissed it.</summary>
+    public bool MissesMember { get; init; }
 
     private bool IsOnVolunteer => _involved.Exists(static holder => holder is { IsChosen: true, State: CopyState.Good });
 
@@ -95,6 +100,12 @@ public sealed class CopyCounter
         _lastCopies += losesLastCopy ? 1 : 0;
         if (pin.Replication.IsAllPeers)
             CountCoverage(pin);
+        if (good == 1 && IsShortOfPeers(pin))
+        {
+            _downToOneCopy++;
+            _downToOneCopyAtMinimum += good >= needed ? 1 : 0;
+        }
+
         _breakingRule += breaksRule ? 1 : 0;
         _limitedByRule += health != PinHealth.Healthy && rule?.Possible.Count < needed ? 1 : 0;
         return new CopyCount(health, good, needed, reliable, isOnLeaving, hasFault)
@@ -155,6 +166,8 @@ public sealed class CopyCounter
         {
             BreakingRule = _breakingRule,
             LimitedByRule = _limitedByRule,
+            DownToOneCopy = _downToOneCopy,
+            DownToOneCopyAtMinimum = _downToOneCopyAtMinimum,
             Coverage = _coverage,
             Unsized = _unsized,
         };
@@ -163,6 +176,10 @@ public sealed class CopyCounter
     // Another peer may send any number.
     private static DateTimeOffset? ToTime(Contracts.V1.Time? time) =>
         time is { Seconds: > 0 and < 100_000_000_000 } ? time.ToDateTimeOffset() : null;
+
+    /// <summary>Returns whether a pin asks for several copies while a peer that could hold one is missing.</summary>
+    private bool IsShortOfPeers(in PinRecordView pin) => (pin.Replication.IsAllPeers || pin.Replication.Maximum > 1)
+        && (MissesMember || _involved.Exists(static holder => holder.State == CopyState.Absent));
 
     private void CountCoverage(in PinRecordView pin)
     {

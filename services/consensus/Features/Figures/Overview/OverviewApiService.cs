@@ -11,20 +11,17 @@ namespace Cluster.Consensus.Figures;
 
 /// <summary>The handlers of <see cref="OverviewService"/>.</summary>
 internal sealed class OverviewApiService(
-    OverviewBuilder builder, PeerDirectory directory, ClusterFigures figures, GlobalStatusListing statuses, ClusterOptions settings,
-    V1.Connector.ConnectorClient connector, V1.SeriesService.SeriesServiceClient series, ApiSteps steps, TimeProvider timeProvider,
-    IHostApplicationLifetime lifetime) : OverviewService.OverviewServiceBase
+    SharedOverview shared, PeerDirectory directory, ClusterFigures figures, GlobalStatusListing statuses, ClusterOptions settings,
+    V1.Connector.ConnectorClient connector, V1.SeriesService.SeriesServiceClient series, ApiSteps steps, TimeProvider timeProvider)
+    : OverviewService.OverviewServiceBase
 {
     private const int DefaultMaxCids = 100;
-
-    private readonly SharedResult<Overview> _overview =
-        new(() => steps.RunSharedAsync("GetOverview", builder.BuildAsync, lifetime.ApplicationStopping), 0, timeProvider);
 
     public override async Task<Overview> GetOverview(GetOverviewRequest request, ServerCallContext context)
     {
         var caller = context.GetCaller();
         var overview = caller.SeesCluster() && !request.Brief
-            ? (await _overview.GetAsync(context.CancellationToken)).Clone()
+            ? (await shared.GetAsync(context.CancellationToken)).Clone()
             : new Overview { CreateTime = timeProvider.GetUtcNow().ToTimestamp() };
         overview.Caller = new() { User = caller?.User ?? string.Empty, Role = caller.GetRole().ToString().ToLowerInvariant() };
         overview.Release = Hosting.Release.Description;

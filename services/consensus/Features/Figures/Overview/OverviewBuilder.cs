@@ -43,6 +43,7 @@ internal sealed class OverviewBuilder(
         var overview = new Overview
         {
             Consensus = figures.Consensus,
+            Follower = isFollower,
             PinCount = figures.Pins.ToApi(),
             Pins = count?.Pins,
             CountTime = count is null ? null : census!.Time.ToTimestamp(),
@@ -58,6 +59,8 @@ internal sealed class OverviewBuilder(
             overview.ListIndex = new() { Percent = figures.ListIndexPercent };
         if (figures.UnjoinedAddresses.Count > 0)
             overview.Problems.Add(ProblemFinder.DescribeUnjoined(figures.UnjoinedAddresses));
+        if (ProblemFinder.FindLostMajority(figures.LeaderlessMembers, figures.RespondingMembers) is { } lostMajority)
+            overview.Problems.Add(lostMajority);
         if (figures.ExpiryObstacle.Length > 0)
             overview.Problems.Add(ProblemFinder.DescribeWaitingExpiry(figures.ExpiryObstacle));
         overview.Problems.Add(ProblemFinder.FindWaitingDeletions(figures.Peers, peers));

@@ -9,6 +9,7 @@ internal static class ProblemFinder
 {
     private const int FullPercent = 90;
     private const string PeerAdvice = "Check that it runs, and that the other peers can reach it.";
+    private const string DiskAdvice = "Check the disk of its IPFS daemon.";
     private const string IpfsAdvice = "Run \"ipfs-cluster-service doctor\" on that machine.";
 
     /// <summary>Completes an overview.</summary>
@@ -20,7 +21,7 @@ internal static class ProblemFinder
     {
         var byPeer = copies.ToDictionary(holder => holder.Peer.Id);
         var problems = overview.Problems.Concat(FindInCluster(overview, plan))
-            .Concat(overview.Peers.SelectMany(peer => FindOnPeer(peer, byPeer.GetValueOrDefault(peer.Id))))
+            .Concat(overview.Peers.SelectMany(peer => FindOnPeer(overview, peer, byPeer.GetValueOrDefault(peer.Id))))
             .Concat(errors.Distinct().Select(error => Create(ProblemType.NotCounted, null, 0, $"A count has failed: {error}")))
             .ToList();
         overview.Problems.Clear();
@@ -30,6 +31,13 @@ internal static class ProblemFinder
             : Verdict.Healthy;
     }
 
+    /// <summary>Returns the severity of a kind of problem, unless it concerns a peer that is allowed to be away.</summary>
+    public static Verdict GetSeverity(ProblemType type) =>
+        type is ProblemType.PinsUnavailable or ProblemType.PeerAway or ProblemType.IpfsDown or ProblemType.NoMajority
+            or ProblemType.SiteUnserved
+            ? Verdict.Critical
+            : Verdict.Warning;
+
     /// <summary>Returns the problem of a peer that has not reached the cluster at these addresses.</summary>
     public static Problem DescribeUnjoined(IEnumerable<string> addresses)
     {
@@ -37,6 +45,13 @@ internal static class ProblemFinder
         var targets = string.Join(" or ", addresses);
         return Create(ProblemType.NotJoined, null, 0, $"This peer has not reached the cluster at {targets}, and works alone. {Advice}");
     }
+
+    /// <summary>Returns the problem of a Raft peer that knows no leader and reaches too few members to elect one; otherwise null.</summary>
+    public static Problem? FindLostMajority(int members, int responding) => members == 0 || responding * 2 > members ? null : Create(
+        ProblemType.NoMajority,
+        null,
+        responding,
+        $"Changes are refused, because Raft needs {(members / 2) + 1} of the {members} members and this peer reaches {responding}.");
 
     /// <summary>Returns the problem of expired pins that wait for a majority.</summary>
     public static Problem DescribeWaitingExpiry(string obstacle) => Create(ProblemType.ExpiryWaits, null, 0, $"{obstacle}");
@@ -49,7 +64,9 @@ internal static class ProblemFinder
         foreach (var id in ids.Where(static id => Libp2p.PeerId.TryParse(id, out _, out _)).Take(MaxProblems))
         {
             var peer = peers.FirstOrDefault(each => each.Id == id) ?? new Peer { Id = id };
-            var advice = $"Start it, or run \"ipfs-cluster-ctl peers drain {id}\" if it is gone for good.";
+            var advice = peer.State is PeerState.Unspecified or PeerState.Unreachable
+                ? $"Start it, or run \"ipfs-cluster-ctl peers drain {id}\" if it is gone for good."
+                : "It is running, so check that the other peers can reach it.";
             yield return Create(ProblemType.DeletionWaits, peer, 0, $"Removed content stays until {GetName(peer)} answers. {advice}");
         }
     }
@@ -65,7 +82,7 @@ internal static class ProblemFinder
         }
     }
 
-    /// <summary>Returns a problem for each peer whose clock has jumped, or whose IPFS daemon has another identity.</summary>
+    /// <summary>Returns a problem for each peer whose clock has jumped, or whose IPFS daemon is another or cannot write.</summary>
     public static IEnumerable<Problem> FindChangedMachines(IEnumerable<Contracts.V1.PeerFigures> peers)
     {
         foreach (var figures in peers.Where(static figures => figures.Counts is not null))
@@ -75,6 +92,8 @@ internal static class ProblemFinder
                 yield return Create(ProblemType.ClockJumped, peer, 0, $"{GetName(peer)}: {jump}");
             if (figures.Counts.IpfsReplacement is { Length: > 0 } replacement)
                 yield return Create(ProblemType.IpfsReplaced, peer, 0, $"{GetName(peer)}: {replacement}");
+            if (figures.Counts.StoreError is { Length: > 0 } error)
+                yield return Create(ProblemType.PeerCannotStore, peer, 0, $"{GetName(peer)} cannot store anything: {error}. {DiskAdvice}");
         }
     }
 
@@ -89,7 +108,7 @@ internal static class ProblemFinder
     public static Problem DescribeUnserved(string site, string reason) => new()
     {
         Type = ProblemType.SiteUnserved,
-        Severity = Verdict.Critical,
+        Severity = GetSeverity(ProblemType.SiteUnserved),
         Site = site,
         Message = $"The site {site} cannot be served. {reason}",
     };
@@ -100,6 +119,8 @@ internal static class ProblemFinder
             yield return Create(ProblemType.PinsUnavailable, null, unavailable, $"No good copy is left of {Pins(unavailable)}.");
         if (overview.Pins is { Degraded: > 0 and var degraded })
             yield return Create(ProblemType.PinsDegraded, null, degraded, $"There are too few good copies of {Pins(degraded)}.");
+        if (overview.Pins is { LastCopy: > 0 and var last })
+            yield return Create(ProblemType.PinsOnLastCopy, null, last, $"Only one copy is left of {Pins(last)} while peers are missing.");
         if (overview.Pins is { BreakingRule: > 0 and var breaking })
             yield return Create(ProblemType.RuleBroken, null, breaking, $"Copies of {Pins(breaking)} break their placement rule.");
         if (overview.Pins is { LimitedByRule: > 0 and var limited })
@@ -114,7 +135,7 @@ internal static class ProblemFinder
         }
     }
 
-    private static IEnumerable<Problem> FindOnPeer(Peer peer, PeerCopies? copies)
+    private static IEnumerable<Problem> FindOnPeer(Overview overview, Peer peer, PeerCopies? copies)
     {
         // The count may be older than the outage.
         var (name, held) = (GetName(peer), copies is null ? 0 : copies.Absent + copies.Good + copies.Retained);
@@ -127,18 +148,30 @@ internal static class ProblemFinder
         }
 
         if (peer.State == PeerState.Unreachable)
-            yield return Create(ProblemType.PeerAway, peer, held, $"{name} does not answer. {PeerAdvice}");
+            yield return Create(ProblemType.PeerAway, peer, held, $"{name} does not answer. {PeerAdvice}{AdviseDismissal(overview, peer)}");
         else if (peer.State == PeerState.IpfsDown)
             yield return Create(ProblemType.IpfsDown, peer, held, $"The IPFS daemon of {name} does not answer. {IpfsAdvice}");
         else if (copies is { Error.Length: > 0 })
             yield return Create(ProblemType.NotCounted, peer, 0, $"The copies of {name} are not counted: {copies.Error}");
         if ((peer.Counts?.Failed ?? copies?.Failed) is > 0 and long failed)
             yield return Create(ProblemType.CopiesFailed, peer, failed, $"{name} fails on {Pins(failed)}.");
-        if (UsableSpace.IsVolunteer(peer))
+        if (UsableSpace.IsVolunteer(peer) || overview.Problems.Any(problem => IsStoreError(problem, peer)))
             yield break;
         if (peer.Space is { CapacityBytes: > 0 } space && space.UsedBytes * 100 / space.CapacityBytes is >= FullPercent and var percent)
             yield return Create(ProblemType.PeerFull, peer, percent, $"{name} uses {percent} % of its space (StorageMax or the disk).");
     }
+
+    private static bool IsStoreError(Problem problem, Peer peer) =>
+        problem.Type == ProblemType.PeerCannotStore && problem.Peer.Id == peer.Id;
+
+    /// <summary>A Raft member counts towards the majority until it is removed, and nothing can be changed without a majority.</summary>
+    private static string AdviseDismissal(Overview overview, Peer peer) => overview.Consensus switch
+    {
+        _ when MayBeAway(peer) || overview.Follower => "",
+        _ when overview.Problems.Any(static each => each.Type == ProblemType.NoMajority) => "",
+        "raft" => $" If it is gone for good, \"ipfs-cluster-ctl peers rm {peer.Id}\" dismisses it.",
+        _ => peer.Draining ? "" : $" If it is gone for good, \"ipfs-cluster-ctl peers drain {peer.Id}\" dismisses it.",
+    };
 
     private static bool MayBeAway(Peer? peer) => peer is not null && (peer.MaintenanceEndTime is not null || UsableSpace.IsVolunteer(peer));
 
@@ -149,9 +182,7 @@ internal static class ProblemFinder
     private static Problem Create(ProblemType type, Peer? peer, long count, FormattableString message) => new()
     {
         Type = type,
-        Severity = type is ProblemType.PinsUnavailable or ProblemType.PeerAway or ProblemType.IpfsDown && !MayBeAway(peer)
-            ? Verdict.Critical
-            : Verdict.Warning,
+        Severity = MayBeAway(peer) ? Verdict.Warning : GetSeverity(type),
         Peer = peer is null ? null : new() { Id = peer.Id, Name = peer.Name },
         Count = count,
         Message = ErrorWording.Simplify(FormattableString.Invariant(message)),

@@ -32,7 +32,7 @@ public sealed class PlacementCommands(
         await jobWriter.RemoveAsync(type, peer, cancellationToken);
     }
 
-    /// <summary>Starts or extends the maintenance of a peer, if every pin has a good copy outside all peers in maintenance.</summary>
+    /// <summary>Starts or extends the maintenance of a peer, if those outside maintenance have every pin and any Raft majority.</summary>
     public async Task StartMaintenanceAsync(PeerId peer, TimeSpan duration, CancellationToken cancellationToken)
     {
         if (duration <= TimeSpan.Zero || duration > MaxMaintenance)
@@ -44,10 +44,17 @@ public sealed class PlacementCommands(
         // The peer comes back with its disk, so a reboot need not wait for the others to hash all that it holds.
         var check = stopChecks.Create(new StopCheckOptions { NeedsHash = static _ => false });
         var query = new CensusQuery { Leaving = away, Refresh = true, Filter = static pin => pin.GoodElsewhere == 0 };
-        if ((await check.CountAsync(query, cancellationToken)).LastCopies is > 0 and var count)
+        var summary = await check.CountAsync(query, cancellationToken);
+        if (summary.LastCopies is > 0 and var count)
         {
             var others = away.Length > 1 ? ", with the peers in maintenance," : string.Empty;
             throw Reject($"{peer}{others} holds the last copy of {count} pins; raise their replication factor, or use \"peers drain\"");
+        }
+
+        if (consensus.HasExplicitPeerset
+            && MajorityRule.FindObstacle(await knownMembers.GetQuorumAsync(cancellationToken), summary, away) is { } obstacle)
+        {
+            throw Reject(obstacle);
         }
 
         await jobWriter.SetAsync(ClusterJobType.Maintenance, peer, duration, cancellationToken);
