@@ -1,3 +1,5 @@
+using Cluster.EndToEnd.Tests.Content;
+
 namespace Cluster.WebConsole.Tests;
 
 [Trait("Category", "Long")]

@@ -45,7 +45,8 @@ public sealed class MajorityTests
 
         Exception?[] errors =
         [
-            await Record.ExceptionAsync(() => peer.Get<CopyQueries>().CountAsync(new() { Stopping = { Id(1).ToByteString() } }, default)),
+            await Record.ExceptionAsync(() =>
+                peer.Get<CopyQueries>().SummarizeAsync(new() { Stopping = { Id(1).ToByteString() } }, default)),
             await Record.ExceptionAsync(() => peer.Get<PlacementCommands>().StartMaintenanceAsync(Id(1), TimeSpan.FromHours(1), default)),
         ];
 
