@@ -21,6 +21,27 @@ public sealed partial class TaskTests
 
     [BrowserFact]
     [Trait("Category", "Long")]
+    public async Task An_upload_and_a_pasted_CID_keep_the_labels_of_their_pin()
+    {
+        using var files = new TemporaryFiles();
+        files.Create("deed.txt");
+        var cid = await files.AddWithCtlAsync(fixture, "deed.txt");
+        await Peer.CallAsync("PinService/CreatePin", new { cid, options = new { name = "Title deed", metadata = new { shelf = "B12" } } });
+        await BeginAsync(InputDevice.Mouse, "/add");
+
+        await Tab.DropAsync($"{files.Root}/deed.txt");
+        await Tab.PressAsync("Upload and pin");
+        await Tab.SeeAsync("deed.txt is pinned.");
+        await Tab.TypeAsync("Or pin content that is already on IPFS", cid);
+        await Tab.PressAsync("Pin");
+        await Tab.SeeAsync("Added 1 pin.");
+
+        var pin = await Peer.CallAsync("PinService/GetPin", new { cid });
+        Assert.Equal(("Title deed", "B12"), ((string?)pin["name"], (string?)pin["metadata"]!["shelf"]));
+    }
+
+    [BrowserFact]
+    [Trait("Category", "Long")]
     public async Task A_wrong_line_stays_in_the_form_and_recent_unpins_are_restored()
     {
         const string field = "Or pin content that is already on IPFS";

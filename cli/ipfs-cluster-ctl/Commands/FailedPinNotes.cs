@@ -7,7 +7,8 @@ namespace Cluster.Ctl.Commands;
 
 /// <summary>
 /// Tells a user which of its listed pins the cluster no longer keeps, because an administrator has unpinned the content or a fetch has
-/// failed. A terminal shows that in its table. The lines for scripts have no room for it, so there it goes to standard error.
+/// failed, and which earlier versions it still keeps. A terminal shows that in its table. The lines for scripts have no room for it, so
+/// there it goes to standard error.
 /// </summary>
 internal sealed class FailedPinNotes(Invocation invocation, CtlContext context)
 {
@@ -23,8 +24,8 @@ internal sealed class FailedPinNotes(Invocation invocation, CtlContext context)
                 return;
             var request = new Api.BatchGetPinStatusesRequest { Cids = { pins.Select(static pin => $"{pin.Cid}") } };
             var response = await context.CallIfSupportedAsync<Api.BatchGetPinStatusesResponse>(request, cancellationToken);
-            foreach (var status in (response?.Statuses ?? []).Where(static status => status.Error.Length > 0))
-                await invocation.NoteAsync($"{status.Cid}: {status.Error}");
+            foreach (var note in (response?.Statuses ?? []).SelectMany(PinTables.ListNotes))
+                await invocation.NoteAsync(note);
         }
         catch (ClusterApiException error)
         {

@@ -110,6 +110,7 @@ internal static class PinCommands
                 ExpireAt = PinOptionArguments.ParseExpiry(invocation, session),
             };
             var pin = await session.Client.PinPathAsync(CidArgument.ParsePath(invocation.Argument(1)), options, cancel);
+            await PinOptionArguments.NoteKeptExpiryAsync(invocation, session, options, pin, cancel);
             await PrintResultAsync(invocation, session, pin, TrackerStatus.Pinned, cancel);
         }),
     };

@@ -1,5 +1,7 @@
 using Cluster.CommandLine;
+using Cluster.Ctl.Output;
 using Cluster.Model;
+using Cluster.RestClient;
 using Libp2p;
 using GetOverviewRequest = Cluster.Contracts.Api.V1.GetOverviewRequest;
 using Overview = Cluster.Contracts.Api.V1.Overview;
@@ -80,6 +82,26 @@ internal static class PinOptionArguments
         else if (asked.HasExpiry && !pinned.HasExpiry && pinned.Metadata?.ContainsKey(Model.PinningService.RequestedContent.Key) == true)
         {
             await invocation.NoteAsync($"the pin does not expire for now, {Reason}");
+        }
+    }
+
+    /// <summary>Tells the user if the target of an update has kept a longer life than its source has.</summary>
+    public static async Task NoteKeptExpiryAsync(
+        Invocation invocation, CtlContext context, PinOptions asked, Pin updated, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var source = asked.HasExpiry ? null : await context.Client.AllocationAsync(asked.PinUpdate, cancellationToken);
+            if (source?.Options.EndsBefore(updated.Options) != true)
+                return;
+            var kept = updated.Options.HasExpiry ? $"keeps its later expiry, {updated.Options.ExpireAt}" : "stays pinned for good";
+            await invocation.NoteAsync($"{updated.Cid} was pinned already, and {kept}. To shorten its life, give --expire-in.");
+        }
+        catch (ClusterApiException error)
+        {
+            // The update is made, so a script must not fail here. It can be repeated after its source has been unpinned.
+            if (error.Error.Code != 404)
+                await invocation.NoteAsync($"could not compare the expiry with that of the old version: {PeerErrors.Describe(error)}");
         }
     }
 

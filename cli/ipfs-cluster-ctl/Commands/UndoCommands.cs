@@ -24,7 +24,8 @@ internal static class UndoCommands
             'pin ls --removed' takes the same arguments and shows them beforehand.
 
             The peers keep the content for replicas.unpin_grace. After that it lasts
-            until their IPFS daemons collect garbage. Check with 'health copies'.
+            until their IPFS daemons collect garbage. If no peer shows a copy, the
+            pin is listed again all the same, and the exit code is 1.
 
             Example:
               ipfs-cluster-ctl pin restore --since 30m
@@ -103,11 +104,13 @@ internal static class UndoCommands
 
         if (!context.Json)
             await invocation.Output.WriteAsync($"Pins restored: {restored}\n");
-        if (!context.Json && unconfirmed > 0)
+        if (unconfirmed > 0)
         {
-            await invocation.Output.WriteAsync(
-                $"Pins listed again without a copy: {unconfirmed}. The peers keep searching for their content.\n"
-                + "Add again what \"health copies --list\" goes on showing without a copy.\n");
+            await invocation.Output.FlushAsync(cancellationToken);
+            throw new CommandException(
+                "restoring",
+                $"pins listed again without a copy: {unconfirmed}. The peers keep searching for their content. "
+                + "Add again what \"health copies --list\" goes on showing without a copy.");
         }
     }
 

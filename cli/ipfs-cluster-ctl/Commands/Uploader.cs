@@ -25,6 +25,9 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
     /// <inheritdoc cref="DeltaOptions.BaseName"/>
     public string BaseName { get; init; } = string.Empty;
 
+    /// <inheritdoc cref="DeltaOptions.IsBaseMissing"/>
+    public bool IsBaseMissing { get; init; }
+
     /// <inheritdoc cref="DeltaOptions.TrustsBase"/>
     public bool TrustsBase { get; init; }
 
@@ -104,6 +107,7 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
             Source = string.Join('\0', sources.LocalPaths!.Prepend(Environment.MachineName)),
             Base = Base,
             BaseName = BaseName,
+            IsBaseMissing = IsBaseMissing,
             ContentBytes = sources.TotalBytes(),
             TrustsBase = TrustsBase,
             WantsPieces = wantsPieces,

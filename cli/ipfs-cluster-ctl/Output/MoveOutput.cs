@@ -48,6 +48,8 @@ internal static class MoveOutput
             .DefaultIfEmpty("waiting for a peer to report, or for the next pass over the pins").ToList();
         if (FindObstacle(MoveStage.Queued) is { } delay)
             lines.Insert(1, delay);
+        if (FindObstacle(MoveStage.Fetching) is { } upload)
+            lines.Add(upload);
         if (FindObstacle(MoveStage.Blocked) is { } obstacle)
             lines.Add($"{Pins(report.Blocked)} blocked: {obstacle}");
         return TerminalText.Escape(string.Join("; ", lines)) + "\n";

@@ -64,6 +64,15 @@ internal sealed class PinTables(CtlContext context, TextWriter output, int width
         ]));
     }
 
+    /// <summary>Returns the lines that follow a list of pins: why one has failed, and which earlier versions are kept for it.</summary>
+    public static IEnumerable<string> ListNotes(Api.PinStatus status)
+    {
+        if (status.Error.Length > 0)
+            yield return $"{status.Cid}: {status.Error}";
+        foreach (var version in status.KeptVersions)
+            yield return $"{status.Cid}: until it has its copies, you can still read the earlier version {version}";
+    }
+
     /// <summary>Shows one pin with a row for each holder, and the errors in full below.</summary>
     public async Task WriteStatusAsync(GlobalPinInfo status, CancellationToken cancellationToken)
     {
@@ -153,8 +162,8 @@ internal sealed class PinTables(CtlContext context, TextWriter output, int width
         {
             var counts = await CountAsync([.. page.Select(getCid)], cancellationToken);
             await output.WriteAsync(table.Format(page.Zip(counts, toRow)));
-            foreach (var failed in counts.OfType<Api.PinStatus>().Where(count => count.Error.Length > 0))
-                await output.WriteAsync(TerminalText.Escape($"{failed.Cid}: {failed.Error}") + "\n");
+            foreach (var note in counts.OfType<Api.PinStatus>().SelectMany(ListNotes))
+                await output.WriteAsync(TerminalText.Escape(note) + "\n");
             await output.FlushAsync(cancellationToken);
         }
 

@@ -57,6 +57,8 @@ export function AddPage() {
     const [items, options] = [[...pins.keys()], toOptions(draft)];
     const toRequest = (cid: string) => ({
       cid,
+      // A pin that exists keeps what the form leaves empty. The form always shows an expiry, so "never" counts too.
+      merge: { replaceExpiry: true, replaceMode: true },
       options: { ...options, name: pins.get(cid)?.name || options.name, direct: pins.get(cid)?.direct },
     });
     const { done, failed } = await sendBatches(items, (part) => call('PinService/BatchCreatePins', { requests: part.map(toRequest) }));

@@ -39,8 +39,8 @@ function Added({ name, cid }: AddedPin) {
 }
 
 function AddedSeveral({ added }: { added: AddedPin[] }) {
-  // Files with the same content are one pin, which has the name that was uploaded last.
-  const pins = [...new Map(added.map((pin) => [pin.cid, pin])).values()];
+  // Files with the same content are one pin, which keeps the name that was uploaded first.
+  const pins = [...new Map(added.toReversed().map((pin) => [pin.cid, pin])).values()].reverse();
   const actions = (
     <a class="button" href={links.pins()}>
       {text.add.showPins}

@@ -68,7 +68,9 @@ async function checkRoom(draft: Draft, size: number, signal: AbortSignal) {
 async function sendPart({ name, entries }: Part, draft: Draft, signal: AbortSignal) {
   update({ name, size: totalBytes(entries), read: 0, sent: 0, sendTime: undefined });
   const body = await toMultipart(entries, signal, (read) => update({ read }));
-  const url = toAddUrl({ ...toOptions(draft), name }, draft.chunker, topNames(entries).length > 1);
+  // The content may be pinned already. It then keeps the labels that the form leaves empty, and a file's name replaces no title.
+  const labels = new URLSearchParams({ merge: 'true', 'default-name': name });
+  const url = `${toAddUrl(toOptions(draft), draft.chunker, topNames(entries).length > 1)}&${labels}`;
   return repeatIfRateLimited(() => {
     signal.throwIfAborted();
     update({ sendTime: performance.now() });
@@ -107,5 +109,5 @@ async function run(parts: Part[], added: AddedPin[], draft: Draft, onAdded: () =
 export function startUpload(entries: Entry[], draft: Draft, isSeparate: boolean, onAdded: () => void) {
   const groups: Iterable<[string, Entry[]]> = isSeparate ? splitByTopName(entries) : [[draft.name || suggestName(entries), entries]];
   const parts = Array.from(groups, ([name, entries]) => ({ name, entries }));
-  return run(parts, [], draft, onAdded);
+  return run(parts, [], isSeparate ? { ...draft, name: '' } : draft, onAdded);
 }

@@ -50,6 +50,8 @@ public static class PinMapper
             PinUpdate = options.PinUpdate.ToByteString(),
             Base = options.Base.ToByteString(),
             BaseName = options.BaseName,
+            KeepsLabels = options.KeepsLabels,
+            DefaultName = options.HasDefaultName,
         };
         AddPeers(message.UserAllocations, options.UserAllocations);
         AddOrigins(message.Origins, options.Origins);
@@ -83,6 +85,8 @@ public static class PinMapper
             PinUpdate = options.PinUpdate.ToOptionalCid("pin_update"),
             Base = options.Base.ToOptionalCid("base"),
             BaseName = options.BaseName,
+            KeepsLabels = options.KeepsLabels,
+            HasDefaultName = options.DefaultName,
             Origins = options.Origins.Count == 0 ? null : [.. options.Origins.Select(ToOrigin)],
         };
     }

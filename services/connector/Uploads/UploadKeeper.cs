@@ -48,6 +48,7 @@ public sealed class UploadKeeper(UploadAdmission admission, PinKeeper pins, Canc
     private AdmittedUpload Begin(UploadAdmission.Upload pacer, ConnectorObserver? observer)
     {
         observer?.BlockStreamOpened();
+        pins.Settler.CountReceiving(1);
         return new(this, pins, pacer, observer, stopping);
     }
 
@@ -56,6 +57,7 @@ public sealed class UploadKeeper(UploadAdmission admission, PinKeeper pins, Canc
         : IAdmittedUpload
     {
         private readonly UploadSession _session = pins.BeginUpload();
+        private int _isDisposed;
 
         public IReadOnlyCollection<Cid> KnownRoots => _session.KnownRoots;
 
@@ -99,6 +101,9 @@ public sealed class UploadKeeper(UploadAdmission admission, PinKeeper pins, Canc
 
         public void Dispose()
         {
+            if (Interlocked.Exchange(ref _isDisposed, 1) == 1)
+                return;
+            pins.Settler.CountReceiving(-1);
             observer?.BlockStreamEnded();
             _session.Dispose();
             pacer.Dispose();

@@ -14,6 +14,10 @@ internal sealed class UploadSettler(UnsettledUploads unsettled, IPinsetReader pi
 
     private readonly Lock _lock = new();
     private readonly Dictionary<ByteString, Task<bool>> _requests = [];
+    private int _receiving;
+
+    /// <summary>Counts an upload that begins to store blocks, or with -1 one that ends. It is unsettled only from its claim on.</summary>
+    public void CountReceiving(int change) => Interlocked.Add(ref _receiving, change);
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -33,6 +37,8 @@ internal sealed class UploadSettler(UnsettledUploads unsettled, IPinsetReader pi
     /// <summary>Tries to settle the uploads of some CIDs at once, and then begins their check.</summary>
     public async Task<BeginCheckResponse> BeginCheckAsync(BeginCheckRequest request, CancellationToken cancellationToken)
     {
+        // This is read first, so that an upload which ends meanwhile is found among the unsettled ones.
+        var isReceiving = Volatile.Read(ref _receiving) > 0;
         var cids = request.Cids.Select(static cid => cid.ToCid()).ToList();
         var unreported = await SettleAsync(cids.Count > 0 ? cids.SelectMany(unsettled.Get) : unsettled.GetAll(), cancellationToken);
 
@@ -43,6 +49,8 @@ internal sealed class UploadSettler(UnsettledUploads unsettled, IPinsetReader pi
             ? cids.SelectMany(cid => unsettled.Get(cid).Take(1), static (cid, upload) => upload with { Root = cid })
             : unreported;
         var response = new BeginCheckResponse();
+        response.OpenUploads = cids.Count == 0
+            && (isReceiving || unsettled.GetAll().Exists(upload => !unreported.Exists(silent => silent.Sender == upload.Sender)));
         foreach (var upload in left)
             response.Unsettled.Add(new BeginCheckResponse.Types.Upload { Cid = upload.Root.ToByteString(), Sender = upload.Sender });
         response.Ticket = unsettled.BeginCheck(cids);

@@ -27,17 +27,26 @@ public sealed record SentRoot(Pin Pin, CopyGoal Goal, IReadOnlyList<ByteString> 
 /// <param name="AwaitsPins">Whether further holders must pin the root first.</param>
 /// <param name="AwaitsHashes">Whether the holders must hash the root first.</param>
 public sealed record AcknowledgementTerms(
-    int Required, IReadOnlyList<ByteString> Holders, IReadOnlyList<ByteString> Counted, bool AwaitsPins, bool AwaitsHashes);
+    int Required, IReadOnlyList<ByteString> Holders, IReadOnlyList<ByteString> Counted, bool AwaitsPins, bool AwaitsHashes)
+{
+    /// <summary>The peers whose copies do not count because they are being drained; empty if the upload has no such holder.</summary>
+    public IReadOnlyList<ByteString> Draining { get; init; } = [];
+
+    /// <summary>Whether the peers to which the drain moves the pin count in their place.</summary>
+    public bool FollowsMove { get; init; }
+}
 
 /// <summary>
 /// Decides whether an upload of any kind may be acknowledged. Another write can come between the choice of the destinations and the
-/// commit, or can outrank the commit. So a destination counts only if the record that the pinset really has names it. Does no I/O.
+/// commit, or can outrank the commit. So a destination counts only if the record that the pinset really has names it, and if
+/// no drain of it has begun meanwhile. Does no I/O.
 /// </summary>
 public static class AcknowledgementRule
 {
     /// <param name="sent">The upload.</param>
     /// <param name="recorded">The record after the commit. It is null if the root was unpinned at once, which fails no upload.</param>
-    public static AcknowledgementTerms Decide(SentRoot sent, Pin? recorded)
+    /// <param name="draining">The peers that are being drained at that time.</param>
+    public static AcknowledgementTerms Decide(SentRoot sent, Pin? recorded, IReadOnlyList<ByteString> draining)
     {
         var goal = sent.Goal;
         var required = sent.PromisesRecordedMinimum && recorded is not null
@@ -46,17 +55,27 @@ public static class AcknowledgementRule
 
         // The blocks of a local add, and of a part of a split DAG, stay on their destinations until the holders have all of the root.
         var isRecursive = sent.Pin is { Type: PinType.Data, MaxDepth: not 0 };
-        var staysAnyway = goal.IsLocal || (isRecursive && !goal.IsWhole);
+        var isPart = isRecursive && !goal.IsWhole;
+        var staysAnyway = goal.IsLocal || isPart;
         ByteString[] receivers = [.. sent.Pinned, .. sent.Stored];
         ByteString[] holders = recorded is null || recorded.Options.ReplicationFactorMin < 0 || staysAnyway
             ? [.. sent.Pin.Allocations.Union(receivers)]
             : [.. recorded.Allocations];
+
+        // The root of a sharded file has no copies of its own.
+        if (recorded is null || sent.Pin.Type == PinType.Meta || !holders.Any(draining.Contains))
+            draining = [];
+        holders = [.. holders.Except(draining)];
         if (sent.IsDelta)
             return new(required, holders, Counted: [], AwaitsPins: false, AwaitsHashes: true);
 
         // A holder that has received nothing may report an old, damaged copy as pinned. Only a recursive pin can be proven by a hash.
         ByteString[] counted = [.. holders.Intersect(goal.CanWait ? sent.Pinned : receivers)];
         var needsOthers = holders.Intersect(receivers).Count() < required;
-        return new(required, holders, counted, counted.Length < required, sent.SharesBlocks || (needsOthers && isRecursive));
+        return new(required, holders, counted, counted.Length < required, sent.SharesBlocks || (needsOthers && isRecursive))
+        {
+            Draining = draining,
+            FollowsMove = draining.Count > 0 && !isPart,
+        };
     }
 }

@@ -93,15 +93,17 @@ public sealed record AddParameters
         var flags = new Dictionary<string, bool>(StringComparer.Ordinal);
         foreach ((string name, bool absent) in ((string, bool)[])[
             ("raw-leaves", version > 0), ("local", false), ("recursive", false), ("hidden", false), ("wrap-with-directory", false),
-            ("shard", false), ("progress", false), ("stream-channels", true), ("nocopy", false), ("no-pin", false)])
+            ("shard", false), ("progress", false), ("stream-channels", true), ("nocopy", false), ("no-pin", false), ("merge", false)])
         {
             if (ParseFlag(query.Get(name), absent) is not { } flag) return Fail($"parameter {name} invalid", out error);
             flags[name] = flag;
         }
 
+        if (options.Name.Length == 0 && query.Get("default-name") is { Length: > 0 } defaultName)
+            options = options with { Name = defaultName, HasDefaultName = flags["merge"] };
         parameters = new AddParameters
         {
-            Options = options with { Mode = PinMode.Recursive, PinUpdate = default },
+            Options = options with { Mode = PinMode.Recursive, PinUpdate = default, KeepsLabels = flags["merge"] },
             Car = query.Get("format") == "car",
             Trickle = query.Get("layout") == "trickle",
             Chunker = query.Get("chunker") is { Length: > 0 } chunker ? chunker : profile?.Chunker ?? "",

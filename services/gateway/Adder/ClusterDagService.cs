@@ -21,6 +21,7 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
     private ByteString _localPeer = ByteString.Empty;
     private PinsetMark? _pinset;
     private int _minCopies;
+    private bool _isDraining;
 
     /// <summary>The roots that are known so far.</summary>
     public IReadOnlyList<Cid> Roots { get; set; } = [];
@@ -32,6 +33,9 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
     protected IReadOnlyList<ByteString> Allocations { get; private set; } = [];
 
     protected AddParameters Parameters => parameters;
+
+    /// <summary>Whether only the contacted peer receives the blocks. One that is being drained must not have the only copy.</summary>
+    protected bool IsLocal => parameters.Local && (parameters.NoPin || !_isDraining);
 
     /// <summary>The way to the base and the pieces of the upload.</summary>
     protected DeltaSources Sources => field ??= new(peer, logger);
@@ -76,21 +80,22 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
         BlockAllocateResponse response = await peer.AllocateBlocksAsync(request, cancellationToken).ConfigureAwait(false);
         if (owner is not null) Meter = new UploadMeter(owner, response.HasRemainingBytes ? response.RemainingBytes : long.MaxValue, peer.UploadedBytes);
         List<ByteString> allocations = [.. response.Peers];
+        _isDraining = response.Draining;
         // With local=true the contacted peer replaces the last allocated one, unless the user chose the peers.
-        if (parameters.Local && allocations.Count > 0 && !allocations.Contains(_localPeer) && parameters.Options.UserAllocations is not { Count: > 0 })
+        if (IsLocal && allocations.Count > 0 && !allocations.Contains(_localPeer) && parameters.Options.UserAllocations is not { Count: > 0 })
             allocations[^1] = _localPeer;
         _pinset = response.Pinset;
         _minCopies = response.ReplicationFactorMin;
         Allocations = allocations;
         AllocatedPeers = [.. allocations.Select(IdentifierMapper.ToPeerId)];
-        return await OpenAsync(parameters.Local ? [_localPeer] : allocations, cancellationToken).ConfigureAwait(false);
+        return await OpenAsync(IsLocal ? [_localPeer] : allocations, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Opens a stream to the local IPFS daemon only.</summary>
+    /// <summary>Opens a stream to the local IPFS daemon only or, if this peer is being drained, to the last allocated peers.</summary>
     protected async ValueTask<BlockStreamer> OpenLocalAsync(CancellationToken cancellationToken)
     {
         await GetLocalPeerIdAsync(cancellationToken).ConfigureAwait(false);
-        return await OpenAsync([_localPeer], cancellationToken).ConfigureAwait(false);
+        return await OpenAsync(_isDraining ? [.. Allocations] : [_localPeer], cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Sends a copy of a block, because the importer reuses the memory.</summary>
@@ -135,7 +140,7 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
     private ValueTask<BlockStreamer> OpenAsync(List<ByteString> peers, CancellationToken cancellationToken)
     {
         // Without a pin, no peer would fetch what it has missed.
-        int required = parameters.NoPin ? peers.Count : CreateGoal(parameters.Local, isWhole: true).Required;
+        int required = parameters.NoPin ? peers.Count : CreateGoal(IsLocal, isWhole: true).Required;
         var route = new UploadRoute(_localPeer, _pinset, peers, required) { ProgressId = parameters.ProgressId };
         return BlockStreamer.OpenAsync(peer, route, logger, cancellationToken);
     }
@@ -212,7 +217,7 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
         Meter?.Release();
         delta?.Pin = pins[0];
         await (delta is null
-            ? CommitAsync(_destinations, pins, Parameters.Local, isWhole, cancellationToken)
+            ? CommitAsync(_destinations, pins, IsLocal, isWhole, cancellationToken)
             : CommitAsync(_destinations, delta, isAnchored: false, cancellationToken)).ConfigureAwait(false);
     }
 
@@ -284,7 +289,7 @@ internal sealed class ShardingDagService : ClusterDagService, IShardStore
         PinOptions options = Parameters.Options with { Name = $"{Parameters.Options.Name}-shard-{shard.Index}", ShardSize = shard.Size };
         Pin pin = CreatePin(shard.Root, options, PinType.Shard, shard.Depth, shard.Previous, Allocations);
         await _journal.AddAsync(shard.Root, cancellationToken).ConfigureAwait(false);
-        await CommitAsync(_destinations, [pin], Parameters.Local, isWhole: false, cancellationToken).ConfigureAwait(false);
+        await CommitAsync(_destinations, [pin], IsLocal, isWhole: false, cancellationToken).ConfigureAwait(false);
         await _destinations.DisposeAsync().ConfigureAwait(false);
         _destinations = null;
         await _output.WriteAsync(new AddedOutput { Name = $"shard-{shard.Index}", Cid = shard.Root, Size = shard.Size, Allocations = AllocatedPeers }, cancellationToken).ConfigureAwait(false);

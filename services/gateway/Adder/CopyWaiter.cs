@@ -26,7 +26,7 @@ internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyLi
 
     /// <summary>Waits until a root has its copies.</summary>
     /// <exception cref="AddException">Too few peers make progress.</exception>
-    public async Task WaitAsync(Cid root, IReadOnlyList<ByteString> allocations, CancellationToken cancellationToken)
+    public async Task WaitAsync(Cid root, AcknowledgementTerms terms, CancellationToken cancellationToken)
     {
         TimeSpan idle = TimeSpan.Zero;
         var firstAttempts = new Dictionary<ByteString, int>();
@@ -36,6 +36,9 @@ internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyLi
         {
             var call = new Call { Status = new StatusRequest { Cid = root.ToByteString() } };
             GlobalPinInfo status = (await peer.CallAsync(call, cancellationToken)).Status;
+            IReadOnlyList<ByteString> allocations = terms.FollowsMove
+                ? [.. terms.Holders.Union(status.Peers.Where(IsHolder).Select(static info => info.Peer)).Except(terms.Draining)]
+                : terms.Holders;
             PinInfo[] others = [.. status.Peers.Where(info => allocations.Contains(info.Peer) && !pinned.Contains(info.Peer))];
             PinInfo[] missing = [.. others.Where(static info => info.Status != TrackerStatus.Pinned)];
             int copies = pinned.Count + others.Length - missing.Length;
@@ -50,12 +53,15 @@ internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyLi
                 idle += peer.Time.GetElapsedTime(polled);
             polled = peer.Time.GetTimestamp();
 
-            AddStep step = goal.DecideAfterStatus(copies, allocations.Count - copies - failed, idle);
+            // The drain has yet to choose the peers that take the place of the drained ones.
+            int unchosen = terms.FollowsMove ? Math.Max(0, goal.Required - allocations.Count) : 0;
+            AddStep step = goal.DecideAfterStatus(copies, allocations.Count + unchosen - copies - failed, idle);
             if (step == AddStep.Acknowledge)
                 return;
             if (step == AddStep.Fail)
             {
-                string reasons = string.Concat(missing.Select(Describe));
+                string reasons = string.Concat(missing.Select(Describe))
+                    + string.Concat(terms.Draining.Select(static drained => $"; {drained.ToPeerId()}: is being drained"));
                 throw new AddException($"{goal.Describe(copies, root)}, which stays in the pinset{reasons}")
                 {
                     Cause = ErrorCause.TooFewCopies,
@@ -81,6 +87,9 @@ internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyLi
             // An older consensus service cannot tell the holders, so the pin waits for its turn.
         }
     }
+
+    private static bool IsHolder(PinInfo info) =>
+        info.Status is TrackerStatus.PinQueued or TrackerStatus.Pinning or TrackerStatus.Pinned or TrackerStatus.PinError;
 
     private static bool IsQueued(PinInfo info) => info.Status == TrackerStatus.PinQueued;
 

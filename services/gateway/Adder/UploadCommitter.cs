@@ -42,8 +42,8 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
 
         if (pins is [var only])
         {
-            Pin? record = await PinAsync(only, cancellationToken) ?? (await ReadRecordsAsync([only], cancellationToken)).SingleOrDefault();
-            await WaitForCopiesAsync(only, record, pins, cancellationToken);
+            RecordedPins records = await PinAsync(only, cancellationToken) ?? await ReadRecordsAsync([only], cancellationToken);
+            await WaitForCopiesAsync(only, records, pins, cancellationToken);
             return;
         }
 
@@ -60,27 +60,27 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
 
         foreach (Pin[] chunk in pins.Chunk(CopyLimits.MaxCids))
         {
-            IReadOnlyList<Pin> records = await ReadRecordsAsync(chunk, cancellationToken);
+            RecordedPins records = await ReadRecordsAsync(chunk, cancellationToken);
             foreach (Pin pin in chunk)
-                await WaitForCopiesAsync(pin, records.FirstOrDefault(record => record.Cid == pin.Cid), chunk, cancellationToken);
+                await WaitForCopiesAsync(pin, records, chunk, cancellationToken);
         }
     }
 
-    private async Task<IReadOnlyList<Pin>> ReadRecordsAsync(Pin[] pins, CancellationToken cancellationToken)
+    private async Task<RecordedPins> ReadRecordsAsync(Pin[] pins, CancellationToken cancellationToken)
     {
         try
         {
             var request = new RecordedPinsRequest { Roots = { pins.Select(static pin => pin.Cid) } };
-            return (await peer.SendAsync(_deltas.GetRecordedPinsAsync, request, cancellationToken)).Pins;
+            return await peer.SendAsync(_deltas.GetRecordedPinsAsync, request, cancellationToken);
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
         {
             // An older consensus service does not tell, so the pins count as they were submitted.
-            return [];
+            return new();
         }
     }
 
-    private async Task WaitForCopiesAsync(Pin pin, Pin? recorded, IReadOnlyList<Pin> batch, CancellationToken cancellationToken)
+    private async Task WaitForCopiesAsync(Pin pin, RecordedPins records, IReadOnlyList<Pin> batch, CancellationToken cancellationToken)
     {
         ByteString[] stored = [.. upload.Peers.Except(upload.PinnedPeers).Except(upload.Failures.Select(static failure => failure.Peer))];
         var sent = new SentRoot(pin, goal, upload.PinnedPeers, stored)
@@ -89,12 +89,13 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
             SharesBlocks = Sources is not null,
             PromisesRecordedMinimum = IsRestore && peer.AddRequiresMinimum,
         };
-        AcknowledgementTerms terms = AcknowledgementRule.Decide(sent, recorded);
+        Pin? recorded = records.Pins.FirstOrDefault(record => record.Cid == pin.Cid);
+        AcknowledgementTerms terms = AcknowledgementRule.Decide(sent, recorded, records.Draining);
         if (terms.AwaitsPins)
         {
             upload.Pacer.CopyWait = new(pin.Cid, [.. terms.Holders.Except(terms.Counted)], AwaitsHashes: false);
             await new CopyWaiter(peer, goal with { Required = terms.Required }, terms.Counted, batch)
-                .WaitAsync(pin.Cid.ToCid(), terms.Holders, cancellationToken);
+                .WaitAsync(pin.Cid.ToCid(), terms, cancellationToken);
         }
 
         if (terms.AwaitsHashes)
@@ -130,20 +131,20 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
     }
 
     /// <returns>The record after the commit, if the response includes it.</returns>
-    private async Task<Pin?> PinAsync(Pin pin, CancellationToken cancellationToken)
+    private async Task<RecordedPins?> PinAsync(Pin pin, CancellationToken cancellationToken)
     {
         // Consensus applies the default replication factors, and ignores the allocations if the pin is on all peers.
         long size = sizes.GetValueOrDefault(pin.Cid.ToCid());
         var request = new PinRequest { Cid = pin.Cid, Options = pin.Options, Preset = pin, Size = size };
-        Pin? recorded = null;
+        CallResult? result = null;
         if (Write is null)
-            recorded = (await peer.CallAsync(new Call { Pin = request }, cancellationToken)).Recorded;
+            result = await peer.CallAsync(new Call { Pin = request }, cancellationToken);
         else
             await Write(pin, cancellationToken);
 
         // Even if other roots fail: a peer that lacks this record yet would unpin all.
         upload.MarkCommitted();
-        return recorded;
+        return result?.Recorded is { } recorded ? new() { Pins = { recorded }, Draining = { result.Draining } } : null;
     }
 
     private async Task PinAllOrNoneAsync(IReadOnlyList<Pin> pins, CancellationToken cancellationToken)

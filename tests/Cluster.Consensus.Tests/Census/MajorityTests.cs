@@ -57,5 +57,7 @@ public sealed class MajorityTests
     {
         public Task<Contracts.V1.BeginCheckResponse.Types.Upload[]?> FindAsync(Libp2p.PeerId peer, CancellationToken cancellationToken) =>
             Task.FromResult<Contracts.V1.BeginCheckResponse.Types.Upload[]?>([]);
+
+        public Task<bool> HasOpenAsync(Libp2p.PeerId peer, CancellationToken cancellationToken) => Task.FromResult(false);
     }
 }

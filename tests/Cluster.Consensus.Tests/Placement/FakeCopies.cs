@@ -14,6 +14,8 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
 {
     public V1.BeginCheckResponse.Types.Upload[]? UnreportedUploads { get; set; } = [];
 
+    public bool HasOpenUploads { get; set; }
+
     /// <summary>The state of all copies of a peer.</summary>
     public ConcurrentDictionary<PeerId, CopyState> States { get; } = [];
 
@@ -98,6 +100,8 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
 
     public Task<V1.BeginCheckResponse.Types.Upload[]?> FindAsync(PeerId peer, CancellationToken cancellationToken) =>
         Task.FromResult(UnreportedUploads);
+
+    public Task<bool> HasOpenAsync(PeerId peer, CancellationToken cancellationToken) => Task.FromResult(HasOpenUploads);
 
     public void Link(PeerId peer) => Linked.Add(peer);
 

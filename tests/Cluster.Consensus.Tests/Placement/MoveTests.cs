@@ -31,6 +31,18 @@ public sealed class MoveTests
     }
 
     [Fact]
+    public async Task A_drain_waits_for_the_uploads_that_are_open_on_its_peer()
+    {
+        await using var cluster = new MoveFixture(Manual, 1, 2);
+        await cluster.Commands.StartAsync(ClusterJobType.Drain, Id(1), default);
+        foreach (var isOpen in new[] { true, false })
+        {
+            cluster.Peer.Copies.HasOpenUploads = isOpen;
+            Assert.Equal(!isOpen, (await cluster.Survey.SurveyDrainAsync(Id(1), default)).Settled);
+        }
+    }
+
+    [Fact]
     public async Task A_transfer_without_progress_is_checked_less_and_less_often_and_its_end_ends_that()
     {
         await using var cluster = new MoveFixture(Manual, 1, 2);

@@ -144,6 +144,25 @@ public sealed class PlacementRuleTests : IAsyncLifetime
         Assert.Equal(("1 2", "region=eu"), (_moves.GetHolders(2), Peer.State.Find(Cid(2))!.Options.Metadata![PlacementKeys.Only]));
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData("alice")]
+    public async Task A_missing_base_fails_an_upload_only_if_its_name_has_a_rule(string? owner)
+    {
+        var misspelled = new PinOptions { Name = "data", BaseName = "dta" };
+        Peer.Planner.ThrowIfRuleWouldBeLost(misspelled, owner);
+        await PinAsync(Options(2, 2, "region=eu") with { Name = "data" });
+        await PinAsUserAsync(Options(1, 1) with { Name = "data" });
+
+        var error = Assert.Throws<ClusterException>(() => Peer.Planner.ThrowIfRuleWouldBeLost(misspelled, owner));
+        Assert.Contains("region=eu", error.Message);
+        Assert.Throws<ClusterException>(() => Peer.Planner.ThrowIfRuleWouldBeLost(misspelled with { Base = Cid(7) }, owner));
+        Peer.Planner.ThrowIfRuleWouldBeLost(misspelled, "bob");
+        Peer.Planner.ThrowIfRuleWouldBeLost(misspelled with { Name = "other" }, owner);
+        Peer.Planner.ThrowIfRuleWouldBeLost(misspelled with { BaseName = "data" }, owner);
+        Peer.Planner.ThrowIfRuleWouldBeLost(misspelled with { Metadata = Options(2, 2, "region=eu").Metadata }, owner);
+    }
+
     [Fact]
     public async Task An_upload_that_would_break_the_rule_of_its_base_is_rejected_before_its_blocks()
     {

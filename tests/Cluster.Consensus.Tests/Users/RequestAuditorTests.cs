@@ -142,6 +142,69 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
         Assert.Equal((1, 50), Usage);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_last_whole_version_stays_through_any_number_of_failures(bool failsWhileHidden)
+    {
+        await _peer.ForceAsync((Alice with { MaxPins = 1, MaxBytes = 1000, FetchTimeout = TimeSpan.FromHours(1) }).ToPin());
+        await Alice.UnpinAsync(_peer, 1);
+        await Alice.UploadAsync(_peer, 2, failsWhileHidden ? 900 : 1000);
+        for (var version = 2; version < 60; version++)
+        {
+            // Kubo's MFS policy also repeats a failed version.
+            await ReplaceAsync(version, version + 1);
+            if (!failsWhileHidden || version % 2 == 0)
+                await FailFetchesAsync();
+            if (version % 4 == 0)
+                await ReplaceAsync(version + 1, version + 1);
+            if (!failsWhileHidden)
+                await FailFetchesAsync();
+            await Expirer.StepAsync(default);
+            Assert.True(_peer.State.Contains(TestPeer.Cid(2)));
+        }
+
+        Assert.InRange(_peer.State.Owners.GetUsage("alice").Hidden, 1, 3);
+        await ReplaceAsync(60, 1);
+        Assert.Empty(await ReportAsync(Waiting with { State = CopyState.Good, Size = 50 }));
+        for (var step = 0; step < 3; step++)
+            await Expirer.StepAsync(default);
+        Assert.Equal((1, 50), Usage);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_last_whole_version_outlasts_updates_whose_sources_are_unpinned(bool fails)
+    {
+        await Alice.UploadAsync(_peer, 2, 900);
+        for (var version = 2; version < 5; version++)
+        {
+            await Alice.PinAsync(_peer, version + 1, new PinOptions { PinUpdate = TestPeer.Cid(version) });
+            await Alice.UnpinAsync(_peer, version);
+            if (fails)
+                await FailFetchesAsync();
+            for (var step = 0; step < 3; step++)
+                await Expirer.StepAsync(default);
+            Assert.True(_peer.State.Contains(TestPeer.Cid(2)));
+        }
+    }
+
+    [Fact]
+    public async Task Only_its_owner_finds_and_reads_a_kept_version()
+    {
+        await Alice.UnpinAsync(_peer, 1);
+        await Alice.UploadAsync(_peer, 2, 900);
+        await ReplaceAsync(2, 1);
+        await FailFetchesAsync();
+
+        var counts = await _peer.Get<Consensus.Search.PinCounter>().CountAsync(Alice.GetScope(), [TestPeer.Cid(1)], default);
+        Assert.Equal(TestPeer.Cid(2).Bytes, Assert.Single(counts[0].KeptVersions).Span);
+        Assert.NotNull(_peer.Operations.FindReadable(Alice.GetScope(), TestPeer.Cid(2)));
+        Assert.Null(_peer.Operations.FindReadable(Bob.GetScope(), TestPeer.Cid(2)));
+        Assert.Null(await _peer.Operations.FindAsync(Alice.GetScope(), TestPeer.Cid(2), default));
+    }
+
     [Fact]
     public async Task A_replaced_version_stays_while_its_successor_may_be_in_a_gap_of_the_history()
     {
@@ -220,6 +283,12 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
     private Task<Pin> ReplaceAsync(int old, int next) => _peer.GetRequests().ReplaceAsync(
         Alice.GetScope(),
         $"{TestPeer.Cid(old)}", new() { Id = new PinningRequestIds(_peer.Clock).Next(), Cid = TestPeer.Cid(next) }, default).AsTask();
+
+    private async Task FailFetchesAsync()
+    {
+        _peer.Clock.Advance(TimeSpan.FromHours(2));
+        await _auditor.MeasureAsync(SizeQueue.Fetching, _peer.Clock.GetUtcNow(), default);
+    }
 
     /// <summary>Reports the copy of the first content, and returns the failure of Alice's request for it.</summary>
     private async Task<string> ReportAsync(PeerCopy copy, int hours = 0)

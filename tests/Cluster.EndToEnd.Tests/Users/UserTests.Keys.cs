@@ -76,6 +76,14 @@ public sealed partial class UserTests
         Assert.Equal(["a b.txt"], await UploadAsync($"{url}&filename=a%20b.txt", new StringContent($"{mark} named")));
         Assert.Equal([""], await UploadAsync(url, new StringContent($"{mark} unnamed")));
 
+        // A second visitor with the same bytes does not rename the pin.
+        Assert.Equal(["a b.txt"], await UploadAsync($"{url}&filename=other.txt", new StringContent($"{mark} named")));
+        foreach (var existed in new[] { false, true })
+        {
+            var response = await SendFromPageAsync(HttpMethod.Post, new(url), new StringContent($"{mark} twice"));
+            Assert.Equal(existed, (bool)JsonNode.Parse(response.Body)!["roots"]![0]!["existed"]!);
+        }
+
         async Task<string[]> UploadAsync(string target, HttpContent content)
         {
             var roots = JsonNode.Parse((await SendFromPageAsync(HttpMethod.Post, new(target), content)).Body)!["roots"]!.AsArray();

@@ -44,6 +44,21 @@ public sealed class AcknowledgementRuleTests
         Assert.Equal((false, false), Decide(Send("ab"), null));
     }
 
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(2, true)]
+    [InlineData(-1, false)]
+    [InlineData(-1, true)]
+    public void A_peer_that_is_being_drained_never_counts(int minimum, bool isLocal)
+    {
+        var sent = Send(isLocal || minimum < 0 ? "a" : "ab") with { Goal = CopyGoal.Create(minimum, isLocal, true, requiresMinimum: true) };
+        var record = Record(minimum < 0 ? "" : "ab", minimum);
+        Assert.False(AcknowledgementRule.Decide(sent, record, Parse("c")).AwaitsPins);
+        var terms = AcknowledgementRule.Decide(sent, record, Parse("a"));
+        Assert.True(terms is { AwaitsPins: true, FollowsMove: true });
+        Assert.Equal(Parse("b"), terms.Holders);
+    }
+
     private static ByteString[] Parse(string peers) => [.. peers.Select(letter => ByteString.CopyFrom((byte)letter))];
 
     private static Pin Record(string holders, int minimum = 2) =>
@@ -54,7 +69,7 @@ public sealed class AcknowledgementRuleTests
 
     private static (bool Pins, bool Hashes) Decide(SentRoot sent, Pin? recorded)
     {
-        var terms = AcknowledgementRule.Decide(sent, recorded);
+        var terms = AcknowledgementRule.Decide(sent, recorded, draining: []);
         return (terms.AwaitsPins, terms.AwaitsHashes);
     }
 }

@@ -33,7 +33,7 @@ public sealed class PublicWriteTests : IAsyncLifetime
         var rest = await _api.Http.PostAsync($"http://{_peer.Endpoint}/add?stream-channels=false", form);
         var expected = JsonNode.Parse(await rest.Content.ReadAsStringAsync())!.AsArray()
             .Select(item => new AddedRoot { Path = (string)item!["name"]!, Cid = (string)item["cid"]!, SizeBytes = (long)item["size"]! })
-            .Where(root => root.Path is "d" or "g");
+            .Where(root => root.Path is "d" or "g").Select(root => new AddedRoot(root) { Existed = true });
         AddRequest[] parts = [new() { Options = new() }, Part("d/a+b", "a"), Part("", ""), Part("", "bc"), Part("d/e/f"), Part("./g")];
 
         using var call = new ContentService.ContentServiceClient(_api.Channel).Add();

@@ -46,6 +46,7 @@ public static class ApiPinMapper
         SizeBytes = (long)count.Size,
         Copies = { count.Pin?.Holders.Select(ToApi) ?? [] },
         Error = count.Error,
+        KeptVersions = { count.KeptVersions.Select(static version => version.ToCid().ToString()) },
     };
 
     public static V1.PinOptions ToMessage(PinOptions? options) => options is null ? new() : new()

@@ -35,6 +35,12 @@ public sealed record PinOptions
     /// <summary>Without a <see cref="Base"/>, the name of that version's pin.</summary>
     public string BaseName { get; init; } = string.Empty;
 
+    /// <summary>Whether an upload keeps the labels and origins of an existing pin that it does not set. Only part of requests.</summary>
+    public bool KeepsLabels { get; init; }
+
+    /// <summary>With <see cref="KeepsLabels"/>, whether the name is only that of a file, and yields to the name of that pin.</summary>
+    public bool HasDefaultName { get; init; }
+
     /// <summary>Addresses, with peer IDs, of IPFS daemons that have the content. Null and empty are written differently.</summary>
     public IReadOnlyList<Multiaddr>? Origins { get; init; }
 
@@ -42,6 +48,9 @@ public sealed record PinOptions
     public bool IsExpired(GoTime now) => HasExpiry && ExpireAt < now;
 
     public bool HasExpiry => !ExpireAt.IsZero && !(ExpireAt.UnixSeconds == 0 && ExpireAt.Nanosecond == 0);
+
+    /// <summary>Returns whether a pin with these options expires while one with the other options still lasts.</summary>
+    public bool EndsBefore(PinOptions other) => HasExpiry && (!other.HasExpiry || ExpireAt < other.ExpireAt);
 
     /// <summary>
     /// Whether the options are equal by the rules of v1.1.6: metadata is compared in one direction only, <see cref="PinUpdate"/> is

@@ -6,6 +6,9 @@ namespace Cluster.Pinset.Claims;
 /// <summary>Decides whether a request has failed. Every API and every event takes the answer from here.</summary>
 public static class RequestStatus
 {
+    /// <summary>The most earlier versions that a status names. It names the oldest, because the later ones may be unfinished.</summary>
+    public const int MaxListedVersions = 10;
+
     /// <summary>The failure of a request whose content is not in the pinset.</summary>
     public const string Unpinned = "the content was unpinned by an administrator of the cluster; request it again to pin it";
 

@@ -30,6 +30,9 @@ public sealed record DeltaOptions
     /// <summary>The name of the earlier version's pin; empty if there is none.</summary>
     public string BaseName { get; init; } = string.Empty;
 
+    /// <summary>Whether the user has been told already that the base is not pinned.</summary>
+    public bool IsBaseMissing { get; init; }
+
     /// <summary>Whether the holders' last hashes of the base and the pieces are accepted, although they precede this run.</summary>
     public bool TrustsBase { get; init; }
 

@@ -127,6 +127,10 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
 
         // A base without a usable copy still has its placement rule. The peer rejects one that the caller does not keep.
         query.Set("base", HasBase ? Base : _keptBase);
+
+        // As a name, a CID that is not pinned still tells the peer that the upload was meant to inherit a rule.
+        if (options.Base.IsDefined && query.Get("base").Length == 0)
+            query.Set("base-name", options.Base.ToString());
         var peers = await RepeatAsync(() => client.AddPartAsync(query, upload, cancellationToken), cancellationToken);
         SentBytes += bytes;
         return peers;

@@ -94,7 +94,7 @@ public sealed class DeltaUploader(ClusterClient client, DeltaOptions options, Ti
     private async Task ListAsync(KnownBlockSet known, CancellationToken cancellationToken)
     {
         await _requests.ListAsync(known, cancellationToken);
-        if (!_requests.HasBase && (options.Base.IsDefined || options.BaseName.Length > 0))
+        if (!_requests.HasBase && !options.IsBaseMissing && (options.Base.IsDefined || options.BaseName.Length > 0))
         {
             var named = options.Base.IsDefined ? $"{options.Base}" : $"named \"{options.BaseName}\"";
             await options.NoteAsync($"you have no pin {named} that can be a base, so all of the content counts as new");

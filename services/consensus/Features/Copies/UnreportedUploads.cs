@@ -27,11 +27,19 @@ public sealed class UnreportedUploads(IPeerCalls calls, V1.Connector.ConnectorCl
         return [.. result.Value.Unsettled];
     }
 
+    /// <inheritdoc/>
+    public async Task<bool> HasOpenAsync(PeerId peer, CancellationToken cancellationToken)
+    {
+        var result = await calls.CallAsync(peer, Method, new(), cancellationToken);
+        return result.Succeeded ? result.Value.OpenUploads : result.Error.Kind is PeerFailure.Busy or PeerFailure.TimedOut;
+    }
+
     public async Task<V1.BeginCheckResponse> HandleAsync(PeerId caller, V1.Empty request, CancellationToken cancellationToken)
     {
         try
         {
-            return new() { Unsettled = { (await connector.BeginCheckAsync(new(), cancellationToken: cancellationToken)).Unsettled } };
+            var check = await connector.BeginCheckAsync(new(), cancellationToken: cancellationToken);
+            return new() { Unsettled = { check.Unsettled }, OpenUploads = check.OpenUploads };
         }
         catch (RpcException) when (!cancellationToken.IsCancellationRequested)
         {

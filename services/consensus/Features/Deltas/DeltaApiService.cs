@@ -67,7 +67,11 @@ internal sealed class DeltaApiService(
     {
         CopyLimits.ThrowIfTooMany(request.Roots.Count);
         var pins = request.Roots.Select(root => operations.FindPlacement(root.ToCid())).OfType<Pin>();
-        return Task.FromResult(new V1.RecordedPins { Pins = { pins.Select(static pin => pin.ToMessage()) } });
+        return Task.FromResult(new V1.RecordedPins
+        {
+            Pins = { pins.Select(static pin => pin.ToMessage()) },
+            Draining = { operations.GetDraining().Select(static peer => peer.ToByteString()) },
+        });
     }
 
     public override async Task<V1.Empty> ExpeditePins(V1.ExpeditePinsRequest request, ServerCallContext context)

@@ -15,13 +15,15 @@ internal sealed class UploadConfirmer(
     {
         await consensus.SynchronizeAsync(cancellationToken);
         var root = request.Root.ToCid();
+        var draining = consensus.State.Jobs.GetDraining(timeProvider);
         var rule = new ProofRule(Math.Max(1, request.MinCopies), request.HasAllBlocks, new TrustPolicy(consensus, options).CountsCopiesOf)
         {
-            Receivers = [.. request.Receivers.Select(IdentifierMapper.ToPeerId)],
+            Receivers = [.. request.Receivers.Select(IdentifierMapper.ToPeerId).Except(draining)],
         };
         var pieces = uploads.Find(scope, request.Upload, root).Pieces.Select(static piece => piece.Cid.ToByteString());
         var hashed = request.Run is null ? null : new V1.RunSources { Run = request.Run, Base = request.Base, Pieces = { pieces } };
-        var error = await new UploadProof(root, rule, census, prover, timeProvider) { Sources = hashed }.WaitAsync(cancellationToken);
+        var proof = new UploadProof(root, rule, census, prover, timeProvider) { Sources = hashed, Draining = draining };
+        var error = await proof.WaitAsync(cancellationToken);
 
         var upload = uploads.Find(scope, request.Upload, root);
         await uploads.RemoveAsync(scope, error is null ? upload : upload with { Pieces = [] }, cancellationToken);

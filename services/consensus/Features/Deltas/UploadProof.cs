@@ -23,6 +23,9 @@ internal sealed class UploadProof(Cid root, ProofRule rule, ICopyCensus census, 
     /// <summary>The base and the pieces that the holders have been hashing during the upload; null if they have not.</summary>
     public V1.RunSources? Sources { get; init; }
 
+    /// <summary>The peers that are being drained. Their copies never count, so the upload waits for the peers that replace them.</summary>
+    public IReadOnlyList<PeerId> Draining { get; init; } = [];
+
     /// <summary>Waits for the required copies, and a little longer for the other receivers.</summary>
     /// <returns>The error for the sender; null if the upload is acknowledged.</returns>
     public async Task<ClusterException?> WaitAsync(CancellationToken cancellationToken)
@@ -59,9 +62,13 @@ internal sealed class UploadProof(Cid root, ProofRule rule, ICopyCensus census, 
         List<PeerCopy> copies = [];
         var query = new CensusQuery { Cids = [root], StartsWithHolders = true, Silent = _silent, Expedite = true };
         var summary = await census.TakeAsync(query, Visit, cancellationToken);
-        var proofs = await Task.WhenAll(copies.Select(copy => copy.State is CopyState.Good or CopyState.Damaged
-            ? prover.CheckAsync(copy, root, Sources, _proofs.GetValueOrDefault(copy.Peer), cancellationToken)
-            : Task.FromResult(JudgeUnpinned(copy))));
+        var proofs = await Task.WhenAll(copies.Select(copy => copy switch
+        {
+            _ when Draining.Contains(copy.Peer) => Task.FromResult(new CopyProof(ProofStage.Waiting, "it is being drained")),
+            { State: CopyState.Good or CopyState.Damaged } =>
+                prover.CheckAsync(copy, root, Sources, _proofs.GetValueOrDefault(copy.Peer), cancellationToken),
+            _ => Task.FromResult(JudgeUnpinned(copy)),
+        }));
         _proofs = copies.Select(static copy => copy.Peer).Zip(proofs).ToDictionary();
 
         // A peer that hangs would delay every round, so it is asked again only if the others are too few.

@@ -30,6 +30,21 @@ internal sealed class ReadablePins(PinStore state, SharedCatchUp catchUp)
         ReadableClaim? Find(Cid version) => List(owner, version).FirstOrDefault(claim => link is null || claim.Matches(link));
     }
 
+    /// <summary>Returns whether a user may read a CID with its own key. Unlike a link, that also reaches a replaced version.</summary>
+    public async Task<bool> IsKeptAsync(string owner, Cid cid, CancellationToken cancellationToken)
+    {
+        using (var snapshot = state.CreateSnapshot())
+        {
+            if (IsKept(cid) || (cid.TryGetOtherVersion(out var other) && IsKept(other)))
+                return true;
+
+            bool IsKept(Cid version) =>
+                snapshot.Owned.FindReadable(owner, version) is { IsHidden: true } && snapshot.Find(version) is not null;
+        }
+
+        return await FindAsync(owner, cid, link: null, cancellationToken) is not null;
+    }
+
     private static ReadableClaim ToClaim(Pin pin) => new(pin, ToMicroseconds(pin.Timestamp));
 
     private static long ToMicroseconds(GoTime time) => time.UnixSeconds * TimeSpan.MicrosecondsPerSecond;

@@ -11,5 +11,5 @@ internal sealed class ReaderApiService(SignedLinks links, ReadablePins pins) : R
         links.VerifyAsync(request.Token, context.CancellationToken);
 
     public override async Task<CheckOwnerResponse> CheckOwner(CheckOwnerRequest request, ServerCallContext context) =>
-        new() { Keeps = await pins.FindAsync(request.User, request.Cid.ToCid(), link: null, context.CancellationToken) is not null };
+        new() { Keeps = await pins.IsKeptAsync(request.User, request.Cid.ToCid(), context.CancellationToken) };
 }

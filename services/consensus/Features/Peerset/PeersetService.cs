@@ -20,13 +20,14 @@ public sealed class PeersetService(
 
     /// <summary>
     /// Returns the peers with a valid ping, and this one: the destinations of content that is pinned everywhere. Those whose IPFS daemon is absent or does not
-    /// answer are left out: they fetch the content later, as volunteers do. If no peer has one, this peer is returned, whose error explains it.
+    /// answer are left out: they fetch the content later, as volunteers do. Peers that are being drained are left out too.
+    /// If none is left, this peer is returned, whose error explains it.
     /// </summary>
     public IReadOnlyList<PeerId> ReachablePeers()
     {
         PeerId[] usable =
         [
-            .. metrics.Latest("ping").Select(m => m.Peer).Append(self.Id).Distinct()
+            .. metrics.Latest("ping").Select(m => m.Peer).Append(self.Id).Except(consensus.State.Jobs.GetDraining(timeProvider))
                 .Where(peer => !metrics.PingOf(peer).HasNoDaemon && !metrics.IsDaemonSilent(peer) && !metrics.IsVolunteer(peer)).Order(),
         ];
         return usable.Length > 0 ? usable : [self.Id];

@@ -20,6 +20,6 @@ public sealed class AllocationReader(PinOperations operations, LocalPinReads rea
     private async ValueTask<Pin?> FindWithoutMajorityAsync(PinScope scope, Cid cid, CancellationToken cancellationToken)
     {
         await reads.SynchronizeAsync([cid], cancellationToken);
-        return operations.Find(scope, cid);
+        return operations.FindReadable(scope, cid);
     }
 }

@@ -41,9 +41,14 @@ public sealed class OwnedPinPlanner
             ? FindNewest(owner, requested.Options.PinUpdate) ?? throw ClusterException.NotPinned()
             : null;
         var user = GetUser(owner);
-        var pin = Check(user, source is null ? requested : requested with { Options = GetUpdatedOptions(source, requested.Options) });
-        if (uploadedBytes is not null && old is { Failure.Length: 0 })
-            pin = pin with { Options = UploadRule.Merge(pin.Options, old.ToOwnedPin(null).Options) };
+        var own = old?.ToOwnedPin(null).Options;
+        var live = old is { Failure.Length: 0 } ? own : null;
+        var options = source is null
+            ? UploadRule.KeepLabels(requested.Options, own)
+            : UpdateRule.Inherit(source.ToOwnedPin(null).Options, requested.Options, live);
+        var pin = Check(user, requested with { Options = options });
+        if (uploadedBytes is not null && live is not null)
+            pin = pin with { Options = UploadRule.Merge(pin.Options, live) };
 
         // A fetch that begins again gets a new ID, and is measured again.
         var continues = old is { Failure.Length: 0 } && (existing is not null || pending is not null) && !MayBeExpiring(old)
@@ -52,7 +57,7 @@ public sealed class OwnedPinPlanner
 
         // The user may unpin the source of an update at once. Its blocks are needed until the new version is whole, and count as long.
         var keepsSource = source is not null && source.Cid != pin.Cid && !continues;
-        var keeping = keepsSource ? _requests.PlanKeeping(source! with { Id = _requests.CreateId() }, request) : [];
+        var keeping = keepsSource ? _requests.PlanKeeping(source!, request) : [];
         return Plan(user, request, pin, existing, old, source, keeping, delta);
     }
 
@@ -120,12 +125,6 @@ public sealed class OwnedPinPlanner
 
     private static ClusterException Forbidden(string text) => new(ClusterErrorKind.Denied, Denials.Forbidden + text);
 
-    private static PinOptions GetUpdatedOptions(PinningRequest source, PinOptions given) => source.ToOwnedPin(null).Options with
-    {
-        Name = given.Name.Length > 0 ? given.Name : source.Name,
-        ExpireAt = given.HasExpiry ? given.ExpireAt : source.ExpireAt,
-    };
-
     private static PinningRequest CreateRequest(string owner, PinningRequestId id, Pin pin, long uploadedBytes) => new()
     {
         Id = id,
@@ -172,15 +171,26 @@ public sealed class OwnedPinPlanner
         if (isNewContent && delta is not null)
             (request, addedBytes) = (request with { RetainedSize = delta.EstimatedBytes, Lineage = delta.Lineage }, delta.Growth);
 
-        var write = _requests.Plan(request, pin, existing, oldVersion is null ? null : _state.Find(oldVersion.HeldCid));
+        var write = _requests.Plan(request, pin, existing, oldVersion is null ? null : FindContent(oldVersion));
         var ended = replaced?.Id == request.Id ? null : replaced;
         var ending = ended is null ? [] : _requests.PlanReplacement(ended, request);
-        var isVersion = oldVersion is not null && oldVersion.Cid != request.Cid;
+
+        // A replacement that clears a failed version away adds none, or the failures could fill the limit and block their own cure.
+        var isVersion = oldVersion is not null && oldVersion.Cid != request.Cid
+            && !Array.Exists(ending, static operation => operation.Kind == StateOperationKind.Unpin);
         var growth = new OwnerUsage(replaced is null ? 1 : 0, addedBytes - GetFreedBytes(ended, request), Hidden: isVersion ? 1 : 0);
         return new PlannedWrite(request.ToOwnedPin(write.Pin), [.. write.Operations, .. further, .. ending])
         {
             Charge = new QuotaCharge(user, request, ended?.Id, growth, isNewContent),
         };
+    }
+
+    /// <summary>Returns the pin of a version or, if that has failed, of the newest one that is kept for it; null without one.</summary>
+    private Pin? FindContent(PinningRequest version)
+    {
+        using var snapshot = _state.CreateSnapshot();
+        return snapshot.Find(version.HeldCid)
+            ?? (snapshot.Requests.ListKeptVersions(version).FirstOrDefault() is { } kept ? snapshot.Find(kept.Cid) : null);
     }
 
     /// <summary>A new ID must not end the share links of content that has stayed pinned, nor revive those that have ended.</summary>
@@ -192,11 +202,19 @@ public sealed class OwnedPinPlanner
     }
 
     /// <summary>Returns the bytes that a replacement frees in the end. They count for it now, so that it fits a full quota.</summary>
-    private long GetFreedBytes(PinningRequest? ended, PinningRequest successor) =>
-        ended is { Failure.Length: 0 } && ended.Cid != successor.Cid
-        && _state.Owners.GetCharge(ended.Owner, ended.Cid) is { Requests: 1 } last
+    private long GetFreedBytes(PinningRequest? ended, PinningRequest successor)
+    {
+        if (ended is { Failure.Length: > 0 })
+        {
+            // A failed request has no bytes of its own, but the version that waits for it has.
+            using var snapshot = _state.CreateSnapshot();
+            ended = snapshot.Requests.ListKeptVersions(ended).FirstOrDefault();
+        }
+
+        return ended is not null && ended.Cid != successor.Cid && _state.Owners.GetCharge(ended.Owner, ended.Cid) is { Requests: 1 } last
             ? last.Bytes
             : 0;
+    }
 
     /// <summary>Returns false if a CID is known to have no request, which saves the reads for new content.</summary>
     private bool MayHaveRequests(Cid cid, Pin? existing) => cid.IsDefined && (existing is not null || _state.Requests.Totals.Unpinned > 0);

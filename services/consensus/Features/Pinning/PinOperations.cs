@@ -86,6 +86,9 @@ public sealed class PinOperations
         ? new Pin { Cid = pin.Cid, Allocations = pin.Allocations, Options = new() { Replication = pin.Options.Replication } }
         : null;
 
+    /// <inheritdoc cref="Pinset.SystemRecords.ClusterJobState.GetDraining"/>
+    public IReadOnlyList<PeerId> GetDraining() => _consensus.State.Jobs.GetDraining(_pins.TimeProvider);
+
     /// <summary>Returns a write whose holds also make the receivers of an upload holders of its content.</summary>
     public PlannedWrite KeepReceivers(PlannedWrite write, IReadOnlyList<PeerId>? receivers)
     {
@@ -242,6 +245,14 @@ public sealed class PinOperations
             return _consensus.State.Find(cid);
         using var snapshot = _consensus.State.CreateSnapshot();
         return snapshot.Owned.Find(owner, cid);
+    }
+
+    /// <summary>Does the same for a read of content, which may also be a version that the caller has replaced.</summary>
+    internal Pin? FindReadable(PinScope scope, Cid cid)
+    {
+        using var snapshot = _consensus.State.CreateSnapshot();
+        var pin = snapshot.Find(cid);
+        return scope.Owner is { } owner ? snapshot.Owned.FindReadable(owner, cid)?.ToOwnedPin(pin) : pin;
     }
 
     private ValueTask<PlannedWrite> PlanKnownUnpinAsync(PinScope scope, Cid cid, CancellationToken cancellationToken) =>

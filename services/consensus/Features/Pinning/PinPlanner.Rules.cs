@@ -47,6 +47,26 @@ public sealed partial class PinPlanner
         return pin;
     }
 
+    /// <summary>
+    /// Rejects an upload whose base is not pinned if its name shows that it follows a version with a rule. Any other upload may lack its
+    /// base, as in the first run of a script.
+    /// </summary>
+    public void ThrowIfRuleWouldBeLost(PinOptions options, string? owner)
+    {
+        if (!NamesBase(options) || options.Name.Length == 0 || FindBase(options, owner) is not null)
+            return;
+        var namesake = FindBase(new() { BaseName = options.Name }, owner);
+        string[] keys = [PlacementKeys.Only, PlacementKeys.OnePer];
+        if (!HasRule(namesake) || !keys.Any(key => Has(namesake!.Options, key) && !Has(options, key)))
+            return;
+        var named = options.Base.IsDefined ? $"{options.Base}" : $"\"{options.BaseName}\"";
+        throw RejectRule(
+            $"you have no pin {named}, so this upload would not inherit the placement rule \"{allocator.GetRule(namesake)}\" of your pin "
+            + $"\"{options.Name}\". Name that pin as the base");
+
+        static bool Has(PinOptions options, string key) => options.Metadata?.ContainsKey(key) == true;
+    }
+
     /// <summary>Returns the options of a caller, in which a user's base is left only if the user keeps it.</summary>
     public PinOptions ConfineBase(PinOptions options, string? owner) =>
         owner is null || !NamesBase(options) ? options : options with { Base = FindBase(options, owner)?.Cid ?? default, BaseName = "" };

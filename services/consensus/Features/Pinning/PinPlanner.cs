@@ -33,6 +33,8 @@ public sealed partial class PinPlanner(
         var existing = state.Find(requested.Cid);
         var requests = existing is null && state.Requests.Totals.Unpinned == 0 ? RequestTally.Empty : state.Requests.GetTally(requested.Cid);
         var given = requested.Options;
+        if (given.KeepsLabels)
+            requested = KeepLabels(requested, existing);
 
         if (requested is { Type: PinType.Data, Options.PinUpdate.IsDefined: true } && state.Find(requested.Options.PinUpdate) is { } source
             && (source.Type, existing?.Type) is (PinType.Meta, _) or (PinType.Data, PinType.Meta))
@@ -91,6 +93,16 @@ public sealed partial class PinPlanner(
     /// <summary>Returns whether a planned pin drops holders of the existing one, which <see cref="LoweringPlanner"/> must then choose.</summary>
     internal static bool HasFewerHolders(Pin planned, Pin existing) =>
         planned.Allocations is { Count: > 0 } allocations && (existing.IsOnAllPeers || existing.Allocations!.Count > allocations.Count);
+
+    private static Pin KeepLabels(Pin uploaded, Pin? existing)
+    {
+        var own = existing is null ? null : ClaimRule.GetOwn(existing);
+        var pin = uploaded with { Options = UploadRule.KeepLabels(uploaded.Options, own?.Options) };
+        return pin.Options.ToMessage().CalculateSize() <= PinMapper.MaxOptionsBytes
+            ? pin
+            : throw new ClusterException(
+                ClusterErrorKind.InvalidArgument, $"with the labels that it has, the pin is larger than {PinMapper.MaxOptionsBytes} bytes");
+    }
 
     /// <summary>Returns the pin of an upload, with the life, the factors and the holders that the existing claim has beyond it.</summary>
     private Pin KeepStrength(Pin uploaded, Pin existing)
@@ -229,7 +241,7 @@ public sealed partial class PinPlanner(
         {
             Cid = requested.Cid,
             Timestamp = now,
-            Options = Inherit(source.Options, options, now) with
+            Options = Inherit(source.Options, options, target) with
             {
                 PinUpdate = options.PinUpdate == requested.Cid ? source.Options.PinUpdate : options.PinUpdate,
             },
@@ -256,17 +268,16 @@ public sealed partial class PinPlanner(
     /// </summary>
     private Pin CopyAcrossShards(Pin requested, Pin source, Pin? target)
     {
-        var options = Inherit(RequestedContent.Unmark(ClaimRule.GetOwn(source) ?? source).Options, requested.Options, GoTime.Now(clock));
+        var options = Inherit(RequestedContent.Unmark(ClaimRule.GetOwn(source) ?? source).Options, requested.Options, target);
         var shardSize = (target ?? requested).Options.ShardSize;
         return requested with { Options = options with { PinUpdate = default, Mode = PinMode.Recursive, ShardSize = shardSize } };
     }
 
-    /// <summary>Returns the options of an update's source, with the name and the expiry that the update gives.</summary>
-    private static PinOptions Inherit(PinOptions source, PinOptions given, GoTime now) => source with
-    {
-        Name = given.Name.Length > 0 ? given.Name : source.Name,
-        ExpireAt = given.HasExpiry && given.ExpireAt > now ? given.ExpireAt : source.ExpireAt,
-    };
+    /// <summary>Returns the options of an update. An expiry that has passed is ignored, as in v1.1.6.</summary>
+    private PinOptions Inherit(PinOptions source, PinOptions given, Pin? target) => UpdateRule.Inherit(
+        source,
+        given.ExpireAt > GoTime.Now(clock) ? given : given with { ExpireAt = GoTime.Zero },
+        target is null ? null : ClaimRule.GetOwn(target)?.Options);
 
     private void LogPinning(Pin pin)
     {

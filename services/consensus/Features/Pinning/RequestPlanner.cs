@@ -4,6 +4,7 @@ using Cluster.Model.PinningService;
 using Cluster.Pinset;
 using Cluster.Pinset.Claims;
 using Cluster.Pinset.SystemRecords;
+using Ipld;
 
 namespace Cluster.Consensus.Pinning;
 
@@ -87,24 +88,54 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
         return CreateWrite(request, planner.PlanHold(isMetered ? content : RequestedContent.Mark(content), existing));
     }
 
-    /// <summary>Plans the end of a request that another one replaces. Its content stays until the successor has its copies.</summary>
+    /// <summary>
+    /// Plans the end of a request that another one replaces. Its content stays until the successor has its copies. A version ends with
+    /// the request that it waits for, so those behind a failed request, which is removed, pass to the next one that stays.
+    /// </summary>
     internal StateOperation[] PlanReplacement(PinningRequest old, PinningRequest successor)
     {
-        if (old.Cid != successor.Cid)
-            return PlanKeeping(old, successor) is [_, ..] keeping ? keeping : PlanRemoval([old]);
-
-        // The content is the same, so the versions that wait for it go on waiting.
         using var snapshot = state.CreateSnapshot();
-        var waiting = snapshot.Requests.ListChildren(old.Id.ToEntryCid());
-        return [.. waiting.SelectMany(each => PlanKeeping(each, successor)), .. PlanRemoval([old])];
+        List<StateOperation> moved = [];
+        List<PinningRequest> removed = [];
+        var heirs = new Dictionary<Cid, Cid>();
+        foreach (var request in snapshot.Requests.ListEarlier(old).Prepend(old))
+        {
+            var (entry, isOld) = (request.Id.ToEntryCid(), request.Id == old.Id);
+            var parent = isOld ? successor.Id.ToEntryCid() : heirs[request.Parent];
+            var stays = isOld ? old.Cid != successor.Cid && HasContent(snapshot, old) : request.Failure.Length == 0;
+            heirs[entry] = stays ? entry : parent;
+            if (!stays)
+                removed.Add(request);
+            else if (parent != request.Parent)
+                moved.Add(Hide(request, parent));
+        }
+
+        return [.. moved, .. PlanRemoval(removed)];
     }
 
-    /// <summary>Plans writing a request as one that is hidden until a successor has its copies; nothing if its content is gone.</summary>
-    /// <remarks>The content has its hold already. A new one would undo an unpin that this peer has not heard of.</remarks>
-    internal StateOperation[] PlanKeeping(PinningRequest request, PinningRequest successor) =>
-        state.Find(request.HeldCid) is { Type: PinType.Data }
-            ? [StateOperation.Put((request with { Parent = successor.Id.ToEntryCid() }).ToPin())]
-            : [];
+    /// <summary>Plans hidden copies of an update's source and of the versions that wait for it, which outlast its unpin.</summary>
+    internal StateOperation[] PlanKeeping(PinningRequest source, PinningRequest successor)
+    {
+        using var snapshot = state.CreateSnapshot();
+        List<StateOperation> copies = [];
+        var parent = successor.Id.ToEntryCid();
+        var versions = snapshot.Requests.ListEarlier(source).Where(static each => each.GetPurpose() == RequestPurpose.Replaced);
+        foreach (var version in versions.Prepend(source).Where(each => HasContent(snapshot, each)).DistinctBy(static each => each.Cid))
+        {
+            var copy = version with { Id = CreateId() };
+            copies.Add(Hide(copy, parent));
+            parent = copy.Id.ToEntryCid();
+        }
+
+        return [.. copies];
+    }
+
+    private static bool HasContent(StateSnapshot snapshot, PinningRequest request) =>
+        snapshot.Find(request.HeldCid) is { Type: PinType.Data };
+
+    // The content has its hold already. A new one would undo an unpin that this peer has not heard of.
+    private static StateOperation Hide(PinningRequest request, Cid parent) =>
+        StateOperation.Put((request with { Parent = parent }).ToPin());
 
     // The request comes first, so that the pin is computed once, with it.
     private static PlannedWrite CreateWrite(PinningRequest request, Pin content) =>

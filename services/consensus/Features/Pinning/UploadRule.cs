@@ -18,9 +18,31 @@ public static class UploadRule
         var merged = uploaded.Replication.Validate() is null
             ? uploaded with { Replication = HoldRule.Max(uploaded.Replication, existing.Replication) }
             : uploaded;
-        var endsSooner = uploaded.HasExpiry && (!existing.HasExpiry || uploaded.ExpireAt < existing.ExpireAt);
 
         // A pin that outlives the upload also keeps its labels. A lasting pin named "preview" would invite its removal.
-        return endsSooner ? merged with { ExpireAt = existing.ExpireAt, Name = existing.Name, Metadata = existing.Metadata } : merged;
+        return uploaded.EndsBefore(existing)
+            ? merged with { ExpireAt = existing.ExpireAt, Name = existing.Name, Metadata = existing.Metadata }
+            : merged;
+    }
+
+    /// <summary>Applies <see cref="PinOptions.KeepsLabels"/>: returns the options with the labels that they do not set.</summary>
+    /// <param name="uploaded">The options of the upload.</param>
+    /// <param name="existing">The options that the same party has given the CID before; null if there are none.</param>
+    public static PinOptions KeepLabels(PinOptions uploaded, PinOptions? existing)
+    {
+        if (!uploaded.KeepsLabels)
+            return uploaded;
+        var plain = uploaded with { KeepsLabels = false, HasDefaultName = false };
+        if (existing is null)
+            return plain;
+        var setsName = uploaded is { Name.Length: > 0, HasDefaultName: false };
+        var given = uploaded.Metadata ?? Metadata.Empty;
+        var metadata = Metadata.From(given.UnionBy(existing.Metadata ?? Metadata.Empty, static entry => entry.Key));
+        return plain with
+        {
+            Name = setsName || existing.Name.Length == 0 ? uploaded.Name : existing.Name,
+            Metadata = metadata.Count > 0 ? metadata : null,
+            Origins = existing.Origins is { Count: > 0 } origins ? [.. origins.Union(uploaded.Origins ?? [])] : uploaded.Origins,
+        };
     }
 }

@@ -27,7 +27,7 @@ internal sealed class PinCounter(
             var count = counts.GetValueOrDefault(cid);
             if (scope.Owner is not { } owner)
                 return count ?? await CountShardedAsync(snapshot.Find(cid), cancellationToken);
-            if (snapshot.Owned.FindNewest(owner, cid) is not { } own)
+            if (snapshot.Owned.FindReadable(owner, cid) is not { } own)
                 return new();
             if (RequestStatus.GetFailure(own, snapshot.Find(cid)) is var failure && (count is null || failure is not null))
                 count = CreateEmpty(failure ?? "");
@@ -35,6 +35,8 @@ internal sealed class PinCounter(
             // The shared pin may have the higher minimum of another user.
             if (own.Replication.Minimum > 0)
                 count.Pin.Needed = own.Replication.Minimum;
+            var kept = snapshot.Requests.ListKeptVersions(own).TakeLast(RequestStatus.MaxListedVersions);
+            count.KeptVersions.Add(kept.Select(static version => version.Cid.ToByteString()));
             return count;
         }
     }

@@ -54,12 +54,12 @@ internal sealed class FetchJudge(StateSnapshot snapshot, User user)
     /// <summary>Returns the bytes that the user keeps only as earlier versions of these requests.</summary>
     private long GetReplacedBytes(PinningRequest[] successors)
     {
+        // A hidden successor is among the earlier versions of a visible one, so the walk from the newest covers it.
         var replaced = new Dictionary<PinningRequestId, PinningRequest>();
-        var waiting = new Queue<PinningRequest>(successors);
-        while (waiting.TryDequeue(out var successor))
+        foreach (var successor in successors.OrderByDescending(request => request.Id.Microseconds))
         {
-            foreach (var earlier in snapshot.Requests.ListChildren(successor.Id.ToEntryCid()).Where(each => replaced.TryAdd(each.Id, each)))
-                waiting.Enqueue(earlier);
+            foreach (var earlier in replaced.ContainsKey(successor.Id) ? [] : snapshot.Requests.ListEarlier(successor))
+                replaced.TryAdd(earlier.Id, earlier);
         }
 
         var fetching = successors.Select(request => request.Cid).ToHashSet();

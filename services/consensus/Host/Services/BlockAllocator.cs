@@ -17,21 +17,31 @@ internal sealed class BlockAllocator(
         long? remainingBytes = null;
         if (scope.Owner is { } owner)
             (pin, remainingBytes) = operations.Owned.PlanUpload(owner, pin);
+        planner.ThrowIfRuleWouldBeLost(pin.Options, scope.Owner);
         pin = pin with { Options = planner.ConfineBase(pin.Options, scope.Owner) };
-        var ruled = planner.CheckUpload(pin, request.Local ? local : null, request.Sharded);
+        var draining = operations.GetDraining();
+        var isLocal = request.Local && !draining.Contains(local);
+        var ruled = planner.CheckUpload(pin, isLocal ? local : null, request.Sharded);
         var response = new V1.BlockAllocateResponse { ReplicationFactorMin = planner.GetMinCopies(ruled) };
+        response.Draining = draining.Contains(local);
         response.Pinset = consensus.State.CreateMark();
         if (remainingBytes is { } bytes)
             response.RemainingBytes = bytes;
 
         // The gateway would otherwise put the contacted peer in the place of any holder, beside one that shares its tag.
-        var preferred = request.Local && planner.HasRule(ruled) ? [local] : request.Preferred.Select(IdentifierMapper.ToPeerId).ToList();
+        var preferred = isLocal && planner.HasRule(ruled) ? [local] : request.Preferred.Select(IdentifierMapper.ToPeerId).ToList();
         if (preferred.Count > 0 && pin.Options.UserAllocations is not { Count: > 0 })
             pin = pin with { Options = pin.Options with { UserAllocations = preferred } };
-        var excluded = request.Excluded.Select(IdentifierMapper.ToPeerId).ToArray();
+        var excluded = request.Excluded.Select(IdentifierMapper.ToPeerId).Union(draining).ToArray();
         var size = Math.Min(request.Size, remainingBytes ?? long.MaxValue);
-        foreach (var peer in planner.PlanBlocks(pin, membership.ReachablePeers, excluded, size))
+        foreach (var peer in planner.PlanBlocks(pin, membership.ReachablePeers, excluded, size).Except(draining))
             response.Peers.Add(peer.ToByteString());
+        if (response.Peers.Count == 0 && draining.Count > 0)
+        {
+            const string Text = "this peer is being drained, and no other peer can store the upload. Start or add one, or cancel the drain";
+            throw new ClusterException(ClusterErrorKind.ResourceExhausted, Text);
+        }
+
         return response;
     }
 }

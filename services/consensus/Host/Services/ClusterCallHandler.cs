@@ -103,7 +103,12 @@ internal sealed class ClusterCallHandler(
         try
         {
             await writes.CommitAsync(cancellationToken);
-            uploads?.ForEach(result => result.Recorded = operations.FindPlacement(result.Pin.Cid.ToCid())?.ToMessage());
+            foreach (var result in uploads ?? [])
+            {
+                result.Recorded = operations.FindPlacement(result.Pin.Cid.ToCid())?.ToMessage();
+                result.Draining.Add(operations.GetDraining().Select(static peer => peer.ToByteString()));
+            }
+
             results.Add(written);
         }
         catch (Exception e)

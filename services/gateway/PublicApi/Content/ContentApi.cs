@@ -96,7 +96,7 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
         ApiLimits.ValidateWait(options.Wait, pin);
         return new AddParameters
         {
-            Options = pin.ToModel(),
+            Options = pin.ToModel() with { KeepsLabels = options.Merge, HasDefaultName = options.Merge && pin.Name.Length == 0 },
             Car = options.Car,
             Wrap = options.Wrap,
             CidVersion = options.CidVersion,
@@ -115,6 +115,7 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
         await using var reader = new AddRequestReader(requests);
         await using var session = new SingleDagService(peer, parameters, logger);
         var output = new RootCollector(session);
+        HashSet<Cid> existing;
         try
         {
             // Only the request to an upload URL has a limit.
@@ -132,6 +133,7 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
             }
 
             limit?.ThrowIfExceeded(session.Roots.Distinct().Count(), session.Names.Values.Sum(Encoding.UTF8.GetByteCount));
+            existing = await FindPinnedAsync(session.Roots, cancellationToken);
             await session.FinishAsync(cancellationToken);
         }
         catch (Exception error) when (error is not RpcException && AddEndpoint.GetErrorMessage(error) is { } message)
@@ -145,8 +147,39 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
             GatewayLog.Added(logger, root);
         return [.. session.Roots.Zip(output.Last.Values, ToRoot)];
 
-        AddedRoot ToRoot(Cid cid, ImportOutput entry) =>
-            new() { Path = parameters.Wrap ? "" : entry.Name, Cid = cid.ToString(), SizeBytes = (long)entry.Size };
+        AddedRoot ToRoot(Cid cid, ImportOutput entry) => new()
+        {
+            Path = parameters.Wrap ? "" : entry.Name,
+            Cid = cid.ToString(),
+            SizeBytes = (long)entry.Size,
+            Existed = existing.Contains(cid),
+        };
+    }
+
+    /// <summary>Returns the roots that the caller has pinned itself. The pins of other users must not show.</summary>
+    private async Task<HashSet<Cid>> FindPinnedAsync(IEnumerable<Cid> roots, CancellationToken cancellationToken)
+    {
+        HashSet<Cid> pinned = [];
+        foreach (var chunk in roots.Distinct().Chunk(CopyLimits.MaxCids))
+        {
+            var found = await Task.WhenAll(chunk.Select(IsPinnedAsync));
+            pinned.UnionWith(chunk.Where((_, i) => found[i]));
+        }
+
+        return pinned;
+
+        async Task<bool> IsPinnedAsync(Cid root)
+        {
+            try
+            {
+                await peer.CallAsync(new() { Allocation = new() { Cid = root.ToByteString(), OwnClaim = true } }, cancellationToken);
+                return true;
+            }
+            catch (RpcException error) when (error.StatusCode == StatusCode.NotFound)
+            {
+                return false;
+            }
+        }
     }
 
     /// <summary>Keeps the last output of each top-level entry, which is that of its root.</summary>

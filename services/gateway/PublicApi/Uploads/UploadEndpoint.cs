@@ -69,8 +69,11 @@ internal sealed class UploadEndpoint(ServiceClients peer, KeyRing keys, ApiMetho
             return;
         }
 
-        // The body shows only the content of the files. Their names are counted where they have become blocks.
+        // A visitor who knows the bytes of a pin must not be able to erase its labels.
         var options = AddOptions.Parser.ParseFrom(upload.Terms.Options);
+        options.Merge = true;
+
+        // The body shows only the content of the files. Their names are counted where they have become blocks.
         context.Features.Set(new StoredBytesLimit(upload.Terms.MaxBytes, options.Pin?.CalculateSize() ?? 0));
         using var body = new UploadBodyReader(context, options, upload.Terms.MaxBytes);
         await JsonRoutes.InvokeAsync(context, add, body, bytesField: "", peer.Time);

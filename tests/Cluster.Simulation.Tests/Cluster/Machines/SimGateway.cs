@@ -42,6 +42,9 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
     /// <summary>Is called with the response to the commit, which stands even if the request then lacks its copies.</summary>
     public Action<IMessage>? Committed { get; set; }
 
+    /// <summary>Runs between the last block of an upload and its commit.</summary>
+    public Func<Task>? BeforeFinish { get; set; }
+
     /// <summary>The base on whose blocks the committed delta relies; null if there is none.</summary>
     public Content? UsedBase { get; private set; }
 
@@ -66,6 +69,8 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
         foreach (var block in blocks)
             await session.WriteAsync(new IpldBlock(block.Cid, block.Bytes.Memory, 0), cancellationToken);
         session.Roots = [content.Root.Cid];
+        if (BeforeFinish is not null)
+            await BeforeFinish();
         await session.FinishAsync(cancellationToken);
         return true;
     });

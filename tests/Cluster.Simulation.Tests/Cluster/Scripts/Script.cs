@@ -69,4 +69,6 @@ public enum Script
     DeadPartnerIsDrained,
     UserUnpinsNeededBase,
     AdministratorUnpinsNeededBase,
+    DrainedPeerAcceptsUpload,
+    DrainBeginsDuringUpload,
 }

@@ -102,6 +102,20 @@ internal sealed partial class ScriptedScenario
         }
     }
 
+    /// <summary>A local upload of one copy goes to a machine that may be destroyed as soon as the upload has returned.</summary>
+    private async Task UploadToDrainedPeerAsync(bool isDrainLate)
+    {
+        var drained = Peer.Machine;
+        var (gateway, jobs) = (new SimGateway(Peer, caller: null), new Api.JobService.JobServiceClient(Peer.Channel));
+        if (isDrainLate)
+            gateway.BeforeFinish = async () => await jobs.StartDrainAsync(new() { Peer = $"{drained.Id}" });
+        else
+            Assert.True(await TryDrainAsync(drained));
+
+        await gateway.AddAsync(new() { Options = Copies(1), Local = true }, Subject, Subject.Blocks);
+        Assert.Contains(cluster.Machines, machine => machine != drained && machine.Repo.Keeps(Subject));
+    }
+
     /// <summary>Returns whether <c>peers drain --wait</c> succeeds within 100 seconds.</summary>
     private async Task<bool> TryDrainAsync(Machine machine)
     {

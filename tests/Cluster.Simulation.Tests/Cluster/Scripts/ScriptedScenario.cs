@@ -87,6 +87,8 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
         await new Api.UserService.UserServiceClient(Peer.Channel).CreateUserAsync(new() { Name = Bob.User });
         await (script switch
         {
+            Script.DrainedPeerAcceptsUpload => UploadToDrainedPeerAsync(isDrainLate: false),
+            Script.DrainBeginsDuringUpload => UploadToDrainedPeerAsync(isDrainLate: true),
             Script.RestoreOutlastsWeakerPin => RestoreWhileUnpinningAsync(PinType.Data, PinDepth.Recursive),
             Script.RestoreOutlastsWeakerShard => RestoreWhileUnpinningAsync(PinType.Shard, depth: 1),
             Script.AddIsOutranked => AddBelowHigherWriteAsync(),

@@ -34,6 +34,10 @@ public sealed class ClusterJobState
     public IReadOnlyList<PeerId> GetPeers(ClusterJobType type, DateTimeOffset now) =>
         [.. _all.Where(job => job.Type == type && job.IsActive(now)).Select(static job => job.Peer)];
 
+    /// <summary>Returns the peers that are being drained. They may be destroyed at any time, so no upload may rely on them.</summary>
+    public IReadOnlyList<PeerId> GetDraining(TimeProvider timeProvider) =>
+        _all.Length == 0 ? [] : GetPeers(ClusterJobType.Drain, timeProvider.GetUtcNow());
+
     /// <summary>Returns whether a peer must get no new copies.</summary>
     public bool IsClosed(PeerId peer, TimeProvider timeProvider) => _all.Length > 0 && timeProvider.GetUtcNow() is var now
         && (Find(ClusterJobType.Drain, peer, now) ?? Find(ClusterJobType.Maintenance, peer, now)) is not null;

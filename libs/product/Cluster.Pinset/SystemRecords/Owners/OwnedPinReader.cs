@@ -22,6 +22,15 @@ public sealed class OwnedPinReader(StateSnapshot snapshot)
     /// <summary>Returns the newest request of a user for a CID, which stands for its pin; or null.</summary>
     public PinningRequest? FindNewest(string owner, Cid cid) => ListRequests(owner, cid).FirstOrDefault();
 
+    /// <summary>Returns the request by which a user reads a CID: its pin, or else a replaced version that is still kept; or null.</summary>
+    public PinningRequest? FindReadable(string owner, Cid cid) => FindNewest(owner, cid) ?? FindKept(owner, cid);
+
+    /// <summary>Returns a hidden request of a user that keeps a CID until its successor has its copies; or null.</summary>
+    public PinningRequest? FindKept(string owner, Cid cid) => !cid.IsDefined || GetCharge(owner, cid).Requests == 0
+        ? null
+        : Read(new KeyBuilder().Begin(Generation, RequestKeys.ByContent).AddContent(cid.Bytes).Span.ToArray(), descending: true)
+            .FirstOrDefault(request => request.Owner == owner && request.GetPurpose() == RequestPurpose.Replaced);
+
     /// <summary>Lists the pins of a user in the order of their CIDs' bytes.</summary>
     public IEnumerable<Pin> List(string owner)
     {

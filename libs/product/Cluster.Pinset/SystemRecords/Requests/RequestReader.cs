@@ -45,6 +45,31 @@ public readonly struct RequestReader(StateSnapshot snapshot)
     /// <summary>Lists the hidden requests that have this <see cref="PinningRequest.Parent"/>.</summary>
     public IEnumerable<PinningRequest> ListChildren(Cid parent) => Read(new KeyBuilder().BeginParent(Generation, parent).Span.ToArray());
 
+    /// <summary>Lists the hidden requests that wait for a request, directly or through others. Each comes after its parent.</summary>
+    public IEnumerable<PinningRequest> ListEarlier(PinningRequest successor)
+    {
+        HashSet<PinningRequestId> seen = [successor.Id];
+        var waiting = new Queue<PinningRequestId>(seen);
+        while (waiting.TryDequeue(out var id))
+        {
+            foreach (var earlier in ListChildren(id.ToEntryCid()).Where(each => seen.Add(each.Id)))
+            {
+                waiting.Enqueue(earlier.Id);
+                yield return earlier;
+            }
+        }
+    }
+
+    /// <summary>Lists the replaced versions whose content stays pinned until a request has its copies, the newest first.</summary>
+    public IEnumerable<PinningRequest> ListKeptVersions(PinningRequest successor)
+    {
+        var state = snapshot;
+        return ListEarlier(successor)
+            .Where(each => each.GetPurpose() == RequestPurpose.Replaced && each.Cid != successor.Cid)
+            .Where(each => state.Find(each.HeldCid) is not null)
+            .DistinctBy(static each => each.Cid);
+    }
+
     /// <summary>Lists the hidden requests that keep a replaced version until its successor has its copies.</summary>
     public IEnumerable<PinningRequest> ListReplaced() =>
         Read(new KeyBuilder().Begin(Generation, RequestKeys.ByParent).Add(1).Span.ToArray());

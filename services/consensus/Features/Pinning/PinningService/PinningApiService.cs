@@ -2,6 +2,7 @@ using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Model.PinningService;
+using Cluster.Pinset.Claims;
 using Cluster.Pinset.SystemRecords;
 using Grpc.Core;
 using Libp2p;
@@ -102,10 +103,20 @@ public class PinningApiService(
         var message = ToMessage(item.Entry);
         message.State = item.State;
         message.Details = item.Failure ?? ContentStatus.Describe(item.Status);
+        if (item is { State: not V1.PinningState.Pinned, Entry.Request: { } request })
+            message.Details += DescribeKeptVersions(request);
         var holders = item.Status.Peers.Where(static peer => peer.Status is not (V1.TrackerStatus.Remote or V1.TrackerStatus.ClusterError))
             .Select(static peer => peer.Peer.ToPeerId()).ToArray();
         message.Delegates.Add(await delegates.SelectAsync(holders, cancellationToken));
         return message;
+    }
+
+    /// <summary>They get no entries of their own, because a client such as Kubo expects one entry for each name.</summary>
+    private string DescribeKeptVersions(PinningRequest request)
+    {
+        using var snapshot = consensus.State.CreateSnapshot();
+        var kept = snapshot.Requests.ListKeptVersions(request).TakeLast(RequestStatus.MaxListedVersions).Select(static each => each.Cid);
+        return string.Join(", ", kept) is { Length: > 0 } cids ? $"; earlier versions that are still kept: {cids}" : "";
     }
 
     private static V1.PinningStatus ToMessage(PinningEntry entry)

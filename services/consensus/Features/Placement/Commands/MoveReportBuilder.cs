@@ -63,6 +63,13 @@ internal sealed class MoveReportBuilder(ICopyCensus census, bool isInForce)
         $"an upload waits until {upload.Sender.ToOptionalPeerId()} reports; start that peer, or drain it if it is gone, "
             + "which may give up that upload");
 
+    /// <summary>Adds the uploads that the drained peer is still receiving. They have no CID yet, and count as one pin.</summary>
+    public void AddOpenUploads()
+    {
+        _report.Fetching++;
+        _report.Pins.Add(new V1.MoveReport.Types.Item { Stage = MoveStage.Fetching, Obstacle = "an upload to this peer is still running" });
+    }
+
     /// <summary>Adds an obstacle. Its CID is empty if it may concern any pin.</summary>
     public void AddBlocked(ByteString cid, string obstacle)
     {

@@ -105,7 +105,9 @@ public sealed class MoveSurvey(
         var isSilent = !metrics.IsServing(drain.Peer);
         var report = new MoveReportBuilder(census, isInForce: present.Draining.Contains(drain.Peer));
 
-        // This comes first, because it brings the records of the other uploads into the pinset.
+        // These come first, because they bring the records of the other uploads into the pinset. Without a job, new ones keep coming.
+        if (!isSilent && present.Draining.Contains(drain.Peer) && await uploads.HasOpenAsync(drain.Peer, cancellationToken))
+            report.AddOpenUploads();
         var unreported = isSilent ? [] : await uploads.FindAsync(drain.Peer, cancellationToken);
         Array.ForEach(unreported ?? [], report.AddBlocked);
         var summary = await stopChecks.Create(options).WalkAsync(query, Visit, cancellationToken);
