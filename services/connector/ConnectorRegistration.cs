@@ -8,6 +8,7 @@ using Cluster.Connector.Services;
 using Cluster.Connector.Space;
 using Cluster.Connector.Stalls;
 using Cluster.Connector.Uploads;
+using Cluster.Connector.Versions;
 using Cluster.Connector.Volunteering;
 using Cluster.Hosting;
 using Cluster.Hosting.Lifetime;
@@ -57,7 +58,7 @@ internal static class ConnectorRegistration
                 channels.For(ServiceName.Consensus), channels.For(ServiceName.Tracker), parts.GetRequiredService<TimeProvider>(), logger),
             parts.GetRequiredService<TimeProvider>(),
             logger,
-            parts.GetRequiredService<StallGuard>())
+            parts.GetRequiredService<VersionPinner>())
         {
             Suspended = parts.GetRequiredService<PinSuspender>(),
         });
@@ -69,6 +70,7 @@ internal static class ConnectorRegistration
             logger));
         service.AddHealing(logger);
         service.AddStallGuard(options.PinTimeout, logger);
+        service.AddVersionPinner(options.PinTimeout);
         service.AddVolunteering(logger);
         service.MapGrpc<FileApiService>();
         service.MapGrpc<BlockListApiService>();

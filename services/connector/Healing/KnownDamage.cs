@@ -15,6 +15,9 @@ public sealed class KnownDamage(
     private Task<bool>? _isAbsent;
     private long _askedAt;
 
+    /// <summary>Raised whenever a check finds damage.</summary>
+    public event Action? Found;
+
     /// <summary>Returns true only if no copy is listed as damaged. It never waits, and returns false while it has no answer.</summary>
     public bool IsAbsent()
     {
@@ -31,6 +34,7 @@ public sealed class KnownDamage(
     {
         lock (_lock)
             (_isAbsent, _askedAt) = (Task.FromResult(false), timeProvider.GetTimestamp());
+        Found?.Invoke();
     }
 
     private async Task<bool> AskAsync()
