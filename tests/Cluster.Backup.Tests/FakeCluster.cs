@@ -32,6 +32,12 @@ internal sealed class FakeCluster : IBackupSource, IRestoreTarget
     /// <summary>Returns the result of a scrub, before or after the pin was sent.</summary>
     public Func<Cid, bool, CopyCheck> Checks { get; set; } = static (_, _) => new();
 
+    /// <summary>Whether it confirms pins with a base, as a peer before 2.5 does not.</summary>
+    public bool CompletesVersions { get; set; } = true;
+
+    /// <summary>The base of each attempt to restore a pin that has one.</summary>
+    public List<Cid> Bases { get; } = [];
+
     /// <summary>The blocks that each restored pin has got.</summary>
     public Dictionary<Cid, List<Cid>> Received { get; } = [];
 
@@ -159,13 +165,13 @@ internal sealed class FakeCluster : IBackupSource, IRestoreTarget
     public async Task<IReadOnlyList<ItemResult>> RestorePinsAsync(
         IAsyncEnumerable<PinPart> parts, bool validateOnly, CancellationToken cancellationToken)
     {
-        var pins = new List<(Pin[] Entries, List<Cid> Blocks)>();
+        var pins = new List<(Pin[] Entries, List<Cid> Blocks, Cid Base)>();
         await foreach (var part in parts)
         {
             switch (part)
             {
-                case PinPart.Start(var lines):
-                    pins.Add((Parse(lines), []));
+                case PinPart.Start(var lines) start:
+                    pins.Add((Parse(lines), [], start.Base));
                     break;
                 case PinPart.Content(var cid, var data):
                     Assert.False(validateOnly);
@@ -181,7 +187,9 @@ internal sealed class FakeCluster : IBackupSource, IRestoreTarget
         Assert.Single(pins.DistinctBy(pin => pin.Entries[0].Type == PinType.Meta));
         foreach (var pin in validateOnly ? [] : pins)
             Received[pin.Entries[0].Cid] = pin.Blocks;
-        return [.. pins.Select(pin => Commit(pin.Entries, validateOnly))];
+        Bases.AddRange(pins.Select(pin => pin.Base).Where(cid => cid.IsDefined));
+        Assert.All(Bases, cid => Assert.Contains(Entries, entry => entry.Cid == cid));
+        return [.. pins.Select(pin => Commit(pin.Entries, validateOnly) with { IsCompleted = pin.Base.IsDefined && CompletesVersions })];
     }
 
     public Task<CopyCheck> CheckCopiesAsync(Cid pin, bool isRestored, CancellationToken cancellationToken) =>

@@ -42,7 +42,7 @@ internal sealed class ApiRestoreTarget(ClusterClient client, RestoreOptions opti
             RestoreOutcome.NotSelected => ItemOutcome.NotSelected,
             _ => ErrorCauses.Parse(result.Cause) == ErrorCause.NotEnoughPeers ? ItemOutcome.TooFewPeers : ItemOutcome.Failed,
         };
-        return new(outcome, result.Reason) { Kind = result.Kind, Name = result.Name };
+        return new(outcome, result.Reason) { Kind = result.Kind, Name = result.Name, IsCompleted = result.Completed };
     }
 
     private RestoreOptions GetOptions(bool validateOnly) => new(options) { ValidateOnly = validateOnly };
@@ -61,7 +61,8 @@ internal sealed class ApiRestoreTarget(ClusterClient client, RestoreOptions opti
 
             switch (part)
             {
-                case PinPart.Start(var lines):
+                case PinPart.Start(var lines) start:
+                    message.Base = start.Base.ToByteString();
                     message.Lines = UnsafeByteOperations.UnsafeWrap(lines);
                     size += lines.Length;
                     break;

@@ -20,6 +20,8 @@ internal sealed class MarkSet(long capacity)
 {
     private readonly byte[] _bits = new byte[(capacity + 3) / 4];
 
+    public long Capacity => _bits.Length * 4L;
+
     public Mark this[long row]
     {
         get => (Mark)((_bits[row / 4] >> GetShift(row)) & 3);
@@ -35,6 +37,9 @@ internal readonly struct FoundRow(IndexRow row, MarkSet marks, long position)
     public IndexRow Row => row;
 
     public Mark Mark => marks[position];
+
+    /// <summary>The row's place, for a caller that keeps marks of its own.</summary>
+    public (MarkSet Set, long Position) Place => (marks, position);
 
     public void SetMark(Mark mark) => marks[position] = mark;
 }

@@ -33,10 +33,14 @@ public sealed class BackupRestorer
     /// <summary>Forgetting sent blocks only sends some of them twice, and keeps the memory bounded.</summary>
     private const int MaxSent = 100_000;
 
+    /// <summary>A version that fails may cost <c>pin_timeout</c>. After so many in a row, all pins are sent whole.</summary>
+    private const int MaxFailedVersions = 3;
+
     private readonly BackupContext _context;
     private readonly IRestoreTarget _target;
     private readonly BlockReader _blocks;
     private readonly RestoreRequest _request;
+    private readonly SentContent _sent;
     private readonly BitArray _needed = new(0);
 
     /// <summary>The last check of each named pin that has blocks of its own.</summary>
@@ -45,11 +49,12 @@ public sealed class BackupRestorer
     private long _total;
     private long _done;
     private long _bytes;
+    private int _failedVersions;
     private bool _lacksRecords;
     private bool _hasBrokenShard;
 
     private BackupRestorer(BackupContext context, IRestoreTarget target, BlockReader blocks, RestoreRequest request) =>
-        (_context, _target, _blocks, _request) = (context, target, blocks, request);
+        (_context, _target, _blocks, _request, _sent) = (context, target, blocks, request, new(blocks));
 
     /// <summary>Restores a backup. The work can be cancelled and repeated.</summary>
     /// <exception cref="BackupException">The backup is unreadable, or the cluster has too few peers. Nothing was written.</exception>
@@ -155,7 +160,7 @@ public sealed class BackupRestorer
 
     private async Task RestorePinsAsync(List<RestoreItem> batch, CancellationToken cancellationToken)
     {
-        var pins = new List<(RestoreItem Item, string? Fault)>();
+        var pins = new List<SentPin>();
         foreach (var item in batch)
         {
             var fault = await _blocks.FindFaultAsync(item.Entry.Content, cancellationToken);
@@ -172,30 +177,75 @@ public sealed class BackupRestorer
             }
             else
             {
-                pins.Add((item, fault));
+                pins.Add(new(item) { Fault = fault });
             }
         }
 
+        // A version relies on the pins before it, so it begins a new call.
+        var call = new List<SentPin>();
+        foreach (var pin in pins)
+        {
+            if (MayShareBlocks(pin))
+                pin.Outline = await _sent.ReadOutlineAsync(pin.Item.Entry, cancellationToken);
+            if (_sent.FindBase(pin.Outline).IsDefined)
+            {
+                await SendAsync(call, cancellationToken);
+                (call, pin.Base) = ([], MayShareBlocks(pin) ? _sent.FindBase(pin.Outline) : default);
+            }
+
+            call.Add(pin);
+            if (pin.Outline is not null)
+                _sent.Add(pin.Outline, pin.Item.Entry);
+        }
+
+        await SendAsync(call, cancellationToken);
+    }
+
+    /// <summary>A named pin may have a damaged copy, which only its bytes can heal.</summary>
+    private bool MayShareBlocks(SentPin pin) =>
+        pin.Fault is null && _request is { IsDryRun: false, Named.Count: 0 } && _failedVersions < MaxFailedVersions;
+
+    private async Task SendAsync(List<SentPin> pins, CancellationToken cancellationToken)
+    {
         if (pins.Count == 0)
             return;
         var results = _request.IsDryRun
             ? pins.ConvertAll(static _ => new ItemResult(ItemOutcome.Restored))
             : await _target.RestorePinsAsync(ReadPartsAsync(pins, cancellationToken), validateOnly: false, cancellationToken);
-        foreach (var ((item, fault), result) in Pair(pins, results))
+        foreach (var (pin, first) in Pair(pins, results))
         {
+            var result = pin.Base.IsDefined ? await CompleteVersionAsync(pin, first, cancellationToken) : first;
+            var (item, fault, isKept) = (pin.Item, pin.Fault, result.Outcome is ItemOutcome.Restored or ItemOutcome.Present);
+            if (pin.Outline is not null && (fault is not null || !isKept))
+                _sent.Clear();
             _hasBrokenShard |= fault is not null && item.Entry.Type == Model.PinType.Shard;
-            if (fault is null && result.Outcome is ItemOutcome.Restored or ItemOutcome.Present && _checks.ContainsKey(item.Entry.Cid))
+            if (fault is null && isKept && _checks.ContainsKey(item.Entry.Cid))
                 _checks[item.Entry.Cid] = await _target.CheckCopiesAsync(item.Entry.Cid, isRestored: true, cancellationToken);
 
             // The claims of a pin without content come back too, because the IPFS network or another backup may have its blocks.
             // If they are present, the cluster has asked for the pin because it has no copy, and it still has none.
-            if (fault is null || result.Outcome is not (ItemOutcome.Restored or ItemOutcome.Present))
+            if (fault is null || !isKept)
                 Count(item, result);
             else if (item.Unsaved is { Kind: ProblemKind.Pending } pending)
                 Report(pending);
             else
                 await ReportLossAsync(item.Entry, fault, cancellationToken);
         }
+    }
+
+    /// <summary>Sends all blocks of a version, unless the cluster has completed it from its base or does not need it.</summary>
+    private async Task<ItemResult> CompleteVersionAsync(SentPin pin, ItemResult first, CancellationToken cancellationToken)
+    {
+        var isOpen = first is { Outcome: ItemOutcome.Failed } or { Outcome: ItemOutcome.Restored, IsCompleted: false };
+        _failedVersions = isOpen ? _failedVersions + 1 : 0;
+        if (!isOpen)
+            return first;
+        (pin.Base, _done) = (default, _done - 1);
+        var results = await _target.RestorePinsAsync(ReadPartsAsync([pin], cancellationToken), validateOnly: false, cancellationToken);
+        var second = Pair([pin], results).Single().Result;
+
+        // The first attempt has written the claims, and a holder has found the rest by now.
+        return second.Outcome == ItemOutcome.Present ? first with { Outcome = ItemOutcome.Restored } : second;
     }
 
     private IAsyncEnumerable<(Cid Cid, string Path)> FindLostAsync(Cid root, CancellationToken cancellationToken) =>
@@ -208,15 +258,14 @@ public sealed class BackupRestorer
             _context.ReportLostFile(pin.Cid, path);
     }
 
-    /// <summary>Returns every block that can be read, and notes in the list if a pin turns out to have others.</summary>
-    private async IAsyncEnumerable<PinPart> ReadPartsAsync(
-        List<(RestoreItem Item, string? Fault)> pins, [EnumeratorCancellation] CancellationToken cancellationToken)
+    /// <summary>Returns every needed block that can be read, and notes the fault of a pin that turns out to have others.</summary>
+    private async IAsyncEnumerable<PinPart> ReadPartsAsync(List<SentPin> pins, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        for (var i = 0; i < pins.Count; i++)
+        foreach (var pin in pins)
         {
-            var item = pins[i].Item;
+            var item = pin.Item;
             var (open, sent, fraction) = (new Stack<(Cid Cid, double Share)>(), new HashSet<Cid>(), 0.0);
-            yield return new PinPart.Start(item.Lines);
+            yield return new PinPart.Start(item.Lines) { Base = pin.Base };
             if (!item.Entry.IsSharded)
                 open.Push((item.Entry.Cid, 1));
             while (open.TryPop(out var next))
@@ -224,7 +273,10 @@ public sealed class BackupRestorer
                 var (cid, share) = next;
                 if (sent.Count == MaxSent)
                     sent.Clear();
-                if (!sent.Add(cid))
+
+                // A pin without any block would count as a pin by CID, so the root is always sent.
+                var isKnown = pin.Outline is not null && !_sent.TryMark(cid) && pin.Base.IsDefined && cid != item.Entry.Cid;
+                if (isKnown || !sent.Add(cid))
                 {
                     fraction += share;
                     continue;
@@ -233,7 +285,7 @@ public sealed class BackupRestorer
                 var inline = Block.GetInline(cid);
                 if ((inline ?? await _blocks.ReadAsync(cid, cancellationToken)) is not { } block)
                 {
-                    pins[i] = (item, pins[i].Fault ?? $"the block {cid} is damaged or archived in the backup");
+                    pin.Fault ??= $"the block {cid} is damaged or archived in the backup";
                     continue;
                 }
 
@@ -295,5 +347,19 @@ public sealed class BackupRestorer
             _ => _summary with { Failed = _summary.Failed + 1 },
         };
         _context.ReportProblem(problem);
+    }
+
+    private sealed class SentPin(RestoreItem item)
+    {
+        public RestoreItem Item => item;
+
+        /// <summary>What is wrong with its content in the backup; null if nothing is known.</summary>
+        public string? Fault { get; set; }
+
+        /// <summary>Set if other pins may leave out its blocks.</summary>
+        public DagOutline? Outline { get; set; }
+
+        /// <summary>Defined if it leaves out the blocks that were sent before.</summary>
+        public Cid Base { get; set; }
     }
 }

@@ -28,6 +28,9 @@ internal sealed class BlockReader(BackupContext context) : IDisposable
             ? Block.Decode(cid, raw.Data)
             : null);
 
+    /// <summary>Returns the row of a block in the index that the last read has used; null if it has none.</summary>
+    public FoundRow? Find(Cid cid) => _archive?.Index.Find(IndexRow.GetKey(cid));
+
     /// <summary>Returns whether a block has no links, and is in a pack from which every read has succeeded so far.</summary>
     public bool IsUnsuspectedLeaf(Cid cid) => _archive?.Index.Find(IndexRow.GetKey(cid)) is { Row: var row } && row.IsLeaf(cid)
         && _archive.Packs[row.Pack] is { IsSound: not false, IsArchived: false };

@@ -29,7 +29,11 @@ public sealed record CopyCheck(string? Damage = null, string? Doubt = null, bool
 public abstract record PinPart
 {
     /// <summary>Begins a pin with its line and the lines of its records.</summary>
-    public sealed record Start(ReadOnlyMemory<byte> Lines) : PinPart;
+    public sealed record Start(ReadOnlyMemory<byte> Lines) : PinPart
+    {
+        /// <summary>A version that an earlier call has restored, if blocks are left out; otherwise undefined.</summary>
+        public Cid Base { get; init; }
+    }
 
     /// <summary>A block of the current pin. Its bytes are valid until the next part.</summary>
     public sealed record Content(Cid Cid, ReadOnlyMemory<byte> Data) : PinPart;
@@ -38,6 +42,9 @@ public abstract record PinPart
 /// <summary>The outcome of restoring a pin or a record.</summary>
 public sealed record ItemResult(ItemOutcome Outcome, string Reason = "")
 {
+    /// <summary>Of a pin with a base, whether its holders have shown that they have all blocks. An older peer never says so.</summary>
+    public bool IsCompleted { get; init; }
+
     /// <summary>Of a record, its kind, such as <c>user</c> or <c>key</c>.</summary>
     public string Kind { get; init; } = string.Empty;
 

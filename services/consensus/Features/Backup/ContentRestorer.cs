@@ -47,7 +47,7 @@ internal sealed class ContentRestorer(
             var isStored = claims.Pin.Type == PinType.Meta || counted.GetValueOrDefault(claims.Pin.Cid) is { Count.Good: > 0 };
             response.Items.Add(!claims.IsWanted ? new() { Result = claims.Result }
                 : claims.IsEmpty && isStored ? new() { Result = RestoreResults.Present }
-                : Plan(claims, item.Size, options.ValidateOnly));
+                : Plan(claims, item, options.ValidateOnly));
         }
 
         return response;
@@ -58,7 +58,7 @@ internal sealed class ContentRestorer(
     public async Task<Api.RestoreResult> CommitAsync(PinScope scope, V1.CommitRestoreRequest request, CancellationToken cancellationToken)
     {
         planner.ThrowIfFollower();
-        var claims = Decide(request.Lines, RestoreInput.Check(request.Options)).WithUploadedBytes(request.Size);
+        var claims = Decide(request.Lines, RestoreInput.Check(request.Options)).WithUploadedBytes(request.Size, request.WholeSize);
         PeerId[] holders = [.. request.Allocations.Select(IdentifierMapper.ToPeerId)];
         if (!claims.IsWanted)
             return claims.Result;
@@ -134,7 +134,7 @@ internal sealed class ContentRestorer(
         }
     }
 
-    private V1.PlannedRestore Plan(MissingClaims claims, long size, bool validateOnly)
+    private V1.PlannedRestore Plan(MissingClaims claims, V1.PlanRestoreRequest.Types.Item item, bool validateOnly)
     {
         var pin = claims.Combine();
         var bare = pin with { Options = new PinOptions { Replication = pin.Options.Replication, Mode = pin.Options.Mode } };
@@ -149,7 +149,7 @@ internal sealed class ContentRestorer(
             if (validateOnly)
                 ThrowIfTooFewPeers(pin, claims.Existing);
             else
-                plan.Peers.Add(ChoosePeers(pin, claims.Existing, size).Select(static peer => peer.ToByteString()));
+                plan.Peers.Add(ChoosePeers(pin, claims.Existing, item).Select(static peer => peer.ToByteString()));
             return plan;
         }
         catch (ClusterException error)
@@ -158,8 +158,11 @@ internal sealed class ContentRestorer(
         }
     }
 
-    private IReadOnlyList<PeerId> ChoosePeers(Pin pin, Pin? existing, long size) =>
-        pin.IsOnAllPeers ? peerset.ReachablePeers() : allocator.Allocate(pin, existing, [], size);
+    private IReadOnlyList<PeerId> ChoosePeers(Pin pin, Pin? existing, V1.PlanRestoreRequest.Types.Item item)
+    {
+        var options = pin.Options with { UserAllocations = [.. item.PreferredPeers.Select(IdentifierMapper.ToPeerId)] };
+        return pin.IsOnAllPeers ? peerset.ReachablePeers() : allocator.Allocate(pin with { Options = options }, existing, [], item.Size);
+    }
 
     /// <summary>Checks the number of peers without allocating, which would reserve their space.</summary>
     private void ThrowIfTooFewPeers(Pin pin, Pin? existing)

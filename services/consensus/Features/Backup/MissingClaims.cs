@@ -39,8 +39,16 @@ internal sealed record MissingClaims(Api.RestoreResult Result)
     /// Turns the requests for content that was fetched into those of an upload. They are older than any fetch timeout, so they would
     /// otherwise be given up in the moment before the trackers know of the uploaded blocks.
     /// </summary>
-    public MissingClaims WithUploadedBytes(long size) =>
-        this with { Requests = [.. Requests.Select(request => request.Size == 0 ? request with { Size = size } : request)] };
+    /// <param name="size">The uploaded bytes.</param>
+    /// <param name="wholeSize">If blocks were left out, the size that counts until a holder has measured the content; otherwise 0.</param>
+    public MissingClaims WithUploadedBytes(long size, long wholeSize) => this with
+    {
+        Requests =
+        [
+            .. Requests.Select(request =>
+                request.Size == 0 ? request with { Size = size, RetainedSize = Math.Max(request.RetainedSize, wholeSize) } : request),
+        ],
+    };
 
     /// <summary>Returns the pin with the depth and the factors that the existing and the missing claims need together.</summary>
     public Pin Combine()

@@ -18,12 +18,18 @@ internal sealed class PinUpload(
     ServiceClients peer, RestoreService.RestoreServiceClient consensus, Api.RestoreOptions options, ByteString lines, ILogger logger)
     : IAsyncDisposable
 {
+    private const long MaxStatedBytes = 1L << 50;
+
     private readonly DagCompleteness _completeness = new();
     private readonly List<Api.RestoredBlock> _queued = [];
     private PlannedRestore? _plan;
     private PinsetMark? _pinset;
     private BlockStreamer? _destinations;
     private long _sentBytes;
+    private double _statedBytes;
+
+    /// <summary>The version whose blocks may be left out, with the run in which the holders hash the rest; null if there is none.</summary>
+    private ConfirmUploadRequest? _sources;
 
     /// <summary>Set as soon as the outcome is known. Further blocks are then dropped.</summary>
     private Api.RestoreResult? _result;
@@ -38,6 +44,10 @@ internal sealed class PinUpload(
             _result ??= Fail(request.Abandon, ErrorCause.Unspecified);
         if (_result is not null)
             return;
+
+        // This restore has just sent the base, so one hash of it is enough for all its versions.
+        if (!request.Lines.IsEmpty && !request.Base.IsEmpty)
+            _sources = new() { Base = request.Base, Run = DeltaSources.CreateRun(peer.CreateId().ToString("N"), trustsBase: true) };
         _queued.AddRange(request.Blocks);
         Bytes += request.Blocks.Sum(static block => block.CalculateSize());
         if (Bytes > SmallUploadLimits.MaxBytes)
@@ -86,7 +96,8 @@ internal sealed class PinUpload(
         if (_plan is null)
         {
             var request = new PlanRestoreRequest { Options = options };
-            request.Items.Add(new PlanRestoreRequest.Types.Item { Lines = lines, Size = size });
+            var preferred = await FindHoldersOfBaseAsync(cancellationToken);
+            request.Items.Add(new PlanRestoreRequest.Types.Item { Lines = lines, Size = size, PreferredPeers = { preferred } });
             var response = await peer.SendAsync(consensus.PlanRestoreAsync, request, cancellationToken);
             (_plan, _pinset) = (response.Items.Single(), response.Pinset);
             if (_plan.Result.Outcome != Api.RestoreOutcome.Restored)
@@ -105,11 +116,24 @@ internal sealed class PinUpload(
                 throw new AddException("the root of a sharded file has no blocks of its own");
             _completeness.Add(block);
             _sentBytes += block.Data.Length;
+            if (_sources is not null && queued.Cid == _plan.Pin.Cid && block.Cid.Codec == Multicodec.DagPb)
+                _statedBytes = DagPbNode.Decode(block.Data.Span).Links.Sum(static link => (double)link.Size);
             _destinations ??= await OpenAsync(cancellationToken);
             await _destinations.PutAsync(new SharedBlock(block.Cid, block.Data, null), cancellationToken);
         }
 
         _queued.Clear();
+    }
+
+    /// <summary>Returns the peers that have the base, and has them hash it.</summary>
+    private async Task<IEnumerable<ByteString>> FindHoldersOfBaseAsync(CancellationToken cancellationToken)
+    {
+        if (_sources is null)
+            return [];
+        var plan = await new DeltaSources(peer, logger).PlanAsync(new() { Base = _sources.Base, Run = _sources.Run }, cancellationToken);
+        return !plan.Base.IsEmpty
+            ? plan.PreferredPeers
+            : throw new AddException("its base has no good copy: send all its blocks") { Cause = ErrorCause.FullUploadNeeded };
     }
 
     private async Task<BlockStreamer> OpenAsync(CancellationToken cancellationToken)
@@ -130,14 +154,22 @@ internal sealed class PinUpload(
         // The blocks of shards and direct pins link others, so they are kept by an anchor until the tracker pins them.
         var pin = _plan!.Pin;
         Cid[] roots = [pin.Cid.ToCid()];
-        var isWhole = pin is { Type: PinType.Data, MaxDepth: not 0 } && _completeness.IsWhole(roots);
+        var isRecursive = pin is { Type: PinType.Data, MaxDepth: not 0 };
+        var isWhole = isRecursive && _completeness.IsWhole(roots);
+        var isVersion = isRecursive && _sources is not null;
         await _destinations.FinishAsync(roots, isWhole ? UploadPinning.Roots : UploadPinning.Blocks, cancellationToken);
         pin.Allocations.Add(_plan.Peers);
-        var goal = CopyGoal.Create(pin.Options.ReplicationFactorMin, isLocal: false, isWhole, peer.AddRequiresMinimum);
+        var goal = CopyGoal.Create(pin.Options.ReplicationFactorMin, isLocal: false, isWhole || isVersion, peer.AddRequiresMinimum);
         Api.RestoreResult? committed = null;
-        await new UploadCommitter(peer, _destinations, goal, []) { Write = WriteAsync, IsRestore = true }
-            .CommitAsync([pin], cancellationToken);
-        _result = committed;
+        var committer = new UploadCommitter(peer, _destinations, goal with { CanWait = goal.CanWait || (isVersion && !isWhole) }, [])
+        {
+            Write = WriteAsync,
+            IsRestore = true,
+            IsAnchored = isVersion && !isWhole,
+            Sources = isVersion ? _sources : null,
+        };
+        await committer.CommitAsync([pin], cancellationToken);
+        _result = new(committed) { Completed = isVersion };
 
         async Task WriteAsync(Pin placed, CancellationToken token)
         {
@@ -152,6 +184,10 @@ internal sealed class PinUpload(
     private Task<Api.RestoreResult> CommitClaimsAsync(IEnumerable<ByteString> holders, CancellationToken cancellationToken)
     {
         var request = new CommitRestoreRequest { Options = options, Lines = lines, Allocations = { holders }, Size = _sentBytes };
+
+        // A request whose whole size is no more than what was uploaded might never be measured.
+        if (_sources is not null)
+            request.WholeSize = Math.Max(_sentBytes + 1, (long)Math.Min(_statedBytes, MaxStatedBytes));
         return peer.SendAsync(consensus.CommitRestoreAsync, request, cancellationToken);
     }
 }

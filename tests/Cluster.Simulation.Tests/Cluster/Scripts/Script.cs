@@ -15,6 +15,8 @@ public enum Script
     LoweringDropsLyingFollower,
     FollowerLosesAllBlocks,
 
+    RestoredVersionHasBase,
+    RestoredVersionLosesBase,
     ClockIsBrieflyBehind,
     BlankPeerAcceptsPin,
     RenewalMeetsExpiry,

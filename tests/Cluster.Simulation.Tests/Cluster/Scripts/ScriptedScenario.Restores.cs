@@ -93,6 +93,30 @@ internal sealed partial class ScriptedScenario
         await UntilAsync(() => !cluster.Machines.Exists(machine => machine.Repo.Pins.Contains(Subject)));
     }
 
+    /// <summary>A version is restored with its root alone, because all its leaves are those of a base.</summary>
+    private async Task RestoreVersionAsync(bool losesBase)
+    {
+        var next = cluster.Contents[8];
+        await new SimGateway(Peer, caller: null).AddAsync(new() { Options = Copies(2) }, Subject, Subject.Blocks);
+        await PassAsync(15);
+        var (holders, request) = (Recorded!.Allocations!, Save());
+        var lines = request.Lines.ToStringUtf8().Replace($"{Subject.Root.Cid}", $"{next.Root.Cid}", StringComparison.Ordinal);
+        request = new() { Lines = ByteString.CopyFromUtf8(lines), Base = Subject.Cid };
+        request.Blocks.Add(new Api.RestoredBlock { Cid = next.Cid, Data = next.Root.Bytes });
+        if (losesBase)
+        {
+            await Peer.Get<PinOperations>().UnpinAsync(PinScope.All, Subject.Root.Cid, default);
+            await Assert.ThrowsAsync<RpcException>(() => new SimGateway(Peer, caller: null).RestoreAsync(request));
+            Assert.False(Peer.Consensus.State.Contains(next.Root.Cid));
+            return;
+        }
+
+        var result = await new SimGateway(Peer, caller: null).RestoreAsync(request);
+
+        Assert.Equal((Api.RestoreOutcome.Restored, true), (result.Outcome, result.Completed));
+        Assert.Equal(2, cluster.Machines.Count(machine => holders.Contains(machine.Id) && machine.Repo.Secures(next)));
+    }
+
     /// <summary>Unpins the base of a committed delta while the holders are still reading blocks and have not pinned the new root.</summary>
     private async Task UnpinBaseDuringWalkAsync(V1.Caller? caller)
     {

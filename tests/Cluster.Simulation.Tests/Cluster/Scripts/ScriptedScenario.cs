@@ -92,6 +92,8 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.RestoreOutlastsWeakerPin => RestoreWhileUnpinningAsync(PinType.Data, PinDepth.Recursive),
             Script.RestoreOutlastsWeakerShard => RestoreWhileUnpinningAsync(PinType.Shard, depth: 1),
             Script.AddIsOutranked => AddBelowHigherWriteAsync(),
+            Script.RestoredVersionHasBase => RestoreVersionAsync(losesBase: false),
+            Script.RestoredVersionLosesBase => RestoreVersionAsync(losesBase: true),
             Script.BackupHasBaseOfUpload => RestoreBaseAsync(),
             Script.LoweringDropsLyingFollower => LowerBesideLiarAsync(),
             Script.FollowerLosesAllBlocks => LoseAllBlocksAsync(),
