@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Cluster.Connector.Blocks;
 using Cluster.Connector.Clients;
 using Cluster.Connector.Healing;
 using Cluster.Connector.HostedServices;
@@ -6,6 +7,7 @@ using Cluster.Connector.Reading;
 using Cluster.Connector.Services;
 using Cluster.Hosting;
 using Cluster.Hosting.Clients;
+using Cluster.Hosting.Stores;
 using KuboRpc;
 
 namespace Cluster.Connector;
@@ -22,7 +24,12 @@ internal static class HealingRegistration
         service.Services.AddSingleton<IHealingJournal>(_ => new HealingJournal(Path.Combine(service.Context.Folder, "healing"), logger));
         service.Services.AddSingleton<PinSuspender>();
         service.Services.AddSingleton<ContentVerifier>();
-        service.Services.AddSingleton<SharedWalks>();
+        service.Services.AddSingleton(parts => new HashChecks(
+            parts.GetRequiredService<BlockIndex>(),
+            parts.GetRequiredService<KuboClient>(),
+            new(service.Context.Channels.For(ServiceName.Tracker)),
+            parts.GetRequiredService<TimeProvider>(),
+            parts.GetService<BlockFolder>() is { } folder ? hash => HashChecks.GetFileSize(folder, hash) : null));
         service.Services.AddSingleton(parts => new KnownDamage(
             new(service.Context.Channels.For(ServiceName.Tracker)),
             parts.GetRequiredService<TimeProvider>(),

@@ -1,4 +1,5 @@
 using Cluster.Contracts.V1;
+using Cluster.Tracker.Copies;
 using Cluster.Tracker.Evidence;
 using Cluster.Tracker.Operations;
 using Ipld;
@@ -18,6 +19,9 @@ public sealed partial class PinTracker
 
     /// <inheritdoc cref="KnownStore.IsUnchecked"/>
     internal bool IsStoreUnchecked => _index.Store.IsUnchecked;
+
+    /// <summary>How far the running checks are.</summary>
+    internal ScrubProgress Progress => field ?? Interlocked.CompareExchange(ref field, new(_time), null) ?? field;
 
     /// <summary>Completes when further copies are selected, urgent or damaged.</summary>
     internal Task ScrubWorkAdded
@@ -41,8 +45,43 @@ public sealed partial class PinTracker
         ? TimeSpan.FromTicks(_time.GetUtcNow().UtcTicks - oldest.Order)
         : TimeSpan.Zero;
 
+    /// <summary>Counts the routine checks that are due. If they are very many, it takes all for due.</summary>
+    internal void CountDueChecks()
+    {
+        const int MaxCounted = 1024;
+        lock (_lock)
+        {
+            var now = _time.GetUtcNow();
+            var due = (_disposed ? [] : _index.PageScrubQueue(new(ScrubQueue.Routine), MaxCounted))
+                .TakeWhile(pin => ScrubPosition.FromPin(pin)?.GetDelay(Settings.ScrubInterval, now) <= TimeSpan.Zero).ToList();
+            Progress.Due = due.Count < MaxCounted
+                ? (due.Count, due.Sum(static pin => pin.Size))
+                : (Copies.GetCount(ScrubQueue.Routine), Copies.GetBytes(ScrubQueue.Routine));
+        }
+    }
+
+    /// <summary>Returns the progress of the urgent checks, or else of the routine checks that are due.</summary>
+    internal PassProgress GetPassProgress() => GetScrubProgress() is var scrub && scrub.Remaining > 0
+        ? new((long)scrub.PassBytes, (long)scrub.RemainingBytes, TimeSpan.FromSeconds(scrub.SecondsLeft))
+        : DescribeDue();
+
     /// <summary>Returns the progress of all urgent checks.</summary>
     internal ScrubResponse GetScrubProgress()
+    {
+        var response = CountChecks();
+        var pass = Progress.Describe(
+            (long)response.Bytes, (long)response.RemainingBytes, cid => View(cid).Pin is { IsCheckUrgent: true } pin ? pin : null);
+        (response.PassBytes, response.RemainingBytes) = ((ulong)pass.Bytes, (ulong)pass.RemainingBytes);
+        response.SecondsLeft = (uint)pass.TimeLeft.TotalSeconds;
+        (response.Due, response.DueBytes) = ((ulong)Progress.Due.Count, (ulong)DescribeDue().RemainingBytes);
+        return response;
+    }
+
+    private PassProgress DescribeDue() => Progress.Due is { Count: > 0, Bytes: var bytes }
+        ? Progress.Describe(bytes, bytes, cid => View(cid).Pin is { IsCheckUrgent: false } pin ? pin : null)
+        : default;
+
+    private ScrubResponse CountChecks()
     {
         lock (_lock)
         {
@@ -66,7 +105,11 @@ public sealed partial class PinTracker
     internal bool RequestCheck(Cid cid) => Apply((core, _) => core.Checks.RequestCheck(cid));
 
     /// <summary>Selects all copies for an urgent check.</summary>
-    internal void SelectAllChecks() => ApplyInput(now => _core.Checks.Select(DateTimeOffset.MinValue, now));
+    internal void SelectAllChecks() => ApplyInput(now =>
+    {
+        _core.Checks.Shared.DemandAll(now);
+        _core.Checks.Select(DateTimeOffset.MinValue, now);
+    });
 
     /// <summary>Queues some of the selected checks. Returns whether more are left.</summary>
     internal bool QueueSelectedChecks() => Apply(static (core, now) =>
@@ -95,8 +138,8 @@ public sealed partial class PinTracker
     }
 
     /// <inheritdoc cref="CopyChecks.Verified"/>
-    internal bool ReportVerified(HashEvidence hash, Verification verification, long bytes) =>
-        Apply((core, now) => core.Checks.Verified(hash, verification, now, bytes));
+    internal bool ReportVerified(HashEvidence hash, Verification verification, long bytes, HashReuse? reuse = null) =>
+        Apply((core, now) => core.Checks.Verified(hash, verification, now, bytes, reuse));
 
     /// <inheritdoc cref="CopyChecks.KeepDamage"/>
     internal bool KeepDamage(TrackedPin hashed, HashEvidence hash, Verification damage) =>

@@ -21,6 +21,7 @@ public static class Program
         service.MapGrpc<GraceApiService>();
         service.MapGrpc<SizeApiService>();
         service.MapGrpc<CopyApiService>();
+        service.MapGrpc<HeldCopyApiService>();
         service.AnnounceStop("pintracker", "stopping StatelessPinTracker");
         service.Services.AddSingleton(parts.Reports);
         service.Services.AddSingleton(parts.KeptRoots);
@@ -31,6 +32,7 @@ public static class Program
         service.Services.AddSingleton(new GraceApiService(parts.Tracker, parts.Removed));
         service.Services.AddSingleton(new SizeApiService(parts.Tracker));
         service.Services.AddSingleton(parts.Copies);
+        service.Services.AddSingleton(new HeldCopyApiService(parts.Tracker));
         service.Services.AddSingleton(_ => parts);
         service.Services.AddHostedService<TrackerWorker>();
     });

@@ -52,6 +52,12 @@ internal static class TrackerMetrics
         Meter.CreateObservableGauge(
             "ipfscluster_scrub_oldest_seconds", () => (long)tracker.GetOldestCheckAge().TotalSeconds,
             description: "Longest time since a copy was fetched or hashed");
+        Meter.CreateObservableGauge(
+            "ipfscluster_scrub_remaining_bytes", () => tracker.GetPassProgress().RemainingBytes,
+            description: "Estimated bytes that the running pass of the scrub has yet to read");
+        Meter.CreateObservableGauge(
+            "ipfscluster_scrub_remaining_seconds", () => (long)tracker.GetPassProgress().TimeLeft.TotalSeconds,
+            description: "Estimated time until the running pass of the scrub ends");
     }
 
     private static IEnumerable<Measurement<long>> ByReason(SpareApiService spare, Func<IEnumerable<SpareGroup>, long> measure)

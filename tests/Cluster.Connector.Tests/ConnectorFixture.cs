@@ -99,7 +99,7 @@ internal sealed class ConnectorFixture : IAsyncDisposable
         var pins = new PinSuspender(repository, new HealingJournal(Path.Combine(folder, "healing"), NullLogger.Instance));
         var spares = new SpareBlocks(repository);
         return new(
-            new ContentVerifier(kubo, repository, pins, new ScrubThrottle(1 << 30, TimeProvider.System), meter),
+            KeeperFixture.CreateVerifier(kubo, repository, pins, meter),
             new ContentHealer(repository, pins, spares.Before(static (_, _, _) => Task.FromResult<byte[]?>(null))),
             spares,
             static (_, _) => Task.CompletedTask);

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Security.Cryptography;
+using Cluster.Connector.Blocks;
 using Cluster.Connector.Healing;
 using Cluster.Connector.HostedServices;
 using Cluster.Connector.Reading;
@@ -38,6 +39,7 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
     public async Task DisposeAsync()
     {
         await _kubo.DisposeAsync();
+        _parts.Blocks.Table.Dispose();
         Directory.Delete(_folder, recursive: true);
     }
 
@@ -66,7 +68,7 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
     {
         var leaf = await PutAsync(Multicodec.Raw);
         var root = await PutAsync(Multicodec.DagPb, leaf);
-        var verifier = new ContentVerifier(_kubo, _repository, _pins, new ScrubThrottle(1, TimeProvider.System), Meter);
+        var verifier = KeeperFixture.CreateVerifier(_kubo, _repository, _pins, Meter);
         var whole = await verifier.VerifyAsync(root, direct: false, throttled: false, default);
         Assert.Equal(("", _blocks[root].Length + _blocks[leaf].Length), (whole.Damage, (int)whole.Bytes));
     }
@@ -86,7 +88,7 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
         }
 
         await Task.WhenAll(blocks.Select(block => _kubo.PutBlockAsync(block, default)));
-        var verifier = new ContentVerifier(_kubo, _repository, _pins, new ScrubThrottle(1, TimeProvider.System), Meter);
+        var verifier = KeeperFixture.CreateVerifier(_kubo, _repository, _pins, Meter);
         var whole = await verifier.VerifyAsync(blocks[^1].Cid, direct: false, throttled: false, default);
         Assert.Equal(("", blocks.Sum(block => block.Data.Length)), (whole.Damage, (int)whole.Bytes));
         Damage(blocks[0].Cid, how);
@@ -102,32 +104,15 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
         List<Cid> log = [await PutAsync(Multicodec.Raw)];
         while (log.Count < 520)
             log.Add(await PutAsync(codec, [.. log.TakeLast(2).Reverse()]));
-        var read = new List<Cid>();
-        var verifier = new ContentVerifier(_kubo, _repository, _pins, new ScrubThrottle(1, TimeProvider.System), Meter);
+        var verifier = KeeperFixture.CreateVerifier(_kubo, _repository, _pins, Meter);
 
-        var whole = await verifier.VerifyAsync(log[^1], direct: false, throttled: false, read.Add, default);
+        var whole = await verifier.VerifyAsync(log[^1], direct: false, throttled: false, default);
 
         Assert.Equal(("", log.Sum(cid => _blocks[cid].Length)), (whole.Damage, (int)whole.Bytes));
-        Assert.True(read.ToHashSet().SetEquals(log));
-
-        // The export has passed the root, and was ended before the oldest entry.
-        Assert.Equal((2, 1), (read.Count(cid => cid == log[^1]), read.Count(cid => cid == log[0])));
+        Assert.Equal((long)whole.Bytes, whole.ReadBytes);
         Damage(log[0], how);
         Assert.StartsWith($"block {log[0]} ", await FindDamageAsync(log[^1]));
         await _kubo.RepoGcAsync().ToListAsync();
-    }
-
-    [Theory]
-    [InlineData(Multicodec.DagPb, "", false)]
-    [InlineData(Multicodec.DagJson, """{"a":1}""", false)]
-    [InlineData(Multicodec.DagJson, """{"next":{"/":"bafkqaaa"}}""", true)]
-    public void Many_blocks_count_as_deep_only_if_they_may_link_to_each_other(ulong codec, string text, bool isDeep)
-    {
-        var (gauge, data) = (new DepthGauge(), System.Text.Encoding.ASCII.GetBytes(text));
-        for (var count = 0; count < 1000; count++)
-            gauge.Add(new(CidPrefix.V1.Sum(codec, data), data));
-
-        Assert.Equal(isDeep, gauge.IsDeep);
     }
 
     [KuboFact]
@@ -307,13 +292,19 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
         Assert.True(second.IsCompleted);
     }
 
+    [Fact]
+    public void A_small_block_costs_a_scrub_as_much_as_a_seek() =>
+        Assert.Equal((250_000, 1 << 20), (ScrubThrottle.GetCost(10), ScrubThrottle.GetCost(1 << 20)));
+
     private static byte[] EncodeCborLink(Cid link) => [0xd8, 42, 0x58, 37, 0, .. link.Bytes];
 
     private void Start(bool unpinDisabled = false)
     {
         var address = KuboEndpoint.Parse(ipfs.Daemon.ApiMultiaddress);
         _kubo = new KuboClient(new KuboOptions { Address = address, UnpinDisabled = unpinDisabled });
-        _parts = new(_kubo, Path.Combine(_folder, "uploads")) { Fetches = _fetches };
+        _parts?.Blocks.Table.Dispose();
+        var table = new BlockTable(Path.Combine(_folder, "table"), TimeProvider.System, NullLogger.Instance);
+        _parts = new(_kubo, Path.Combine(_folder, "uploads")) { Fetches = _fetches, Blocks = new(_kubo, table) };
         _repository = new KuboBlockRepository(_kubo, _uploads, _parts.Deleter);
         _pins = new PinSuspender(_repository, new HealingJournal(_folder, NullLogger.Instance));
     }
@@ -362,34 +353,68 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
         {
             var file = GetFile(block);
             Damage(block, how);
-            var response = await new DeltaVerifier(_kubo).VerifyAsync(request, default);
+            var response = await new DeltaVerifier(_kubo, _parts.Blocks).VerifyAsync(request, default);
             await File.WriteAllBytesAsync(file, _blocks[block]);
             Assert.Equal(isRead, response.Damage.Length > 0);
         }
     }
 
-    [KuboTheory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task The_list_of_a_base_comes_from_its_hashing_unless_that_has_failed(bool isWhole)
+    [KuboFact]
+    public async Task The_list_of_a_base_comes_from_the_table_once_it_is_hashed()
     {
-        var leaf = await PutAsync(Multicodec.Raw);
+        var leaf = await PutAsync(Multicodec.DagPb);
         var inner = await PutAsync(Multicodec.DagPb, leaf);
         var outer = await PutAsync(Multicodec.DagPb, inner);
         Cid[] blocks = [await PutAsync(Multicodec.DagPb, outer), outer, inner, leaf];
-        var walks = new SharedWalks(TimeProvider.System);
-        await walks.ShareAsync(blocks[0], onBlock =>
+        Assert.Equal(blocks, await ListAsync());
+        Assert.Empty(await FindDamageAsync(blocks[0]));
+
+        // A walk of the store would fail at these blocks.
+        Array.ForEach(blocks, block => Damage(block, "deleted"));
+
+        Assert.Equal(blocks, await ListAsync());
+
+        async Task<IEnumerable<Cid>> ListAsync()
         {
-            Array.ForEach(isWhole ? blocks : blocks[..^1], onBlock);
-            return Task.FromResult(new Contracts.V1.VerifyContentResponse { Damage = isWhole ? "" : "a block is corrupt" });
-        });
+            using var lister = new BlockLister(_kubo, _parts.Blocks.Table);
+            return (await lister.ListAsync(blocks[0], linksOnlyLeaves: false, default).ToListAsync()).SelectMany(page => page);
+        }
+    }
 
-        // A second walk would fail at this block.
-        if (isWhole)
-            Damage(outer, "deleted");
-        var pages = await new BlockLister(_kubo, walks).ListAsync(blocks[0], linksOnlyLeaves: false, default).ToListAsync();
+    [KuboFact]
+    public async Task Many_small_blocks_are_read_once_and_a_new_version_reads_only_its_own()
+    {
+        List<Cid> leaves = [];
+        while (leaves.Count < 40)
+            leaves.Add(await PutAsync(leaves.Count % 2 == 0 ? Multicodec.Raw : Multicodec.DagPb));
+        var (first, second) = (await PinAsync(Multicodec.DagPb, [.. leaves[1..]]), await PinAsync(Multicodec.DagPb, [.. leaves]));
+        var verifier = KeeperFixture.CreateVerifier(_kubo, _repository, _pins, Meter);
+        var terms = new Contracts.V1.HashTerms { Copy = 1, Store = "a", Life = "1", MaxAgeTicks = TimeSpan.TicksPerDay };
 
-        Assert.True(pages.SelectMany(page => page).ToHashSet().SetEquals(blocks));
+        var whole = await verifier.VerifyAsync(new() { Cid = first.ToByteString(), Terms = terms }, default);
+        var changed = await verifier.VerifyAsync(new() { Cid = second.ToByteString(), Terms = terms }, default);
+
+        Assert.Equal(GetSize([first, .. leaves[1..]]), whole.ReadBytes);
+        Assert.Equal((GetSize([second, leaves[0]]), GetSize([second, .. leaves])), (changed.ReadBytes, (long)changed.Bytes));
+        Damage(leaves[20], "changed");
+        Assert.StartsWith($"block {leaves[20]} ", await FindDamageAsync(second));
+        Assert.Equal((null, 1), await HealAsync(second));
+
+        long GetSize(Cid[] blocks) => blocks.Sum(cid => _blocks[cid].Length);
+    }
+
+    [KuboTheory]
+    [InlineData(Multicodec.DagJson, true)]
+    [InlineData(0x0200, false)]
+    public async Task Kubo_gives_the_links_of_other_codecs_and_plain_JSON_has_none(ulong codec, bool isLink)
+    {
+        var absent = CidPrefix.V1.Sum(Multicodec.Raw, [2]);
+        var data = System.Text.Encoding.ASCII.GetBytes($$$"""{"next":{"/":"{{{absent}}}"}}""");
+        var node = new KuboBlock(CidPrefix.V1.Sum(codec, data), data);
+        await _kubo.PutBlockAsync(node);
+
+        Assert.Equal(isLink ? [absent] : [], (await _parts.Blocks.GetAsync(node.Cid, default))!.Links);
+        Assert.Equal(isLink, (await FindDamageAsync(node.Cid)).Contains(absent.ToString(), StringComparison.Ordinal));
     }
 
     private async Task<Cid> PutAsync(ulong codec, params Cid[] links)
@@ -437,7 +462,7 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
 
     private async Task<string> FindDamageAsync(Cid root)
     {
-        var verifier = new ContentVerifier(_kubo, _repository, _pins, new ScrubThrottle(1, TimeProvider.System), Meter);
+        var verifier = KeeperFixture.CreateVerifier(_kubo, _repository, _pins, Meter);
         return (await verifier.VerifyAsync(root, direct: false, throttled: false, default)).Damage;
     }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Cluster.Connector.Blocks;
 using Cluster.Connector.Deletion;
 using Cluster.Connector.Healing;
@@ -21,6 +22,10 @@ internal sealed class KeeperFixture(KuboClient kubo, string folder, TimeProvider
     public Deleter Deleter => field ??= new(kubo, Blocks, Uploads, Fetches, _timeProvider, NullLogger.Instance);
 
     private UploadRecords Uploads => field ??= new(folder, _timeProvider, NullLogger.Instance);
+
+    /// <summary>Creates a verifier without a tracker, so its checks must not meet the hashes of other copies.</summary>
+    public static ContentVerifier CreateVerifier(KuboClient kubo, IBlockRepository repository, PinSuspender pins, Meter meter) =>
+        new(kubo, new(repository.Blocks, kubo, null!, TimeProvider.System), repository, pins, new(1 << 30, TimeProvider.System), meter);
 
     public PinKeeper CreateKeeper(FakePinset? pinset = null, PinSuspender? suspended = null) =>
         new(kubo, Uploads, Deleter, pinset ?? new(), _timeProvider, NullLogger.Instance) { Suspended = suspended };

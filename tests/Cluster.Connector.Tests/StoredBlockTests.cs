@@ -106,7 +106,7 @@ public sealed class StoredBlockTests
         {
             using var meter = new Meter("stored block tests");
             using var pins = new PinSuspender(repository, new HealingJournal(folder.FullName, NullLogger.Instance));
-            var verifier = new ContentVerifier(kubo, repository, pins, new ScrubThrottle(1, TimeProvider.System), meter);
+            var verifier = KeeperFixture.CreateVerifier(kubo, repository, pins, meter);
 
             Assert.NotEmpty((await verifier.VerifyAsync(Leaves[0].Cid, direct: false, throttled: false, default)).Damage);
             Assert.Equal("lacks it", Assert.Single(await ReadAsync(kubo, Leaves[..1], expected: true)));

@@ -64,7 +64,7 @@ internal static class ScrubCommand
 
     private static void Show(ProgressBar bar, List<PeerScrub> peers)
     {
-        var (copies, bytes) = (peers.Sum(peer => peer.Copies), peers.Sum(peer => peer.SizeBytes));
+        var (copies, bytes) = (peers.Sum(peer => peer.Copies), peers.Sum(peer => peer.PassBytes > 0 ? peer.PassBytes : peer.SizeBytes));
         bar.Report(copies - peers.Sum(peer => peer.Remaining), copies, bytes - peers.Sum(peer => peer.RemainingBytes), bytes);
     }
 

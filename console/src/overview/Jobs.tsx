@@ -26,7 +26,7 @@ export function StopJobButton({ type, peer, children = text.stop }: { type: JobT
   ) : null;
 }
 
-function Progress({ job: { progress, endTime } }: { job: Job }) {
+function Progress({ job: { type, progress, endTime } }: { job: Job }) {
   if (endTime)
     return (
       <>
@@ -40,9 +40,14 @@ function Progress({ job: { progress, endTime } }: { job: Job }) {
     ) : (
       <Status tone="warning">{text.jobs.blocked(progress.blockedPins)}</Status>
     );
+  // A scrub can spend days within one pin.
+  const left =
+    type === 'JOB_TYPE_SCRUB' && progress.totalBytes !== '0'
+      ? share(progress.remainingBytes, progress.totalBytes)
+      : share(progress.remainingPins, progress.totalPins);
   return (
     <div class="gauge">
-      <Bar fraction={1 - share(progress.remainingPins, progress.totalPins)} />
+      <Bar fraction={1 - left} />
       {text.jobs.left(progress.remainingPins, progress.remainingBytes, progress.timeLeft)}
     </div>
   );

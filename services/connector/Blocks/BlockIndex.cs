@@ -16,10 +16,12 @@ public sealed class BlockIndex(IBlockHasher store, BlockTable table)
 
     /// <summary>Returns the facts of a block, which need not be stored. Null if it has no row, and is missing or corrupt.</summary>
     /// <exception cref="KuboException">The IPFS daemon failed for another reason than damage.</exception>
-    public async ValueTask<BlockFacts?> GetAsync(Cid cid, CancellationToken cancellationToken)
+    public ValueTask<BlockFacts?> GetAsync(Cid cid, CancellationToken cancellationToken) =>
+        table.Find(cid) is { } known ? new(known) : ReadAsync(cid, cancellationToken);
+
+    /// <summary>Reads a block whether it has a row or not, and makes one. Returns null if the block is missing or corrupt.</summary>
+    public async ValueTask<BlockFacts?> ReadAsync(Cid cid, CancellationToken cancellationToken)
     {
-        if (table.Find(cid) is { } known)
-            return known;
         if (await store.HashBlockAsync(cid, cancellationToken) is not { State: LocalBlockState.Read } block)
             return null;
         var facts = new BlockFacts(block.Size, block.Links ?? [], IsDecoded: block.Links is not null);

@@ -77,11 +77,7 @@ public sealed partial class BlockTable(string? folder, TimeProvider timeProvider
                 var row = ReadRow(database, key) ?? new(facts);
                 if (!row.Facts.IsSameAs(facts))
                     throw new StorageException(StorageErrorKind.Corruption, $"the row of block {cid} does not match its bytes");
-
-                // A copy that has held the block since an earlier hash also holds it since this one.
-                if (mark is not null && row.Own is { } old)
-                    mark = mark.FirstCopy == 0 ? mark with { FirstCopy = old.FirstCopy, LastCopy = old.LastCopy } : mark;
-                batch.Put(key, (row with { Own = mark ?? row.Own }).Encode(key));
+                batch.Put(key, (row with { Own = mark?.After(row.Own) ?? row.Own }).Encode(key));
             });
         }
     }

@@ -28,6 +28,11 @@ internal sealed record HashMark
     /// <summary>Another such copy, so that the mark outlasts the removal of either an old or a new version.</summary>
     public ulong LastCopy { get; init; }
 
+    /// <summary>Returns this mark in the place of an older one. The copies that have held the blocks since then still do.</summary>
+    public HashMark After(HashMark? older) => FirstCopy == 0
+        ? this with { FirstCopy = older?.FirstCopy ?? 0, LastCopy = older?.LastCopy ?? 0 }
+        : this with { LastCopy = older?.FirstCopy == FirstCopy ? older.LastCopy : older?.FirstCopy ?? 0 };
+
     /// <summary>Returns the mark of this subtree together with one more part.</summary>
     public HashMark Add(HashMark part) => this with
     {

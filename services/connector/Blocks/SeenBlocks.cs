@@ -22,10 +22,13 @@ public sealed class SeenBlocks(BlockTable table) : IDisposable
 
     internal static ReadOnlySpan<byte> Prefix => "s"u8;
 
+    /// <summary>Returns whether a CID was added.</summary>
+    public bool Contains(Cid cid) => _recent.Contains(cid) || (_hasSpilled && table.Read(database => database.Contains(GetKey(cid))));
+
     /// <summary>Returns whether the CID is new.</summary>
     public bool Add(Cid cid)
     {
-        if (_recent.Contains(cid) || (_hasSpilled && table.Read(database => database.Contains(GetKey(cid)))))
+        if (Contains(cid))
             return false;
         _recent.Add(cid);
         Count++;

@@ -46,8 +46,8 @@ public sealed partial class Deleter
 
         private readonly List<UploadPin> _anchors = [];
         private readonly List<IDisposable> _holds = [];
-        private readonly WholenessCheck _wholeness = new(client);
-        private StoredPartsWalk _walk = new(client);
+        private readonly WholenessCheck _wholeness = new(client, deleter.Blocks.Table);
+        private StoredPartsWalk _walk = new(client, deleter.Blocks.Table);
 
         public Task PrepareAsync(CancellationToken cancellationToken) =>
             ProtectAsync(ListKeptAsync(cancellationToken), isPaused: false, cancellationToken);
@@ -67,6 +67,8 @@ public sealed partial class Deleter
             await foreach (var item in client.RepoGcAsync(cancellationToken))
             {
                 error = error.Length > 0 ? error : item.Error;
+                if (item is { Key: { } removed, Error.Length: 0 })
+                    deleter.Blocks.Table.Forget([removed.Multihash]);
                 yield return item;
             }
 
@@ -114,7 +116,7 @@ public sealed partial class Deleter
                 catch (KuboException error) when (error is { IsDaemonAway: false, Cause: not KuboErrorCause.DiskFull })
                 {
                     // Kubo may reject a node that our decoder accepts, and any user can upload one.
-                    _walk = new(client, listsSingleBlocks: true);
+                    _walk = new(client, deleter.Blocks.Table, listsSingleBlocks: true);
                     await PinAsync(await PutAnchorAsync(roots, cancellationToken), isPaused, cancellationToken);
                 }
             }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Cluster.Connector.Blocks;
 using Cluster.Connector.Healing;
 using Cluster.Connector.Space;
 using Cluster.Contracts;

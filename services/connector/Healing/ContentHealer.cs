@@ -1,3 +1,4 @@
+using Cluster.Connector.Blocks;
 using Ipld;
 using KuboRpc;
 
@@ -24,7 +25,12 @@ public sealed class ContentHealer(IBlockRepository repository, PinSuspender pins
     /// <summary>Heals a copy, then restores the pins that this has suspended.</summary>
     /// <returns>The first reason why damage or a suspended pin is left, or null.</returns>
     /// <exception cref="KuboException">The IPFS daemon is away.</exception>
-    public async Task<string?> HealAsync(Cid root, bool direct, CancellationToken cancellationToken)
+    public Task<string?> HealAsync(Cid root, bool direct, CancellationToken cancellationToken) =>
+        HealAsync(root, direct, new HashCheck(repository.Blocks), cancellationToken);
+
+    /// <summary>Heals a copy, and leaves out the blocks whose hashes count for a check.</summary>
+    /// <inheritdoc cref="HealAsync(Cid, bool, CancellationToken)"/>
+    public async Task<string?> HealAsync(Cid root, bool direct, HashCheck check, CancellationToken cancellationToken)
     {
         await _lock.WaitAsync(cancellationToken);
         try
@@ -32,12 +38,13 @@ public sealed class ContentHealer(IBlockRepository repository, PinSuspender pins
             HashSet<Cid> handled = [root, .. pins.Pins.Select(pin => pin.Cid)];
             List<Cid> healed = [root];
             List<string> obstacles = [];
-            await AttemptAsync(HealBlocksAsync(root, direct, obstacles, cancellationToken), obstacles);
+            await AttemptAsync(HealBlocksAsync(root, new(check, root, direct), obstacles, cancellationToken), obstacles);
 
             // A pin that shares a block may have further damage, with which it cannot be restored.
             while (pins.Pins.FirstOrDefault(pin => handled.Add(pin.Cid)) is { } other)
             {
-                await AttemptAsync(HealBlocksAsync(other.Cid, other.IsDirect, obstacles, cancellationToken), obstacles);
+                var walker = new DamageWalker(repository, other.Cid, other.IsDirect);
+                await AttemptAsync(HealBlocksAsync(other.Cid, walker, obstacles, cancellationToken), obstacles);
                 healed.Add(other.Cid);
             }
 
@@ -66,9 +73,8 @@ public sealed class ContentHealer(IBlockRepository repository, PinSuspender pins
         }
     }
 
-    private async Task HealBlocksAsync(Cid root, bool direct, List<string> obstacles, CancellationToken cancellationToken)
+    private async Task HealBlocksAsync(Cid root, DamageWalker walker, List<string> obstacles, CancellationToken cancellationToken)
     {
-        var walker = new DamageWalker(repository, root, direct);
         while (await CollectAsync(root, walker, obstacles, cancellationToken) is { Count: > 0 } batch)
         {
             using var notice = LongWay?.Begin();

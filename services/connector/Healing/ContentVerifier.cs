@@ -1,99 +1,122 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using Cluster.Connector.Blocks;
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Ipld;
 using KuboRpc;
 
 namespace Cluster.Connector.Healing;
 
-/// <summary>Reads and hashes the blocks of copies. It fetches none, except within a lower cluster. Thread-safe.</summary>
-public sealed class ContentVerifier(KuboClient client, IBlockRepository repository, PinSuspender pins, ScrubThrottle throttle, Meter meter)
+/// <summary>Hashes the blocks of copies, and shows how far it is. It fetches none, except within a lower cluster. Thread-safe.</summary>
+public sealed class ContentVerifier(
+    KuboClient client, HashChecks checks, IBlockRepository repository, PinSuspender pins, ScrubThrottle throttle, Meter meter)
 {
     // The requests for a small copy cost the IPFS daemon about as much as hashing this.
     private const int MinBytesPerCopy = 500_000;
 
+    // Some datastores count their files to tell their size.
+    private static readonly TimeSpan StoreBytesTtl = TimeSpan.FromMinutes(10);
+
     private readonly Counter<long> _bytes =
         meter.CreateCounter<long>("ipfscluster_scrub_bytes_total", description: "Total number of bytes read to verify copies");
 
+    private readonly ConcurrentDictionary<HashCheck, Cid> _running = new();
     private long _unthrottledBytes;
+    private volatile Tuple<long, long>? _storeBytes;
 
     /// <summary>The bytes that were hashed for the checks that a caller waits for.</summary>
     public long UnthrottledBytes => Volatile.Read(ref _unthrottledBytes);
 
-    /// <summary>Verifies a copy.</summary>
+    /// <summary>Returns how far the running checks are.</summary>
+    public async Task<GetCheckProgressResponse> GetProgressAsync(CancellationToken cancellationToken) => new()
+    {
+        StoreBytes = _running.IsEmpty ? 0 : await GetStoreBytesAsync(cancellationToken),
+        TableId = checks.Index.Table.Id,
+        Checks =
+        {
+            _running.Select(static each => new CheckProgress
+            {
+                Cid = each.Value.ToByteString(),
+                CoveredBytes = each.Key.CoveredBytes,
+                ReadBytes = each.Key.ReadBytes,
+            }),
+        },
+    };
+
+    /// <summary>Verifies a copy by reading all of it.</summary>
     /// <exception cref="KuboException">The IPFS daemon failed for another reason than damage.</exception>
     public Task<VerifyContentResponse> VerifyAsync(Cid cid, bool direct, bool throttled, CancellationToken cancellationToken) =>
-        VerifyAsync(cid, direct, throttled, onBlock: null, cancellationToken);
+        VerifyAsync(new() { Cid = cid.ToByteString(), Direct = direct, Throttled = throttled }, cancellationToken);
 
-    /// <summary>Verifies a copy, and names each block that it has read at least once, unless the root is on Kubo's denylist.</summary>
-    public Task<VerifyContentResponse> VerifyAsync(
-        Cid cid, bool direct, bool throttled, Action<Cid>? onBlock, CancellationToken cancellationToken) =>
-        VerifyAsync(cid, direct, throttled, onBlock, mayFetch: true, cancellationToken);
-
-    private async Task<VerifyContentResponse> VerifyAsync(
-        Cid cid, bool direct, bool throttled, Action<Cid>? onBlock, bool mayFetch, CancellationToken cancellationToken)
+    /// <summary>Verifies a copy by the terms of a request.</summary>
+    /// <exception cref="KuboException">The IPFS daemon failed for another reason than damage.</exception>
+    public async Task<VerifyContentResponse> VerifyAsync(VerifyContentRequest request, CancellationToken cancellationToken)
     {
-        long total = 0;
-        long? exportedSize = null;
-        var root = await repository.ReadAsync(cid, cancellationToken);
-        var damage = BlockDamage.FromBytes(cid, root);
-        if (root is null && await client.IsBlockedAsync(cid, cancellationToken))
+        var (cid, charged) = (request.Cid.ToCid(), 0L);
+        var check = checks.Create(request.Terms, CountAsync);
+        _running[check] = cid;
+        try
         {
-            // Kubo does not hand out a block that is on its denylist, which is no damage.
-            exportedSize = await client.TryVerifyBlockedAsync(cid, direct, block => CountAsync(block.Data.Length), cancellationToken);
-            damage = exportedSize is null ? damage : null;
-        }
-        else if (damage is not null || direct || cid.Codec == Multicodec.Raw)
-        {
-            await (damage is null ? PassAsync(new(cid, root)) : CountAsync(root?.Length ?? 0));
-        }
-        else if (!await LargeBlockVerifier.TryVerifyAsync(client, new KuboBlock(cid, root), PassAsync, cancellationToken)
-            && (exportedSize = await TryHashAsync()) is null)
-        {
-            // The text of the error varies, and need not name the block. An error without a damaged block is no result.
-            damage = await new DamageWalker(repository, cid, direct).FindNextAsync(cancellationToken)
-                ?? throw new InvalidKuboResponseException($"the IPFS daemon could not export {cid}; 'ipfs dag export' shows the reason");
-        }
+            var damage = await check.FindFirstAsync(cid, request.Direct, cancellationToken);
+            if (await TryFetchInLowerClusterAsync(damage, cid, request.Direct, CountAsync, cancellationToken))
+            {
+                damage = await check.FindFirstAsync(cid, request.Direct, cancellationToken);
+                if (await IsOnlyElsewhereAsync(damage, cancellationToken))
+                    throw NotDelivered(damage!.Value.Block);
+            }
 
-        // The proxy of another cluster shows the blocks of only one of its peers, so a block that is missing there is no damage.
-        // A block that it withholds because of a wrong hash is damage.
-        if (damage is { IsMissing: true, Block: var missing } && await client.IsClusterProxyAsync(cancellationToken)
-            && await client.InspectLocalBlockAsync(missing, new(), cancellationToken) != LocalBlockState.Corrupt)
-        {
-            if (!mayFetch || !await repository.TryFetchAsync(missing, cancellationToken))
-                throw new InvalidKuboResponseException($"the cluster behind the IPFS proxy has not delivered block {missing}");
-            if (!direct)
-                await client.ReadCarAsync(cid, part => CountAsync(part.Length), cancellationToken);
-            return await VerifyAsync(cid, direct, throttled, onBlock, mayFetch: false, cancellationToken);
+            if (request.Throttled && charged < MinBytesPerCopy)
+                await throttle.WaitAsync(MinBytesPerCopy - charged, cancellationToken);
+            var response = await check.DescribeAsync(request, damage, cancellationToken);
+            response.Unpinned = pins.Find(cid) is null
+                && await client.FindPinAsync(cid, request.Direct ? 0 : -1, cancellationToken) == KuboPinStatus.Unpinned;
+            return response;
         }
-
-        if (throttled && total < MinBytesPerCopy)
-            await throttle.WaitAsync(MinBytesPerCopy - total, cancellationToken);
-        return new VerifyContentResponse
+        finally
         {
-            Damage = damage?.ToString() ?? string.Empty,
-            Bytes = (ulong)(exportedSize ?? total),
-            Unpinned = pins.Find(cid) is null
-                && await client.FindPinAsync(cid, direct ? 0 : -1, cancellationToken) == KuboPinStatus.Unpinned,
-        };
-
-        Task<long?> TryHashAsync()
-        {
-            total = 0;
-            return DagHasher.TryHashAsync(client, cid, PassAsync, cancellationToken);
-        }
-
-        Task PassAsync(KuboBlock block)
-        {
-            onBlock?.Invoke(block.Cid);
-            return CountAsync(block.Data.Length);
+            _running.TryRemove(check, out _);
         }
 
         Task CountAsync(int bytes)
         {
-            total += bytes;
             _bytes.Add(bytes);
-            Interlocked.Add(ref _unthrottledBytes, throttled ? 0 : bytes);
-            return throttled ? throttle.WaitAsync(bytes, cancellationToken) : Task.CompletedTask;
+            Interlocked.Add(ref _unthrottledBytes, request.Throttled ? 0 : bytes);
+            charged += ScrubThrottle.GetCost(bytes);
+            return request.Throttled ? throttle.WaitAsync(ScrubThrottle.GetCost(bytes), cancellationToken) : Task.CompletedTask;
         }
+    }
+
+    private static InvalidKuboResponseException NotDelivered(Cid block) =>
+        new($"the cluster behind the IPFS proxy has not delivered block {block}");
+
+    private async Task<long> GetStoreBytesAsync(CancellationToken cancellationToken)
+    {
+        if (_storeBytes is not var (at, bytes) || checks.Time.GetElapsedTime(at) > StoreBytesTtl)
+        {
+            bytes = long.CreateSaturating((await client.RepoStatAsync(cancellationToken)).RepoSize);
+            _storeBytes = Tuple.Create(checks.Time.GetTimestamp(), bytes);
+        }
+
+        return bytes;
+    }
+
+    /// <summary>
+    /// The proxy of another cluster shows the blocks of only one of its peers, so a block that is missing there is no damage. A block that
+    /// it withholds because of a wrong hash is damage.
+    /// </summary>
+    private async Task<bool> IsOnlyElsewhereAsync(BlockDamage? damage, CancellationToken cancellationToken) =>
+        damage is { IsMissing: true } && await client.IsClusterProxyAsync(cancellationToken);
+
+    private async Task<bool> TryFetchInLowerClusterAsync(
+        BlockDamage? damage, Cid root, bool direct, Func<int, Task> countAsync, CancellationToken cancellationToken)
+    {
+        if (!await IsOnlyElsewhereAsync(damage, cancellationToken))
+            return false;
+        if (!await repository.TryFetchAsync(damage!.Value.Block, cancellationToken))
+            throw NotDelivered(damage.Value.Block);
+        if (!direct)
+            await client.ReadCarAsync(root, part => countAsync(part.Length), cancellationToken);
+        return true;
     }
 }

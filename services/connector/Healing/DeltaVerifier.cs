@@ -1,4 +1,4 @@
-using System.Buffers;
+using Cluster.Connector.Blocks;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Ipld;
@@ -10,49 +10,57 @@ namespace Cluster.Connector.Healing;
 /// Hashes the blocks of a root that are neither in a sound base nor in sound pieces. It descends the root and the base level by level, and
 /// only where they differ. A shared block that it does not find that way is just hashed again. For one use.
 /// </summary>
-internal sealed class DeltaVerifier(KuboClient kubo)
+/// <remarks>It cannot go by the marks of the table, because an earlier release or Kubo's own pin may have hashed the sources.</remarks>
+internal sealed class DeltaVerifier(IKuboStore kubo, BlockIndex index)
 {
-    /// <summary>The blocks of the base that are read on a level beyond the number of new ones. The rest was probably removed.</summary>
+    /// <summary>The blocks of the base that are opened on a level beyond the number of new ones. The rest was probably removed.</summary>
     private const int MaxExtraReads = 256;
 
-    private readonly ArrayBufferWriter<byte> _buffer = new();
     private string _damage = string.Empty;
 
-    /// <summary>Verifies a copy. The damage also covers blocks that only the IPFS daemon can judge, so a whole check must follow.</summary>
+    /// <summary>Verifies a copy. The damage also covers blocks that cannot be decoded, so a whole check must follow.</summary>
     public async Task<VerifyContentResponse> VerifyAsync(VerifyContentRequest request, CancellationToken cancellationToken)
     {
         var root = request.Cid.ToCid();
-        var known = await ReadLinksAsync(request.SoundPieces.Select(static piece => piece.ToCid()), cancellationToken);
+        using var known = new SeenBlocks(index.Table);
+        foreach (var piece in request.SoundPieces.TakeWhile(_ => _damage.Length == 0))
+            AddAll(await GetLinksAsync([piece.ToCid()], hashes: false, cancellationToken));
         HashSet<Cid> oldLevel = request.SoundBase.IsEmpty ? [] : [request.SoundBase.ToCid()];
-        known.UnionWith(oldLevel);
+        AddAll(oldLevel);
         for (HashSet<Cid> level = [root]; level.Count > 0 && _damage.Length == 0;)
         {
             var added = level.Where(known.Add).ToList();
             oldLevel.ExceptWith(level);
-            level = await ReadLinksAsync(added, cancellationToken);
-            if (known.IsSupersetOf(level))
+            level = await GetLinksAsync(added, hashes: true, cancellationToken);
+            if (level.All(known.Contains))
                 break;
-            oldLevel = await ReadLinksAsync(oldLevel.Take(added.Count + MaxExtraReads), cancellationToken);
-            known.UnionWith(oldLevel);
+            oldLevel = await GetLinksAsync(oldLevel.Take(added.Count + MaxExtraReads), hashes: false, cancellationToken);
+            AddAll(oldLevel);
         }
 
         return new() { Damage = _damage, Unpinned = await kubo.FindPinAsync(root, -1, cancellationToken) != KuboPinStatus.Recursive };
+
+        void AddAll(HashSet<Cid> blocks)
+        {
+            foreach (var block in blocks)
+                known.Add(block);
+        }
     }
 
-    /// <summary>Hashes blocks and returns their links. It stops at the first bad block, and notes it.</summary>
-    private async Task<HashSet<Cid>> ReadLinksAsync(IEnumerable<Cid> blocks, CancellationToken cancellationToken)
+    /// <summary>Returns the links of blocks, from their bytes or else from the table. It notes the first bad block and stops.</summary>
+    private async Task<HashSet<Cid>> GetLinksAsync(IEnumerable<Cid> blocks, bool hashes, CancellationToken cancellationToken)
     {
         var found = new HashSet<Cid>();
-        foreach (var cid in blocks)
+        foreach (var cid in blocks.Where(cid => hashes || cid.Codec != Multicodec.Raw))
         {
-            if (!await kubo.TryReadLocalBlockAsync(cid, _buffer, cancellationToken) || BlockHash.Matches(cid, _buffer.WrittenSpan) != true
-                || BlockLinks.Read(cid.Codec, _buffer.WrittenSpan) is not { } links)
+            if (await (hashes ? index.ReadAsync(cid, cancellationToken) : index.GetAsync(cid, cancellationToken))
+                is not { IsDecoded: true } facts)
             {
                 _damage = $"block {cid} could not be verified";
                 return [];
             }
 
-            found.UnionWith(links);
+            found.UnionWith(facts.Links);
         }
 
         return found;

@@ -1,3 +1,4 @@
+using Cluster.Connector.Blocks;
 using Ipld;
 using KuboRpc;
 
@@ -9,11 +10,11 @@ public interface IBlockRepository
     /// <summary>Whether the configuration allows removing a pin.</summary>
     bool MayUnpin { get; }
 
+    /// <summary>Hashes blocks, and knows their links.</summary>
+    BlockIndex Blocks { get; }
+
     /// <summary>Returns the stored bytes of a block; null if it is missing or unreadable.</summary>
     Task<byte[]?> ReadAsync(Cid cid, CancellationToken cancellationToken);
-
-    /// <summary>Returns the links of a stored block.</summary>
-    Task<IReadOnlyList<Cid>> GetLinksAsync(KuboBlock block, CancellationToken cancellationToken);
 
     /// <summary>Fetches a missing block from the IPFS network. Returns false if it is not found in time.</summary>
     Task<bool> TryFetchAsync(Cid cid, CancellationToken cancellationToken);

@@ -1,3 +1,4 @@
+using Cluster.Connector.Blocks;
 using Cluster.Connector.Deletion;
 using Cluster.Connector.Uploads;
 using Cluster.Contracts;
@@ -16,21 +17,9 @@ internal sealed class KuboBlockRepository(KuboClient client, UploadTracker uploa
 
     public bool MayUnpin => !client.IsUnpinDisabled;
 
-    public Task<byte[]?> ReadAsync(Cid cid, CancellationToken cancellationToken) => client.ReadLocalBlockAsync(cid, cancellationToken);
+    public BlockIndex Blocks => deleter.Blocks;
 
-    public async Task<IReadOnlyList<Cid>> GetLinksAsync(KuboBlock block, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return block.Cid.Codec == Multicodec.DagPb
-                ? [.. DagPbNode.Decode(block.Data.Span).Links.Select(link => link.Cid)]
-                : BlockLinks.Read(block.Cid.Codec, block.Data.Span) ?? await client.GetLinksAsync(block.Cid, cancellationToken);
-        }
-        catch (IpldDecodeException error)
-        {
-            throw new InvalidKuboResponseException($"could not decode block {block.Cid}: {error.Message}");
-        }
-    }
+    public Task<byte[]?> ReadAsync(Cid cid, CancellationToken cancellationToken) => client.ReadLocalBlockAsync(cid, cancellationToken);
 
     public async Task<bool> TryFetchAsync(Cid cid, CancellationToken cancellationToken)
     {

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Cluster.Connector.Blocks;
 using Cluster.Contracts;
 using Ipld;
 using KuboRpc;
@@ -6,10 +7,11 @@ using KuboRpc;
 namespace Cluster.Connector.Reading;
 
 /// <summary>
-/// Lists the blocks of one stored DAG while reading as few as possible. The upper levels come first, because a changed version mostly
-/// links those. Sizes in links decide only what is read, so a false one can shorten the list but add nothing to it. For one use.
+/// Lists the blocks of one stored DAG from the table, and reads as few of the others as possible. The upper levels come first, because a
+/// changed version mostly links those. Sizes in links decide only what is read, so a false one can shorten the list but add nothing to it.
+/// For one use.
 /// </summary>
-internal sealed class BlockLister(KuboClient kubo, SharedWalks walks)
+internal sealed class BlockLister(KuboClient kubo, BlockTable table) : IDisposable
 {
     /// <summary>A request for each block would cost nine times as much as leaving subtrees up to this size to the IPFS daemon.</summary>
     private const ulong MaxSmallBytes = 300 << 10;
@@ -17,8 +19,8 @@ internal sealed class BlockLister(KuboClient kubo, SharedWalks walks)
     /// <summary>The IPFS daemon sends each line of its list by itself, so a request for a node with this many links is cheaper.</summary>
     private const int MinLinksPerRead = 3;
 
-    /// <summary>If the leaves outweigh the small subtrees by more than this, waiting for their hashes would delay the list.</summary>
-    private const int MaxLeafRatio = 8;
+    /// <summary>With more waiting nodes than this, the newest go first, so that a wide DAG takes no more memory.</summary>
+    private const int MaxQueued = 50_000;
 
     private const int SubtreesPerRequest = 256;
     private const int MaxConcurrentReads = 4;
@@ -27,16 +29,11 @@ internal sealed class BlockLister(KuboClient kubo, SharedWalks walks)
     /// <summary>A leaf has less framing around its data than this, and a single link takes more.</summary>
     private const ulong MaxLeafFraming = 32;
 
-    private readonly HashSet<Cid> _seen = [];
-    private readonly Queue<Cid> _large = new();
-    private readonly Queue<Cid> _small = new();
+    private readonly SeenBlocks _seen = new(table);
+    private readonly LinkedList<Cid> _large = [];
+    private readonly LinkedList<Cid> _small = [];
     private readonly List<Cid> _found = [];
     private bool _readsSmallNodes = true;
-    private double _leafBytes;
-    private double _smallBytes;
-    private SharedWalks.Walk? _walk;
-    private int _walkedBlocks;
-    private bool _hasWalkEnded;
 
     private bool IsFull => _seen.Count >= DeltaFormat.MaxBlocks;
 
@@ -46,13 +43,11 @@ internal sealed class BlockLister(KuboClient kubo, SharedWalks walks)
         Cid root, bool linksOnlyLeaves, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         Add(root, queue: null);
-        _large.Enqueue(root);
+        _large.AddLast(root);
         do
         {
-            if (_large.Count > 0)
+            if (_large.Count > 0 && _small.Count < MaxQueued)
                 await ReadNodesAsync(_large, cancellationToken);
-            else if (!_hasWalkEnded && _leafBytes <= MaxLeafRatio * _smallBytes && (_walk ??= walks.Find(root)) is { } walk)
-                await FollowAsync(walk, cancellationToken);
             else
                 await ReadSmallAsync(cancellationToken);
             foreach (var page in _found.Chunk(PageSize).DefaultIfEmpty([]))
@@ -62,8 +57,46 @@ internal sealed class BlockLister(KuboClient kubo, SharedWalks walks)
         while (!linksOnlyLeaves && !IsFull && _large.Count + _small.Count > 0);
     }
 
-    private static Cid[] Take(Queue<Cid> queue, int count) =>
-        [.. Enumerable.Range(0, Math.Min(count, queue.Count)).Select(_ => queue.Dequeue())];
+    public void Dispose() => _seen.Dispose();
+
+    private static Cid TakeNext(LinkedList<Cid> queue)
+    {
+        var next = queue.Count > MaxQueued ? queue.Last! : queue.First!;
+        queue.Remove(next);
+        return next.Value;
+    }
+
+    /// <summary>Returns the next nodes that must be read. Meanwhile it lists the links of those that the table knows.</summary>
+    private Cid[] Take(LinkedList<Cid> queue, int count)
+    {
+        List<Cid> unknown = [];
+        for (var known = 0; queue.Count > 0 && unknown.Count < count && known < PageSize && _found.Count < PageSize; known++)
+        {
+            var cid = TakeNext(queue);
+            if (!TryAddKnownLinks(cid))
+                unknown.Add(cid);
+        }
+
+        return [.. unknown];
+    }
+
+    /// <summary>A row does not say which of its links are leaves, so it saves a read only if its children have rows too.</summary>
+    private bool TryAddKnownLinks(Cid cid)
+    {
+        if (table.Find(cid) is not { } facts)
+            return false;
+        List<bool> areLeaves = [];
+        foreach (var link in facts.Links)
+        {
+            if ((link.Codec == Multicodec.Raw ? 0 : table.Find(link)?.Links.Count) is not { } links)
+                return false;
+            areLeaves.Add(links == 0);
+        }
+
+        foreach (var (link, isLeaf) in facts.Links.Zip(areLeaves))
+            Add(link, isLeaf ? null : _large);
+        return true;
+    }
 
     /// <summary>Returns the bytes of file content below each link; nothing if the node is no part of a file.</summary>
     private static IReadOnlyList<ulong> ReadContentSizes(DagPbNode node)
@@ -79,20 +112,6 @@ internal sealed class BlockLister(KuboClient kubo, SharedWalks walks)
         }
     }
 
-    /// <summary>Lists the next blocks that the hashing of the root has passed. If that fails, the small subtrees are still read.</summary>
-    private async Task FollowAsync(SharedWalks.Walk walk, CancellationToken cancellationToken)
-    {
-        await walks.WaitAsync(walk, cancellationToken);
-        _hasWalkEnded = walk.Ended.IsCompleted;
-        var blocks = walk.ListFrom(_walkedBlocks);
-        _walkedBlocks += blocks.Count;
-
-        // They are not marked as seen, because their links would then be left out after a failure.
-        _found.AddRange(blocks.Where(cid => !_seen.Contains(cid)));
-        if (_hasWalkEnded && await walk.Ended)
-            _small.Clear();
-    }
-
     /// <summary>Reads the next small subtrees in the way that would have been cheaper for the last ones.</summary>
     private async Task ReadSmallAsync(CancellationToken cancellationToken)
     {
@@ -101,7 +120,7 @@ internal sealed class BlockLister(KuboClient kubo, SharedWalks walks)
         _readsSmallNodes = _found.Count >= count * MinLinksPerRead;
     }
 
-    private async Task ReadNodesAsync(Queue<Cid> queue, CancellationToken cancellationToken)
+    private async Task ReadNodesAsync(LinkedList<Cid> queue, CancellationToken cancellationToken)
     {
         var cids = Take(queue, MaxConcurrentReads);
         var blocks = await Task.WhenAll(cids.Select(cid => kubo.ReadLocalBlockAsync(cid, cancellationToken)));
@@ -115,7 +134,9 @@ internal sealed class BlockLister(KuboClient kubo, SharedWalks walks)
 
     private async Task ReadSubtreesAsync(CancellationToken cancellationToken)
     {
-        await foreach (var cid in kubo.ListReferencesAsync(Take(_small, SubtreesPerRequest), cancellationToken).TakeWhile(_ => !IsFull))
+        if (Take(_small, SubtreesPerRequest) is not { Length: > 0 } roots)
+            return;
+        await foreach (var cid in kubo.ListReferencesAsync(roots, cancellationToken).TakeWhile(_ => !IsFull))
             Add(cid, queue: null);
     }
 
@@ -134,19 +155,17 @@ internal sealed class BlockLister(KuboClient kubo, SharedWalks walks)
         foreach (var (index, link) in node.Links.Index())
         {
             var isLeaf = link.Cid.Codec == Multicodec.Raw || (index < sizes.Count && link.Size <= sizes[index] + MaxLeafFraming);
-            _leafBytes += isLeaf ? link.Size : 0;
-            _smallBytes += !isLeaf && link.Size <= MaxSmallBytes ? link.Size : 0;
             Add(link.Cid, isLeaf ? null : link.Size <= MaxSmallBytes ? _small : _large);
         }
     }
 
     /// <summary>Lists a block, and queues it for reading if it may have links.</summary>
-    private void Add(Cid cid, Queue<Cid>? queue)
+    private void Add(Cid cid, LinkedList<Cid>? queue)
     {
         if (IsFull || cid.Bytes.Length > DeltaFormat.MaxCidBytes || !_seen.Add(cid))
             return;
         _found.Add(cid);
         if (cid.Codec is Multicodec.DagPb or Multicodec.DagCbor)
-            queue?.Enqueue(cid);
+            queue?.AddLast(cid);
     }
 }

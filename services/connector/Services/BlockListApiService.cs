@@ -1,3 +1,4 @@
+using Cluster.Connector.Blocks;
 using Cluster.Connector.Reading;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
@@ -7,14 +8,15 @@ using KuboRpc;
 namespace Cluster.Connector.Services;
 
 /// <summary>The contract <c>BlockListService</c>.</summary>
-public sealed class BlockListApiService(KuboClient kubo, SharedWalks walks, IHostApplicationLifetime application)
+public sealed class BlockListApiService(KuboClient kubo, BlockTable table, IHostApplicationLifetime application)
     : BlockListService.BlockListServiceBase
 {
     /// <inheritdoc/>
     public override Task ListBlocks(BlockListRequest request, IServerStreamWriter<BlockList> responseStream, ServerCallContext context) =>
         GrpcErrors.MapAsync(context, application, async ended =>
         {
-            await foreach (var page in new BlockLister(kubo, walks).ListAsync(request.Root.ToCid(), request.LinksOnlyLeaves, ended))
+            using var lister = new BlockLister(kubo, table);
+            await foreach (var page in lister.ListAsync(request.Root.ToCid(), request.LinksOnlyLeaves, ended))
                 await responseStream.WriteAsync(new() { Cids = { page.Select(static cid => cid.ToByteString()) } }, ended);
             return true;
         });

@@ -216,7 +216,7 @@ public sealed partial class ConnectorService(
     /// <inheritdoc/>
     public override Task<MeasurePinResponse> MeasurePin(MeasurePinRequest request, ServerCallContext context) =>
         CallAsync(context, async cancelled =>
-            new MeasurePinResponse { Bytes = await PinMeter.MeasureAsync(client, request.Cid.ToCid(), cancelled) });
+            new MeasurePinResponse { Bytes = await PinMeter.MeasureAsync(client, pins.Deleter.Blocks, request.Cid.ToCid(), cancelled) });
 
     /// <inheritdoc/>
     public override Task<Empty> RejectWaitingUploads(Empty request, ServerCallContext context)

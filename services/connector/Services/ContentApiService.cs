@@ -1,6 +1,5 @@
+using Cluster.Connector.Blocks;
 using Cluster.Connector.Healing;
-using Cluster.Connector.Reading;
-using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Grpc.Core;
 using KuboRpc;
@@ -9,7 +8,7 @@ namespace Cluster.Connector.Services;
 
 /// <summary>The contract <c>ContentService</c>.</summary>
 public sealed class ContentApiService(
-    ContentVerifier verifier, KuboClient kubo, SharedWalks walks, KnownDamage damage, IHostApplicationLifetime application)
+    ContentVerifier verifier, KuboClient kubo, BlockIndex index, KnownDamage damage, IHostApplicationLifetime application)
     : ContentService.ContentServiceBase
 {
     /// <inheritdoc/>
@@ -22,13 +21,12 @@ public sealed class ContentApiService(
             return response;
         });
 
-    private Task<VerifyContentResponse> VerifyAsync(VerifyContentRequest request, CancellationToken cancellationToken)
-    {
-        if (!request.SoundBase.IsEmpty || request.SoundPieces.Count > 0)
-            return new DeltaVerifier(kubo).VerifyAsync(request, cancellationToken);
-        var cid = request.Cid.ToCid();
-        return request is { SharesList: true, Direct: false }
-            ? walks.ShareAsync(cid, onBlock => verifier.VerifyAsync(cid, direct: false, request.Throttled, onBlock, cancellationToken))
-            : verifier.VerifyAsync(cid, request.Direct, request.Throttled, cancellationToken);
-    }
+    /// <inheritdoc/>
+    public override Task<GetCheckProgressResponse> GetCheckProgress(GetCheckProgressRequest request, ServerCallContext context) =>
+        GrpcErrors.MapAsync(context, application, verifier.GetProgressAsync);
+
+    private Task<VerifyContentResponse> VerifyAsync(VerifyContentRequest request, CancellationToken cancellationToken) =>
+        !request.SoundBase.IsEmpty || request.SoundPieces.Count > 0
+            ? new DeltaVerifier(kubo, index).VerifyAsync(request, cancellationToken)
+            : verifier.VerifyAsync(request, cancellationToken);
 }

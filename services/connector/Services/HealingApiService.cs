@@ -1,3 +1,4 @@
+using Cluster.Connector.Blocks;
 using Cluster.Connector.Healing;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
@@ -7,14 +8,15 @@ using Grpc.Core;
 namespace Cluster.Connector.Services;
 
 /// <summary>The contract <c>HealingService</c>.</summary>
-public sealed class HealingApiService(ContentHealer healer, IBlockRepository repository, IHostApplicationLifetime application)
+public sealed class HealingApiService(
+    ContentHealer healer, HashChecks checks, IBlockRepository repository, IHostApplicationLifetime application)
     : HealingService.HealingServiceBase
 {
     /// <inheritdoc/>
     public override async Task<HealContentResponse> HealContent(HealContentRequest request, ServerCallContext context)
     {
-        var cid = request.Cid.ToCid();
-        var obstacle = await GrpcErrors.MapAsync(context, application, ended => healer.HealAsync(cid, request.Direct, ended));
+        var (cid, check) = (request.Cid.ToCid(), checks.Create(request.Terms));
+        var obstacle = await GrpcErrors.MapAsync(context, application, ended => healer.HealAsync(cid, request.Direct, check, ended));
         return new HealContentResponse { Obstacle = obstacle ?? string.Empty };
     }
 

@@ -1,4 +1,4 @@
-using Cluster.Connector.Healing;
+using Cluster.Connector.Blocks;
 using Ipld;
 using KuboRpc;
 
@@ -8,7 +8,7 @@ namespace Cluster.Connector.Space;
 internal static class PinMeter
 {
     /// <summary>Returns the bytes that the pin of a CID keeps; 0 if there is no pin, or if its blocks cannot be read.</summary>
-    public static async Task<ulong> MeasureAsync(KuboClient client, Cid cid, CancellationToken cancellationToken)
+    public static async Task<ulong> MeasureAsync(KuboClient client, BlockIndex index, Cid cid, CancellationToken cancellationToken)
     {
         var status = await client.FindPinAsync(cid, maxDepth: 0, cancellationToken);
         if (status is not (KuboPinStatus.Recursive or KuboPinStatus.Direct))
@@ -20,6 +20,6 @@ internal static class PinMeter
             return (ulong)(root?.Length ?? 0);
         if (cid.Codec == Multicodec.DagPb)
             return await client.GetStatedSizeAsync(cid, missingOnly: false, cancellationToken);
-        return (ulong)(await DagHasher.TryHashAsync(client, cid, static _ => Task.CompletedTask, cancellationToken) ?? 0);
+        return (ulong)(await index.MeasureAsync(cid, direct: false, cancellationToken) ?? 0);
     }
 }

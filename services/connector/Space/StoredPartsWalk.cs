@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Cluster.Connector.Blocks;
 using Ipld;
 using KuboRpc;
 
@@ -9,9 +10,10 @@ namespace Cluster.Connector.Space;
 /// whole DAGs, and single blocks under their raw CIDs. A walk can be continued with further roots, and does not descend again into what it
 /// has seen. Not thread-safe.
 /// </summary>
-/// <param name="store">The IPFS daemon.</param>
+/// <param name="store">The IPFS daemon, which alone says whether a block is stored.</param>
+/// <param name="table">Gives the links of the nodes that it knows.</param>
 /// <param name="listsSingleBlocks">Whether no DAG counts as whole, so that the IPFS daemon has to decode nothing.</param>
-internal sealed class StoredPartsWalk(IKuboStore store, bool listsSingleBlocks = false)
+internal sealed class StoredPartsWalk(IKuboStore store, BlockTable table, bool listsSingleBlocks = false)
 {
     public const int BlocksPerLookup = 100;
 
@@ -20,15 +22,11 @@ internal sealed class StoredPartsWalk(IKuboStore store, bool listsSingleBlocks =
 
     private HashSet<Cid> _missing = [];
 
-    /// <summary>Returns whether all blocks of a root are stored.</summary>
-    public static async Task<bool> IsWholeAsync(IKuboStore store, Cid root, CancellationToken cancellationToken) =>
-        await FindGapAsync(store, root, cancellationToken) is null;
-
     /// <summary>Returns null if a root is whole, and otherwise a block that it lacks, or the root if a node cannot be decoded.</summary>
-    public static async Task<Cid?> FindGapAsync(IKuboStore store, Cid root, CancellationToken cancellationToken)
+    public static async Task<Cid?> FindGapAsync(IKuboStore store, BlockTable table, Cid root, CancellationToken cancellationToken)
     {
         // The walk ends early, because a whole root is its own first part.
-        var walk = new StoredPartsWalk(store);
+        var walk = new StoredPartsWalk(store, table);
         var parts = walk.ListAsync(new[] { root }.ToAsyncEnumerable(), cancellationToken);
         return await parts.Take(1).AnyAsync(part => part == root, cancellationToken) ? null : walk._missing.FirstOrDefault(root);
     }
@@ -51,65 +49,61 @@ internal sealed class StoredPartsWalk(IKuboStore store, bool listsSingleBlocks =
 
     private bool IsNew(Cid cid) => !_isWhole.ContainsKey(cid);
 
-    // The stack is explicit, because the author of the content chooses its depth.
     private async IAsyncEnumerable<Cid> WalkAsync(Cid root, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        Stack<Node> path = [];
-        if ((root.Codec == Multicodec.Raw ? new Node(root, []) : await OpenAsync(root, cancellationToken)) is { } top)
-            path.Push(top);
-        while (path.TryPeek(out var node))
+        await foreach (var (node, parent) in DagWalk.RunAsync(root, cid => OpenAsync(cid, cancellationToken), cancellationToken))
         {
-            if (node.Unvisited.TryDequeue(out var link))
-            {
-                if (_isWhole.TryGetValue(link, out var isWhole))
-                    node.Add(link, isWhole);
-                else if (await OpenAsync(link, cancellationToken) is { } child)
-                    path.Push(child);
-                else
-                    AddMissing(node, link);
+            parent?.Add(node.Cid, node.IsWhole);
+            if (!node.IsOpened)
                 continue;
-            }
-
-            path.Pop();
-            if (path.Count == 0 || !IsNew(node.Cid))
+            if (parent is null || !IsNew(node.Cid))
                 _isWhole[node.Cid] = node.IsWhole;
-            if (path.TryPeek(out var parent))
-                parent.Add(node.Cid, node.IsWhole);
-            else if (node.IsWhole)
+            if (parent is null && node.IsWhole)
                 yield return node.Cid;
             foreach (var part in node.IsWhole ? [] : node.WholeChildren.Append(Cid.CreateV1(Multicodec.Raw, node.Cid.Multihash)))
                 yield return part;
         }
     }
 
-    /// <summary>Reads a node and looks up its raw children. Returns null if the node is not stored.</summary>
-    private async Task<Node?> OpenAsync(Cid cid, CancellationToken cancellationToken)
+    /// <summary>Finds the links of a node, and looks up those of its children that are known to have none.</summary>
+    private async ValueTask<Node> OpenAsync(Cid cid, CancellationToken cancellationToken)
     {
-        if (await store.ReadStoredNodeAsync(cid, cancellationToken) is not { } stored)
-            return null;
-        var isRaw = stored.Links.Distinct().ToLookup(static link => link.Codec == Multicodec.Raw);
-        var node = new Node(cid, new(isRaw[false])) { IsWhole = stored.IsDecoded && !listsSingleBlocks };
+        if (_isWhole.TryGetValue(cid, out var isWhole))
+            return new(cid, []) { IsWhole = isWhole };
+        if (cid.Codec == Multicodec.Raw)
+            return new(cid, []) { IsOpened = true };
+        if (await ReadAsync(cid, cancellationToken) is not { } stored)
+        {
+            _missing.Add(cid);
+            return new(cid, []) { IsWhole = false };
+        }
+
+        var isLeaf = stored.Links.Distinct()
+            .ToLookup(link => link.Codec == Multicodec.Raw || (!listsSingleBlocks && table.Find(link) is { Links.Count: 0 }));
+        var node = new Node(cid, [.. isLeaf[false]]) { IsOpened = true, IsWhole = stored.IsDecoded && !listsSingleBlocks };
         if (stored.Links.Count > 0)
             _isWhole[cid] = false;
-        foreach (var leaves in isRaw[true].Chunk(BlocksPerLookup))
+        foreach (var leaves in isLeaf[true].Chunk(BlocksPerLookup))
         {
             var found = await store.FindStoredAsync(leaves, cancellationToken);
             node.WholeChildren.AddRange(found);
-            foreach (var leaf in leaves.Except(found))
-                AddMissing(node, leaf);
+            node.IsWhole &= found.Length == leaves.Length;
+            _missing.UnionWith(leaves.Except(found));
         }
 
         return node;
     }
 
-    private void AddMissing(Node parent, Cid link)
-    {
-        parent.IsWhole = false;
-        _missing.Add(link);
-    }
+    /// <summary>Returns null if the node is not stored.</summary>
+    private async Task<StoredNode?> ReadAsync(Cid cid, CancellationToken cancellationToken) => table.Find(cid) is { } facts
+        ? (await store.FindStoredAsync([cid], cancellationToken)).Length > 0 ? new(facts.Links) : null
+        : await store.ReadStoredNodeAsync(cid, cancellationToken);
 
-    private sealed record Node(Cid Cid, Queue<Cid> Unvisited)
+    private sealed class Node(Cid cid, IReadOnlyList<Cid> links) : WalkedBlock(cid, links)
     {
+        /// <summary>False for a node that is missing or was walked before.</summary>
+        public bool IsOpened { get; init; }
+
         public bool IsWhole { get; set; } = true;
 
         public List<Cid> WholeChildren { get; } = [];

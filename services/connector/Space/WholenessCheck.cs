@@ -1,3 +1,4 @@
+using Cluster.Connector.Blocks;
 using Ipld;
 using KuboRpc;
 
@@ -7,7 +8,7 @@ namespace Cluster.Connector.Space;
 /// Tells which roots have all their blocks stored, while blocks arrive and none is deleted. Asking again is cheap, because it remembers one
 /// missing block of each root, and reads the root's DAG again only after that block has arrived. Not thread-safe.
 /// </summary>
-internal sealed class WholenessCheck(IKuboStore store)
+internal sealed class WholenessCheck(IKuboStore store, BlockTable table)
 {
     /// <summary>A block that each root lacked, or null if the root is whole.</summary>
     private readonly Dictionary<Cid, Cid?> _gaps = [];
@@ -18,7 +19,7 @@ internal sealed class WholenessCheck(IKuboStore store)
         var waiting = roots.Where(root => GetGap(root) is not null).ToLookup(root => GetGap(root)!.Value);
         var arrived = waiting.Count > 0 ? await store.FindStoredAsync([.. waiting.Select(static gap => gap.Key)], cancellationToken) : [];
         foreach (var root in arrived.SelectMany(gap => waiting[gap]))
-            _gaps[root] = await StoredPartsWalk.FindGapAsync(store, root, cancellationToken);
+            _gaps[root] = await StoredPartsWalk.FindGapAsync(store, table, root, cancellationToken);
         return roots.Where(root => GetGap(root) is null);
     }
 

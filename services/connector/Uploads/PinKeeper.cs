@@ -141,7 +141,7 @@ public sealed class PinKeeper(
             return true;
 
         // Kubo would search the network for a missing block, even if it is told to stay offline.
-        if (request.MaxDepth != 0 && !await StoredPartsWalk.IsWholeAsync(client, cid, cancellationToken))
+        if (request.MaxDepth != 0 && await StoredPartsWalk.FindGapAsync(client, deleter.Blocks.Table, cid, cancellationToken) is not null)
             return false;
         try
         {

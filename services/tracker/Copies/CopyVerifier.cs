@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Lifetime;
+using Cluster.Hosting.Workers;
 using Cluster.Tracker.Evidence;
 using Cluster.Tracker.Operations;
 using Grpc.Core;
@@ -23,6 +24,9 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
 
     private static readonly TimeSpan ErrorDelay = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ProgressTimeout = TimeSpan.FromMinutes(1);
+
     // Enough for terabytes at the rate of a scrub. The connector ends a request that makes no progress.
     private static readonly TimeSpan CallTimeout = TimeSpan.FromDays(20);
 
@@ -42,8 +46,8 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
     public void CheckNow(Cid cid, bool isForUpload = false)
     {
         ClearError();
-        if (tracker.RequestCheck(cid))
-            _ = HashAsync(cid, sharesList: false, isForUpload);
+        if (tracker.Apply((core, now) => core.Checks.DemandCheck(cid, now)))
+            _ = HashAsync(cid, need: null, isForUpload);
     }
 
     /// <summary>Returns the last error of an urgent check that is still to be done: of one CID, or of any. Null if there is none.</summary>
@@ -56,7 +60,7 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
     public void ClearError() => _lastError = null;
 
     /// <summary>Queues a copy. If the queue is full, the next request for its confirmation does so.</summary>
-    public void Enqueue(Cid cid) => _ = HashAsync(cid, sharesList: false, isForUpload: false);
+    public void Enqueue(Cid cid, HashNeed need) => _ = HashAsync(cid, need, isForUpload: false);
 
     /// <summary>Runs until it is cancelled.</summary>
     public Task RunAsync(CancellationToken cancellationToken) => TaskGroup.RunAsync(
@@ -64,9 +68,9 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
         cancellationToken);
 
     /// <summary>Queues a copy unless it is queued already, and waits until that check has ended, with or without a result.</summary>
-    internal Task HashAsync(Cid cid, bool sharesList, bool isForUpload)
+    internal Task HashAsync(Cid cid, HashNeed? need, bool isForUpload)
     {
-        var created = new QueuedCheck(cid, sharesList);
+        var created = new QueuedCheck(cid, need);
         var check = _queued.GetOrAdd(cid, created);
 
         // A check that waits in both queues runs from the one that reaches it first.
@@ -108,7 +112,26 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
     internal async Task ScrubAsync(Cid cid, CancellationToken cancellationToken)
     {
         if (tracker.View(cid).Pin is { HasCopy: true } pin && (pin.IsDamaged || !_queued.ContainsKey(cid)))
-            await CheckAsync(pin, throttled: !pin.IsDamaged, cancellationToken);
+            await CheckAsync(pin, need: null, throttled: !pin.IsDamaged, cancellationToken);
+    }
+
+    /// <summary>Checks a copy for its rows in the table of blocks. Returns false if that has to be repeated.</summary>
+    internal async Task<bool> FillAsync(Cid cid, CancellationToken cancellationToken) =>
+        tracker.View(cid).Pin is not { HasCopy: true, IsDamaged: false } pin
+        || await CheckAsync(pin, need: null, throttled: true, cancellationToken);
+
+    /// <summary>Returns how far the connector is with its checks; null if it fails, which the checks themselves report.</summary>
+    internal async Task<GetCheckProgressResponse?> TryGetProgressAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            using var deadline = new Deadline(ProgressTimeout, timeProvider, cancellationToken);
+            return await _content.GetCheckProgressAsync(new(), cancellationToken: deadline.Token);
+        }
+        catch (Exception error) when (error is RpcException or OperationCanceledException)
+        {
+            return null;
+        }
     }
 
     private Task VerifyAllAsync(Channel<QueuedCheck> queue, int slots, CancellationToken cancellationToken) => Parallel.ForEachAsync(
@@ -121,7 +144,15 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
         if (!check.TryBegin())
             return;
         if (tracker.View(check.Cid).Pin is { HasCopy: true, IsDamaged: false } pin)
-            await CheckAsync(pin, throttled: false, cancellationToken);
+        {
+            // A user may have asked for newer hashes meanwhile, and does not wait for the throttle.
+            if (await CheckAsync(pin, check.Need, throttled: false, cancellationToken)
+                && tracker.View(check.Cid).Pin is { HasCopy: true, IsDamaged: false, IsCheckUrgent: true } outdated)
+            {
+                await CheckAsync(outdated, check.Need, throttled: false, cancellationToken);
+            }
+        }
+
         End(check);
     }
 
@@ -131,35 +162,72 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
         check.Ended.SetResult();
     }
 
-    private async Task CheckAsync(TrackedPin pin, bool throttled, CancellationToken cancellationToken)
+    /// <summary>Returns false if the connector has failed.</summary>
+    private async Task<bool> CheckAsync(TrackedPin pin, HashNeed? need, bool throttled, CancellationToken cancellationToken)
     {
         try
         {
             var (cid, direct) = (pin.Cid.ToByteString(), pin.MaxDepth == 0);
             var options = new CallOptions(null, DateTime.UtcNow + CallTimeout, cancellationToken);
-            var obstacle = pin.IsDamaged
-                ? (await _healing.HealContentAsync(new HealContentRequest { Cid = cid, Direct = direct }, options)).Obstacle
+            var obstacle = pin.IsDamaged && Begin() is { } healing
+                ? (await _healing.HealContentAsync(new() { Cid = cid, Direct = direct, Terms = healing.Plan.Terms }, options)).Obstacle
                 : string.Empty;
-            var hash = tracker.BeginHash(pin);
-            var startedAt = timeProvider.GetUtcNow();
-            var sharesList = _queued.TryGetValue(pin.Cid, out var check) && check.SharesList;
-            var request = new VerifyContentRequest { Cid = cid, Direct = direct, Throttled = throttled, SharesList = sharesList };
-            Report(pin, hash, startedAt, await _content.VerifyContentAsync(request, options), obstacle);
+            if (Begin() is not var (row, hash, plan, startedAt))
+                return true;
+            var request = new VerifyContentRequest
+            {
+                Cid = cid,
+                Direct = row.MaxDepth == 0,
+                Throttled = throttled,
+                Terms = plan.Terms,
+                OmitsSize = row.Size > 0,
+            };
+            var response = await FollowAsync(pin.Cid, _content.VerifyContentAsync(request, options).ResponseAsync, cancellationToken);
+            Report(row, hash, plan, startedAt, response, obstacle);
+            EndProgress(pin.Cid, response.ReadBytes);
+            return true;
         }
         catch (RpcException error)
         {
             cancellationToken.ThrowIfCancellationRequested();
+            EndProgress(pin.Cid, readBytes: 0);
             CopyLog.NotVerified(logger, pin.Cid, error.Status.Detail);
             if (pin.IsCheckUrgent)
                 _lastError = Tuple.Create(pin.Cid, error.Status.Detail);
             await Task.Delay(ErrorDelay, timeProvider, cancellationToken);
+            return false;
+        }
+
+        (TrackedPin Row, HashEvidence Hash, CheckPlan Plan, DateTimeOffset At)? Begin() => tracker.Apply((core, now) =>
+            core.Checks.BeginCheck(pin.Cid, need, now) is var (row, hash, plan)
+                ? (row, hash, plan, now)
+                : default((TrackedPin, HashEvidence, CheckPlan, DateTimeOffset)?));
+    }
+
+    /// <summary>Waits for a check, and notes its progress if it takes long.</summary>
+    private async Task<VerifyContentResponse> FollowAsync(Cid cid, Task<VerifyContentResponse> call, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            await ((Task)call).WaitAsync(ProgressInterval, timeProvider, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (call.IsCompleted)
+                return await call;
+            var asking = TryGetProgressAsync(cancellationToken);
+            if (await Task.WhenAny(call, asking) == asking && await asking is { } report)
+                tracker.Progress.Update(cid, report);
         }
     }
 
-    private void Report(TrackedPin pin, HashEvidence hash, DateTimeOffset startedAt, VerifyContentResponse response, string obstacle)
+    private void EndProgress(Cid cid, long readBytes) =>
+        tracker.Progress.End(cid, readBytes, isLast: tracker.Copies.GetCount(ScrubQueue.Urgent) + tracker.Progress.Due.Count == 0);
+
+    private void Report(
+        TrackedPin pin, HashEvidence hash, CheckPlan plan, DateTimeOffset startedAt, VerifyContentResponse response, string obstacle)
     {
         var damage = response.Damage.Length > 0 && obstacle.Length > 0 ? $"{response.Damage}; not healed: {obstacle}" : response.Damage;
         var result = new Verification(startedAt, damage);
+        var reuse = new HashReuse(plan, new(response.OldestHashAgeTicks), response.SpansRestart, response.TableId);
 
         // Blocks are expected to be missing without a pin. Such an item is pinned again, not healed.
         var isLost = response.Unpinned && pin.State == TrackedPinState.Pinned;
@@ -176,17 +244,17 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
         if (response.Unpinned)
             tracker.Observe([(pin.Cid, IpfsPinStatus.Unpinned)], startedAt, recover: pin.IsDamaged);
 
-        bool Store() => tracker.ReportVerified(hash, result, (long)response.Bytes)
+        bool Store() => tracker.ReportVerified(hash, result, (long)response.Bytes, reuse)
             || (damage.Length > 0 && !response.Unpinned && tracker.KeepDamage(pin, hash, result));
     }
 
-    private sealed class QueuedCheck(Cid cid, bool sharesList)
+    private sealed class QueuedCheck(Cid cid, HashNeed? need)
     {
         private bool _hasBegun;
 
         public Cid Cid => cid;
 
-        public bool SharesList => sharesList;
+        public HashNeed? Need => need;
 
         public TaskCompletionSource Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

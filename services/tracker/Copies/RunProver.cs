@@ -20,7 +20,7 @@ internal sealed class RunProver(
     private const int MaxArrivalPolls = 20;
 
     /// <summary>The first attempt may only join a hash that began before the run.</summary>
-    private const int MaxHashAttempts = 2;
+    private const int MaxHashAttempts = 3;
 
     private const int MaxSources = 2048;
 
@@ -45,9 +45,9 @@ internal sealed class RunProver(
     {
         // The pieces take turns, so that those of a continued upload do not hold up all other checks.
         foreach (var piece in sources.Pieces.Where(IsNew))
-            _hashes[piece] = _lastPiece = HashAsync(piece.ToCid(), isBase: false, _lastPiece, _ended.Token);
+            _hashes[piece] = _lastPiece = HashAsync(piece.ToCid(), _lastPiece, _ended.Token);
         if (IsNew(sources.Base))
-            _hashes[sources.Base] = HashAsync(sources.Base.ToCid(), isBase: true, Task.CompletedTask, _ended.Token);
+            _hashes[sources.Base] = HashAsync(sources.Base.ToCid(), Task.CompletedTask, _ended.Token);
         return _hashes.TryGetValue(sources.Base, out var hash)
             ? new() { Remaining = hash.IsCompleted ? 0 : 1UL, Proven = FindHash(sources.Base.ToCid()) is not null }
             : new();
@@ -76,13 +76,19 @@ internal sealed class RunProver(
             ? piece.Date
             : core.Checks.FindSourceHash(source, _startedAt, trustsBase, now));
 
-    private async Task HashAsync(Cid source, bool isBase, Task turn, CancellationToken cancellationToken)
+    private async Task HashAsync(Cid source, Task turn, CancellationToken cancellationToken)
     {
         for (var polls = 0; polls < MaxArrivalPolls && tracker.View(source).Pin is not { HasCopy: true }; polls++)
             await Task.Delay(PollInterval, timeProvider, cancellationToken);
         await turn;
         for (var attempts = 0; attempts < MaxHashAttempts && FindHash(source) is null; attempts++)
-            await verifier.HashAsync(source, sharesList: isBase, isForUpload: true).WaitAsync(cancellationToken);
+        {
+            // Earlier hashes of the blocks are enough for a trusted base, unless the first attempt shows that they are not.
+            var need = trustsBase && attempts == 0 ? null : tracker.Apply((core, now) => new HashNeed(now - GetRunningTime(core)));
+            await verifier.HashAsync(source, need, isForUpload: true).WaitAsync(cancellationToken);
+        }
+
+        TimeSpan GetRunningTime(OperationTracker core) => core.Checks.Life.Monotonic - _startedAt;
     }
 
     private async Task<bool> ProveAsync(Cid root, RunSources sources, CancellationToken cancellationToken)

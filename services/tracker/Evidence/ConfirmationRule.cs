@@ -28,7 +28,8 @@ internal static class ConfirmationRule
         // A stop gives up no bytes, and a rolling restart must not hash every repository after each step. So a stop also accepts the date
         // of an earlier life's hash. The checks of the copies that a restart puts in doubt are urgent, which is tested above.
         var age = checks.Life.GetHashAge(pin) ?? (stop is { IsDrain: false } ? GetAgeByDate(pin, options, now) : null);
-        return age < options.VerificationTtl + (stop?.Waited ?? TimeSpan.Zero) ? CopyStatus.Confirmed : CopyStatus.Unverified;
+        var waited = stop?.Waited ?? checks.Shared.ContinueRelease(pin, now);
+        return age < options.VerificationTtl + waited ? CopyStatus.Confirmed : CopyStatus.Unverified;
     }
 
     private static TimeSpan? GetAgeByDate(TrackedPin pin, TrackerOptions options, DateTimeOffset now) =>

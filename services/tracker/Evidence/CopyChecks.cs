@@ -15,6 +15,10 @@ public sealed class CopyChecks(IPinIndex index, TrackerOptions settings)
 
     public StoreLife Life { get; } = new(index, settings);
 
+    public SharedHashes Shared => field ??= new(index, Life, settings);
+
+    public FillQueue Fills => field ??= new(index, Shared, settings);
+
     /// <summary>Whether <see cref="QueueSelected"/> has work.</summary>
     public bool IsSelecting => _selection is not null || _isWalkingStore;
 
@@ -65,6 +69,22 @@ public sealed class CopyChecks(IPinIndex index, TrackerOptions settings)
         return true;
     }
 
+    /// <summary>Does what <see cref="RequestCheck"/> does for a user, for whom no earlier hash counts.</summary>
+    public bool DemandCheck(Cid cid, DateTimeOffset now)
+    {
+        if (index.TryGet(cid, out var pin) && pin.HasCopy)
+            Shared.Demand(pin, now);
+        return RequestCheck(cid);
+    }
+
+    /// <inheritdoc cref="SharedHashes.Ask"/>
+    public HashNeed? Ask(Cid cid, StopTerms? stop, DateTimeOffset now) =>
+        index.TryGet(cid, out var pin) && pin.HasCopy ? Shared.Ask(pin, stop, now) : null;
+
+    /// <summary>Begins the check of a copy. Returns null if there is none.</summary>
+    public (TrackedPin Pin, HashEvidence Hash, CheckPlan Plan)? BeginCheck(Cid cid, HashNeed? need, DateTimeOffset now) =>
+        index.TryGet(cid, out var pin) && pin.HasCopy ? (pin, Life.BeginHash(pin), Shared.Plan(pin, need, now)) : null;
+
     /// <summary>Selects the copies that were written since a time, that are damaged, or whose last check is dated in the future.</summary>
     public void Select(DateTimeOffset writtenSince, DateTimeOffset now)
     {
@@ -87,24 +107,33 @@ public sealed class CopyChecks(IPinIndex index, TrackerOptions settings)
     /// <param name="verification">The damage, and the date for the order of scrubs.</param>
     /// <param name="now">The time of day.</param>
     /// <param name="bytes">Bytes that were read; they are the size of a whole copy that has none yet.</param>
-    public bool Verified(HashEvidence hash, Verification verification, DateTimeOffset now, long bytes = 0)
+    /// <param name="reuse">The earlier hashes that the check has relied on; null if it has read every block.</param>
+    public bool Verified(HashEvidence hash, Verification verification, DateTimeOffset now, long bytes = 0, HashReuse? reuse = null)
     {
         if (!index.TryGet(hash.Cid, out var pin) || !Life.Covers(hash, pin))
             return false;
         var isDamaged = verification.Damage.Length > 0;
         var date = LimitTo(now, verification.StartedAt);
+        var age = isDamaged ? TimeSpan.Zero : reuse?.OldestAge ?? TimeSpan.Zero;
+        var oldest = date - TimeSpan.FromTicks(Math.Min(age.Ticks, date.UtcTicks));
+
+        // Healed blocks are as young as fetched ones, for the release delay and for the checks after a restart.
+        var since = isDamaged == pin.IsDamaged ? LimitTo(date, pin.Since) : date;
         var row = pin with
         {
-            Verification = verification with { StartedAt = date },
-            CheckedAt = date,
-            IsCheckUrgent = isDamaged && !pin.IsDamaged,
-            Size = pin.Size > 0 || isDamaged ? pin.Size : bytes,
+            Verification = verification with { StartedAt = oldest },
 
-            // Healed blocks are as young as fetched ones, for the release delay and for the checks after a restart.
-            Since = isDamaged == pin.IsDamaged ? LimitTo(date, pin.Since) : date,
+            // The checks after a restart find the new copies by this date, so shared hashes must not make it older than the copy.
+            CheckedAt = oldest < since && since <= date ? since : oldest,
+            IsCheckUrgent = isDamaged ? !pin.IsDamaged : reuse is not null && Shared.IsOutdated(pin, reuse.Plan, oldest, now),
+            Size = pin.Size > 0 || isDamaged ? pin.Size : bytes,
+            Since = since,
         };
+        if (reuse is not null)
+            Shared.OnChecked(pin, row, reuse.Plan, reuse.TableId, now);
         index.Replace(pin, pin.State == TrackedPinState.Retained ? row : WithStateOfCopy(row));
-        Life.Record(hash with { CopySince = row.Since });
+        var startedAt = reuse is { SpansRestart: true } ? StoreLife.BeforeRestart : hash.StartedAt - age;
+        Life.Record(hash with { CopySince = row.Since, StartedAt = startedAt });
         return true;
     }
 
@@ -226,6 +255,7 @@ public sealed class CopyChecks(IPinIndex index, TrackerOptions settings)
     {
         if (!index.TryGet(cid, out var pin))
             return;
+        Shared.End(cid);
         index.Replace(pin, pin with
         {
             Verification = pin.IsDamaged ? pin.Verification : null,

@@ -8,13 +8,20 @@ namespace Cluster.Tracker.Evidence;
 /// </summary>
 public sealed class StoreLife(IPinIndex index, TrackerOptions options)
 {
+    /// <summary>The start of a hash that has relied on an earlier life. It shows only that the copy was hashed in this store.</summary>
+    public static readonly TimeSpan BeforeRestart = TimeSpan.MinValue;
+
     private long _number = index.Store.LastLife + 1;
     private DateTimeOffset _now;
+    private long _startedAt;
     private TimeSpan _monotonic;
     private TimeSpan _lastClockStep;
 
     /// <summary>The number of this life.</summary>
     public long Number => _number;
+
+    /// <summary>Tells this life from all others, also from those whose numbers were never stored.</summary>
+    public string Name => $"{_startedAt} {_number}";
 
     /// <summary>The last reading of the monotonic clock.</summary>
     public TimeSpan Monotonic => _monotonic;
@@ -25,6 +32,7 @@ public sealed class StoreLife(IPinIndex index, TrackerOptions options)
         var step = now - _now - (monotonic - _monotonic);
         if (_now == default || step.Duration() > options.ClockTolerance)
             _lastClockStep = monotonic;
+        _startedAt = _startedAt == 0 ? now.UtcTicks : _startedAt;
         (_now, _monotonic) = (now, monotonic);
         return step < -options.ClockTolerance;
     }
@@ -60,7 +68,7 @@ public sealed class StoreLife(IPinIndex index, TrackerOptions options)
 
     /// <summary>Returns the age of the last hash of a copy; null if this life has none.</summary>
     public TimeSpan? GetHashAge(TrackedPin pin) =>
-        index.FindHash(pin.Cid) is { } hash && Covers(hash, pin) ? _monotonic - hash.StartedAt : null;
+        index.FindHash(pin.Cid) is { } hash && Covers(hash, pin) && hash.StartedAt != BeforeRestart ? _monotonic - hash.StartedAt : null;
 
     /// <summary>Returns whether a hash of a copy was begun in this life, at or after a reading of <see cref="Monotonic"/>.</summary>
     public bool WasHashedSince(TrackedPin pin, TimeSpan start) => GetHashAge(pin) <= _monotonic - start;

@@ -8,7 +8,8 @@ namespace Cluster.Tracker.Index;
 /// Keys of the index: <c>p</c> CID → row; <c>s</c> state CID → nothing; <c>r</c> time CID → nothing (retries, big endian ticks); <c>m</c> name → metadata of the
 /// tracker; <c>u</c> CID CID → nothing (a version, and an update that needs it); <c>c</c> queue order CID → nothing (scrubbing);
 /// <c>i</c> CID → nothing (pieces of unfinished uploads); <c>h</c> CID → the last hash of the copy;
-/// <c>k</c> CID → the running time at which the copy became spare.
+/// <c>k</c> CID → the running time at which the copy became spare; <c>n</c> CID → the period in which the copy is held;
+/// <c>o</c> number → the CID of such a period.
 /// </summary>
 internal static class IndexKeys
 {
@@ -26,6 +27,10 @@ internal static class IndexKeys
     public static byte[] Piece(Cid cid) => [.. Pieces, .. cid.Bytes];
 
     public static byte[] Hash(Cid cid) => [(byte)'h', .. cid.Bytes];
+
+    public static byte[] HeldCopy(Cid cid) => [(byte)'n', .. cid.Bytes];
+
+    public static byte[] CopyNumber(ulong number) => [(byte)'o', .. BitConverter.GetBytes(number)];
 
     public static byte[] Mark(Cid cid) => [(byte)'k', .. cid.Bytes];
 

@@ -61,6 +61,8 @@ public sealed partial class PinIndex
         Copies.Replace(before, after);
         if (before?.Verification is not null && after?.Verification is null)
             DeleteHash(before.Cid);
+        if (before is not null && after is null)
+            DeleteHeldCopy(before.Cid);
         var (left, entered) = (ScrubPosition.FromPin(before), ScrubPosition.FromPin(after));
         if (left == entered)
             return;

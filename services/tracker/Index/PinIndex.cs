@@ -190,6 +190,7 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
         _pending.Clear();
         _pendingMarks.Clear();
         _pendingHashes.Clear();
+        _pendingHeldCopies.Clear();
         _hasPendingUpdates = false;
         if (_pending.Capacity > 8192)
             _pending.TrimExcess();

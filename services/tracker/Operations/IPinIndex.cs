@@ -27,6 +27,18 @@ public interface IPinIndex
 
     void PutHash(HashEvidence hash);
 
+    ScrubState Scrubs { get; set; }
+
+    /// <summary>Returns the last period in which a copy was held, which may have ended. It is removed together with the row.</summary>
+    HeldCopy? FindHeldCopy(Cid cid);
+
+    /// <summary>The same by its number. One that is not committed may be missing.</summary>
+    HeldCopy? FindHeldCopy(ulong number);
+
+    void PutHeldCopy(HeldCopy copy);
+
+    void DeleteHeldCopy(Cid cid);
+
     /// <summary>Returns the copies that follow a position in its queue. Changes that are not committed may be missing.</summary>
     IReadOnlyList<TrackedPin> PageScrubQueue(ScrubPosition after, int limit);
 

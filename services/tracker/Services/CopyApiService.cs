@@ -4,6 +4,7 @@ using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Tracker.Clients;
 using Cluster.Tracker.Copies;
+using Cluster.Tracker.Evidence;
 using Cluster.Tracker.Operations;
 using Grpc.Core;
 using Ipld;
@@ -28,7 +29,7 @@ public sealed class CopyApiService(PinTracker tracker, ConnectorConnection conne
         var stop = request.Stop is { } terms
             ? new StopTerms(terms.AfterReleaseDelay, TimeSpan.FromSeconds(terms.WaitedSeconds)) { IsDrain = terms.Drain }
             : null;
-        Action<Cid> hash = request.ForVolunteer ? HashForVolunteer : verifier.Enqueue;
+        Action<Cid, HashNeed> hash = request.ForVolunteer ? HashForVolunteer : verifier.Enqueue;
         var confirmations = await Task.WhenAll(copies.Select(copy => request.Probe
             ? ProbeAsync(copy.Cid, copy.Direct, context.CancellationToken)
             : ConfirmAsync(copy.Cid, copy.Direct, stop, hash, context.CancellationToken)));
@@ -61,14 +62,14 @@ public sealed class CopyApiService(PinTracker tracker, ConnectorConnection conne
     }
 
     private async Task<Confirmation> ConfirmAsync(
-        Cid cid, bool direct, StopTerms? stop, Action<Cid> hash, CancellationToken cancellationToken)
+        Cid cid, bool direct, StopTerms? stop, Action<Cid, HashNeed> hash, CancellationToken cancellationToken)
     {
         var obstacle = await FindObstacleAsync(cid, direct, stop, hash, cancellationToken);
         return new Confirmation { Confirmed = obstacle is null, Reason = obstacle ?? string.Empty };
     }
 
     private async Task<string?> FindObstacleAsync(
-        Cid cid, bool direct, StopTerms? stop, Action<Cid> hash, CancellationToken cancellationToken)
+        Cid cid, bool direct, StopTerms? stop, Action<Cid, HashNeed> hash, CancellationToken cancellationToken)
     {
         if (FindObstacle(cid, direct, stop, hash) is { } reason)
             return reason;
@@ -82,23 +83,23 @@ public sealed class CopyApiService(PinTracker tracker, ConnectorConnection conne
         return FindObstacle(cid, direct, stop, hash);
     }
 
-    private void HashForVolunteer(Cid cid)
+    private void HashForVolunteer(Cid cid, HashNeed need)
     {
         foreach (var ended in _hashesForVolunteers.Where(static each => each.Value.IsCompleted))
             _hashesForVolunteers.TryRemove(ended);
         if (_hashesForVolunteers.Count < MaxHashesForVolunteers)
-            _hashesForVolunteers[cid] = verifier.HashAsync(cid, sharesList: false, isForUpload: false);
+            _hashesForVolunteers[cid] = verifier.HashAsync(cid, need, isForUpload: false);
     }
 
-    private string? FindObstacle(Cid cid, bool direct, StopTerms? stop, Action<Cid> hash)
+    private string? FindObstacle(Cid cid, bool direct, StopTerms? stop, Action<Cid, HashNeed> hash)
     {
         if (connector.Health is not { Up: true })
             return "its IPFS daemon is unavailable";
         if (tracker.IsVolunteer && tracker.IsChosen(tracker.View(cid).Pin))
             return "it is a volunteer, which may give this copy up at any time";
         var status = tracker.ConfirmCopy(cid, direct, stop);
-        if (status == CopyStatus.Unverified)
-            hash(cid);
+        if (status == CopyStatus.Unverified && tracker.Apply((core, now) => core.Checks.Ask(cid, stop, now)) is { } need)
+            hash(cid, need);
         return status switch
         {
             CopyStatus.Confirmed => null,

@@ -53,14 +53,18 @@ public sealed class ScrubApiService(
         var isProving = proof is { IsCompleted: false };
         if (tracker.View(cid).Pin is not { HasCopy: true } pin)
             return new ScrubResponse { Error = "it has not pinned the CID" };
+        var open = pin.IsCheckUrgent ? pin : null;
+        var pass = tracker.Progress.Describe(pin.Size, open?.Size ?? 0, each => each == cid ? open : null);
         return new ScrubResponse
         {
+            PassBytes = (ulong)pass.Bytes,
+            SecondsLeft = (uint)pass.TimeLeft.TotalSeconds,
             QueuedUnixMillis = queuedAt,
             Copies = 1,
             Bytes = (ulong)pin.Size,
             Proven = proof is not null && !isProving && await proof,
             Remaining = pin.IsCheckUrgent || isProving ? 1UL : 0,
-            RemainingBytes = pin.IsCheckUrgent ? (ulong)pin.Size : 0,
+            RemainingBytes = (ulong)pass.RemainingBytes,
             Damaged = pin.IsDamaged ? 1UL : 0,
             Damage = pin.Verification?.Damage ?? string.Empty,
         };

@@ -1,3 +1,4 @@
+using Cluster.Connector.Blocks;
 using Cluster.Connector.Healing;
 using Cluster.Tracker;
 using Cluster.Tracker.Operations;

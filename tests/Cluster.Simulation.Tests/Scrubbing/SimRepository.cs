@@ -1,12 +1,14 @@
 using System.Runtime.CompilerServices;
+using Cluster.Connector.Blocks;
 using Cluster.Connector.Healing;
 using Ipld;
 using KuboRpc;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Simulation.Tests.Scrubbing;
 
 /// <summary>Kubo and the journal. At each change garbage may be collected, the disk may be full, or the connector may crash.</summary>
-internal sealed class SimRepository(ScrubWorld world) : IBlockRepository, IHealingJournal
+internal sealed class SimRepository(ScrubWorld world) : IBlockRepository, IHealingJournal, IBlockHasher
 {
     /// <summary>First byte of a node that cannot be decoded.</summary>
     public const byte Garbled = 255;
@@ -28,6 +30,9 @@ internal sealed class SimRepository(ScrubWorld world) : IBlockRepository, IHeali
     /// <summary>Whether this is the peer's own Kubo, whose files can be replaced.</summary>
     public bool IsOwn { get; } = world.Happens(4);
 
+    /// <summary>Its table keeps nothing, as on a full disk.</summary>
+    public BlockIndex Blocks => field ??= new(this, new(null, TimeProvider.System, NullLogger.Instance));
+
     public bool IsTidy => Pins.Count == 0 && _protected.Count == 0;
 
     public bool IsGood(Cid cid) => Stored.GetValueOrDefault(cid) is [not Garbled];
@@ -46,8 +51,10 @@ internal sealed class SimRepository(ScrubWorld world) : IBlockRepository, IHeali
 
     public Task<byte[]?> ReadAsync(Cid cid, CancellationToken cancellationToken) => Task.FromResult(Stored.GetValueOrDefault(cid));
 
-    public Task<IReadOnlyList<Cid>> GetLinksAsync(KuboBlock block, CancellationToken cancellationToken) =>
-        Task.FromResult<IReadOnlyList<Cid>>(GetLinks(block.Cid));
+    public Task<HashedBlock> HashBlockAsync(Cid cid, CancellationToken cancellationToken) => Task.FromResult<HashedBlock>(
+        BlockDamage.FromBytes(cid, Stored.GetValueOrDefault(cid)) is { } damage
+            ? new(damage.IsMissing ? LocalBlockState.Missing : LocalBlockState.Corrupt)
+            : new(LocalBlockState.Read, Stored[cid].Length, [.. GetLinks(cid).Distinct()]));
 
     public Task<bool> TryFetchAsync(Cid cid, CancellationToken cancellationToken) =>
         Task.FromResult(!world.Happens(3) && world.Peers.Any(peer => peer.Ipfs.IsGood(cid)) && Stored.TryAdd(cid, world.GetBytes(cid)));

@@ -10,6 +10,7 @@ internal sealed class InMemoryPinIndex : IPinIndex
 {
     private readonly SortedDictionary<Cid, TrackedPin> _rows = [];
     private readonly Dictionary<Cid, HashEvidence> _hashes = [];
+    private readonly Dictionary<Cid, HeldCopy> _held = [];
 
     public IReadOnlyCollection<TrackedPin> Rows => _rows.Values;
 
@@ -20,6 +21,16 @@ internal sealed class InMemoryPinIndex : IPinIndex
     public CopyTotals Copies { get; } = new();
 
     public KnownStore Store { get; set; } = new();
+
+    public ScrubState Scrubs { get; set; } = new();
+
+    public HeldCopy? FindHeldCopy(Cid cid) => _held.GetValueOrDefault(cid);
+
+    public HeldCopy? FindHeldCopy(ulong number) => _held.Values.FirstOrDefault(held => held.Number == number);
+
+    public void PutHeldCopy(HeldCopy copy) => _held[copy.Cid] = copy;
+
+    public void DeleteHeldCopy(Cid cid) => _held.Remove(cid);
 
     public HashEvidence? FindHash(Cid cid) => _hashes.GetValueOrDefault(cid);
 
@@ -47,6 +58,7 @@ internal sealed class InMemoryPinIndex : IPinIndex
         if (after is null)
         {
             _rows.Remove(cid);
+            _held.Remove(cid);
             return;
         }
 

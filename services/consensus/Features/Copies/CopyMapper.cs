@@ -40,6 +40,8 @@ internal static class CopyMapper
         Damaged = item.Progress.Damaged.ToApi(),
         Damage = item.Progress.Damage,
         Healed = item.Progress.Healed.ToApi(),
+        PassBytes = (item.Progress.PassBytes > 0 ? item.Progress.PassBytes : item.Progress.Bytes).ToApi(),
+        SecondsLeft = item.Progress.SecondsLeft,
         Error = item.Progress.Error,
     };
 

@@ -64,6 +64,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         [
             _tracker.Service, _tracker.KeptRoots, _tracker.Reports, _tracker.Scrubs, _tracker.Copies, _tracker.Spare,
             _tracker.Space, new GraceApiService(_tracker.Tracker, _tracker.Removed), new SizeApiService(_tracker.Tracker),
+            new HeldCopyApiService(_tracker.Tracker),
         ];
         foreach (var service in trackerServices.Concat(Connector.CreateServices()))
             Server.Add(service);
@@ -151,7 +152,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
     public void Dispose()
     {
         _tracker.Dispose();
-        Connector.Table.Close(isClean: false);
+        Connector.CloseTable();
         _ = _services.DisposeAsync().AsTask();
     }
 

@@ -123,34 +123,6 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
     private bool IsOffered(Content content, SimBlock block) => (content.IsPublished && (_machine.Side == 0 || !_cluster.HasLimits))
         || _cluster.Machines.Any(other => other.IsIpfsUp && other.Side == _machine.Side && other.Repo.HasWhole(block));
 
-    private async Task<VerifyContentResponse> VerifyAsync(Content content, bool isDirect, CancellationToken cancellationToken)
-    {
-        await Task.Delay(_cluster.Random.Seconds(0.01, 0.5), process.Clock, cancellationToken);
-        await _cluster.Slowness.UseDiskAsync(process, isDirect ? content.Root.Size : content.Bytes, cancellationToken);
-        var repo = OpenRepo();
-        _hashedBytes += content.Bytes;
-        if (_machine.IsLying)
-            return new() { Bytes = (ulong)content.Bytes, Unpinned = GetPin(content) == DaemonPin.Unpinned };
-
-        // Only leaves rot, so a root that is there is whole.
-        if (isDirect && content.HasMoreThanRoot)
-        {
-            var damage = repo.Has(content.Root) ? string.Empty : $"block {content.Root.Cid} is missing";
-            return new() { Damage = damage, Bytes = Content.BlockBytes, Unpinned = GetPin(content) == DaemonPin.Unpinned };
-        }
-
-        var damaged = Array.Find(content.Blocks, block => !repo.HasWhole(block));
-        _cluster.Oracle.OnHashing(_machine, content, isWhole: damaged is null);
-        repo.LastChecks[content] = damaged is null;
-        repo.UnreadDamage.Remove(content);
-        return new()
-        {
-            Damage = damaged is null ? string.Empty : $"block {damaged.Cid} is {(repo.Has(damaged) ? "corrupt" : "missing")}",
-            Bytes = (ulong)content.Bytes,
-            Unpinned = !repo.Pins.Contains(content),
-        };
-    }
-
     /// <summary>Like the real connector, it does not see damage in the blocks that the tracker calls sound.</summary>
     private async Task<VerifyContentResponse> VerifyDeltaAsync(VerifyContentRequest request, CancellationToken cancellationToken)
     {
@@ -190,8 +162,11 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
     {
         public override Task<VerifyContentResponse> VerifyContent(VerifyContentRequest request, ServerCallContext context) =>
             request.SoundBase.IsEmpty && request.SoundPieces.Count == 0
-                ? connector.VerifyAsync(connector._cluster.FindContent(request.Cid), request.Direct, context.CancellationToken)
+                ? connector.VerifyAsync(request, context.CancellationToken)
                 : connector.VerifyDeltaAsync(request, context.CancellationToken);
+
+        public override Task<GetCheckProgressResponse> GetCheckProgress(GetCheckProgressRequest request, ServerCallContext context) =>
+            Task.FromResult(new GetCheckProgressResponse { TableId = connector.Table.Id });
     }
 
     private sealed class HashCounter(SimConnector connector) : HashingService.HashingServiceBase

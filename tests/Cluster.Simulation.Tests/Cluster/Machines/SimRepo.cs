@@ -6,6 +6,11 @@ namespace Cluster.Simulation.Tests.Clusters;
 internal sealed class SimRepo
 {
     private readonly Dictionary<SimBlock, bool> _isWhole = [];
+    private readonly Dictionary<Multihash, long> _wholeReads = [];
+    private readonly HashSet<Multihash> _proven = [];
+
+    /// <summary>The number of times that a block was read for its hash.</summary>
+    public long Reads { get; private set; }
 
     /// <summary>The recursive pins.</summary>
     public HashSet<Content> Pins { get; } = [];
@@ -66,6 +71,19 @@ internal sealed class SimRepo
     /// <summary>Returns whether the root block of a content could be read here after a garbage collection.</summary>
     public bool KeepsRoot(Content content) => (Pins.Contains(content) || DirectPins.Contains(content)) && HasWhole(content.Root);
 
+    /// <summary>Returns whether a block was whole when it was last read, and has not been collected since.</summary>
+    public bool IsProven(SimBlock block) => _proven.Contains(block.Cid.Multihash);
+
+    public bool WasReadWholeAfter(SimBlock block, long reads) => _wholeReads.GetValueOrDefault(block.Cid.Multihash) > reads;
+
+    public void OnRead(Multihash block, bool isWhole)
+    {
+        Reads++;
+        _ = isWhole ? _proven.Add(block) : _proven.Remove(block);
+        if (isWhole)
+            _wholeReads[block] = Reads;
+    }
+
     public void Put(SimBlock block) => _isWhole.TryAdd(block, true);
 
     public void Replace(SimBlock block) => _isWhole[block] = true;
@@ -105,6 +123,9 @@ internal sealed class SimRepo
     {
         var kept = Pins.Concat(fetching).SelectMany(content => content.Blocks).Concat(Anchored);
         foreach (var block in _isWhole.Keys.Except(kept).Except(DirectPins.Select(content => content.Root)).ToList())
+        {
             _isWhole.Remove(block);
+            _proven.Remove(block.Cid.Multihash);
+        }
     }
 }

@@ -7,8 +7,22 @@ internal sealed class ScrubOracle(SimCluster cluster)
     private static readonly TimeSpan ReviewTime = TimeSpan.FromMinutes(1);
 
     private HashSet<(Machine Machine, Content Content)> _unread = [];
+    private Dictionary<SimRepo, long> _readsBefore = [];
 
-    public void OnHashing(Machine machine, Content content) => _unread.Remove((machine, content));
+    /// <summary>A copy counts as read only if each block was read since the scrub began, for whichever copy.</summary>
+    public void OnHashing(Machine machine, Content content)
+    {
+        var repo = machine.Repo;
+        if (!repo.Keeps(content) || content.Blocks.All(block => repo.WasReadWholeAfter(block, _readsBefore.GetValueOrDefault(repo))))
+            _unread.Remove((machine, content));
+    }
+
+    /// <summary>Takes the blocks of a copy that were neither read for its check nor held since an earlier read.</summary>
+    public void OnFoundWhole(Machine machine, Content content, IEnumerable<SimBlock> unproven)
+    {
+        foreach (var block in unproven)
+            cluster.Fail($"check 33: {machine} has found {content} whole without a hash of {block.Cid} that counts", content);
+    }
 
     public async Task CheckAsync(Func<Task> scrub)
     {
@@ -16,6 +30,7 @@ internal sealed class ScrubOracle(SimCluster cluster)
         for (var end = cluster.Scheduler.Now + ReviewTime; ListHeld().Any(IsMarked) && cluster.Scheduler.Now < end;)
             await cluster.Scheduler.DelayAsync(TimeSpan.FromSeconds(1));
         _unread = [.. ListHeld()];
+        _readsBefore = cluster.Members.Select(static machine => machine.Repo).Distinct().ToDictionary(repo => repo, repo => repo.Reads);
         await scrub();
         for (var end = cluster.Scheduler.Now + Patience; _unread.Count > 0 && cluster.Scheduler.Now < end;)
         {

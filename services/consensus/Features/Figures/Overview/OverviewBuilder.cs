@@ -17,6 +17,9 @@ internal sealed class OverviewBuilder(
     PeerDirectory directory, ClusterFigures cluster, CopyQueries copies, JobRequests requests, ClusterOptions settings, ApiSteps steps,
     PeerDescriber describer, TimeProvider timeProvider, IHostApplicationLifetime lifetime)
 {
+    /// <summary>A regular pass of the scrub is shown as a job only while it has this much left, because most take a moment.</summary>
+    private const ulong MinShownPassBytes = 1_000_000_000;
+
     private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(2);
 
     private readonly RecentCount _census = new(
@@ -93,7 +96,10 @@ internal sealed class OverviewBuilder(
     private void AddEstimates(Overview overview, V1.ScrubResponse[] scrubs)
     {
         var now = timeProvider.GetUtcNow();
-        var (waiting, toScrub) = (overview.Counts.Waiting + overview.Counts.Pinning, scrubs.Sum(scrub => scrub.Remaining.ToApi()));
+        var passes = Array.ConvertAll(scrubs, static scrub => scrub.Remaining > 0 ? (Pins: scrub.Remaining, Bytes: scrub.RemainingBytes)
+            : scrub.DueBytes >= MinShownPassBytes ? (Pins: scrub.Due, Bytes: scrub.DueBytes)
+            : default);
+        var (waiting, toScrub) = (overview.Counts.Waiting + overview.Counts.Pinning, passes.Sum(pass => pass.Pins.ToApi()));
 
         // After a pause the work may be another one.
         if (waiting == 0 || now - _builtAt > MaxPause)
@@ -103,7 +109,11 @@ internal sealed class OverviewBuilder(
         _builtAt = now;
         overview.CreateTime = now.ToTimestamp();
         overview.WaitingTimeLeft = _queue.Observe(now, waiting, 0).TimeLeft;
-        var progress = _scrub.Observe(now, toScrub, scrubs.Sum(scrub => scrub.RemainingBytes.ToApi()));
+        var progress = _scrub.Observe(now, toScrub, passes.Sum(pass => pass.Bytes.ToApi()));
+
+        // The peers read side by side, so the slowest one decides.
+        if (scrubs.Select(static scrub => scrub.SecondsLeft).DefaultIfEmpty().Max() is > 0 and var seconds)
+            progress.TimeLeft = new() { Seconds = seconds };
         if (toScrub > 0)
             overview.Jobs.Add(new Job { Type = JobType.Scrub, Progress = progress });
     }
