@@ -35,6 +35,7 @@ public static class ShardedCopies
         Bytes = sum.Bytes + shard.Bytes,
         Remaining = sum.Remaining + shard.Remaining,
         RemainingBytes = sum.RemainingBytes + shard.RemainingBytes,
+        SecondsLeft = Math.Max(sum.SecondsLeft, shard.SecondsLeft),
         Damaged = sum.Damaged + shard.Damaged,
         Healed = sum.Healed + shard.Healed,
         Damage = sum.Damage.Length > 0 ? sum.Damage : shard.Damage,

@@ -59,7 +59,7 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
 
     private static readonly Declaration<long> ScrubBytesPerSecondKey = Table.Add(
         "scrub_bytes_per_second", AtLeast(1), 20_000_000,
-        "The highest rate at which scrubs read from the IPFS daemon.");
+        "The highest rate at which scrubs read from the IPFS daemon. Each block counts as at least 250 kB.");
 
     public long ScrubBytesPerSecond
     {
