@@ -206,7 +206,8 @@ public sealed class BlockTableTests : IBlockHasher, IDisposable
         while (log.Count < 200)
             log.Add(Put([.. log.TakeLast(2)]));
 
-        Assert.Equal(200, await CountReadsAsync(log[^1], Terms(1), omitsSize: true));
+        // Only the table knows the leaves that have been read, and two nodes link to the first block.
+        Assert.Equal(201, await CountReadsAsync(log[^1], Terms(1), omitsSize: true));
         _blocks.Remove(log[0]);
         Assert.Contains("is missing", (await CheckAsync(log[^1], Terms(1))).Damage);
     }

@@ -136,7 +136,7 @@ public sealed partial class BlockTable
         }
     }
 
-    private Database? Open(bool creates)
+    private Database? Open(bool creates, bool mayRetry = true)
     {
         if (_database is not null || _isDisposed || folder is null || (!creates && !Directory.Exists(folder))
             || (_failedAt is { } failedAt && timeProvider.GetElapsedTime(failedAt) < ReopenDelay))
@@ -160,8 +160,14 @@ public sealed partial class BlockTable
         catch (StorageException error)
         {
             _database?.Dispose();
-            (_database, _failedAt) = (null, timeProvider.GetTimestamp());
+            _database = null;
+            var generation = Generation;
             Fail(error);
+
+            // A discarded table makes way for a new one at once.
+            if (Generation != generation && mayRetry)
+                return Open(creates, mayRetry: false);
+            _failedAt = timeProvider.GetTimestamp();
         }
 
         return _database;

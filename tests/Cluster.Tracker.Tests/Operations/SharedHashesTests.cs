@@ -30,11 +30,12 @@ public sealed class SharedHashesTests
     [Fact]
     public void A_routine_check_has_the_same_limit_after_a_restart_and_is_as_recent_as_its_oldest_block()
     {
+        End(Begin());
         _peer.Pass(31 * Day);
         var first = Begin().Plan;
         Restart();
         var check = Begin();
-        Assert.Equal((Start + (15 * Day), first.Terms.Copy), (check.Plan.Since, check.Plan.Terms.Copy));
+        Assert.Equal((Start + Hour + (15 * Day), first.Terms.Copy), (check.Plan.Since, check.Plan.Terms.Copy));
         Assert.Equal(first.Since, check.Plan.Since);
         Assert.NotEqual(first.Terms.Life, check.Plan.Terms.Life);
 
