@@ -205,6 +205,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
 
         Server.Add(new SimUploadRelay(this, links));
         Server.Add(new SimHealth());
+        Server.Add(new SimLatestMetrics(Metrics));
         var provider = services.BuildServiceProvider();
         foreach (var type in services.Select(service => service.ServiceType).Where(InProcessServer.IsService))
             Server.Add(type, () => provider.GetRequiredService(type));

@@ -135,6 +135,10 @@ internal sealed class SpaceOracle(SimCluster cluster)
                 await TryAsync(asked, group.Command, peer =>
                     new CopyService.CopyServiceClient(peer.Channel).AllowCollectionAsync(request).ResponseAsync);
                 break;
+            case ["pin", "rm", "CID"] when group.Reason == SpareReason.Confirmation:
+                foreach (var content in group.Cids.Select(FindContent).Where(content => LacksCopies(machine, content)))
+                    await giveUp!(content);
+                break;
             case ["pin", "rm", "CID"]:
                 foreach (var leftover in group.Cids)
                     RemoveLeftover(machine, Ipld.Cid.Parse(leftover));
