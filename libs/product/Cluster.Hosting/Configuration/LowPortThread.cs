@@ -31,7 +31,7 @@ internal sealed partial class LowPortThread(BlockingCollection<Task> queue)
         return thread;
     }
 
-    /// <summary>Call it after the change of the user. In a container even root may lack the right, and the thread then keeps none.</summary>
+    /// <summary>Call it after the change of the user. In a container root may lack the right, and the thread then keeps none.</summary>
     /// <exception cref="StartupException">The thread still has root's rights.</exception>
     public void DropOtherRights() => Run(static () =>
     {
