@@ -19,7 +19,12 @@ internal static class HttpScenarios
         [("rest/status-filters", "the first of two filters counts")] = IgnoredFilter,
         [("rest/status-filters", "cids: the filter is ignored")] = IgnoredFilter,
         [("rest/status-filters", "cids: even a bad filter")] = IgnoredFilter,
+        [("rest/protocol", "any Host is accepted")] = UnknownHost,
+        [("rest/protocol", "absolute form")] = UnknownHost,
+        [("rest/cors-default", "origin null")] = "a page of another origin is refused while the API needs no credentials",
     };
+
+    private const string UnknownHost = "on loopback, an API without credentials refuses unknown host names";
 
     private const string IgnoredFilter = "a filter is applied or rejected; v1.1.6 skips it and lists too much";
 
@@ -48,6 +53,7 @@ internal static class HttpScenarios
             else await MistakeScenario.AdaptAsync(relaxed);
             await SmallAddScenario.AdaptAsync(relaxed);
             if (scenario == "add-shard.json") await ShardScenario.AdaptAsync(relaxed);
+            if (scenario is "cors-default.json" or "cors-off.json") await AnyOriginScenario.AdaptAsync(relaxed);
             if (scenario == "ipfs-down.json") await CollectionScenario.AdaptAsync(relaxed);
             if (scenario == "ipfs-down.json") await FailedAddScenario.AdaptAsync(relaxed);
             (code, lines) = await ScenarioRunner.ReplayAsync(relaxed);

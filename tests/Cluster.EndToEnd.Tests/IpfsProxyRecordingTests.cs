@@ -38,6 +38,7 @@ public sealed class IpfsProxyRecordingTests(ITestOutputHelper output)
         [("curl-add.json", "add w")] = Spelling,
         [("curl-pin.json", "pin/ls stream=1")] = Spelling,
         [("other.json", "dag import")] = "v1.1.6 forwards it, so that only one IPFS daemon pins the roots",
+        [("curl-forward.json", "Host header")] = "on loopback, an API without credentials refuses unknown host names",
         [("curl-add.json", "add no parts")] = Crash,
         [("curl-add.json", "add truncated")] = "v1.1.6 reports a file whose upload broke off as added, before the error",
         [("curl-block-dag.json", "block/put pin=true GET")] = ErrorType,

@@ -16,6 +16,9 @@ internal sealed class AccessGate(Authentication? passwords, KeyRing? keys, TimeP
     private readonly bool _hasPasswords = passwords is not null;
     private readonly Authentication _passwords = passwords ?? new(new Dictionary<string, string>(), timeProvider);
 
+    /// <summary>Whether a request may need no credentials. That also holds while the keys are not known yet.</summary>
+    public bool IsOpen => !_hasPasswords && keys is null or { OpenGrant: not null } or { WhenKnown.IsCompleted: false };
+
     /// <summary>Returns whether a request can be decided only after <see cref="KeyRing.WaitUntilKnownAsync"/>.</summary>
     public bool LacksKeys(RequestContext context) =>
         keys is { WhenKnown.IsCompleted: false } && (!_hasPasswords || ReadKey(context) is not null);

@@ -28,6 +28,7 @@ internal sealed class IpfsProxyHostedService(ServiceContext context, ServiceClie
             ApiServerOptions options = await ApiServerOptionsFactory.FromAsync(section, new ProxyErrors(), cancellationToken).ConfigureAwait(false) with
             {
                 Fallback = api.ForwardAsync,
+                Hosts = context.Configuration.RestApi.Console.Hosts,
                 ForwardsTo = section.NodeAddress.ToString(),
             };
             AccessLog log = section.LogPath.Length > 0 ? new AccessLog(section.LogPath, context.Logger("ipfsproxylog"), timeProvider) : new AccessLog(context.Logger("ipfsproxylog"), timeProvider);

@@ -39,7 +39,9 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
     private readonly TimeProvider time;
     private readonly WebPagePolicy? pages;
     private readonly WebPagePolicy? publicApiPages;
+    private readonly HostNamePolicy hostNames;
     private readonly KeyValuePair<string, string>[] publicApiHeaders;
+    private readonly KeyValuePair<string, string>[] openHeaders;
     private readonly Authentication? authentication;
     private readonly AccessGate gate;
     private readonly int headLimit;
@@ -69,9 +71,11 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         this.loggers = loggers;
         logger = loggers.CreateLogger(options.Name);
         tls = TlsListener.Create(options, time, logger);
-        pages = options.Cors is null ? null : new WebPagePolicy(options.Cors, options.Hosts, isStrict: false);
-        publicApiPages = options.Cors is null ? null : new WebPagePolicy(options.Cors, options.Hosts, isStrict: true);
+        pages = options.Cors is null ? null : new WebPagePolicy(options.Cors, isStrict: false);
+        publicApiPages = options.Cors is null ? null : new WebPagePolicy(options.Cors, isStrict: true);
         publicApiHeaders = [.. options.ExtraHeaders.Where(static header => !header.Key.StartsWith("Access-Control-", StringComparison.OrdinalIgnoreCase))];
+        openHeaders = [.. options.ExtraHeaders.Where(static header => header.Value.Trim() != "*" || !header.Key.Equals("Access-Control-Allow-Origin", StringComparison.OrdinalIgnoreCase))];
+        hostNames = new HostNamePolicy(options.Hosts, options.Endpoints);
         authentication = options.Credentials is null ? null : new Authentication(options.Credentials, time);
         headLimit = Math.Max(options.MaxHeaderBytes + HeaderSlack, options.MaxRequestLineBytes);
         gate = new AccessGate(authentication, options.Keys, time);
@@ -265,9 +269,12 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         }
 
         WebPagePolicy? policy = route is { AllowsAnyOrigin: true } ? null : isPublicApi ? publicApiPages : pages;
-        bool isOpen = exchange.User is null && permission != Permission.Public;
-        if (policy?.Check(exchange.Method, request, isOpen) is { } reason) return exchange.SendErrorAsync(403, reason);
-        CorsPolicy? cors = policy?.Cors;
+        bool isOpen = permission != Permission.Public ? exchange.User is null : route is null && gate.IsOpen && exchange.Path != "/health";
+        if (isOpen && !isPublicApi) exchange.ExtraHeaders = openHeaders;
+        bool checksName = isOpen && permission != Permission.Public && policy?.TrustsOrigin(exchange.Method, request) != true;
+        string? refusal = (checksName ? hostNames.Check(request, exchange.Features.Get<IHttpConnectionFeature>(), isStrict: isPublicApi && policy is not null) : null) ?? policy?.Check(exchange.Method, request, isOpen);
+        if (refusal is not null) return exchange.SendErrorAsync(403, refusal);
+        CorsPolicy? cors = policy?.GetCors(isOpen);
         if (cors is not null && CorsPolicy.IsPreflight(exchange.Method, request))
         {
             cors.AnswerPreflight(request, exchange.ResponseHeaders);
