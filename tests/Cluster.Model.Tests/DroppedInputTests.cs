@@ -29,14 +29,21 @@ public sealed class DroppedInputTests
 
     [Theory]
     [InlineData(""" "api": { "content": {} } """, null)]
-    [InlineData(""" "api": { "content": { "access": "keys" } }, "api": { "content": {} } """, "api.content")]
+    [InlineData(""" "api": { "content": { "access": "keys" } }, "api": { "content": {} } """, "api.content", "access")]
     [InlineData(""" "api": { "content": { "access": "keys", "ACCESS": "open" } } """, "api.content.access")]
     [InlineData(""" "api": { "content": { "access": "keys", "access": null } } """, null)]
-    [InlineData(""" "replicas": { "min_retention": "720h" }, "replicas": { "gc_interval": "1h" } """, "replicas")]
-    [InlineData(""" "api": null """, "api")]
-    public void A_part_that_a_later_one_replaces_is_named(string members, string? path) => Assert.Equal(
-        path is null ? [] : [$"the first {path} has no effect: the file has it again further down, and only the last one counts"],
-        IneffectiveSettings.Describe(Load(Append(members))));
+    [InlineData(""" "replicas": { "min_retention": "720h" }, "replicas": { "gc_interval": "1h" } """, "replicas", "min_retention")]
+    [InlineData(""" "api": null """, "api", "restapi")]
+    [InlineData(""" "api": null, "api": { "content": {} } """, "api", "restapi")]
+    public void A_part_that_a_later_one_replaces_is_named(string members, string? path, string? droppedKey = null)
+    {
+        var line = IneffectiveSettings.Describe(Load(Append(members))).SingleOrDefault();
+
+        var expected = path is null ? null : $"the first {path} has no effect: it is repeated further down, and only the last one counts";
+        Assert.Equal(expected, line?.Split(". Move")[0]);
+        if (droppedKey is not null)
+            Assert.Contains($"\"{droppedKey}\"", line);
+    }
 
     [Theory]
     [InlineData("CLUSTER_REPLICAS_MINRETENTION", "1h", "replicas.min_retention in the file has no effect: CLUSTER_REPLICAS_MINRETENTION")]

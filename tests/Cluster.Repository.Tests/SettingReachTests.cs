@@ -49,6 +49,8 @@ public sealed class SettingReachTests
         Reads("replicas.gc_interval", "7h", Tracker, p => p.Tracker.GcInterval, Hours),
         Reads("replicas.gc_interval", "7h", Connector, p => p.File.Replicas.GcInterval, GoHours),
 
+        Reads("machine.memory_bytes", 7, "libs/product/Cluster.Hosting/", p => p.File.Machine.MemoryBytes, 7),
+
         Reads("kubo.binary", "other", Supervisor, p => p.File.Kubo.Binary, "other"),
         Reads("kubo.folder", "other", Supervisor, p => p.File.Kubo.Folder, "other"),
         Reads("kubo.folder", "other", Connector, p => p.File.Kubo.Folder, "other"),

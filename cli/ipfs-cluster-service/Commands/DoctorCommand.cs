@@ -53,7 +53,8 @@ internal static class DoctorCommand
         try
         {
             using var peer = await RunningPeer.FindAsync(invocation, context, "checking the peer", cancellationToken);
-            var diagnosis = new PeerDiagnosis(peer.Channels.For(ServiceName.Consensus), peer.Channels.For(ServiceName.Connector));
+            var memory = Hosting.Lifetime.MemoryBudget.Measure(configuration.Machine);
+            var diagnosis = new PeerDiagnosis(peer.Channels.For(ServiceName.Consensus), peer.Channels.For(ServiceName.Connector), memory);
             findings = await diagnosis.RunAsync(id => id == kubo?.PeerId ? repository : null, cancellationToken);
             (publicVerdict, var notes) = await PublicAccessDiagnosis.RunAsync(peer.Channels.For(ServiceName.Consensus), cancellationToken);
             findings.AddRange(notes);

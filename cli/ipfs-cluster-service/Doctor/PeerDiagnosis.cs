@@ -11,7 +11,7 @@ using Libp2p;
 namespace Cluster.Service.Doctor;
 
 /// <summary>Collects the findings of a running peer and of its IPFS daemon.</summary>
-internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector)
+internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector, MemoryBudget memory)
 {
     private const int MaxAddresses = 16;
     private const int MaxConcurrentPeers = 8;
@@ -94,7 +94,7 @@ internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector
     }
 
     private async Task<Finding?[]> CheckMemoryAsync(KuboRepository? repository, CancellationToken cancellationToken) =>
-        [MemoryDiagnosis.Check(MemoryBudget.Current, await ReadSectionAsync("Import", cancellationToken), repository?.Root)];
+        [MemoryDiagnosis.Check(memory, await ReadSectionAsync("Import", cancellationToken), repository?.Root)];
 
     private async Task<string> ReadSectionAsync(string name, CancellationToken cancellationToken)
     {

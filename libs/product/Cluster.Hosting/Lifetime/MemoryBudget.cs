@@ -1,3 +1,6 @@
+using System.Globalization;
+using Cluster.Model.Configuration;
+
 namespace Cluster.Hosting.Lifetime;
 
 /// <summary>
@@ -25,8 +28,10 @@ public sealed record MemoryBudget(long MachineBytes)
     private const long KiB = 1 << 10;
     private const long MiB = 1 << 20;
 
-    /// <summary>The budget of this machine. In a container, the runtime reports three quarters of the limit.</summary>
-    public static MemoryBudget Current { get; } = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+    private const string MemoryInfo = "/proc/meminfo";
+
+    /// <summary>The budget of this process. A service sets it at its start, as soon as it has read its configuration.</summary>
+    public static MemoryBudget Current { get; internal set; } = Measure(new());
 
     /// <summary>The bytes of the uploads that clients send to this peer, and of their reads through the public API.</summary>
     public long UploadBytes => Math.Clamp(MachineBytes / 8, 8 * BytesPerUpload, MaxUploads * BytesPerUpload);
@@ -42,6 +47,25 @@ public sealed record MemoryBudget(long MachineBytes)
 
     /// <summary>The number of connections of one API. Most are idle, and only one whose client stalls fills its buffers.</summary>
     public int Connections => (int)Math.Clamp(MachineBytes / 2 / (256 * KiB), 1024, 10_000);
+
+    /// <summary>Returns the budget of this machine under its settings.</summary>
+    public static MemoryBudget Measure(MachineSection settings) => FromSources(
+        GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, File.Exists(MemoryInfo) ? File.ReadLines(MemoryInfo) : [], settings.MemoryBytes);
+
+    /// <summary>Returns the least of all sources. Three quarters of a limit count, since passing it kills a process.</summary>
+    /// <param name="runtimeBytes">The runtime's figure, which is the host's memory or three quarters of a cgroup's limit.</param>
+    /// <param name="memoryInfo">The lines of <c>/proc/meminfo</c>. In a container of LXC, only they show its limit.</param>
+    /// <param name="configuredBytes">The setting; 0 for none.</param>
+    public static MemoryBudget FromSources(long runtimeBytes, IEnumerable<string> memoryInfo, long configuredBytes)
+    {
+        var shown = memoryInfo.Select(static line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+            .Select(static words => words is ["MemTotal:", var size, "kB"] ? long.Parse(size, CultureInfo.InvariantCulture) * KiB : 0)
+            .FirstOrDefault(static bytes => bytes > 0);
+
+        // Without a container, the file shows what the runtime has found too, and that is no limit.
+        long[] limits = [shown == runtimeBytes ? 0 : shown, configuredBytes];
+        return new(limits.Where(static bytes => bytes > 0).Select(static bytes => bytes / 4 * 3).Append(runtimeBytes).Min());
+    }
 
     /// <summary>Returns the number of imports that may run in the IPFS daemon at once, from this peer's clients and other peers.</summary>
     /// <param name="batchBytes">The bytes that the IPFS daemon collects for one import before it writes them.</param>

@@ -147,6 +147,7 @@ public static class ServiceHost
             endpoint = chosen with { Host = IPAddress.Loopback.ToString() };
         var token = ServiceToken.Load(new ConfigurationFolder(options.Folder), options.Variable, configuration.Cluster.Secret.Span);
         var tls = ServiceTls.FromEnvironment(options.Variable, loggers.CreateLogger("service"));
+        Lifetime.MemoryBudget.Current = Lifetime.MemoryBudget.Measure(configuration.Machine);
         var health = new ServiceHealth();
         var metrics = new MetricsCollector(options.Service, configuration.Metrics.EnableStats);
         // Before the channels, which pass the trace context on only if there is an exporter.

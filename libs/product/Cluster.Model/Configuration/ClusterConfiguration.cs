@@ -53,6 +53,8 @@ public sealed record ClusterConfiguration
 
     public KuboSection Kubo { get; init; } = new();
 
+    public MachineSection Machine { get; init; } = new();
+
     public ContentApiSection ContentApi { get; init; } = new();
 
     /// <summary>Known components in the file, as <c>section.component</c>.</summary>

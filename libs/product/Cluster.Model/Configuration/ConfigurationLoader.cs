@@ -85,6 +85,7 @@ public static class ConfigurationLoader
             LevelDb = SectionLoading.ApplyEnvironment(configuration.LevelDb, context),
             Replicas = SectionLoading.ApplyEnvironment(configuration.Replicas, context),
             Kubo = SectionLoading.ApplyEnvironment(configuration.Kubo, context),
+            Machine = SectionLoading.ApplyEnvironment(configuration.Machine, context),
             ContentApi = SectionLoading.ApplyEnvironment(configuration.ContentApi, context),
             Log = [.. configuration.Log, .. context.Log],
         };
@@ -267,6 +268,7 @@ public static class ConfigurationLoader
             LevelDb = Load<LevelDbSection>(),
             Replicas = Load<ReplicasSection>(),
             Kubo = Load<KuboSection>(),
+            Machine = Load<MachineSection>(),
             ContentApi = Load<ContentApiSection>(),
             Unknown = unknown,
             Log = context.Log,

@@ -58,6 +58,12 @@ internal static class ConfigurationWriter
             known.First(static c => c.Section == "kubo").Write(writer);
         }
 
+        if (configuration.Machine != defaults.Machine)
+        {
+            writer.Name("machine");
+            known.First(static c => c.Section == "machine").Write(writer);
+        }
+
         writer.Close('}');
         return writer.ToString();
     }

@@ -14,7 +14,7 @@ internal static class RepeatedKeys
             {
                 [] => FindReplaced(section.Key, section),
                 [{ IsTopLevel: true } schema] => FindInComponent(schema, section),
-                var components when section.Last().ValueKind != JsonValueKind.Null =>
+                var components when !section.SkipWhile(IsNull).Any(IsNull) =>
                     from component in GroupMembers(section, StringComparer.Ordinal)
                     join schema in components on component.Key equals schema.Name
                     from line in FindInComponent(schema, component)
@@ -46,8 +46,21 @@ internal static class RepeatedKeys
     private static IEnumerable<string> FindReplaced(string path, IEnumerable<JsonElement> versions) =>
         versions.ToArray() is [.. var earlier, var last]
         && earlier.Any(value => value.ValueKind != JsonValueKind.Null && value.GetRawText() != last.GetRawText())
-            ? [UnreadSettings.Describe($"the first {path}", "the file has it again further down, and only the last one counts")]
+            ? [UnreadSettings.Describe(
+                $"the first {path}", $"it is repeated further down, and only the last one counts{Advise(earlier, last)}")]
             : [];
+
+    /// <summary>Names the keys whose values are dropped, but not the values, which may be secrets.</summary>
+    private static string Advise(JsonElement[] earlier, JsonElement last)
+    {
+        var kept = GroupMembers([last], StringComparer.OrdinalIgnoreCase)
+            .ToDictionary(static key => key.Key, static key => key.Last().GetRawText(), StringComparer.OrdinalIgnoreCase);
+        var dropped = GroupMembers(earlier, StringComparer.OrdinalIgnoreCase)
+            .Where(key => kept.GetValueOrDefault(key.Key) != key.Last().GetRawText()).Select(static key => GoQuote.Quote(key.Key));
+        return string.Join(", ", dropped) is { Length: > 0 } keys ? $". Move {keys} there" : "";
+    }
+
+    private static bool IsNull(JsonElement json) => json.ValueKind == JsonValueKind.Null;
 
     private static IEnumerable<IGrouping<string, JsonElement>> GroupMembers(IEnumerable<JsonElement> objects, StringComparer names) =>
         objects.Where(static json => json.ValueKind == JsonValueKind.Object).SelectMany(static json => json.EnumerateObject())

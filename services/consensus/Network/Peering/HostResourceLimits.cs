@@ -17,7 +17,7 @@ internal sealed record HostResourceLimits(ResourceLimits Limits, long Memory, in
     private const int MinInboundConnections = 800;
 
     internal static HostResourceLimits Compute(ClusterSection cluster) => Compute(
-        cluster.ResourceManager, cluster.ConnectionManager.HighWater, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, File.Exists("/proc/self/limits") ? File.ReadLines("/proc/self/limits") : []);
+        cluster.ResourceManager, cluster.ConnectionManager.HighWater, Hosting.Lifetime.MemoryBudget.Current.MachineBytes, File.Exists("/proc/self/limits") ? File.ReadLines("/proc/self/limits") : []);
 
     /// <param name="settings">The configuration.</param>
     /// <param name="highWater">Number of connections at which the connection manager closes some.</param>

@@ -13,7 +13,7 @@ internal sealed class SettingTable(string fullName, string group = "")
 
     /// <summary>The tables of all sections that v1.1.6 lacks.</summary>
     public static IEnumerable<SettingTable> All =>
-        [ReplicasSection.Table, KuboSection.Table, ContentApiSection.Table, ConsoleSettings.Table];
+        [ReplicasSection.Table, KuboSection.Table, MachineSection.Table, ContentApiSection.Table, ConsoleSettings.Table];
 
     public string FullName => fullName;
 

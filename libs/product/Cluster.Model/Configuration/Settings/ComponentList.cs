@@ -8,7 +8,7 @@ internal static class ComponentList
         Of<ClusterSection>(), Of<CrdtSection>(), Of<RaftSection>(), Of<RestApiSection>(), Of<PinSvcApiSection>(), Of<IpfsProxySection>(),
         Of<IpfsHttpSection>(), Of<StatelessSection>(), Of<PubsubMonSection>(), Of<BalancedSection>(), Of<DiskSection>(), Of<PinQueueSection>(),
         Of<TagsSection>(), Of<MetricsSection>(), Of<TracingSection>(), Of<PebbleSection>(), Of<BadgerSection>(), Of<Badger3Section>(),
-        Of<LevelDbSection>(), Of<ReplicasSection>(), Of<KuboSection>(), Of<ContentApiSection>(),
+        Of<LevelDbSection>(), Of<ReplicasSection>(), Of<KuboSection>(), Of<MachineSection>(), Of<ContentApiSection>(),
     ];
 
     /// <summary>Returns the values of all components, in the order of <see cref="Schemas"/>.</summary>
@@ -35,6 +35,7 @@ internal static class ComponentList
         yield return Of(configuration.LevelDb);
         yield return Of(configuration.Replicas);
         yield return Of(configuration.Kubo);
+        yield return Of(configuration.Machine);
         yield return Of(configuration.ContentApi);
     }
 
