@@ -577,9 +577,8 @@ export const text = {
       'Enter one CID, path or link per line, optionally followed by a name, or paste a table with a "cid" column. ' +
       'Pinning a CID again replaces its name and options.',
     emptyList: 'The list contains no CIDs.',
-    longLine: (line: number, max: number) => `Line ${line} has more than ${number(max)} characters. Enter one CID per line.`,
-    unclearLine: (line: number) =>
-      `Line ${line} could not be read, so nothing was pinned. Enter one CID per line, or a table with a header such as "cid,name".`,
+    format: 'Format of the list',
+    formats: { '': 'Detect it', PIN_LIST_FORMAT_NAMES: 'CIDs with names', PIN_LIST_FORMAT_PIN_LS: 'Output of "ipfs pin ls"' },
     pin: 'Pin',
     upload: 'Upload and pin',
     showPin: 'View pin',

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
-using Cluster.Ctl.PinLists;
 using Cluster.Fuzzing;
+using Cluster.Model.PinLists;
 using Ipld;
 
 namespace Cluster.Ctl.Tests;
@@ -14,7 +14,7 @@ public sealed class PinListParserTests
     [Fact]
     public void The_root_of_a_sharded_file_is_read_as_a_recursive_pin()
     {
-        var list = Encoding.UTF8.GetBytes($$"""{"cid": "{{A}}", "type": "meta-pin", "mode": "direct", "max_depth": 0}""");
+        var list = $$"""{"cid": "{{A}}", "type": "meta-pin", "mode": "direct", "max_depth": 0}""";
 
         Assert.False(Assert.Single(PinListParser.Parse(list)).IsDirect);
     }
@@ -53,12 +53,38 @@ public sealed class PinListParserTests
     [InlineData($$"""{"cid": "{{A}}", "name": "größe 1"} {"cid": "bafkqaalb", "type": "shard-pin"} {"cid": "{{B}}", "type": "pin"}""")]
     public void Each_format_gives_the_same_pins_in_each_encoding(string text)
     {
+        Assert.Equal([(A, "größe 1"), (B, "")], Parse(Encoding.UTF8.GetBytes(text)));
         foreach (var encoding in new[] { Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode })
-        {
-            Assert.Equal([(A, "größe 1"), (B, "")], Parse(encoding.GetBytes(text)));
             Assert.Equal([(A, "größe 1"), (B, "")], Parse([.. encoding.Preamble, .. encoding.GetBytes(text)]));
-        }
     }
+
+    [Theory]
+    [InlineData($"{A} plain\n{B} direct debit.pdf", "plain|direct debit.pdf")]
+    [InlineData($"{A} direct debit.pdf\n{B} indirect costs.xlsx", "direct debit.pdf|indirect costs.xlsx")]
+    [InlineData($"{A} indirect costs.xlsx", "indirect costs.xlsx")]
+    [InlineData($"{A}\n{B} recursive descent", "|recursive descent")]
+    [InlineData($"CID NAME\n{A} direct\n{B} indirect", "direct|indirect")]
+    [InlineData($"{A} #1 hit.mp3\n{B} #summer.jpg", "#1 hit.mp3|#summer.jpg")]
+    [InlineData($"#{A},old\n{A} # 1 of 2\n#old,{B}\n{B} #check this", "|")]
+    [InlineData($"{A}\tfailed\n{B}\tpassed", "failed|passed")]
+    [InlineData($"cid,name,type\n{A},a,indirect\n{B},b,fixed", "a|b")]
+    [InlineData($$"""{"cid": "{{A}}", "name": "a", "type": "indirect costs"} {"cid": "{{B}}", "type": "direct debit"}""", "a|")]
+    public void A_name_is_no_keyword(string text, string names)
+    {
+        var items = PinListParser.Parse(text);
+
+        Assert.Equal(names, string.Join('|', items.Select(item => item.Name)));
+        Assert.All(items, item => Assert.Null(item.IsDirect));
+    }
+
+    [Theory]
+    [InlineData($"{A} direct debit.pdf", PinListFormat.Names, "direct debit.pdf", null)]
+    [InlineData($"{A} direct debit.pdf", PinListFormat.PinLs, "debit.pdf", true)]
+    [InlineData($"{A} direct debit.pdf\n{B} indirect through {A}", PinListFormat.Detected, "debit.pdf", true)]
+    [InlineData($"{A} direct debit.pdf\n{B} recursive a", PinListFormat.Detected, "debit.pdf", true)]
+    [InlineData($"[draft] a,{A}", PinListFormat.Names, "[draft] a", null)]
+    public void The_user_or_the_other_lines_tell_the_format(string text, PinListFormat format, string name, bool? isDirect) =>
+        Assert.Equal(new(1, A, name, isDirect), PinListParser.Parse(text, format)[0]);
 
     [Theory]
     [InlineData($"Qmbroken\n{A}", "line 1: \"Qmbroken\" is neither")]
@@ -69,7 +95,10 @@ public sealed class PinListParserTests
     [InlineData($"cid,name\n{A},\"a\nb\"\n,c", "line 4: the CID is missing")]
     [InlineData($"cid,name\n{A},a, b", "line 2: the row has more fields")]
     [InlineData($"cid,name\n{A},\"a\n{B},b", "line 2: a quote is never closed")]
-    [InlineData($"cid,name\n{A},größe", "line 2: the encoding")]
+    [InlineData($"cid,name\n{A},größe", "line 2 is not UTF-8")]
+    [InlineData($"{A} direct debit.pdf", "line 1: it is unclear whether \"direct\"")]
+    [InlineData($"{A}\n{B} indirect", "line 2: this looks like")]
+    [InlineData($"a,{A}\n#1 hit.mp3,{B}", "line 2: it is unclear whether this is a comment")]
     [InlineData("[\n{\"id\": 1}]", "line 2: the object has no")]
     [InlineData($"[\n\"{A}\"\n", "line 3: invalid JSON")]
     [InlineData($"{A}\tpinned\ta\tremark", "line 1: more than two columns")]
@@ -78,11 +107,11 @@ public sealed class PinListParserTests
     [InlineData($$"""{"cid": "{{A}}", "expire_at": "tomorrow"}""", "line 1: the expiry")]
     [InlineData($$"""{"cid": "{{A}}", "replication_factor_min": 1.5}""", "line 1: a replication factor")]
     public void A_doubtful_list_is_rejected_with_its_line(string text, string expected) =>
-        Assert.StartsWith(expected, Assert.Throws<FormatException>(() => Parse(Encoding.Latin1.GetBytes(text))).Message);
+        Assert.StartsWith(expected, Assert.ThrowsAny<FormatException>(() => Parse(Encoding.Latin1.GetBytes(text))).Message);
 
     [Fact]
     public void A_pin_is_direct_only_if_all_its_entries_are() => Assert.Equal(
-        (bool?[])[false, true], PinListParser.Parse(Encoding.UTF8.GetBytes($"{A}\n{A} direct\n{B} direct")).Select(item => item.IsDirect));
+        (bool?[])[false, true], PinListParser.Parse($"{A} recursive\n{A} direct\n{B} direct").Select(item => item.IsDirect));
 
     [Fact]
     public void Random_names_survive_csv_and_json()
@@ -124,7 +153,7 @@ public sealed class PinListParserTests
             var json = new System.Buffers.ArrayBufferWriter<byte>();
             Model.ApiJsonWriter.Write(json, new Model.Pin { Cid = Cid.Parse(A), Options = options });
 
-            var item = Assert.Single(PinListParser.Parse(json.WrittenSpan));
+            var item = Assert.Single(PinListParser.Parse(Encoding.UTF8.GetString(json.WrittenSpan)));
 
             Assert.Equal((options.Name, i % 3 == 0), (item.Name, item.IsDirect!.Value));
             Assert.Equal((options.Replication, options.ExpireAt), (item.Options.Replication, item.Options.ExpireAt!.Value));
@@ -147,7 +176,8 @@ public sealed class PinListParserTests
         {
             try
             {
-                Assert.All(PinListParser.Parse(data), item => Assert.NotNull(PinListItem.ParseTarget(item.Target)));
+                var items = PinListParser.Parse(Encoding.UTF8.GetString(data));
+                Assert.All(items, item => Assert.NotNull(PinListItem.ParseTarget(item.Target)));
             }
             catch (FormatException error)
             {
@@ -156,5 +186,6 @@ public sealed class PinListParserTests
         }
     }
 
-    private static List<(string, string)> Parse(byte[] bytes) => [.. PinListParser.Parse(bytes).Select(item => (item.Target, item.Name))];
+    private static List<(string, string)> Parse(byte[] bytes) =>
+        [.. PinListParser.Parse(Model.TextFileDecoder.Decode(bytes)).Select(item => (item.Target, item.Name))];
 }

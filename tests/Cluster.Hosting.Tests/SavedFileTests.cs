@@ -22,7 +22,7 @@ public sealed class SavedFileTests : IDisposable
     [Theory]
     [InlineData("utf-8", true)]
     [InlineData("utf-16", true)]
-    [InlineData("utf-16", false)]
+    [InlineData("utf-8", false)]
     [InlineData("utf-16BE", true)]
     public async Task Files_in_other_Unicode_encodings_are_read(string name, bool withMark)
     {

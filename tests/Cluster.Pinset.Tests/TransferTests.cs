@@ -127,7 +127,7 @@ public sealed class TransferTests : IDisposable
         _fixture.Put(StoreFixture.Pin(1, "Käse 🧀"));
         var export = Encoding.UTF8.GetString(await ExportAsync(_fixture)).Replace("\n", "\r\n\r\n", StringComparison.Ordinal);
         var encoding = Encoding.GetEncoding(name);
-        byte[][] files = [[.. encoding.GetPreamble(), .. encoding.GetBytes(export)], encoding.GetBytes(export)];
+        byte[][] files = [[.. encoding.GetPreamble(), .. encoding.GetBytes(export)], Encoding.UTF8.GetBytes(export)];
         foreach (var file in files)
         {
             using var other = new StoreFixture();
@@ -152,7 +152,7 @@ public sealed class TransferTests : IDisposable
         var input = Encoding.Latin1.GetBytes($"{{\"cid\":\"{StoreFixture.Cid(1)}\"}}\n{{\"cid\":\"{StoreFixture.Cid(2)}\",\"name\":\"Käse\"}}\n");
         var error = await Assert.ThrowsAsync<StateImportException>(
             () => StateImport.RunAsync(_fixture.Store, new MemoryStream(input), new StateImportOptions(), CancellationToken.None));
-        Assert.Equal("entry 2 is not UTF-8 text: save the file as UTF-8", error.Message);
+        Assert.Equal("line 2 is not UTF-8 text: save the file as UTF-8", error.Message);
         Assert.Equal("before", Assert.Single(_fixture.List()).Options.Name);
     }
 

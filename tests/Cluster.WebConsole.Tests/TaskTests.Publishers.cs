@@ -163,24 +163,25 @@ public sealed partial class TaskTests
         var cids = await Task.WhenAll(
             Enumerable.Range(0, 5).Select(_ => Members[0].Ipfs.AddFileAsync(IpfsContent.CreateFile(), "&pin=false")));
         await BeginAsync(InputDevice.Mouse, "/add");
+        Tab.ExpectedErrors.Add("status of 400");
         await Tab.TypeAsync(field, $"{cids[0]}\n{cids[1]},12,MB");
         await Tab.PressAsync("Pin");
-        await Tab.SeeAsync("Line 2 could not be read, so nothing was pinned.");
+        await Tab.SeeAsync("line 2: more than two columns need a header");
+        await Tab.SeeAsync("Format of the list");
         Assert.Empty(await Peer.ListAsync());
 
         await Tab.TypeAsync(field, $""""
             # from the old node
-            {cids[0]} recursive a, b
-            {cids[1]} indirect
+            {cids[0]} direct debit.pdf
+            {cids[1]} indirect costs
             https://ipfs.example.org/ipfs/{cids[2]}?filename=x c
-            Name;Size;CID
-            "d; ""e""";1;{cids[3]}
-            #1;2;{cids[4]}
+            "d; ""e""";{cids[3]}
+            {cids[4]} #1
             """");
         await Tab.PressAsync("Pin");
 
         await Expect(Tab.Page.Locator("h1")).ToHaveTextAsync("Pins");
-        Assert.Equal(["#1", "a, b", "c", "d; \"e\""], (await Peer.ListAsync()).Order(StringComparer.Ordinal));
+        Assert.Equal(["#1", "c", "d; \"e\"", "direct debit.pdf", "indirect costs"], (await Peer.ListAsync()).Order(StringComparer.Ordinal));
     }
 
     [BrowserFact]

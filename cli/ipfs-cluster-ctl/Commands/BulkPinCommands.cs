@@ -1,6 +1,7 @@
 using Cluster.CommandLine;
+using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
-using Cluster.Ctl.PinLists;
+using Cluster.Model.PinLists;
 
 namespace Cluster.Ctl.Commands;
 
@@ -15,6 +16,9 @@ internal static class BulkPinCommands
 
     public static Option From { get; } =
         Option.Text("Take the items from the list in this `FILE`; - reads standard input", "from");
+
+    public static Option Format { get; } =
+        Option.Text("The `FORMAT` of a list whose lines do not tell it: names, or pin-ls for \"ipfs pin ls\"", "format");
 
     public static async Task AddAsync(
         Invocation invocation, CtlContext context, Model.PinOptions given, CancellationToken cancellationToken)
@@ -38,7 +42,7 @@ internal static class BulkPinCommands
 
         run.ThrowIfFailed();
 
-        CreatePinRequest ToRequest(PinListItem item) => CreateRequest(item, given, invocation.IsGiven("mode"));
+        CreatePinRequest ToRequest(PinListItem item) => item.ToRequest(given, invocation.IsGiven("mode"));
     }
 
     public static async Task RemoveAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
@@ -57,34 +61,6 @@ internal static class BulkPinCommands
         }
 
         run.ThrowIfFailed();
-    }
-
-    /// <summary>
-    /// Joins an item with the options of the command line, which outrank the list. Only <c>--name</c> does not: it names the items that
-    /// have no name. The peer keeps the rest of an existing pin.
-    /// </summary>
-    private static CreatePinRequest CreateRequest(PinListItem item, Model.PinOptions given, bool isModeGiven)
-    {
-        var listed = item.Options;
-        var expiry = given.ExpireAt.IsZero ? listed.ExpireAt : given.ExpireAt;
-        var isDirect = isModeGiven ? given.Mode == Model.PinMode.Direct : item.IsDirect;
-        var options = new PinOptions
-        {
-            Name = item.Name.Length > 0 ? item.Name : given.Name,
-            ExpireTime = expiry is { IsZero: false } time ? new() { Seconds = time.UnixSeconds } : null,
-            PreferredPeers = { given.UserAllocations?.Select(peer => peer.ToString()) ?? [] },
-            Origins = { listed.Origins },
-            Direct = isDirect == true,
-        };
-
-        // A lone factor is completed from the list if that has both, and otherwise by the peer from the existing pin.
-        (options.MinCopies, options.MaxCopies) = listed.Replication.Validate() is null
-            ? given.Replication.CompleteWith(listed.Replication)
-            : given.Replication.WithDefaults(listed.Replication);
-        foreach (var (key, value) in listed.Metadata.Concat(given.Metadata ?? Model.Metadata.Empty))
-            options.Metadata[key] = value;
-        var merge = new PinMerge { ReplaceMode = isDirect is not null, ReplaceExpiry = expiry is not null };
-        return new() { Cid = item.Target, Options = options, Merge = merge };
     }
 
     private static IEnumerable<List<(PinListItem Item, T Request)>> Split<T>(
@@ -114,6 +90,14 @@ internal static class BulkPinCommands
         var path = invocation.Text("from");
         if (invocation.Arguments.Count > 0 || path.Length == 0)
             throw new CommandException("parsing arguments", "give either a CID or --from with a file");
+        var source = path == "-" ? "standard input" : path;
+        var format = invocation.Text("format") switch
+        {
+            "" => PinListFormat.Detected,
+            "names" => PinListFormat.Names,
+            "pin-ls" => PinListFormat.PinLs,
+            _ => throw new CommandException("parsing arguments", "--format is names or pin-ls"),
+        };
         try
         {
             await using var file = path == "-" ? null : File.OpenRead(path);
@@ -128,13 +112,17 @@ internal static class BulkPinCommands
             }
 
             // An empty file is a failed export, while a pipe may have nothing to pass on.
-            var items = PinListParser.Parse(content.GetBuffer().AsSpan(0, (int)content.Length));
+            var items = PinListParser.Parse(Model.TextFileDecoder.Decode(content.GetBuffer().AsSpan(0, (int)content.Length)), format);
             return items.Count > 0 || file is null ? items : throw new FormatException("the file has no CIDs");
+        }
+        catch (UnclearFormatException error)
+        {
+            throw new CommandException($"reading {source}", $"{error.Message}. Add --format names or --format pin-ls");
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or FormatException)
         {
             var reason = Directory.Exists(path) ? "it is a directory; give a list of CIDs, or use 'add -r'" : Model.ErrorText.Cause(error);
-            throw new CommandException($"reading {(path == "-" ? "standard input" : path)}", reason);
+            throw new CommandException($"reading {source}", reason);
         }
     }
 }

@@ -2,7 +2,7 @@ using Cluster.CommandLine;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Ctl.Output;
-using Cluster.Ctl.PinLists;
+using Cluster.Model.PinLists;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 

@@ -1,7 +1,7 @@
 using Cluster.CommandLine;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
-using Cluster.Ctl.PinLists;
+using Cluster.Model.PinLists;
 using Cluster.RestClient;
 using Ipld;
 

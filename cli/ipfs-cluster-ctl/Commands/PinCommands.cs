@@ -33,6 +33,7 @@ internal static class PinCommands
             Option.Boolean("Print the pin instead of its status, which saves a second", "no-status", "ns"),
             .. WaitOptions,
             BulkPinCommands.From,
+            BulkPinCommands.Format,
         ],
         Action = CtlContext.Command(async (invocation, session, cancel) =>
         {
@@ -46,7 +47,7 @@ internal static class PinCommands
                 ExpireAt = PinOptionArguments.ParseExpiry(invocation, session),
                 Metadata = PinOptionArguments.ParseMetadata(invocation),
             };
-            if (invocation.IsGiven("from"))
+            if (invocation.IsGiven("from") || invocation.IsGiven("format"))
             {
                 await BulkPinCommands.AddAsync(invocation, session, options, cancel);
                 return;
@@ -71,11 +72,12 @@ internal static class PinCommands
             Option.Boolean("Print the pin instead of its status, which saves a second", "no-status", "ns"),
             .. WaitOptions,
             BulkPinCommands.From,
+            BulkPinCommands.Format,
             Option.Boolean("Also unpin content that a site serves", "force"),
         ],
         Action = CtlContext.Command(async (invocation, session, cancel) =>
         {
-            if (invocation.IsGiven("from"))
+            if (invocation.IsGiven("from") || invocation.IsGiven("format"))
             {
                 await BulkPinCommands.RemoveAsync(invocation, session, cancel);
                 return;

@@ -125,7 +125,7 @@ internal sealed class UploadSources
     {
         if (path.Length == 0)
             throw new CommandException(string.Empty, "one of the paths is empty");
-        if (FileStatus.Read(path).Error is not null && PinLists.PinListItem.ParseTarget(path) is not null)
+        if (FileStatus.Read(path).Error is not null && Model.PinLists.PinListItem.ParseTarget(path) is not null)
             throw new CommandException(string.Empty, $"{path}: no such file. To keep content that is in IPFS already, use \"pin add\".");
         var (kind, full) = (FolderWalk.GetStatus(path).Kind, Path.GetFullPath(path));
         var name = Path.GetFileName(full);

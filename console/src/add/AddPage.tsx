@@ -7,7 +7,7 @@ import { text } from '../text';
 import { Button } from '../ui/Button';
 import { Copyable } from '../ui/Copyable';
 import { Failure } from '../ui/Failure';
-import { LinesField } from '../ui/fields';
+import { LinesField, Select } from '../ui/fields';
 import { Page } from '../ui/layout';
 import { Notice } from '../ui/Status';
 import { notify } from '../ui/Toast';
@@ -18,7 +18,7 @@ import { chosenEntries, type Entry, entriesToSend, findRepeatedPath, hasSeveral,
 import { MoreFields } from './MoreFields';
 import { OptionFields } from './OptionFields';
 import { Plan } from './Plan';
-import { formatPinList, parsePinList } from './pinList';
+import { formatPinList, readPinList, withOptions } from './pinList';
 import { UploadStatus } from './UploadStatus';
 import { startUpload, suggestName, upload } from './upload';
 
@@ -37,6 +37,8 @@ function findObstacle(entries: Entry[]) {
 export function AddPage() {
   const { query, route } = useLocation();
   const [cids, setCids] = useState(query.cid ?? '');
+  // The choice appears only after the peer has refused the list.
+  const [format, setFormat] = useState<string>();
   const [draft, setDraft] = useState({ ...EMPTY_DRAFT, name: query.name ?? '' });
   const change = (changed: Partial<Draft>) => setDraft((last) => ({ ...last, ...changed }));
   const chosen = chosenEntries.value;
@@ -53,15 +55,15 @@ export function AddPage() {
 
   async function pinCids() {
     if (upload.value?.isDone) upload.value = undefined;
-    const pins = parsePinList(cids);
-    const [items, options] = [[...pins.keys()], toOptions(draft)];
-    const toRequest = (cid: string) => ({
-      cid,
-      // A pin that exists keeps what the form leaves empty. The form always shows an expiry, so "never" counts too.
-      merge: { replaceExpiry: true, replaceMode: true },
-      options: { ...options, name: pins.get(cid)?.name || options.name, direct: pins.get(cid)?.direct },
+    const pins = await readPinList(cids, format ?? '').catch((error) => {
+      setFormat(format ?? '');
+      throw error;
     });
-    const { done, failed } = await sendBatches(items, (part) => call('PinService/BatchCreatePins', { requests: part.map(toRequest) }));
+    if (pins.size === 0) throw new Error(text.add.emptyList);
+    const [items, options] = [[...pins.keys()], toOptions(draft)];
+    const toRequests = (part: string[]) => part.flatMap((cid) => pins.get(cid) ?? []).map((listed) => withOptions(listed, options));
+    const { done, failed } = await sendBatches(items, (part) => call('PinService/BatchCreatePins', { requests: toRequests(part) }));
+    setFormat(undefined);
     if (done.length > 0) notify(text.add.pinned(done.length));
     setCids(formatPinList(failed.flatMap(({ item }) => pins.get(item) ?? [])));
     if (failed[0]) throw new Error(text.partlyFailed(failed.length, items.length, failed[0].item, failed[0].reason));
@@ -82,6 +84,9 @@ export function AddPage() {
               </Notice>
             )}
             {!hasFiles && <LinesField label={text.add.cids} hint={text.add.cidsHint} value={cids} onChange={setCids} />}
+            {!hasFiles && format !== undefined && (
+              <Select label={text.add.format} options={text.add.formats} value={format} onChange={setFormat} />
+            )}
           </div>
           <div class="stack">
             <OptionFields draft={draft} onChange={change} namePlaceholder={suggestion} hidesName={isSeparate} />

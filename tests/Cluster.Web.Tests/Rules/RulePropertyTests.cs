@@ -63,6 +63,7 @@ public sealed class RulePropertyTests
         var forms =
             from encoding in encodings
             from mark in new[] { "", "\uFEFF" }
+            where mark.Length > 0 || encoding == Encoding.UTF8
             from newline in new[] { "\n", "\r\n", "\r", " \t\r\n" }
             from space in new[] { " ", "\t", "\u00A0" }
             from end in new[] { "", newline, newline + "\u001A" }
@@ -75,6 +76,21 @@ public sealed class RulePropertyTests
             Assert.Equal(new RuleMatch.Redirect(3, 302, false, "/new"), redirects.Match("", "/café", ""));
             Assert.Equal([new HeaderChange("A", "b")], headers.Match("", "/café"));
         }
+    }
+
+    [Theory]
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    public void A_file_in_UTF_16_without_a_byte_order_mark_is_refused_for_its_encoding(string name)
+    {
+        var content = Encoding.GetEncoding(name).GetBytes("/a /b\n/c /d\n");
+        FindingList[] findings =
+        [
+            RedirectRules.Parse(content, SiteStyle.Web).Findings, RedirectRules.Parse(content, SiteStyle.Ipfs).Findings,
+            HeaderRules.Parse(content).Findings,
+        ];
+        Assert.All(findings, static list => Assert.True(list.HasErrors));
+        Assert.All(findings.SelectMany(static list => list.Kept), static finding => Assert.Contains("not UTF-8", finding.ToString()));
     }
 
     [Fact]

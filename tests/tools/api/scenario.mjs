@@ -44,6 +44,7 @@ async function callPins(call, each) {
   await call('BatchDeletePins', { cids: (await call('ListPins')).pins.map((pin) => pin.cid), wait: {} });
   await call('PurgePin', { cid });
   await call('GetPin', { cid }, FAILS);
+  await call('ParsePinList', { text: `${cid} a name` });
   await call('BatchCreatePins', { requests: [{ cid, options }, { cid: 'wrong' }] });
   await call('CreatePin', { cid, options, wait });
   return cid;

@@ -2,67 +2,54 @@ using System.Text;
 
 namespace Cluster.Model;
 
-/// <summary>
-/// Decodes text files as editors and shells save them: UTF-8, UTF-16 or UTF-32, with or without a byte order mark. Without one, the zero bytes of the first
-/// character tell the encoding, because these files begin with an ASCII character.
-/// </summary>
+/// <summary>Decodes text files as editors and shells save them: in UTF-8, or in the encoding that a byte order mark names.</summary>
 public static class TextFileDecoder
 {
-    /// <summary>Number of bytes that determine the encoding.</summary>
-    private const int HeadSize = 4;
+    // The usual U+FFFD would not do as the mark of an undecodable byte, because a valid name may have it.
+    private const char Undecodable = '\u0001';
 
-    private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+    private static readonly Encoding Utf8 =
+        Encoding.GetEncoding("utf-8", EncoderFallback.ReplacementFallback, new DecoderReplacementFallback($"{Undecodable}"));
 
     /// <summary>Decodes the content of a file.</summary>
     /// <exception cref="FormatException">It has another encoding, for example Windows-1252. The message names the line.</exception>
     public static string Decode(ReadOnlySpan<byte> content)
     {
-        var (encoding, mark) = Detect(content);
-        content = content[mark..];
-        try
-        {
-            return encoding.GetString(content);
-        }
-        catch (DecoderFallbackException error)
-        {
-            var line = 1 + content[..Math.Clamp(error.Index, 0, content.Length)].Count((byte)'\n');
-            throw new FormatException($"line {line} is not {(encoding is UTF8Encoding ? "UTF-8" : "Unicode")} text: save the file as UTF-8", error);
-        }
+        var text = DecodeUnchecked(content);
+        ThrowIfGarbled(text, firstLine: 1);
+        return text;
     }
 
-    /// <summary>Returns the UTF-8 text of a stream without its byte order mark. Invalid UTF-8 is passed on, for the caller to check.</summary>
-    public static async Task<Stream> ToUtf8Async(Stream input, CancellationToken cancellationToken)
+    /// <summary>Decodes a file whose caller judges each line by <see cref="IsGarbled"/>.</summary>
+    public static string DecodeUnchecked(ReadOnlySpan<byte> content)
     {
-        ArgumentNullException.ThrowIfNull(input);
-        var head = new byte[HeadSize];
-        var count = await input.ReadAtLeastAsync(head, HeadSize, throwOnEndOfStream: false, cancellationToken);
-        var (encoding, mark) = Detect(head.AsSpan(0, count));
-        var rest = new PrefixedStream(head.AsMemory(mark, count - mark), input);
-        if (encoding is UTF8Encoding)
-            return rest;
-        var decoder = (Encoding)encoding.Clone();
-        decoder.DecoderFallback = DecoderFallback.ReplacementFallback;
-        return Encoding.CreateTranscodingStream(rest, decoder, Utf8);
+        using var reader = Open(new MemoryStream(content.ToArray()));
+        return reader.ReadToEnd();
     }
 
-    private static (Encoding Encoding, int Mark) Detect(ReadOnlySpan<byte> text) => text switch
-    {
-        [0xEF, 0xBB, 0xBF, ..] => (Utf8, 3),
-        [0xFF, 0xFE, 0, 0, ..] => (new UTF32Encoding(bigEndian: false, byteOrderMark: false, throwOnInvalidCharacters: true), 4),
-        [0, 0, 0xFE, 0xFF, ..] => (new UTF32Encoding(bigEndian: true, byteOrderMark: false, throwOnInvalidCharacters: true), 4),
-        [0xFF, 0xFE, ..] => (new UnicodeEncoding(bigEndian: false, byteOrderMark: false, throwOnInvalidBytes: true), 2),
-        [0xFE, 0xFF, ..] => (new UnicodeEncoding(bigEndian: true, byteOrderMark: false, throwOnInvalidBytes: true), 2),
-        [not 0, 0, 0, 0, ..] => (new UTF32Encoding(bigEndian: false, byteOrderMark: false, throwOnInvalidCharacters: true), 0),
-        [0, 0, 0, not 0, ..] => (new UTF32Encoding(bigEndian: true, byteOrderMark: false, throwOnInvalidCharacters: true), 0),
-        [not 0, 0, ..] => (new UnicodeEncoding(bigEndian: false, byteOrderMark: false, throwOnInvalidBytes: true), 0),
-        [0, not 0, ..] => (new UnicodeEncoding(bigEndian: true, byteOrderMark: false, throwOnInvalidBytes: true), 0),
-        _ => (Utf8, 0),
-    };
+    /// <summary>Returns whether a text has come from another encoding. UTF-16 without a byte order mark shows as NULs.</summary>
+    public static bool IsGarbled(ReadOnlySpan<char> text) => text.ContainsAny('\0', Undecodable);
 
-    /// <summary>Bytes that have been read already, and then the rest of a stream.</summary>
-    private sealed class PrefixedStream(ReadOnlyMemory<byte> head, Stream rest) : Stream
+    /// <summary>Returns a stream's text as UTF-8. Its asynchronous reads throw as <see cref="Decode"/> does.</summary>
+    public static Stream ToUtf8(Stream input) => new Utf8Stream(Open(input));
+
+    private static StreamReader Open(Stream input) => new(input, Utf8, detectEncodingFromByteOrderMarks: true, 16 << 10, leaveOpen: true);
+
+    private static void ThrowIfGarbled(ReadOnlySpan<char> text, long firstLine)
     {
-        private ReadOnlyMemory<byte> _head = head;
+        if (text.IndexOfAny('\0', Undecodable) is not (>= 0 and var index))
+            return;
+        var line = firstLine + text[..index].Count('\n');
+        throw new FormatException(FormattableString.Invariant($"line {line} is not UTF-8 text: save the file as UTF-8"));
+    }
+
+    private sealed class Utf8Stream(StreamReader reader) : Stream
+    {
+        private readonly Encoder _encoder = Encoding.UTF8.GetEncoder();
+        private readonly char[] _text = new char[16 << 10];
+        private readonly byte[] _bytes = new byte[Encoding.UTF8.GetMaxByteCount(16 << 10)];
+        private ReadOnlyMemory<byte> _pending;
+        private long _line = 1;
 
         public override bool CanRead => true;
 
@@ -72,25 +59,27 @@ public static class TextFileDecoder
 
         public override long Length => throw new NotSupportedException();
 
-        public override long Position
+        public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+
+        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
         {
-            get => throw new NotSupportedException();
-            set => throw new NotSupportedException();
+            while (_pending.IsEmpty && await reader.ReadAsync(_text, cancellationToken) is > 0 and var length)
+            {
+                var text = _text.AsSpan(0, length);
+                ThrowIfGarbled(text, _line);
+                _line += text.Count('\n');
+                _pending = _bytes.AsMemory(0, _encoder.GetBytes(text, _bytes, flush: false));
+            }
+
+            var count = Math.Min(buffer.Length, _pending.Length);
+            _pending[..count].CopyTo(buffer);
+            _pending = _pending[count..];
+            return count;
         }
 
-        public override int Read(Span<byte> buffer) => TryReadHead(buffer, out var count) ? count : rest.Read(buffer);
+        public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
-        public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
-
-        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-            TryReadHead(buffer.Span, out var count) ? new ValueTask<int>(count) : rest.ReadAsync(buffer, cancellationToken);
-
-        public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-            ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
-        public override void Flush()
-        {
-        }
+        public override void Flush() => throw new NotSupportedException();
 
         public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
 
@@ -98,12 +87,11 @@ public static class TextFileDecoder
 
         public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
-        private bool TryReadHead(Span<byte> buffer, out int count)
+        protected override void Dispose(bool disposing)
         {
-            count = Math.Min(buffer.Length, _head.Length);
-            _head.Span[..count].CopyTo(buffer);
-            _head = _head[count..];
-            return count > 0;
+            if (disposing)
+                reader.Dispose();
+            base.Dispose(disposing);
         }
     }
 }

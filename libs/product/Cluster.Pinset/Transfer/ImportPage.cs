@@ -1,10 +1,9 @@
-using System.Text.Unicode;
 using Cluster.Model;
 
 namespace Cluster.Pinset.Transfer;
 
 /// <summary>Consecutive entries of an export, which one thread reads and another parses.</summary>
-internal sealed class ImportPage(long firstNumber, StateImportOptions options)
+internal sealed class ImportPage(StateImportOptions options)
 {
     private const int MaxBytes = 128 << 10;
 
@@ -15,13 +14,10 @@ internal sealed class ImportPage(long firstNumber, StateImportOptions options)
 
     public bool IsLast { get; private set; }
 
-    /// <summary>Number of the first entry of the next page.</summary>
-    public long NextNumber => firstNumber + _entries.Count;
-
     public static async ValueTask<ImportPage> ReadAsync(
-        JsonSplitter splitter, long firstNumber, StateImportOptions options, CancellationToken cancellationToken)
+        JsonSplitter splitter, StateImportOptions options, CancellationToken cancellationToken)
     {
-        var page = new ImportPage(firstNumber, options);
+        var page = new ImportPage(options);
         var bytes = 0;
         try
         {
@@ -41,17 +37,15 @@ internal sealed class ImportPage(long firstNumber, StateImportOptions options)
     /// <exception cref="StateImportException">An entry is invalid.</exception>
     public List<Pin> Parse()
     {
-        var pins = _entries.Select((entry, i) => ParseEntry(entry.Json, entry.Line, firstNumber + i)).ToList();
+        var pins = _entries.Select(entry => ParseEntry(entry.Json, entry.Line)).ToList();
         pins.RemoveAll(static pin => !pin.Cid.IsDefined);
         return _error is null ? pins : throw _error;
     }
 
-    private Pin ParseEntry(byte[] json, long line, long number)
+    private Pin ParseEntry(byte[] json, long line)
     {
         try
         {
-            if (!Utf8.IsValid(json))
-                throw new FormatException($"entry {number} is not UTF-8 text: save the file as UTF-8");
             if ("null"u8.SequenceEqual(json))
                 return new Pin();
             using var entry = GoJsonSyntax.Parse(json);

@@ -63,14 +63,14 @@ public static class StateImport
     public static async IAsyncEnumerable<Pin> ReadAsync(
         Stream input, StateImportOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await using var text = await TextFileDecoder.ToUtf8Async(input, cancellationToken);
+        await using var text = TextFileDecoder.ToUtf8(input);
         var splitter = new JsonSplitter(text, options.MaxEntryBytes);
         var pending = new Queue<Task<List<Pin>>>();
         try
         {
             for (ImportPage? page = null; page is not { IsLast: true };)
             {
-                page = await ImportPage.ReadAsync(splitter, page?.NextNumber ?? 1, options, cancellationToken);
+                page = await ImportPage.ReadAsync(splitter, options, cancellationToken);
                 pending.Enqueue(Task.Run(page.Parse, cancellationToken));
                 while (pending.Count >= (page.IsLast ? 1 : MaxPendingPages))
                 {

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Frozen;
+using Cluster.Model;
 
 namespace Cluster.Web.Rules;
 
@@ -47,6 +48,8 @@ public sealed class HeaderRules
             string? problem;
             if (text[0] is '/' or '*' || UrlText.IsHttpUrl(text))
                 problem = rules.AddBlock(line, text, block = []);
+            else if (TextFileDecoder.IsGarbled(text))
+                problem = RuleText.NotUtf8;
             else
                 problem = block is null ? "a header needs a line with a path above it, such as /*" : AddHeader(block, text);
             if (problem is not null)
@@ -105,7 +108,7 @@ public sealed class HeaderRules
 
     private string? AddBlock(int line, string text, List<HeaderChange> block)
     {
-        if (RuleText.IsGarbled(text))
+        if (TextFileDecoder.IsGarbled(text))
             return RuleText.NotUtf8;
         var words = text.Split((char[]?)null, 2, StringSplitOptions.TrimEntries);
         if (words is [_, [not '#', ..]])

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cluster.Model;
 
 namespace Cluster.Web.Rules;
 
@@ -34,7 +35,7 @@ internal static class RedirectLine
 
     private static string? FindWebProblem(string[] words, int parameterCount, string[] rest)
     {
-        if (words.Any(RuleText.IsGarbled))
+        if (words.Any(static word => TextFileDecoder.IsGarbled(word)))
             return RuleText.NotUtf8;
         if (rest.Skip(1).FirstOrDefault(IsAssignment) is { } condition)
             return $"the condition {Finding.Quote(UrlText.Cut(condition, '=').Before)} is not supported";

@@ -1,3 +1,5 @@
+using Cluster.Model;
+
 namespace Cluster.Web.Rules;
 
 /// <summary>
@@ -105,7 +107,7 @@ public sealed class RedirectRules
     {
         if (RedirectLine.Parse(line, text, _style, out var problem) is not { } rule)
         {
-            Findings.AddError(FileName, line, problem);
+            Findings.AddError(FileName, line, text.Contains('\0', StringComparison.Ordinal) ? RuleText.NotUtf8 : problem);
             return;
         }
 
@@ -128,7 +130,7 @@ public sealed class RedirectRules
             return "a path is compared without its query. The style web matches parameters that are written as FROM name=:value TO";
         if (_style == SiteStyle.Web)
             return null;
-        if (RuleText.IsGarbled(text))
+        if (TextFileDecoder.IsGarbled(text))
             return RuleText.NotUtf8;
         if (rule.From.Example.EndsWith('*'))
             return "in the style ipfs an asterisk matches only after a slash";

@@ -1,8 +1,8 @@
-using System.Text;
+using Cluster.Model;
 
 namespace Cluster.Web.Rules;
 
-/// <summary>Reads a rule file as editors and shells save it: in UTF-8, UTF-16 or UTF-32, and with any line ending.</summary>
+/// <summary>Reads a rule file as editors and shells save it: in UTF-8 or with a byte order mark, and with any line ending.</summary>
 internal static class RuleText
 {
     public const string NotUtf8 = "the line has bytes that are not UTF-8. Save the file as UTF-8";
@@ -20,9 +20,8 @@ internal static class RuleText
             return lines;
         }
 
-        var encoding = DetectEncoding(content);
-        var text = encoding.GetString(content).TrimEnd(EndOfFile);
-        if (style == SiteStyle.Ipfs && (encoding != Encoding.UTF8 || text.StartsWith(ByteOrderMark)))
+        var text = TextFileDecoder.DecodeUnchecked(content).TrimEnd(EndOfFile);
+        if (style == SiteStyle.Ipfs && content is [0xEF, 0xBB, 0xBF, ..] or [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..] or [0, 0, ..])
             findings.AddWarning(file, 0, "other IPFS gateways cannot read this file. Save it as UTF-8 without a byte order mark");
 
         using var reader = new StringReader(text);
@@ -36,16 +35,4 @@ internal static class RuleText
 
         return lines;
     }
-
-    /// <summary>Whether the text came from bytes in another encoding, such as Windows-1252.</summary>
-    public static bool IsGarbled(string text) => text.Contains('\uFFFD', StringComparison.Ordinal);
-
-    // A rule file begins with an ASCII character, so the position of a zero byte reveals UTF-16 that has no byte order mark.
-    private static Encoding DetectEncoding(ReadOnlySpan<byte> content) => content switch
-    {
-        [0xFF, 0xFE, 0, 0, ..] => Encoding.UTF32,
-        [0xFF, 0xFE, ..] or [not 0, 0, ..] => Encoding.Unicode,
-        [0xFE, 0xFF, ..] or [0, not 0, ..] => Encoding.BigEndianUnicode,
-        _ => Encoding.UTF8,
-    };
 }

@@ -85,6 +85,9 @@ internal sealed class PinApiService(
         return new() { Statuses = { request.Cids.Select(cid => byCid[cid]) } };
     }
 
+    public override Task<ParsePinListResponse> ParsePinList(ParsePinListRequest request, ServerCallContext context) =>
+        Task.FromResult(PinListReader.Read(request));
+
     public override async Task<BatchPinsResponse> BatchCreatePins(BatchCreatePinsRequest request, ServerCallContext context)
     {
         ApiLimits.ThrowIfTooMany(request.Requests.Count, "requests");

@@ -1,4 +1,4 @@
-namespace Cluster.Ctl.PinLists;
+namespace Cluster.Model.PinLists;
 
 /// <summary>The titles that exports and spreadsheets give the columns of a list, the preferred one first.</summary>
 internal static class PinListColumns

@@ -1,13 +1,13 @@
 using Ipld;
 
-namespace Cluster.Ctl.PinLists;
+namespace Cluster.Model.PinLists;
 
 /// <summary>An entry of a list of pins.</summary>
 /// <param name="Line">The line on which it begins.</param>
 /// <param name="Target">A CID, or a path that begins with a slash.</param>
 /// <param name="Name">The name; empty if the list has none.</param>
 /// <param name="IsDirect">Whether the list calls the pin direct or recursive; null if it does neither.</param>
-internal sealed record PinListItem(int Line, string Target, string Name, bool? IsDirect)
+public sealed record PinListItem(int Line, string Target, string Name, bool? IsDirect)
 {
     private const int MaxShownLength = 80;
 

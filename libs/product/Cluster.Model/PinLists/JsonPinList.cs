@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 
-namespace Cluster.Ctl.PinLists;
+namespace Cluster.Model.PinLists;
 
 /// <summary>
 /// Parses JSON values that follow one another. An object with a CID is a pin, whatever else it contains. Any other object must wrap a

@@ -1,16 +1,30 @@
 using System.Text;
-using static Cluster.Ctl.PinLists.PinListColumns;
+using static Cluster.Model.PinLists.PinListColumns;
 
-namespace Cluster.Ctl.PinLists;
+namespace Cluster.Model.PinLists;
 
 /// <summary>Parses a table with a column "cid", or lines with a CID and a name, as IPFS tools print them.</summary>
-internal sealed class TextPinList(string text)
+/// <remarks>A word that may be a name or a keyword is judged by all lines of the list.</remarks>
+internal sealed class TextPinList(string text, PinListFormat format)
 {
     private const int MaxTitleLines = 20;
 
     private static readonly char[] Separators = ['\t', ',', ';', '|', ' '];
 
     private readonly List<PinListItem> _items = [];
+
+    /// <summary>The lines with a CID and perhaps further words, which stand as their names until the format is known.</summary>
+    private readonly List<PinListItem> _spaced = [];
+
+    /// <summary>The rows with what stands in their column "type".</summary>
+    private readonly List<(PinListItem Item, string Type)> _rows = [];
+
+    /// <summary>The lines whose only word is a status of <c>ipfs pin remote ls</c>, which stands as their name.</summary>
+    private readonly List<PinListItem> _statuses = [];
+
+    private int _statusCount;
+    private int _nameFirstCount;
+    private int? _doubtfulComment;
     private int _position;
     private int _line = 1;
 
@@ -27,6 +41,8 @@ internal sealed class TextPinList(string text)
             // In a table, a name in the first column may begin with #.
             var isComment = CurrentLine.TrimStart() is ['#', ..]
                 && (header is null or { CidColumn: 0 } || !HasTarget(CurrentLine.ToString()));
+            if (isComment && header is null && CurrentLine.TrimStart() is ['#', not (' ' or '\t' or '#'), ..] && FindLastColumn() >= 0)
+                _doubtfulComment ??= _line;
             if (isComment || CurrentLine.Trim().Trim(Separators).IsEmpty)
                 ReadLine();
             else if (header is null or { Separator: ' ' })
@@ -35,8 +51,32 @@ internal sealed class TextPinList(string text)
                 ReadRow(header);
         }
 
-        return _items;
+        if (_doubtfulComment is { } comment && (_nameFirstCount > 0 || _items.Count + _spaced.Count + _statuses.Count == 0))
+            throw PinListItem.CreateError(comment, "it is unclear whether this is a comment; put a space after #, or the name in quotes");
+        var isRemoteList = _statusCount == _items.Count && _spaced.Count == 0;
+        var known = header is null ? format : PinListFormat.Names;
+        _items.AddRange(_statuses.Select(item => isRemoteList ? item with { Name = "" } : item));
+        _items.AddRange([.. PinLsLine.Resolve(_spaced, known, hasOtherLines: _items.Count > 0).OfType<PinListItem>()]);
+
+        // A spreadsheet may use its column "type" for something else.
+        var hasModes = _rows.TrueForAll(static row => row.Type is "" or "recursive" or "direct" or "indirect");
+        _items.AddRange(_rows.Where(row => !hasModes || row.Type != "indirect")
+            .Select(row => row.Item with { IsDirect = hasModes ? ParseMode(row.Type) : null }));
+        return [.. _items.OrderBy(static item => item.Line)];
     }
+
+    /// <summary>Rejects a name that may be a further item, or the rest of a path.</summary>
+    public static PinListItem CheckName(PinListItem item) => item.Name.Length > 0 && (item.Target[0] == '/' || HasTarget(item.Name))
+        ? throw PinListItem.CreateError(item.Line, "it is unclear whether a name follows; write one item a line, or a header \"cid,name\"")
+        : item;
+
+    /// <summary>Returns whether the words after a CID are a comment. "#1 hit" and "#summer.jpg" are names.</summary>
+    private static bool IsComment(string words) => words switch
+    {
+        "#" or ['#', ' ' or '\t' or '#', ..] => true,
+        ['#', var next, ..] => !char.IsDigit(next) && Path.GetExtension(words.Split(' ')[^1]).Length is < 2 or > 5,
+        _ => false,
+    };
 
     private static bool HasTarget(string line) => line.Split([.. Separators, '"']).Any(word => PinListItem.ParseTarget(word) is not null);
 
@@ -73,9 +113,7 @@ internal sealed class TextPinList(string text)
             return;
         if (fields.Skip(header.Columns.Count).Any(field => field.Length > 0))
             throw PinListItem.CreateError(line, "the row has more fields than the header; put a name with separators in double quotes");
-        var mode = Get(header.ModeColumn);
-        if (mode != "indirect")
-            _items.Add(PinListItem.Parse(line, Get(header.CidColumn), Get(header.NameColumn), ParseMode(mode)));
+        _rows.Add((PinListItem.Parse(line, Get(header.CidColumn), Get(header.NameColumn)), Get(header.ModeColumn)));
 
         string Get(int column) => fields.ElementAtOrDefault(column) ?? "";
     }
@@ -93,36 +131,33 @@ internal sealed class TextPinList(string text)
         if (separator == ' ')
         {
             ReadLine();
-            var words = name.Split(' ', 2);
-            if (words[0] == "indirect")
-                return;
-            if (words[0] is "recursive" or "direct")
-            {
-                _items.Add(item with { Name = words.ElementAtOrDefault(1) ?? "", IsDirect = words[0] == "direct" });
-                return;
-            }
-
-            name = name.StartsWith('#') ? "" : name;
+            _spaced.Add(item with { Name = IsComment(name) ? "" : name });
+            return;
         }
-        else
+
+        var fields = ReadFields(separator).SkipWhile(field => field.Length == 0).ToList();
+
+        // In the text of our own "pin ls", a user's name with a line end could pass for a further CID.
+        if (separator == '|' && fields is [_, _, "PIN", ..])
+            throw PinListItem.CreateError(line, "this is the text form of 'pin ls'; list with --enc json instead");
+
+        // The output of "ipfs pin remote ls", which a spreadsheet may have saved again.
+        var hasStatus = format != PinListFormat.Names && fields is [_, var status, ..] && IsRemoteStatus(status);
+        if (hasStatus && fields.Count == 2)
         {
-            var fields = ReadFields(separator).SkipWhile(field => field.Length == 0).ToList();
-
-            // A spreadsheet has saved the output of "ipfs pin remote ls" again.
-            if (fields is [_, var status, _, ..] && IsRemoteStatus(status))
-                fields.RemoveAt(1);
-            name = fields.ElementAtOrDefault(1) ?? "";
-
-            // In the text of our own "pin ls", a user's name with a line end could pass for a further CID.
-            if (separator == '|' && fields is [_, _, "PIN", ..])
-                throw PinListItem.CreateError(line, "this is the text form of 'pin ls'; list with --enc json instead");
-            if (fields.Skip(2).Any(field => field.Length > 0))
-                throw PinListItem.CreateError(line, "more than two columns need a header that names \"cid\" and \"name\"");
+            _statuses.Add(item with { Name = fields[1] });
+            return;
         }
 
-        if (name.Length > 0 && (item.Target[0] == '/' || HasTarget(name)))
-            throw PinListItem.CreateError(line, "it is unclear whether a name follows; write one item a line, or a header \"cid,name\"");
-        _items.Add(item with { Name = name });
+        if (hasStatus)
+        {
+            fields.RemoveAt(1);
+            _statusCount++;
+        }
+
+        if (fields.Skip(2).Any(field => field.Length > 0))
+            throw PinListItem.CreateError(line, "more than two columns need a header that names \"cid\" and \"name\"");
+        _items.Add(CheckName(item with { Name = fields.ElementAtOrDefault(1) ?? "" }));
     }
 
     /// <summary>Reads a line of <c>ipfs add</c>, <c>ipfs pin add</c> or <c>ipfs pin remote ls</c>, if it is one.</summary>
@@ -131,7 +166,7 @@ internal sealed class TextPinList(string text)
         var content = CurrentLine.TrimStart().ToString();
         var item = (content.Split('\t'), content.Split(' ', 3)) switch
         {
-            ([var cid, var status, .. { Length: <= 1 } name], _) when IsRemoteStatus(status) => Create(cid, name),
+            ([var cid, var status, var name], _) when IsRemoteStatus(status) => Create(cid, [name]),
             (_, ["added", var cid, .. var name]) => Create(cid, name) is { } added ? added with { IsAdded = true } : null,
             (_, ["pinned", var cid, "recursively" or "directly"]) when Create(cid, []) is { } pinned =>
                 pinned with { IsDirect = content.EndsWith("directly", StringComparison.Ordinal) },
@@ -139,6 +174,7 @@ internal sealed class TextPinList(string text)
         };
         if (item is null)
             return false;
+        _statusCount += content.Contains('\t', StringComparison.Ordinal) ? 1 : 0;
         _items.Add(item);
         ReadLine();
         return true;
@@ -149,19 +185,23 @@ internal sealed class TextPinList(string text)
             : null;
     }
 
-    /// <summary>Reads a row of two columns whose second one is the CID, if it is one.</summary>
-    private bool TryReadNameFirst()
+    /// <summary>Returns where the last separator stands in the trimmed line, if its only CID follows that; otherwise -1.</summary>
+    private int FindLastColumn()
     {
         var content = CurrentLine.Trim();
         var last = content.LastIndexOfAny(Separators.AsSpan(..^1));
-        if (last < 0 || PinListItem.ParseTarget(content[(last + 1)..].Trim().Trim('"').ToString()) is null
-            || HasTarget(content[..last].ToString()))
-        {
-            return false;
-        }
+        return last < 0 || PinListItem.ParseTarget(content[(last + 1)..].Trim().Trim('"').ToString()) is null
+            || HasTarget(content[..last].TrimStart('#').ToString()) ? -1 : last;
+    }
 
+    /// <summary>Reads a row of two columns whose second one is the CID, if it is one.</summary>
+    private bool TryReadNameFirst()
+    {
+        if (FindLastColumn() is not (>= 0 and var last))
+            return false;
         var line = _line;
-        _items.Add(ReadFields(content[last]) is [var name, var cid]
+        _nameFirstCount++;
+        _items.Add(ReadFields(CurrentLine.Trim()[last]) is [var name, var cid]
             ? PinListItem.Parse(line, cid, name)
             : throw PinListItem.CreateError(line, "more than two columns need a header that names \"cid\" and \"name\""));
         return true;

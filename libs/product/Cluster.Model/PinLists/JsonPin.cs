@@ -1,8 +1,7 @@
 using System.Text.Json;
-using Cluster.Model;
 using Cluster.Model.PinningService;
 
-namespace Cluster.Ctl.PinLists;
+namespace Cluster.Model.PinLists;
 
 /// <summary>Reads one pin of a JSON list, under the names that this program, Kubo and the pinning services give its fields.</summary>
 internal sealed class JsonPin
@@ -29,8 +28,9 @@ internal sealed class JsonPin
     /// <exception cref="InvalidOperationException">A value has the wrong type.</exception>
     public PinListItem? ToItem(string? cid)
     {
-        string[] kinds = [GetWord("type"), GetWord("mode")];
-        if (kinds.Intersect(["indirect", "shard-pin", "clusterdag-pin"]).Any() || GetWord("dateunpinned").Length > 0)
+        string[] kinds = [GetText("type"), GetText("mode")];
+        if (kinds.Any(static kind => kind is "shard-pin" or "clusterdag-pin" || PinLsLine.IsIndirect(kind))
+            || GetText("dateunpinned").Length > 0)
             return null;
         var link = Find(CidKeys);
         cid ??= (link?.ValueKind == JsonValueKind.Object ? GetChild(link, "/") : link)?.GetString();
@@ -50,7 +50,7 @@ internal sealed class JsonPin
 
     private JsonElement? Find(params string[] keys) => Array.Find(keys, _fields.ContainsKey) is { } key ? _fields[key] : null;
 
-    private string GetWord(string key) => Find(key) is { ValueKind: JsonValueKind.String } value ? value.GetString()!.Split(' ')[0] : "";
+    private string GetText(string key) => Find(key) is { ValueKind: JsonValueKind.String } value ? value.GetString()! : "";
 
     private ListedOptions ReadOptions()
     {

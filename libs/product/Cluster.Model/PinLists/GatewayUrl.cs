@@ -1,4 +1,4 @@
-namespace Cluster.Ctl.PinLists;
+namespace Cluster.Model.PinLists;
 
 /// <summary>Finds the content path in a link to an IPFS gateway. The link itself is never requested.</summary>
 internal static class GatewayUrl

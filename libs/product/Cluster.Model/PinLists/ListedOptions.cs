@@ -1,9 +1,7 @@
-using Cluster.Model;
-
-namespace Cluster.Ctl.PinLists;
+namespace Cluster.Model.PinLists;
 
 /// <summary>The options that a JSON list gives a pin beyond its name and mode. Null and 0 mean that the list does not name them.</summary>
-internal sealed record ListedOptions
+public sealed record ListedOptions
 {
     public static ListedOptions None { get; } = new();
 
