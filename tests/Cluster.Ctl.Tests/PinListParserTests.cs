@@ -84,7 +84,7 @@ public sealed class PinListParserTests
     [InlineData($"{A} direct debit.pdf\n{B} recursive a", PinListFormat.Detected, "debit.pdf", true)]
     [InlineData($"[draft] a,{A}", PinListFormat.Names, "[draft] a", null)]
     public void The_user_or_the_other_lines_tell_the_format(string text, PinListFormat format, string name, bool? isDirect) =>
-        Assert.Equal(new(1, A, name, isDirect), PinListParser.Parse(text, format)[0]);
+        Assert.Equal(new PinListItem(1, A, name, isDirect), PinListParser.Parse(text, format)[0]);
 
     [Theory]
     [InlineData($"Qmbroken\n{A}", "line 1: \"Qmbroken\" is neither")]

@@ -2,6 +2,7 @@ using Cluster.CommandLine;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Model.PinLists;
+using PinListFormat = Cluster.Model.PinLists.PinListFormat;
 
 namespace Cluster.Ctl.Commands;
 
