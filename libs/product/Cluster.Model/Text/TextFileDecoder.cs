@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Text;
 
 namespace Cluster.Model;
@@ -31,9 +32,15 @@ public static class TextFileDecoder
     public static bool IsGarbled(ReadOnlySpan<char> text) => text.ContainsAny('\0', Undecodable);
 
     /// <summary>Returns a stream's text as UTF-8. Its asynchronous reads throw as <see cref="Decode"/> does.</summary>
-    public static Stream ToUtf8(Stream input) => new Utf8Stream(Open(input));
+    public static async Task<Stream> ToUtf8Async(Stream input, CancellationToken cancellationToken)
+    {
+        // A StreamReader finds the byte order mark only in its first read, which a pipe may cut short.
+        var buffered = PipeReader.Create(input, new(bufferSize: 16 << 10, leaveOpen: true));
+        buffered.AdvanceTo((await buffered.ReadAtLeastAsync(4, cancellationToken)).Buffer.Start);
+        return new Utf8Stream(Open(buffered.AsStream()));
+    }
 
-    private static StreamReader Open(Stream input) => new(input, Utf8, detectEncodingFromByteOrderMarks: true, 16 << 10, leaveOpen: true);
+    private static StreamReader Open(Stream input) => new(input, Utf8, detectEncodingFromByteOrderMarks: true, 16 << 10);
 
     private static void ThrowIfGarbled(ReadOnlySpan<char> text, long firstLine)
     {

@@ -63,7 +63,7 @@ public static class StateImport
     public static async IAsyncEnumerable<Pin> ReadAsync(
         Stream input, StateImportOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await using var text = TextFileDecoder.ToUtf8(input);
+        await using var text = await TextFileDecoder.ToUtf8Async(input, cancellationToken);
         var splitter = new JsonSplitter(text, options.MaxEntryBytes);
         var pending = new Queue<Task<List<Pin>>>();
         try
