@@ -27,6 +27,7 @@ public sealed class PinListParserTests
     [InlineData($"\tcid\tname\n0\t{A}\t\"größe 1\"\n\tcid\tname\n1\t{B}")]
     [InlineData($"IPFS Hash,File_Name,Type\n{A},größe 1,recursive\nbafkqaalb,,indirect\n{B},,")]
     [InlineData($"hash,title,cid,name\n1f,x,{A},größe 1\n2f,y,{B},")]
+    [InlineData($"cid,name\n{A},größe 1\nname;cid\n;{B}")]
     [InlineData($"CID   NAME\n{A}   größe 1\n{B}")]
     [InlineData($$"""[{"CID": "{{A}}", "Name": "größe 1", "meta": {"cid": 1} }, "{{B}}",]""")]
     [InlineData($$"""{"cid": {"/": "{{A}}"}, "name": "größe 1"} {"cid": "{{B}}", "name": null}""")]

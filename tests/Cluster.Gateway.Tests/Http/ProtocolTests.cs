@@ -63,7 +63,7 @@ public sealed class ProtocolTests
     public async Task Absolute_targets_and_upgrades_are_answered_as_usual()
     {
         await using TestApiServer face = await TestApiServer.StartAsync();
-        Assert.Equal(200, face.Get("http://example.com/version").Status);
+        Assert.Equal(200, face.Get("http://example/version").Status);
         Assert.Equal(200, face.Get("/version", "Connection: Upgrade", "Upgrade: h2c").Status);
     }
 

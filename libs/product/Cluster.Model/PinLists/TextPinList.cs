@@ -47,6 +47,8 @@ internal sealed class TextPinList(string text, PinListFormat format)
                 ReadLine();
             else if (header is null or { Separator: ' ' })
                 ReadPlainLine();
+            else if (CurrentLine.Count('"') % 2 == 0 && TryReadHeader() is { } next)
+                header = next;
             else
                 ReadRow(header);
         }
@@ -87,20 +89,31 @@ internal sealed class TextPinList(string text, PinListFormat format)
     /// <summary>Skips titles and reads the header, if one comes before the first CID.</summary>
     private Header? FindHeader()
     {
-        while (_position < text.Length && _line <= MaxTitleLines && CurrentLine.ToString() is var line && !HasTarget(line))
+        while (_position < text.Length && _line <= MaxTitleLines && !HasTarget(CurrentLine.ToString()))
         {
-            foreach (var separator in Separators[..^1])
-            {
-                if (!line.Split(separator).Select(Normalize).Any(PinListColumns.Cid.Contains))
-                    continue;
-                var (number, columns) = (_line, ReadFields(separator).ConvertAll(Normalize));
-                return columns.Count(column => column == "cid") <= 1 && columns.Count(column => column == "name") <= 1
-                    ? new(separator, columns)
-                    : throw PinListItem.CreateError(number, "the header needs one column \"cid\", and at most one \"name\"");
-            }
-
+            if (TryReadHeader() is { } header)
+                return header;
             if (ReadLine().Split(' ').Select(Normalize).Where(title => title.Length > 0).SequenceEqual(["cid", "name"]))
                 return new(' ', ["cid", "name"]);
+        }
+
+        return null;
+    }
+
+    /// <summary>Reads the line if it is the header of a table. Tables that were joined each have their own.</summary>
+    private Header? TryReadHeader()
+    {
+        var line = CurrentLine.ToString();
+        if (HasTarget(line))
+            return null;
+        foreach (var separator in Separators[..^1])
+        {
+            if (!line.Split(separator).Select(Normalize).Any(PinListColumns.Cid.Contains))
+                continue;
+            var (number, columns) = (_line, ReadFields(separator).ConvertAll(Normalize));
+            return columns.Count(column => column == "cid") <= 1 && columns.Count(column => column == "name") <= 1
+                ? new(separator, columns)
+                : throw PinListItem.CreateError(number, "the header needs one column \"cid\", and at most one \"name\"");
         }
 
         return null;
