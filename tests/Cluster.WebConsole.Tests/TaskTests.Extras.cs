@@ -42,15 +42,16 @@ public sealed partial class TaskTests
 
     [BrowserFact]
     [Trait("Category", "Long")]
-    public async Task A_wrong_line_stays_in_the_form_and_recent_unpins_are_restored()
+    public async Task A_rejected_item_stays_in_the_form_and_recent_unpins_are_restored()
     {
         const string field = "Or pin content that is already on IPFS";
         string[] cids = [InlineCids.Create(2, 1), InlineCids.Create(2, 2)];
         await BeginAsync(InputDevice.Mouse, "/add");
-        await Tab.TypeAsync(field, $"{cids[0]}\r\nnonsense\n\n{cids[1]}");
+        var missing = $"/ipfs/{cids[0]}/missing";
+        await Tab.TypeAsync(field, $"{cids[0]}\r\n{missing}\n\n{cids[1]}");
         await Tab.PressAsync("Pin");
-        await Tab.SeeAsync("Could not pin: 1 of 3 items failed. The first was nonsense:");
-        await Expect(Tab.Field(field)).ToHaveValueAsync("nonsense");
+        await Tab.SeeAsync($"Could not pin: 1 of 3 items failed. The first was {missing}:");
+        await Expect(Tab.Field(field)).ToHaveValueAsync(missing);
         await fixture.ResetAsync();
 
         await Tab.ShowAsync("/pins/removed");
