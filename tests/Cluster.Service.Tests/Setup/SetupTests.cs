@@ -398,6 +398,45 @@ public sealed class SetupTests : IDisposable
         Assert.True((await PrepareAsync(Options() with { Network = "local" })).Exists);
     }
 
+    [KuboTheory]
+    [InlineData(500, null, "next-to-last/2")]
+    [InlineData(983, null, "next-to-last/3")]
+    [InlineData(983, "next-to-last/2", "next-to-last/2")]
+    [InlineData(500, "next-to-last/3", "next-to-last/3")]
+    public async Task A_new_store_is_sharded_by_the_size_of_its_disk_and_a_surviving_one_keeps_its_rule(
+        long gigabytes, string? surviving, string expected)
+    {
+        var repository = new KuboRepository(Initialize(Options()).Configuration) { MeasureDisk = _ => gigabytes * 1_000_000_000 };
+        var blocks = Directory.CreateDirectory(Path.Combine(repository.Root, "blocks", "lost+found")).Parent!.FullName;
+        if (surviving is not null)
+            await File.WriteAllTextAsync(Path.Combine(blocks, "SHARDING"), $"/repo/flatfs/shard/v1/{surviving}\n");
+
+        await repository.CreateAsync(KuboCommand.Executable, "local", [], default);
+
+        await AssertShardingAsync(repository, expected);
+        Assert.Equal("local", repository.ReadNetwork());
+        Assert.False(Directory.Exists(Path.Combine(repository.Root, "draft")));
+    }
+
+    [KuboFact]
+    public async Task A_large_disk_that_replaces_the_blocks_gets_more_directories_and_the_old_one_can_return()
+    {
+        var configuration = Initialize(Options()).Configuration;
+        var repository = new KuboRepository(configuration) { MeasureDisk = static _ => 1_000_000_000 };
+        await repository.CreateAsync(KuboCommand.Executable, "local", [], default);
+        var blocks = Path.Combine(repository.Root, "blocks");
+        Directory.Move(blocks, blocks + ".old");
+
+        await new KuboRepository(configuration) { MeasureDisk = static _ => 4_000_000_000_000 }
+            .CreateDatastoresAsync(KuboCommand.Executable, default);
+        await AssertShardingAsync(repository, "next-to-last/3");
+
+        Directory.Delete(blocks, recursive: true);
+        Directory.Move(blocks + ".old", blocks);
+        repository.FollowSharding();
+        await AssertShardingAsync(repository, "next-to-last/2");
+    }
+
     [Fact]
     public void StorageMax_is_four_fifths_of_the_free_disk()
     {
@@ -469,6 +508,16 @@ public sealed class SetupTests : IDisposable
     }
 
     private static SetupOptions Options(Invite? invite = null) => new(true, false, invite?.IpfsNetwork ?? "", "", invite);
+
+    private static async Task AssertShardingAsync(KuboRepository repository, string rule)
+    {
+        var expected = $"/repo/flatfs/shard/v1/{rule}";
+        Assert.Equal(expected, repository.ReadConfiguration().Datastores.BlocksSharding);
+        Assert.Equal(expected, (await File.ReadAllTextAsync(Path.Combine(repository.Root, "blocks", "SHARDING"))).Trim());
+
+        // Kubo opens a repository only if all its files name the same rule.
+        await repository.CreateDatastoresAsync(KuboCommand.Executable, default);
+    }
 
     private (PeerSetup Setup, ClusterConfiguration Configuration) Initialize(SetupOptions options)
     {

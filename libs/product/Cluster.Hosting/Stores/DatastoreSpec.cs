@@ -15,7 +15,11 @@ public sealed class DatastoreSpec(JsonNode? spec)
     public string? BlocksPath => Blocks?["path"]?.ToString();
 
     /// <summary>The rule by which flatfs spreads the blocks over directories; null for another datastore.</summary>
-    public string? BlocksSharding => Blocks?["shardFunc"]?.ToString();
+    public string? BlocksSharding
+    {
+        get => Blocks?["shardFunc"]?.ToString();
+        set => Blocks?["shardFunc"] = value;
+    }
 
     /// <summary>Whether the blocks are in a database, which returns the space of deleted ones only when it compacts its files.</summary>
     public bool NeedsCompaction => Blocks is { } store && !IsFlat(store);

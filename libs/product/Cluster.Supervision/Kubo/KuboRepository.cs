@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
+using Cluster.Hosting.Stores;
 using Cluster.Model;
 using Cluster.Model.Configuration;
 using DurableFiles;
@@ -16,7 +17,6 @@ public sealed class KuboRepository(ClusterConfiguration peer)
     private const string Reading = "reading the IPFS repository";
     private const string KeyFormat = "/key/swarm/psk/1.0.0/";
     private const string KeyEncoding = "/base16/";
-    private const string DefaultSharding = "/repo/flatfs/shard/v1/next-to-last/2";
 
     public string Root { get; } = Path.GetFullPath(peer.Kubo.Folder, peer.Folder);
 
@@ -30,6 +30,11 @@ public sealed class KuboRepository(ClusterConfiguration peer)
     /// <summary>The directory of the blocks if each is a file of its own; null if they are in a database.</summary>
     public string? FlatBlocksPath =>
         ReadConfiguration().Datastores is { BlocksPath: { } path, BlocksSharding: not null } ? Path.GetFullPath(path, Root) : null;
+
+    /// <summary>Returns the size of the disk that has a directory.</summary>
+    public Func<string, long> MeasureDisk { get; init; } = static folder => new DriveInfo(folder).TotalSize;
+
+    private string SpecPath => Path.Combine(Root, "datastore_spec");
 
     private string ConfigurationPath => Path.Combine(Root, "config");
 
@@ -51,11 +56,17 @@ public sealed class KuboRepository(ClusterConfiguration peer)
                 emptied.Delete();
         }
 
-        PrepareNewDisk("blocks", DefaultSharding);
+        // Kubo refuses a store whose rule is not the configured one, so the blocks of a surviving disk decide.
+        var blocks = Path.Combine(Root, "blocks");
+        var sharding = FlatSharding.Read(blocks) ?? (VolumeEntries.ListData(blocks).Any() && ReadSpec()?.BlocksSharding is { } earlier
+            ? earlier
+            : FlatSharding.Choose(MeasureDisk(Directory.Exists(blocks) ? blocks : Root)));
+        PrepareNewDisk("blocks", sharding);
+        WriteSpec(sharding);
 
         // The profile "test" turns off everything that looks for other machines.
         var profile = network == IpfsNetworks.Public ? "server" : "test";
-        await RunAsync("creating the IPFS repository", binary, ["init", $"--profile={profile}"], cancellationToken);
+        await InitializeAsync(binary, profile, sharding, cancellationToken);
         var configuration = ReadConfiguration();
         configuration.Initialize(network, FreeBytes, ReadStoredBytes());
         if (network == IpfsNetworks.Public)
@@ -98,12 +109,27 @@ public sealed class KuboRepository(ClusterConfiguration peer)
     public async Task CreateDatastoresAsync(string binary, CancellationToken cancellationToken)
     {
         if (ReadConfiguration().Datastores is { BlocksPath: { } path, BlocksSharding: { } sharding })
-            PrepareNewDisk(path, sharding);
+        {
+            var folder = Directory.CreateDirectory(Path.Combine(Root, path)).FullName;
+            PrepareNewDisk(path, sharding == FlatSharding.Default ? FlatSharding.Choose(MeasureDisk(folder)) : sharding);
+            FollowSharding();
+        }
 
         // Commands go to the address in this file, which a killed Kubo leaves behind.
         File.Delete(Path.Combine(Root, "api"));
         await RunAsync("creating the datastores of the IPFS repository", binary, ["repo", "stat", "--size-only"], cancellationToken);
         Flush();
+    }
+
+    /// <summary>Configures the rule in <c>blocks/SHARDING</c>, because the disk may be new, or an old one that is back.</summary>
+    public void FollowSharding()
+    {
+        if (FlatBlocksPath is not { } path || FlatSharding.Read(path) is not { } sharding)
+            return;
+        var configuration = ReadConfiguration();
+        configuration.Datastores.BlocksSharding = sharding;
+        Write(configuration);
+        WriteSpec(sharding);
     }
 
     public KuboConfiguration ReadConfiguration() => Read(ConfigurationPath, static text =>
@@ -142,6 +168,37 @@ public sealed class KuboRepository(ClusterConfiguration peer)
         {
             throw new StartupException(Reading, ConfigurationFile.Reason(path, error), error);
         }
+    }
+
+    /// <summary>Runs <c>ipfs init</c>. It takes another rule only within a whole configuration, which a first run has to make.</summary>
+    private async Task InitializeAsync(string binary, string profile, string sharding, CancellationToken cancellationToken)
+    {
+        const string Operation = "creating the IPFS repository";
+        var draft = Path.Combine(Root, "draft");
+        if (Directory.Exists(draft))
+            Directory.Delete(draft, recursive: true);
+        if (sharding == FlatSharding.Default)
+        {
+            await RunAsync(Operation, binary, ["init", $"--profile={profile}"], cancellationToken);
+            return;
+        }
+
+        await RunAsync(Operation, binary, ["--repo-dir", draft, "init", $"--profile={profile}"], cancellationToken);
+        var path = Path.Combine(draft, "config");
+        var configuration = Read(path, static text => new KuboConfiguration(JsonNode.Parse(text)));
+        configuration.Datastores.BlocksSharding = sharding;
+        ConfigurationFolder.WriteSecret(path, configuration.ToString());
+        await RunAsync(Operation, binary, ["init", path], cancellationToken);
+        Directory.Delete(draft, recursive: true);
+    }
+
+    private DatastoreSpec? ReadSpec() => File.Exists(SpecPath) ? new(Read(SpecPath, static text => JsonNode.Parse(text))) : null;
+
+    /// <summary>Changes the rule in Kubo's record of its datastores. Kubo compares that as text, so the rest stays as it is.</summary>
+    private void WriteSpec(string sharding)
+    {
+        if (ReadSpec()?.BlocksSharding is { } former && former != sharding)
+            ConfigurationFolder.WriteSecret(SpecPath, File.ReadAllText(SpecPath).Replace(former, sharding, StringComparison.Ordinal));
     }
 
     /// <summary>Reads Kubo's count of the bytes in <c>blocks/</c>. It writes that file whenever it has opened the directory.</summary>

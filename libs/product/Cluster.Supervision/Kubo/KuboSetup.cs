@@ -61,6 +61,7 @@ public sealed class KuboSetup(
             var (binary, api) = (FindBinary(configuration, environment), GetApiEndPoint());
             RequireStores();
             var network = await OpenAsync(binary, serviceEnvironment.ContainsKey(ServiceOptions.BootstrapVariable), cancellationToken);
+            _repository.FollowSharding();
             var kubo = _repository.ReadConfiguration();
             kubo.Apply(configuration);
             if (options.StorageMax is { } bytes)
