@@ -43,7 +43,11 @@ public sealed class TrackerComponents : IDisposable
         _holds = new HoldList(Tracker, space, time);
         var oldBlocks = new OldBlocks(Tracker, _holds, new Connector.ConnectorClient(connector), time, logger);
         var holds = new HoldReport(Tracker, _holds, oldBlocks, peer, time);
-        _link = new ConnectorConnection(Tracker, new Connector.ConnectorClient(connector), time, logger) { InspectStoreAsync = oldBlocks.TryInspectAsync };
+        _link = new ConnectorConnection(Tracker, new Connector.ConnectorClient(connector), time, logger)
+        {
+            InspectStoreAsync = oldBlocks.TryInspectAsync,
+            NoteCollection = _holds.NoteIpfsCollection,
+        };
         var state = new Contracts.V1.State.StateClient(consensus);
         Space = new SpaceApiService(_holds, oldBlocks, state, time);
         _unpins = new UnpinReporter(Tracker, state, time, logger);

@@ -156,14 +156,32 @@ public sealed class DaemonAwayTests : IAsyncLifetime
         using var watch = _connector.Client.WatchHealth(new Empty());
         await UntilAsync(watch, health => health.Up);
         using var collection = _connector.Client.RepoGc(new Empty());
-        await UntilAsync(watch, health => health.CollectingGarbage);
+        await UntilAsync(watch, health => health is { CollectingGarbage: true, AnnouncesCollection: true });
         await _daemon.Collecting.WaitAsync(Patience);
         var pin = _connector.Client.Pin(new ConnectorPinRequest { Cid = ByteString.CopyFrom(Content.Bytes), MaxDepth = -1 });
         await _connector.Client.RepoStatAsync(new Empty());
         Assert.DoesNotContain(_daemon.Daemon.Received, request => request.Command.StartsWith("pin/", StringComparison.Ordinal));
         collection.Dispose();
-        await UntilAsync(watch, health => !health.CollectingGarbage);
+        await UntilAsync(watch, health => health is { CollectingGarbage: false, AnnouncesCollection: false });
         Assert.True((await pin.ResponseStream.ReadAllAsync().ToListAsync())[^1].Done);
+    }
+
+    [Fact]
+    public async Task Only_an_ordered_collection_ends_at_its_timeout()
+    {
+        _daemon.Silent["repo/gc"] = 0;
+        var address = KuboEndpoint.Tcp("127.0.0.1", _daemon.Daemon.Port);
+        var kubo = new KuboClient(new KuboOptions { Address = address, RepoGcTimeout = TimeSpan.Zero });
+        await using var connector = await ConnectorFixture.StartAsync(address, kubo: kubo);
+
+        using var ordered = connector.Client.RepoGc(new Empty());
+        var error = await Assert.ThrowsAsync<RpcException>(async () => await ordered.ResponseStream.ReadAllAsync().ToListAsync());
+        Assert.Contains("deadline exceeded", error.Status.Detail, StringComparison.Ordinal);
+
+        // A request whose time is up does not reach the IPFS daemon.
+        using var automatic = connector.Client.Collect(new CollectRequest { MaxWaitSeconds = 60 });
+        await _daemon.Collecting.WaitAsync(Patience);
+        Assert.True(connector.Health.State.CollectingGarbage);
     }
 
     private sealed class CapturingLogger : ILogger

@@ -83,6 +83,23 @@ public sealed class MonitorServiceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_begin_and_the_end_of_a_collection_are_in_a_ping_at_once()
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var own = _client.WatchOwn(new Empty(), cancellationToken: timeout.Token);
+        foreach (var isCollecting in (bool[])[true, false])
+        {
+            await _connector.Reports.Writer.WriteAsync(new() { Up = true, AnnouncesCollection = isCollecting });
+
+            // The clock stands still, so no ping is due.
+            do
+                Assert.True(await own.ResponseStream.MoveNext(timeout.Token));
+            while (!own.ResponseStream.Current.Metrics.Any(metric => metric.Name == "ping"
+                && metric.Value.Contains("\"ipfs_collecting\":true", StringComparison.Ordinal) == isCollecting));
+        }
+    }
+
+    [Fact]
     public async Task The_first_metrics_are_out_as_soon_as_the_daemon_answers()
     {
         using var own = _client.WatchOwn(new Empty());
@@ -210,6 +227,10 @@ public sealed class MonitorServiceTests : IAsyncLifetime
 
         public ulong StorageMax { get; set; } = 1000;
 
+        /// <summary>The states that follow the first two.</summary>
+        public System.Threading.Channels.Channel<DaemonHealth> Reports { get; } =
+            System.Threading.Channels.Channel.CreateBounded<DaemonHealth>(1);
+
         public override async Task WatchHealth(Empty request, IServerStreamWriter<DaemonHealth> responseStream, ServerCallContext context)
         {
             await responseStream.WriteAsync(new DaemonHealth { Up = false, Error = "not yet" });
@@ -218,7 +239,8 @@ public sealed class MonitorServiceTests : IAsyncLifetime
                 Up = true,
                 Id = new IpfsId { Id = "12D3KooWGHHVX4zjxRXbJHVgoVBtaYzh7vbhASUpzHxPHCDC1NA4", Addresses = { "/ip4/127.0.0.1/tcp/4001" } },
             });
-            await Task.Delay(Timeout.InfiniteTimeSpan, context.CancellationToken);
+            await foreach (var report in Reports.Reader.ReadAllAsync(context.CancellationToken))
+                await responseStream.WriteAsync(report);
         }
 
         public override Task<RepoStatResponse> RepoStat(Empty request, ServerCallContext context)

@@ -44,6 +44,6 @@ public interface IKuboStore : IKuboRepository, IBlockHasher
     /// <inheritdoc cref="KuboClient.RemoveCorruptBlocksAsync"/>
     IAsyncEnumerable<Cid> RemoveCorruptBlocksAsync(CancellationToken cancellationToken);
 
-    /// <inheritdoc cref="KuboClient.RepoGcAsync"/>
-    IAsyncEnumerable<RepoGcItem> RepoGcAsync(CancellationToken cancellationToken);
+    /// <inheritdoc cref="KuboClient.RepoGcAsync(bool, CancellationToken)"/>
+    IAsyncEnumerable<RepoGcItem> RepoGcAsync(bool isLimited, CancellationToken cancellationToken);
 }

@@ -50,9 +50,14 @@ public sealed partial class KuboClient
     }
 
     /// <summary>Removes what is not pinned; each object as it goes.</summary>
-    public async IAsyncEnumerable<RepoGcItem> RepoGcAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public IAsyncEnumerable<RepoGcItem> RepoGcAsync(CancellationToken cancellationToken = default) =>
+        RepoGcAsync(isLimited: true, cancellationToken);
+
+    /// <summary>Does the same, with or without <see cref="KuboOptions.RepoGcTimeout"/>.</summary>
+    /// <remarks>Kubo says nothing while it marks, which can take days, and an interrupted collection has freed nothing by then.</remarks>
+    public async IAsyncEnumerable<RepoGcItem> RepoGcAsync(bool isLimited, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        using var limit = _transport.Limit(_options.RepoGcTimeout, cancellationToken);
+        using var limit = _transport.Limit(isLimited ? _options.RepoGcTimeout : TimeSpan.MaxValue, cancellationToken);
         _collection.Begin();
         try
         {

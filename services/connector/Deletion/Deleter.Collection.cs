@@ -64,7 +64,7 @@ public sealed partial class Deleter
             await ProtectAsync(roots, isPaused: true, cancellationToken);
 
             var error = string.Empty;
-            await foreach (var item in client.RepoGcAsync(cancellationToken))
+            await foreach (var item in client.RepoGcAsync(isLimited: isOrdered, cancellationToken))
             {
                 error = error.Length > 0 ? error : item.Error;
                 if (item is { Key: { } removed, Error.Length: 0 })

@@ -23,6 +23,9 @@ public sealed record IpfsHealth
     /// <summary>Whether this connector collects garbage.</summary>
     public bool CollectingGarbage { get; init; }
 
+    /// <summary>Whether such a collection is running or being prepared.</summary>
+    public bool AnnouncesCollection { get; init; }
+
     /// <summary>The state after a failed request for the id.</summary>
     public static IpfsHealth Down(string error) => new()
     {
@@ -35,5 +38,6 @@ public sealed record IpfsHealth
 
     /// <summary>Whether watchers have to know of the change from another state.</summary>
     public bool DiffersFrom(IpfsHealth before) =>
-        Up != before.Up || Id?.Id != before.Id?.Id || (!Up && Error != before.Error) || CollectingGarbage != before.CollectingGarbage;
+        Up != before.Up || Id?.Id != before.Id?.Id || (!Up && Error != before.Error) || CollectingGarbage != before.CollectingGarbage
+        || AnnouncesCollection != before.AnnouncesCollection;
 }

@@ -35,6 +35,7 @@ public sealed class IpfsHealthWatcher(KuboClient client, TimeProvider time, ILog
     private long _answeredAt;
     private bool _isKnown;
     private int _collections;
+    private int _announcements;
     private volatile bool _isShuttingDown;
     private volatile bool _reportsShutdown = true;
 
@@ -92,7 +93,7 @@ public sealed class IpfsHealthWatcher(KuboClient client, TimeProvider time, ILog
     /// <summary>Reports a garbage collection to the watchers while its results are read.</summary>
     public async IAsyncEnumerable<T> ReportCollectionAsync<T>(IAsyncEnumerable<T> results)
     {
-        Collect(1);
+        Count(ref _collections, 1);
         try
         {
             await foreach (var result in results)
@@ -100,8 +101,18 @@ public sealed class IpfsHealthWatcher(KuboClient client, TimeProvider time, ILog
         }
         finally
         {
-            Collect(-1);
+            Count(ref _collections, -1);
         }
+    }
+
+    /// <summary>
+    /// Announces a collection by the IPFS daemon until the result is disposed. Call it before the preparation, so that the other peers
+    /// have turned their uploads elsewhere by the time that this one takes none.
+    /// </summary>
+    public IDisposable AnnounceCollection()
+    {
+        Count(ref _announcements, 1);
+        return new Announcement(this);
     }
 
     /// <summary>Requests a check after a failed request.</summary>
@@ -197,11 +208,11 @@ public sealed class IpfsHealthWatcher(KuboClient client, TimeProvider time, ILog
         }
     }
 
-    private void Collect(int change)
+    private void Count(ref int counter, int change)
     {
         lock (_lock)
         {
-            _collections += change;
+            counter += change;
             if (_isKnown)
                 Publish(_state);
         }
@@ -226,11 +237,16 @@ public sealed class IpfsHealthWatcher(KuboClient client, TimeProvider time, ILog
     private void Publish(IpfsHealth state)
     {
         var before = _state;
-        _state = state = state with { CollectingGarbage = _collections > 0 };
+        _state = state = state with { CollectingGarbage = _collections > 0, AnnouncesCollection = _announcements > 0 };
         if (_isKnown && !state.DiffersFrom(before))
             return;
         _isKnown = true;
         foreach (var watcher in _watchers)
             watcher.TryWrite(state);
+    }
+
+    private sealed class Announcement(IpfsHealthWatcher owner) : IDisposable
+    {
+        public void Dispose() => owner.Count(ref owner._announcements, -1);
     }
 }

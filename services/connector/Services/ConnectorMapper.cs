@@ -41,6 +41,7 @@ internal static class ConnectorMapper
         Since = state.Since.ToMessage(),
         RequestError = state.RequestError,
         CollectingGarbage = state.CollectingGarbage,
+        AnnouncesCollection = state.AnnouncesCollection,
     };
 
     /// <exception cref="RpcException">UNKNOWN: the daemon uses a pin type that this program does not know.</exception>

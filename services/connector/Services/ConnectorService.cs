@@ -228,6 +228,7 @@ public sealed partial class ConnectorService(
     /// <inheritdoc/>
     public override Task RepoGc(Empty request, IServerStreamWriter<RepoGcResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
+        using var announcement = health.AnnounceCollection();
         using var collection = await pins.PrepareCollectionAsync(isOrdered: true, cancelled);
         using var withoutUploads = await uploads.BeginCollectionAsync(cancelled);
         await context.WriteResponseHeadersAsync([]);
@@ -237,6 +238,7 @@ public sealed partial class ConnectorService(
     /// <inheritdoc/>
     public override Task Collect(CollectRequest request, IServerStreamWriter<RepoGcResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
+        using var announcement = health.AnnounceCollection();
         using var collection = await pins.PrepareCollectionAsync(isOrdered: false, cancelled);
         var (gap, waited) = await uploads.TryBeginCollectionAsync(TimeSpan.FromSeconds(request.MaxWaitSeconds), cancelled);
         using var withoutUploads = gap;

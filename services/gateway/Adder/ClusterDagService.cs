@@ -22,6 +22,7 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
     private PinsetMark? _pinset;
     private int _minCopies;
     private bool _isDraining;
+    private BlockAllocateResponse _allocation = new();
 
     /// <summary>The roots that are known so far.</summary>
     public IReadOnlyList<Cid> Roots { get; set; } = [];
@@ -80,22 +81,30 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
         BlockAllocateResponse response = await peer.AllocateBlocksAsync(request, cancellationToken).ConfigureAwait(false);
         if (owner is not null) Meter = new UploadMeter(owner, response.HasRemainingBytes ? response.RemainingBytes : long.MaxValue, peer.UploadedBytes);
         List<ByteString> allocations = [.. response.Peers];
-        _isDraining = response.Draining;
+        (_isDraining, _minCopies, _allocation) = (response.Draining, response.ReplicationFactorMin, response);
+        List<ByteString> destinations = IsLocal ? [_localPeer] : allocations;
+        // Without a pin, a peer that was asked for would never get the blocks.
+        if (!parameters.NoPin || (!IsLocal && _minCopies < 0))
+            destinations = CollectionDetour.Choose(destinations, response, CreateGoal(IsLocal, isWhole: true).Required);
         // With local=true the contacted peer replaces the last allocated one, unless the user chose the peers.
-        if (IsLocal && allocations.Count > 0 && !allocations.Contains(_localPeer) && parameters.Options.UserAllocations is not { Count: > 0 })
+        if (IsLocal && destinations[0] == _localPeer && allocations.Count > 0 && !allocations.Contains(_localPeer)
+            && parameters.Options.UserAllocations is not { Count: > 0 })
+        {
             allocations[^1] = _localPeer;
+        }
+
         _pinset = response.Pinset;
-        _minCopies = response.ReplicationFactorMin;
         Allocations = allocations;
         AllocatedPeers = [.. allocations.Select(IdentifierMapper.ToPeerId)];
-        return await OpenAsync(IsLocal ? [_localPeer] : allocations, cancellationToken).ConfigureAwait(false);
+        return await OpenAsync(destinations, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Opens a stream to the local IPFS daemon only or, if this peer is being drained, to the last allocated peers.</summary>
+    /// <summary>Opens a stream to the local IPFS daemon only or, during a drain or a collection, to the last allocated peers.</summary>
     protected async ValueTask<BlockStreamer> OpenLocalAsync(CancellationToken cancellationToken)
     {
         await GetLocalPeerIdAsync(cancellationToken).ConfigureAwait(false);
-        return await OpenAsync(_isDraining ? [.. Allocations] : [_localPeer], cancellationToken).ConfigureAwait(false);
+        List<ByteString> destinations = CollectionDetour.Choose(_isDraining ? [.. Allocations] : [_localPeer], _allocation, required: 1);
+        return await OpenAsync(destinations, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Sends a copy of a block, because the importer reuses the memory.</summary>

@@ -12,9 +12,16 @@ public sealed class IpfsHealthWatcher(Connector.ConnectorClient connector, TimeP
     private readonly TaskCompletionSource _known = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile IpfsIdentity? _identity;
     private volatile bool _up;
+    private volatile bool _isCollecting;
 
     /// <summary>Raised when the IPFS daemon becomes available or was replaced by another one.</summary>
     public event Action? IpfsAvailable;
+
+    /// <summary>Raised when <see cref="IsCollecting"/> has changed.</summary>
+    public event Action? CollectingChanged;
+
+    /// <summary>Whether the IPFS daemon collects garbage or is about to.</summary>
+    public bool IsCollecting => _isCollecting;
 
     /// <summary>The last known identity of the IPFS daemon, or null.</summary>
     public IpfsIdentity? Identity => _identity;
@@ -43,7 +50,14 @@ public sealed class IpfsHealthWatcher(Connector.ConnectorClient connector, TimeP
         finally
         {
             _up = false;
+            SetCollecting(false);
         }
+    }
+
+    private void SetCollecting(bool isCollecting)
+    {
+        if (Interlocked.Exchange(ref _isCollecting, isCollecting) != isCollecting)
+            CollectingChanged?.Invoke();
     }
 
     private void OnHealthChanged(DaemonHealth health)
@@ -56,6 +70,7 @@ public sealed class IpfsHealthWatcher(Connector.ConnectorClient connector, TimeP
             _identity = new IpfsIdentity(id.Id, [.. id.Addresses]);
             _known.TrySetResult();
         }
+        SetCollecting(health.AnnouncesCollection);
         if (cameUp)
             IpfsAvailable?.Invoke();
     }

@@ -42,7 +42,9 @@ public sealed class MonitorWorker : BackgroundService
         {
             IsFull = () => _isFull,
             CannotStore = () => questions.CannotStore,
+            IsCollecting = () => _daemon.IsCollecting,
         });
+        daemon.CollectingChanged += _ping.RequestRun;
         _informers = [.. Configured(settings, questions, meter).Select(informer => Loop(informer, _ping))];
         daemon.IpfsAvailable += () =>
         {

@@ -26,6 +26,9 @@ public sealed class PingInformer(string peerName, TimeSpan interval, Func<IpfsId
     /// <summary>Returns whether it is full because the IPFS daemon cannot write.</summary>
     public Func<bool> CannotStore { get; init; } = static () => false;
 
+    /// <summary>Returns whether the IPFS daemon collects garbage or is about to.</summary>
+    public Func<bool> IsCollecting { get; init; } = static () => false;
+
     /// <inheritdoc/>
     public string Name => "ping";
 
@@ -62,6 +65,8 @@ public sealed class PingInformer(string peerName, TimeSpan interval, Func<IpfsId
                 json.WriteBoolean("ipfs_full", true);
             if (CannotStore())
                 json.WriteBoolean("ipfs_unwritable", true);
+            if (IsCollecting())
+                json.WriteBoolean("ipfs_collecting", true);
             json.WriteEndObject();
         }
         return System.Text.Encoding.UTF8.GetString(text.GetBuffer(), 0, (int)text.Length);

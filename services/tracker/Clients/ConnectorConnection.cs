@@ -20,6 +20,9 @@ public sealed class ConnectorConnection(
     /// <summary>Looks at the store of an IPFS daemon that may be a new one. No pin starts before that, because it would add blocks.</summary>
     public Func<CancellationToken, Task> InspectStoreAsync { get; init; } = static _ => Task.CompletedTask;
 
+    /// <summary>Is told with each report whether the IPFS daemon collects garbage.</summary>
+    public Action<bool> NoteCollection { get; init; } = static _ => { };
+
     /// <summary>The last word on the daemon's health; null when nothing is known.</summary>
     public DaemonHealth? Health => _health;
 
@@ -98,6 +101,7 @@ public sealed class ConnectorConnection(
                 // The daemon keeps its name while it is away.
                 DaemonId = now.Id is { Id.Length: > 0 } id ? id.Id : DaemonId;
                 tracker.ReportGarbageCollection(now.CollectingGarbage);
+                NoteCollection(now.CollectingGarbage);
                 if (hasReturned)
                 {
                     TrackerLog.DaemonUp(logger);

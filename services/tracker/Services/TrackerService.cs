@@ -86,6 +86,7 @@ public sealed class TrackerService(
             PeersDelayingDeletion = { holds.Where(static hold => hold is { NeedsOperator: true, AwaitedPeer.Length: > 0 }).Select(static hold => hold.AwaitedPeer).Distinct() },
             Holds = { holds },
             SecondsSinceCollection = (ulong)Math.Max(0, report.TimeSinceCollection.TotalSeconds),
+            IpfsCollections = report.IpfsCollections,
         });
     }
 

@@ -70,7 +70,7 @@ public sealed class HoldList
 
             // A peer on which nothing waits leaves its disk alone.
             if (_tracker.Settings.GcInterval > TimeSpan.Zero || _record is not { Waits: [], Silences: [], Uploads: [] }
-                || _record.Origin is { HasOldBlocks: true } || _record.CollectionObstacle.Length > 0)
+                || _record.Origin is { HasOldBlocks: true } || _record.CollectionObstacle.Length > 0 || _record.HasIpfsCollectingSinceMs)
             {
                 SaveRunningTime();
             }
@@ -147,6 +147,39 @@ public sealed class HoldList
             record.FailingSinceMs = Now;
         record.CollectionObstacle = hasSucceeded ? string.Empty : obstacle;
     });
+
+    /// <summary>Notes whether the IPFS daemon collects. A collection that a restart has ended counts with the time that it had.</summary>
+    public void NoteIpfsCollection(bool isRunning) => Update(record =>
+    {
+        if (isRunning == record.HasIpfsCollectingSinceMs)
+            return;
+        if (isRunning)
+        {
+            record.IpfsCollectingSinceMs = Now;
+            return;
+        }
+
+        record.IpfsCollectionEndMs = Now;
+        record.IpfsCollectionLengthMs = record.IpfsCollectionEndMs - record.IpfsCollectingSinceMs;
+        record.ClearIpfsCollectingSinceMs();
+    });
+
+    /// <summary>Returns the running and the last collection by the IPFS daemon.</summary>
+    public IpfsCollections DescribeIpfsCollections()
+    {
+        var (record, collections) = (_record, new IpfsCollections());
+        if (record.HasIpfsCollectingSinceMs)
+            collections.RunningSeconds = (ulong)GetAge(record.IpfsCollectingSinceMs).TotalSeconds;
+
+        // The connector notes a success before it reports the end, so a later success was not one of the IPFS daemon.
+        if (record.HasIpfsCollectingSinceMs || record.CollectedMs <= record.IpfsCollectionEndMs)
+        {
+            collections.LastLengthMs = (ulong)record.IpfsCollectionLengthMs;
+            collections.LastAgeMs = (ulong)(Now - record.IpfsCollectionEndMs);
+        }
+
+        return collections;
+    }
 
     private static SpaceRecord.Types.Wait Continue(IEnumerable<SpaceRecord.Types.Wait> waits, string peer, long since) =>
         waits.FirstOrDefault(wait => wait.Peer == peer) ?? new() { Peer = peer, SinceMs = since };

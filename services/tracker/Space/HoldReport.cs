@@ -19,6 +19,8 @@ public sealed class HoldReport(PinTracker tracker, HoldList holds, OldBlocks old
 
     public TimeSpan TimeSinceCollection => holds.GetAge(holds.Record.CollectedMs);
 
+    public Contracts.V1.IpfsCollections IpfsCollections => holds.DescribeIpfsCollections();
+
     private string LocalId => peer.Id.IsEmpty ? "" : ApiFields.FormatPeer(ByteString.CopyFrom(peer.Id.Span));
 
     /// <summary>Lists the entries that wait for an operator or for another peer. It reads no row, so they have no counts.</summary>
@@ -56,7 +58,11 @@ public sealed class HoldReport(PinTracker tracker, HoldList holds, OldBlocks old
             return report;
         report.Garbage = Create(SpareReason.Garbage, holds.Record.CollectedMs, $"{Program} ipfs gc");
         if (tracker.Settings.GcInterval > TimeSpan.Zero)
-            report.Garbage.RemainingSeconds = ToSeconds(tracker.Settings.GcInterval - TimeSinceCollection);
+        {
+            var (interval, rest) = (tracker.Settings.GcInterval - TimeSinceCollection, CollectionRest.GetRemaining(IpfsCollections));
+            report.Garbage.RemainingSeconds = ToSeconds(interval > rest ? interval : rest);
+        }
+
         return report;
     }
 

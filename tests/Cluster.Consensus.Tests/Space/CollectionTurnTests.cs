@@ -55,6 +55,19 @@ public sealed class CollectionTurnTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_urgent_collection_does_not_wait_for_the_turn()
+    {
+        var end = new TaskCompletionSource();
+        var running = _turns[_ids[1]].TryRunAsync(() => end.Task, default);
+
+        Assert.False(await TryFirstAsync());
+        Assert.True(await _turns[_ids[0]].TryRunAsync(static () => Task.CompletedTask, isUrgent: true, default));
+
+        end.SetResult();
+        Assert.True(await running);
+    }
+
+    [Fact]
     public async Task The_turn_is_free_again_after_a_failure_and_an_untrusted_peer_cannot_keep_it()
     {
         var end = new TaskCompletionSource();

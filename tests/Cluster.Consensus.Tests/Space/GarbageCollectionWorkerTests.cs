@@ -56,6 +56,25 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
         Assert.Equal(["Collect"], _services.Changes);
     }
 
+    [Theory]
+    [InlineData(100, 37, false, false)]
+    [InlineData(100, 38, false, true)]
+    [InlineData(100, 38, true, false)]
+    [InlineData(950, 0, false, true)]
+    public async Task Only_a_shortage_lets_the_IPFS_daemon_collect_for_more_than_a_twentieth_of_the_time(
+        ulong size, ulong hoursAgo, bool isRunning, bool collects)
+    {
+        const ulong Hour = 3_600_000;
+        (_services.Stat.RepoSize, _services.Queue.SecondsSinceCollection) = (size, (ulong)Day.TotalSeconds);
+        _services.Queue.IpfsCollections = new() { LastLengthMs = 2 * Hour, LastAgeMs = hoursAgo * Hour };
+        if (isRunning)
+            _services.Queue.IpfsCollections.RunningSeconds = 0;
+
+        await _worker.StepAsync(default);
+
+        Assert.Equal(collects, _services.Changes.Contains("Collect"));
+    }
+
     [Fact]
     public async Task A_full_peer_collects_despite_queued_pins_and_only_then_ends_a_grace()
     {

@@ -175,6 +175,13 @@ internal sealed class KuboTransport : IDisposable
             : new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
+            // A collection without a time limit can be silent for days, and must still end if the other machine loses power.
+            if (socket.ProtocolType == ProtocolType.Tcp)
+            {
+                socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+                socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 60);
+            }
+
             EndPoint end = _address.SocketPath is { } path ? new UnixDomainSocketEndPoint(path) : context.DnsEndPoint;
             await socket.ConnectAsync(end, cancellationToken);
             return socket;

@@ -23,6 +23,9 @@ public sealed record AllocationRequest(ReplicationFactors Replication)
     /// <summary>Names the peers that keep their copies but get no new ones; null for none.</summary>
     public Func<PeerId, bool>? IsClosed { get; init; }
 
+    /// <summary>Names the peers whose IPFS daemon collects garbage. They are chosen only if no other will do; null for none.</summary>
+    public Func<PeerId, bool>? IsCollecting { get; init; }
+
     /// <summary>Preferred peers: the user allocations. Peers without metrics are passed over.</summary>
     public IReadOnlyList<PeerId> Priority { get; init; } = [];
 

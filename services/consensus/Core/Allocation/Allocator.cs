@@ -52,8 +52,7 @@ public static class Allocator
         var formerCount = Math.Min(request.Current.Count, maximum);
         List<PeerId> allocations = needed > 0 ? [.. valid] : [.. valid.Union(request.Current).Except(misplaced).Take(maximum)];
         var count = needed > 0 ? maximum : formerCount;
-        Fill(allocations, count, priority, metrics, seed, request.Rule);
-        Fill(allocations, count, candidates, metrics, seed, request.Rule);
+        allocations = Extend(allocations, count, [priority, candidates], request, metrics, seed);
         if (allocations.Count < minimum)
             throw new AllocationException("the rule admits too few peers") { Cause = ErrorCause.PlacementRule, Found = allocations };
 
@@ -88,6 +87,29 @@ public static class Allocator
         }
 
         return [.. holders.Intersect(kept)];
+    }
+
+    /// <summary>
+    /// Returns the holders with further ones from each group in turn. A collection can last for days, so a collecting peer comes last in
+    /// its group. The holders stay for years, though, so that must cost neither a copy nor a region.
+    /// </summary>
+    private static List<PeerId> Extend(
+        List<PeerId> holders, int count, List<PeerId>[] groups, AllocationRequest request, PeerMetrics metrics, ulong seed)
+    {
+        var best = ChooseFrom(groups);
+        if (request.IsCollecting is not { } isCollecting || !best.Skip(holders.Count).Any(isCollecting))
+            return best;
+        var idle = ChooseFrom(
+            groups.SelectMany(group => new[] { group.FindAll(peer => !isCollecting(peer)), group.FindAll(peer => isCollecting(peer)) }));
+        return idle.Count >= best.Count && metrics.CountRegions(idle) >= metrics.CountRegions(best) ? idle : best;
+
+        List<PeerId> ChooseFrom(IEnumerable<List<PeerId>> tiers)
+        {
+            List<PeerId> chosen = [.. holders];
+            foreach (var tier in tiers)
+                Fill(chosen, count, tier, metrics, seed, request.Rule);
+            return chosen;
+        }
     }
 
     private static void Fill(List<PeerId> holders, int count, List<PeerId> candidates, PeerMetrics metrics, ulong seed, PlacementRule rule)

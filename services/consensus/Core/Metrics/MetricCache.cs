@@ -26,6 +26,9 @@ public sealed record PingValue(string PeerName, string IpfsId, IReadOnlyList<str
     /// <summary>Whether the peer says that it is full because its IPFS daemon cannot write.</summary>
     public bool CannotStore { get; init; }
 
+    /// <summary>Whether the peer says that its IPFS daemon collects garbage, so that new content would wait there.</summary>
+    public bool IsCollecting { get; init; }
+
     private bool IsUnknown { get; init; }
 
     /// <summary>Reads the value; what cannot be read is unknown.</summary>
@@ -45,6 +48,7 @@ public sealed record PingValue(string PeerName, string IpfsId, IReadOnlyList<str
                 IsDaemonDown = root.TryGetProperty("ipfs_down", out var down) && down.ValueKind == JsonValueKind.True,
                 IsFull = root.TryGetProperty("ipfs_full", out var full) && full.ValueKind == JsonValueKind.True,
                 CannotStore = root.TryGetProperty("ipfs_unwritable", out var unwritable) && unwritable.ValueKind == JsonValueKind.True,
+                IsCollecting = root.TryGetProperty("ipfs_collecting", out var collecting) && collecting.ValueKind == JsonValueKind.True,
             };
         }
         catch (JsonException)

@@ -76,6 +76,7 @@ public sealed class ClusterFigures(
         {
             Priority = options.UserAllocations ?? [],
             Eligible = view.CanReceive,
+            IsCollecting = peerset.IsCollecting,
             Rule = rule,
         };
         var hasCandidate = metrics.Peers.Any(peer => view.CanReceive(peer) && rule.Admits(peer, []));

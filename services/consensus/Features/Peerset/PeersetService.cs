@@ -33,6 +33,14 @@ public sealed class PeersetService(
         return usable.Length > 0 ? usable : [self.Id];
     }
 
+    /// <summary>Returns whether the IPFS daemon of a peer collects garbage, so that an upload would wait there.</summary>
+    public bool IsCollecting(PeerId peer) => metrics.PingOf(peer).IsCollecting;
+
+    /// <summary>Returns whether an upload can rely on a peer in place of one that collects.</summary>
+    public bool IsReady(PeerId peer) =>
+        (peer == self.Id || consensus.IsTrusted(peer)) && metrics.IsServing(peer)
+        && metrics.PingOf(peer) is { IsCollecting: false, IsFull: false, CannotStore: false };
+
     /// <summary>Returns the description of every member, in the order of their responses; members that do not trust this peer are omitted.</summary>
     public async IAsyncEnumerable<V1.PeerInfo> DescribeAllAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {

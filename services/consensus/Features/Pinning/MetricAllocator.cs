@@ -75,6 +75,7 @@ public sealed class MetricAllocator(
             ? [.. existing.Allocations!.Except(existing.LeavingPeers)]
             : existing?.Allocations ?? [],
         IsClosed = IsClosed,
+        IsCollecting = peer => metrics.PingOf(peer).IsCollecting,
         IsServing = existing is null ? null : metrics.IsServing,
         Priority = pin.Options.UserAllocations ?? [],
         Excluded = [.. excluded],

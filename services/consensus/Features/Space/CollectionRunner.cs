@@ -56,7 +56,7 @@ public sealed class CollectionRunner(
     /// <exception cref="RpcException">The connector or the IPFS daemon is away.</exception>
     public async Task<CollectionResult> RunAsync(RepoSpace space, CancellationToken cancellationToken)
     {
-        // The connector limits each of its requests to the IPFS daemon, and the collection itself by repogc_timeout.
+        // The connector limits each of its requests to the IPFS daemon, but an automatic collection has no limit.
         var began = timeProvider.GetTimestamp();
         using var call = connector.Collect(new() { MaxWaitSeconds = MaxWaitSeconds }, cancellationToken: cancellationToken);
         var (error, unreadable, start, hasOnlyWaited) = await ReadAsync(call.ResponseStream, space, cancellationToken);

@@ -31,7 +31,11 @@ public sealed class CollectionTurn(IPeerCalls calls, IConsensus consensus, Metri
         Task.FromResult(new V1.CollectionTurn { Claimed = Volatile.Read(ref _isClaimed) == 1 });
 
     /// <summary>Runs a collection if no other peer claims the turn, and returns whether it did.</summary>
-    public async Task<bool> TryRunAsync(Func<Task> collect, CancellationToken cancellationToken)
+    public Task<bool> TryRunAsync(Func<Task> collect, CancellationToken cancellationToken) =>
+        TryRunAsync(collect, isUrgent: false, cancellationToken);
+
+    /// <summary>Does the same, but runs an urgent collection beside those of other peers.</summary>
+    public async Task<bool> TryRunAsync(Func<Task> collect, bool isUrgent, CancellationToken cancellationToken)
     {
         Interlocked.Exchange(ref _isClaimed, 1);
         try
@@ -40,7 +44,7 @@ public sealed class CollectionTurn(IPeerCalls calls, IConsensus consensus, Metri
             var others = (await consensus.PeersAsync(cancellationToken))
                 .Where(peer => peer != calls.LocalPeer && consensus.IsTrusted(peer) && metrics.IsServing(peer));
             var responses = await calls.CallAllAsync(others, Method, new V1.Empty(), cancellationToken);
-            if (responses.Any(static response => MayClaim(response.Result)))
+            if (!isUrgent && responses.Any(static response => MayClaim(response.Result)))
                 return false;
             await collect();
             return true;

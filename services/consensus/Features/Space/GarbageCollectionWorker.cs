@@ -19,9 +19,13 @@ public sealed class GarbageCollectionWorker(
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ShortCheckInterval = TimeSpan.FromSeconds(3);
 
+    /// <summary>Another peer can keep the turn for days. A full peer takes no uploads anyway, so its waiting would help nobody.</summary>
+    private static readonly TimeSpan MaxWaitWhenFull = TimeSpan.FromMinutes(1);
+
     private readonly CollectionPlanner _planner = new(options.GcInterval);
     private readonly long _created = timeProvider.GetTimestamp();
     private TimeSpan _nextMeasuring;
+    private TimeSpan? _fullSince;
     private bool _hasResumed;
     private bool _hasObstacle;
 
@@ -43,10 +47,12 @@ public sealed class GarbageCollectionWorker(
             return Pace.After(CheckInterval);
         if (!_planner.NeedsCollection(space, Now))
             await NoteObstacleAsync(string.Empty, cancellationToken);
-        var isDue = _planner.IsCollectionDue(space, Now) && !await MustWaitForTrackerAsync(cancellationToken);
+        var isDue = _planner.IsCollectionDue(space, Now) && (space.IsShort || !await room.IsRestingAsync(cancellationToken))
+            && !await MustWaitForTrackerAsync(cancellationToken);
+        _fullSince = isDue && space is { IsShort: true } and ({ Room: 0 } or { HasWaitingUploads: true }) ? _fullSince ?? Now : null;
 
         // The random pause separates peers that have claimed the turn at the same moment.
-        if (isDue && !await turn.TryRunAsync(async () => space = await CollectAsync(space, cancellationToken), cancellationToken))
+        if (isDue && !await TryTakeTurnAsync(async () => space = await CollectAsync(space, cancellationToken), cancellationToken))
             return Pace.After(GetInterval(space) * (0.5 + random.NextDouble()));
 
         var isMeasuringDue = isDue || space.HasWaitingUploads || Now >= _nextMeasuring;
@@ -61,6 +67,15 @@ public sealed class GarbageCollectionWorker(
     }
 
     private static TimeSpan GetInterval(RepoSpace space) => space.IsShort ? ShortCheckInterval : CheckInterval;
+
+    private Task<bool> TryTakeTurnAsync(Func<Task> collect, CancellationToken cancellationToken) => turn.TryRunAsync(
+        () =>
+        {
+            _fullSince = null;
+            return collect();
+        },
+        isUrgent: Now - _fullSince >= MaxWaitWhenFull,
+        cancellationToken);
 
     private async Task<bool> MustWaitForTrackerAsync(CancellationToken cancellationToken)
     {

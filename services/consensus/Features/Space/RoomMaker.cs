@@ -1,5 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
+using Cluster.Hosting.Stores;
 using Cluster.Hosting.Workers;
 using V1 = Cluster.Contracts.V1;
 
@@ -23,6 +24,11 @@ public sealed class RoomMaker(
     /// <summary>Returns the running time since the last collection, which includes that of earlier runs.</summary>
     public async Task<TimeSpan> GetTimeSinceCollectionAsync(CancellationToken cancellationToken) =>
         TimeSpan.FromSeconds(uint.CreateSaturating((await ReadQueueAsync(cancellationToken)).SecondsSinceCollection));
+
+    /// <summary>Returns whether a routine collection must wait, because the IPFS daemon collects or has done so too recently.</summary>
+    public async Task<bool> IsRestingAsync(CancellationToken cancellationToken) =>
+        (await ReadQueueAsync(cancellationToken)).IpfsCollections is { } collections
+        && (collections.HasRunningSeconds || CollectionRest.GetRemaining(collections) > TimeSpan.Zero);
 
     /// <summary>Records in the list of what holds space why a needed collection waits. An empty text says that none does.</summary>
     public async Task NoteObstacleAsync(string obstacle, CancellationToken cancellationToken)

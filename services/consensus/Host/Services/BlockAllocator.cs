@@ -42,6 +42,10 @@ internal sealed class BlockAllocator(
             throw new ClusterException(ClusterErrorKind.ResourceExhausted, Text);
         }
 
+        var peers = response.Peers.Select(IdentifierMapper.ToPeerId).ToList();
+        response.Collecting.Add(peers.Union([local]).Where(membership.IsCollecting).Select(static peer => peer.ToByteString()));
+        if (response.Collecting.Count > 0)
+            response.Ready.Add(peers.Where(membership.IsReady).Select(static peer => peer.ToByteString()));
         return response;
     }
 }

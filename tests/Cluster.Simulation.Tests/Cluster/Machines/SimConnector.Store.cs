@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Ipld;
 using KuboRpc;
 
@@ -32,11 +33,39 @@ internal sealed partial class SimConnector : IKuboStore
         return Task.CompletedTask;
     }
 
-    IAsyncEnumerable<RepoGcItem> IKuboStore.RepoGcAsync(CancellationToken cancellationToken)
+    /// <summary>The time that the IPFS daemon needs for a collection. Without one, no other service learns that it collects.</summary>
+    public TimeSpan CollectionTime { get; set; }
+
+    /// <summary>Whether such a collection is running.</summary>
+    public bool IsCollecting { get; private set; }
+
+    async IAsyncEnumerable<RepoGcItem> IKuboStore.RepoGcAsync(bool isLimited, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        if (CollectionTime > TimeSpan.Zero)
+        {
+            IsCollecting = true;
+            _healthChanged.Set();
+            try
+            {
+                await Task.Delay(CollectionTime, process.Clock, cancellationToken);
+            }
+            finally
+            {
+                // As in the product, the end is reported after the result has been noted.
+                _ = EndCollectionAsync();
+            }
+        }
+
         _cluster.Collections.CheckCollection(
             _machine, () => _cluster.Deletions.CheckCollection(_machine, () => ReachRepo().CollectGarbage(fetching: [])));
-        return AsyncEnumerable.Empty<RepoGcItem>();
+        yield break;
+
+        async Task EndCollectionAsync()
+        {
+            await _cluster.Scheduler.DelayAsync(TimeSpan.FromSeconds(1));
+            IsCollecting = false;
+            _healthChanged.Set();
+        }
     }
 
     Task IKuboStore.UnpinAsync(Cid cid, CancellationToken cancellationToken)

@@ -44,7 +44,8 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
         while (true)
         {
             var id = GetId();
-            await responseStream.WriteAsync(new() { Up = _machine.IsIpfsUp, Error = id.Error, Id = id, Since = _since.ToMessage() });
+            await responseStream.WriteAsync(
+                new() { Up = _machine.IsIpfsUp, Error = id.Error, Id = id, Since = _since.ToMessage(), CollectingGarbage = IsCollecting });
             await _healthChanged.WaitAsync(context.CancellationToken);
         }
     }

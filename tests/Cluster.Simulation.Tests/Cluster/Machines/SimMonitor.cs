@@ -66,7 +66,8 @@ internal sealed class SimMonitor(PeerProcess process, ILogger logger)
     {
         var metric = new Metric { Peer = _machine.Id, Valid = true, Expire = NextExpiry };
         var isDown = _machine.IsIpfsUp ? "false" : "true";
-        var ping = $$"""{"peer_name":"{{_machine}}","ipfs_id":"{{_machine.IpfsId}}","ipfs_down":{{isDown}} }""";
+        var collecting = process.Connector.IsCollecting ? ",\"ipfs_collecting\":true" : "";
+        var ping = $$"""{"peer_name":"{{_machine}}","ipfs_id":"{{_machine.IpfsId}}","ipfs_down":{{isDown}}{{collecting}} }""";
         yield return metric with { Name = "ping", Value = ping };
         yield return metric with { Name = "tag:group", Value = _machine.Region, Partitionable = true };
         if (_machine.IsVolunteer && _machine.Cluster.BrokenFeature != BrokenFeature.CountsSkippedCopies)

@@ -67,6 +67,8 @@ public enum Script
     MemberDiesAfterClockIsSetRight,
     CollectionAwaitsLostHead,
     CollectionMeetsSharedGap,
+    UploadsMeetLongCollection,
+    LongCollectionIsRare,
     OldBlocksMeetSharedGap,
     DeadPartnerIsDrained,
     UserUnpinsNeededBase,

@@ -68,7 +68,9 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
     private static ClusterOptions CreateOptions(Script script) => new()
     {
         DisableRepinning = script != Script.LimitedUserLosesHolder,
-        GcInterval = script is Script.WaitsOutlastRestarts or Script.CollectionAwaitsLostHead ? TimeSpan.FromHours(3) : TimeSpan.Zero,
+        GcInterval = script is Script.WaitsOutlastRestarts or Script.CollectionAwaitsLostHead or Script.LongCollectionIsRare
+            ? TimeSpan.FromHours(3)
+            : TimeSpan.Zero,
         StateSyncInterval = TimeSpan.FromSeconds(15),
         PinOnlyOnUntrustedPeers = script is Script.LastPublisherIsDrained or Script.FollowerHasGapOfLostPeer,
     };
@@ -146,6 +148,8 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.NewPeerDrainsAwaitedMember => DrainUnknownMemberAsync(),
             Script.MemberDiesAfterClockIsSetRight => DrainAfterWrongClockAsync(),
             Script.CollectionAwaitsLostHead => CollectAfterLostHeadAsync(),
+            Script.UploadsMeetLongCollection => UploadDuringCollectionAsync(),
+            Script.LongCollectionIsRare => RestAfterLongCollectionAsync(),
             Script.CollectionMeetsSharedGap => CollectBesideGapAsync(),
             Script.OldBlocksMeetSharedGap => AllowCollectionBesideGapAsync(),
             Script.DeadPartnerIsDrained => DrainDeadPartnerAsync(),

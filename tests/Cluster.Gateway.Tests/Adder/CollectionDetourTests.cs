@@ -1,0 +1,26 @@
+using Cluster.Contracts.V1;
+using Cluster.Gateway.Adder;
+using Google.Protobuf;
+
+namespace Cluster.Gateway.Tests.Adder;
+
+/// <summary>Each letter is a peer.</summary>
+public sealed class CollectionDetourTests
+{
+    [Theory]
+    [InlineData("abc", "", "", 1, "abc")]
+    [InlineData("abc", "a", "bc", 2, "bc")]
+    [InlineData("abc", "a", "bc", 3, "abc")]
+    [InlineData("abc", "a", "b", 1, "bc")]
+    [InlineData("ab", "a", "", 1, "ab")]
+    [InlineData("a", "a", "bc", 1, "b")]
+    [InlineData("a", "b", "c", 1, "a")]
+    public void An_upload_passes_a_collecting_peer_by_if_enough_others_are_ready(
+        string planned, string collecting, string ready, int required, string expected)
+    {
+        var allocation = new BlockAllocateResponse { Collecting = { Parse(collecting) }, Ready = { Parse(ready) } };
+        Assert.Equal(Parse(expected), CollectionDetour.Choose(Parse(planned), allocation, required));
+    }
+
+    private static List<ByteString> Parse(string peers) => [.. peers.Select(static peer => ByteString.CopyFrom((byte)peer))];
+}
