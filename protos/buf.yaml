@@ -23,7 +23,11 @@ breaking:
     RPC_NO_DELETE:
       - ipfscluster/v1/figures.proto
       - ipfscluster/v1/search.proto
+      - ipfscluster/v1/serving.proto
     MESSAGE_NO_DELETE:
       - ipfscluster/v1/census.proto
       - ipfscluster/v1/figures.proto
       - ipfscluster/v1/placement.proto
+      - ipfscluster/v1/serving.proto
+    FIELD_NO_DELETE:
+      - ipfscluster/v1/connector.proto

@@ -65,7 +65,6 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
         {
             using var listing = _connector.Client.ListPins(new() { Recursive = true, WithoutTemporary = withoutTemporary });
             var pages = await listing.ResponseStream.ReadAllAsync().ToListAsync();
-            Assert.All(pages, page => Assert.Equal(withoutTemporary, page.WithoutTemporary));
             return pages.SelectMany(page => page.Items).Any(pin => pin.Cid.ToCid() == blocks[^1].Cid);
         }
     }

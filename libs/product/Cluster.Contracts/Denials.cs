@@ -2,7 +2,7 @@ using Grpc.Core;
 
 namespace Cluster.Contracts;
 
-/// <summary>The texts of a PERMISSION_DENIED about the caller. Older gateways recognize it by the beginnings, which must stay.</summary>
+/// <summary>The texts of a PERMISSION_DENIED about the caller. Clients recognize it by the beginnings, which must stay.</summary>
 public static class Denials
 {
     /// <summary>Start of the text if the role of the caller does not allow a call.</summary>

@@ -128,9 +128,9 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
                 .ConfigureAwait(false);
             return true;
         }
-        catch (RpcException error) when (error.StatusCode is StatusCode.InvalidArgument or StatusCode.Aborted or StatusCode.Unavailable)
+        catch (RpcException error) when (error.StatusCode is StatusCode.Aborted or StatusCode.Unavailable)
         {
-            // The connector is an older one, is busy or restarting, or has met a corrupt block. A streamed upload copes with these.
+            // The connector is busy or restarting, or has met a corrupt block. A streamed upload copes with these.
             UploadLog.Streaming(logger, error.Status.Detail);
             return false;
         }
@@ -144,8 +144,6 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
             Task<IpfsId> expected = connector.IdAsync(new ConnectorIdRequest { MaxAgeMs = (uint)ValidTime.TotalMilliseconds }, cancellationToken: deadline.Token).ResponseAsync;
             string found = (await client.IdAsync(deadline.Token).ConfigureAwait(false)).Id.ToString();
             if ((await expected.ConfigureAwait(false)).Id != found) return ($"{found} is not the IPFS daemon of the connector", false);
-            // Aborts nothing, but fails with an older connector in a container of its own, which has no journal.
-            await connector.AbortUploadAsync(new AbortUploadRequest(), cancellationToken: deadline.Token).ConfigureAwait(false);
             return (await client.CanImportAsync(deadline.Token).ConfigureAwait(false) ? null : "the IPFS daemon does not import CAR files", false);
         }
         catch (Exception error) when (!cancellationToken.IsCancellationRequested && error is KuboException or RpcException or OperationCanceledException)

@@ -313,7 +313,7 @@ public sealed partial class ConnectorService(
         string type, bool withoutTemporary, IServerStreamWriter<ListPinsResponse> responses, CancellationToken cancellationToken)
     {
         long count = 0;
-        var response = new ListPinsResponse { WithoutTemporary = withoutTemporary };
+        var response = new ListPinsResponse();
         await foreach (var pin in client.ListPinsAsync(type, cancellationToken))
         {
             if (pin.Kind == KuboPinStatus.Unknown)
@@ -325,7 +325,7 @@ public sealed partial class ConnectorService(
             if (response.Items.Count < PinsOfOneMessage)
                 continue;
             await responses.WriteAsync(response, CancellationToken.None);
-            response = new ListPinsResponse { WithoutTemporary = withoutTemporary };
+            response = new ListPinsResponse();
         }
         if (response.Items.Count > 0)
             await responses.WriteAsync(response, CancellationToken.None);

@@ -29,19 +29,11 @@ internal sealed class KeyWatcher(ServiceClients peer, KeyRing keys, ILogger logg
 
     private async Task WatchAsync(Action onMessage, CancellationToken cancellationToken)
     {
-        try
+        using var call = peer.Access.WatchAccess(new WatchAccessRequest(), cancellationToken: cancellationToken);
+        await foreach (var access in call.ResponseStream.ReadAllAsync(cancellationToken))
         {
-            using var call = peer.Access.WatchAccess(new WatchAccessRequest(), cancellationToken: cancellationToken);
-            await foreach (var access in call.ResponseStream.ReadAllAsync(cancellationToken))
-            {
-                Apply(access);
-                onMessage();
-            }
-        }
-        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
-        {
-            // An older consensus would not keep users apart, so no key is valid. APIs that were closed stay so.
-            Apply(new WatchAccessResponse { Closed = keys is { WhenKnown.IsCompleted: true, OpenGrant: null } });
+            Apply(access);
+            onMessage();
         }
     }
 

@@ -215,7 +215,6 @@ internal sealed class RemoteBlockStream(ServiceClients client, IReadOnlyList<Byt
 {
     private readonly ConcurrentDictionary<ByteString, DestinationProgress> _progress = new();
 
-    // An older consensus service reports no progress, and gives up slow peers by itself.
     protected override DestinationProgress? GetProgress(ByteString peer) => _progress.GetValueOrDefault(peer);
 
     protected override Task WatchAsync(Func<CancellationToken, Task<bool>> call, CancellationToken cancellationToken) =>

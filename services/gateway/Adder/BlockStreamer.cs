@@ -13,7 +13,7 @@ namespace Cluster.Gateway.Adder;
 
 /// <summary>The peers of an upload.</summary>
 /// <param name="LocalPeer">The ID of the local peer.</param>
-/// <param name="Pinset">The mark that came with the allocation; null if consensus is of an earlier release.</param>
+/// <param name="Pinset">The mark that came with the allocation.</param>
 /// <param name="Peers">The peers that receive the blocks.</param>
 /// <param name="Required">The number of them that the upload waits for, however slow they are.</param>
 internal sealed record UploadRoute(ByteString LocalPeer, PinsetMark? Pinset, IReadOnlyList<ByteString> Peers, int Required)

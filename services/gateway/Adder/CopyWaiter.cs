@@ -77,15 +77,8 @@ internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyLi
 
     private async Task ExpediteAsync(IEnumerable<ByteString> holders, CancellationToken cancellationToken)
     {
-        try
-        {
-            var request = new ExpeditePinsRequest { Roots = { batch.Select(static pin => pin.Cid) }, Holders = { holders } };
-            await peer.SendAsync(new DeltaService.DeltaServiceClient(peer.Consensus).ExpeditePinsAsync, request, cancellationToken);
-        }
-        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
-        {
-            // An older consensus service cannot tell the holders, so the pin waits for its turn.
-        }
+        var request = new ExpeditePinsRequest { Roots = { batch.Select(static pin => pin.Cid) }, Holders = { holders } };
+        await peer.SendAsync(new DeltaService.DeltaServiceClient(peer.Consensus).ExpeditePinsAsync, request, cancellationToken);
     }
 
     private static bool IsHolder(PinInfo info) =>

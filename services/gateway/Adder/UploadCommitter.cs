@@ -68,16 +68,8 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
 
     private async Task<RecordedPins> ReadRecordsAsync(Pin[] pins, CancellationToken cancellationToken)
     {
-        try
-        {
-            var request = new RecordedPinsRequest { Roots = { pins.Select(static pin => pin.Cid) } };
-            return await peer.SendAsync(_deltas.GetRecordedPinsAsync, request, cancellationToken);
-        }
-        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
-        {
-            // An older consensus service does not tell, so the pins count as they were submitted.
-            return new();
-        }
+        var request = new RecordedPinsRequest { Roots = { pins.Select(static pin => pin.Cid) } };
+        return await peer.SendAsync(_deltas.GetRecordedPinsAsync, request, cancellationToken);
     }
 
     private async Task WaitForCopiesAsync(Pin pin, RecordedPins records, IReadOnlyList<Pin> batch, CancellationToken cancellationToken)
@@ -122,12 +114,6 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
         {
             throw new AddException(error.Status.Detail, error) { Cause = error.GetCause() };
         }
-        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
-        {
-            // An older consensus service gets no proofs. An upload with all its blocks has its copies without them.
-            if (IsAnchored)
-                throw DeltaSources.CreateOlderServiceError();
-        }
     }
 
     /// <returns>The record after the commit, if the response includes it.</returns>
@@ -151,7 +137,7 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
     {
         var request = new PinRootsRequest { Options = pins[0].Options.Clone(), Allocations = { pins[0].Allocations } };
 
-        // An older consensus service ignores the names of the roots, and must not give all of them the name of the first.
+        // A root without a name of its own gets that of the request.
         if (pins.Any(pin => pin.Options.Name != request.Options.Name))
             request.Options.Name = "";
         request.Roots.Add(pins.Select(pin => new PinRootsRequest.Types.Root

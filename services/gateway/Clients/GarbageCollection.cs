@@ -11,28 +11,20 @@ internal static class GarbageCollection
     {
         var request = new ClusterRepoGcRequest { Local = local };
         TimeSpan timeout = ServiceClients.CollectionDeadline;
-        try
+        var (call, more) = await peer.OpenAsync("RepoGc", o => peer.Cluster.StreamRepoGc(request, o), timeout, cancellationToken);
+        using (call)
         {
-            var (call, more) = await peer.OpenAsync("RepoGc", o => peer.Cluster.StreamRepoGc(request, o), timeout, cancellationToken);
-            using (call)
+            var response = new ClusterRepoGcResponse();
+            for (; more; more = await call.ResponseStream.MoveNext(cancellationToken))
             {
-                var response = new ClusterRepoGcResponse();
-                for (; more; more = await call.ResponseStream.MoveNext(cancellationToken))
-                {
-                    RepoGc part = call.ResponseStream.Current;
-                    if (part.Peer.IsEmpty)
-                        response.Peers[^1].Keys.Add(part.Keys);
-                    else
-                        response.Peers.Add(part);
-                }
-
-                return response;
+                RepoGc part = call.ResponseStream.Current;
+                if (part.Peer.IsEmpty)
+                    response.Peers[^1].Keys.Add(part.Keys);
+                else
+                    response.Peers.Add(part);
             }
-        }
-        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
-        {
-            // An older consensus service, in a container of its own.
-            return await peer.UnaryAsync("RepoGc", o => peer.Cluster.RepoGcAsync(request, o), timeout, cancellationToken);
+
+            return response;
         }
     }
 }

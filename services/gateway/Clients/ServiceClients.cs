@@ -156,16 +156,7 @@ public sealed class ServiceClients
     /// <summary>Returns the peers that receive the blocks of an upload.</summary>
     public async ValueTask<BlockAllocateResponse> AllocateBlocksAsync(BlockAllocateRequest request, CancellationToken cancellationToken)
     {
-        try
-        {
-            return (await CallAsync(new Call { BlockAllocate = request }, cancellationToken).ConfigureAwait(false)).BlockAllocate;
-        }
-        catch (RpcException error) when (error.StatusCode == StatusCode.InvalidArgument)
-        {
-            // An older consensus service knows only the method. If the request itself is invalid, that fails with the same error.
-            return await UnaryAsync("BlockAllocate", o => Cluster.BlockAllocateAsync(request, o), CallDeadline, cancellationToken)
-                .ConfigureAwait(false);
-        }
+        return (await CallAsync(new Call { BlockAllocate = request }, cancellationToken).ConfigureAwait(false)).BlockAllocate;
     }
 
     /// <summary>Sends a frequent call, in one message with others.</summary>

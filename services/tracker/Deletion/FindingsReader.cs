@@ -12,7 +12,6 @@ using Ipld;
 namespace Cluster.Tracker.Deletion;
 
 /// <summary>Makes the calls of a check. The caller's token must have the deadline of the check. Thread-safe.</summary>
-/// <remarks>A service of 2.2.0 or earlier has neither tickets nor rounds. Beside one, the check goes on without them.</remarks>
 public sealed class FindingsReader(PinTracker tracker, HoldList holds, CallInvoker consensus, CallInvoker connector, LocalPeer peer)
 {
     private readonly Connector.ConnectorClient _connector = new(connector);
@@ -30,7 +29,7 @@ public sealed class FindingsReader(PinTracker tracker, HoldList holds, CallInvok
     public async Task<Findings> CheckAsync(Cid[] cids, bool areMoved, CancellationToken cancellationToken)
     {
         var request = new BeginCheckRequest { Cids = { ToBytes(cids) } };
-        var uploads = await CallIfImplementedAsync(_connector.BeginCheckAsync(request, cancellationToken: cancellationToken));
+        var uploads = await _connector.BeginCheckAsync(request, cancellationToken: cancellationToken);
         var findings = await AskPeersAsync(cids, areMoved ? cids : [], needsRound: !areMoved, cancellationToken);
         return findings with
         {
@@ -75,22 +74,9 @@ public sealed class FindingsReader(PinTracker tracker, HoldList holds, CallInvok
 
     private static IEnumerable<ByteString> ToBytes(Cid[] cids) => cids.Select(static cid => cid.ToByteString());
 
-    private static async Task<T> CallIfImplementedAsync<T>(AsyncUnaryCall<T> call)
-        where T : new()
-    {
-        try
-        {
-            return await call;
-        }
-        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
-        {
-            return new T();
-        }
-    }
-
     private async Task<Round> MakeRoundAsync(CancellationToken cancellationToken)
     {
-        var round = await CallIfImplementedAsync(_rounds.MakeRoundAsync(new(), cancellationToken: cancellationToken));
+        var round = await _rounds.MakeRoundAsync(new(), cancellationToken: cancellationToken);
         CallsPerRound = round.Calls;
         var missing = round.Missing.Select(
             static member => new MissingMember(ApiFields.FormatPeer(member.Peer), TimeSpan.FromSeconds(member.SilentSeconds)));

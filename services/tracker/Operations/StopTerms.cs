@@ -5,6 +5,6 @@ namespace Cluster.Tracker.Operations;
 /// <param name="Waited">How long the caller has been waiting. Hashing a large repository may take longer than a result is valid.</param>
 public sealed record StopTerms(bool AfterReleaseDelay, TimeSpan Waited)
 {
-    /// <summary>Whether the other peer leaves for good. Earlier releases show that only by asking for the release delay.</summary>
-    public bool IsDrain { get => field || AfterReleaseDelay; init; }
+    /// <summary>Whether the other peer leaves for good.</summary>
+    public bool IsDrain { get; init; }
 }

@@ -114,12 +114,6 @@ public sealed class ChangeApplier(PinTracker tracker, OperationTracker core, Pin
 
         var known = tracker.Position;
         _resetReason = response.ResetReason;
-        if (_resetReason == StateResetReason.Unspecified)
-        {
-            // The consensus service of an earlier release.
-            var isSameEpoch = known.Epoch.Span.SequenceEqual(response.Epoch.Span);
-            _resetReason = isSameEpoch ? StateResetReason.LogTrimmed : StateResetReason.PinsetReplaced;
-        }
 
         // From here to the end of the snapshot a restart needs a snapshot again, but still knows which pinset the items are of.
         tracker.Sequence.Advance(0);

@@ -17,7 +17,7 @@ public sealed class UnpinReporter(PinTracker tracker, State.StateClient client, 
     {
         while (true)
         {
-            // The consensus service of an earlier release names no run, and lacks the call.
+            // The run is unknown until the consensus service has sent its first changes.
             if (tracker.Position is { Run: not 0, Confirmed: not 0 } position)
             {
                 var request = new StateConfirmUnpinsRequest { Sequence = position.Confirmed, Run = position.Run };

@@ -68,9 +68,6 @@ public sealed class LeftoverPins(
             using var call = connector.ListPins(request, cancellationToken: deadline.Token);
             await foreach (var page in call.ResponseStream.ReadAllAsync(deadline.Token))
             {
-                // The connector of an earlier release also lists the anchors of running uploads.
-                if (!page.WithoutTemporary)
-                    return null;
                 deadline.Restart(PageTimeout);
                 foreach (var pins in page.Items.Where(IsUnexplained).Chunk(CidsPerLookup))
                     await AddUnlistedAsync(group, pins, deadline.Token);

@@ -168,11 +168,6 @@ public sealed class OldBlocks(
         {
             return await connector.InspectStoreAsync(new() { KnownIpfsId = knownId }, cancellationToken: deadline.Token);
         }
-        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
-        {
-            // The connector of the previous release cannot tell whether the store is empty.
-            return new() { IpfsId = knownId };
-        }
         catch (Exception error) when (error is RpcException or OperationCanceledException && deadline.HasExpired)
         {
             throw new RpcException(new Status(StatusCode.Unavailable, "the IPFS daemon has not listed its blocks in time"));

@@ -218,13 +218,10 @@ public sealed class AddTests
         Assert.Equal([FakePeer.PeerBytes, second], Assert.Single(peer.Cluster.Pins.Values).Allocations);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task The_length_of_an_upload_is_passed_to_the_allocation(bool allocatesInBatches)
+    [Fact]
+    public async Task The_length_of_an_upload_is_passed_to_the_allocation()
     {
         await using FakePeer peer = await FakePeer.StartAsync();
-        peer.Cluster.AllocatesInBatches = allocatesInBatches;
         Assert.Empty(peer.Request("POST", "/add", File, Multipart).Trailers);
         Assert.Equal(File.Length, peer.Cluster.AllocatedBytes);
     }

@@ -108,6 +108,7 @@ internal sealed class FakePeer : IAsyncDisposable
         services.MapGrpcService<FakeCluster>();
         services.MapGrpcService<FakeConnector>();
         services.MapGrpcService<FakeNetwork>();
+        services.MapGrpcService<Adder.FakeDeltaService>();
         services.MapGrpcService<PublicApi.FakeFileService>();
         services.MapGrpcService<PublicApi.FakePinService>();
         await services.StartAsync();
@@ -173,8 +174,10 @@ internal sealed class FakeCluster : Cluster.Contracts.V1.Cluster.ClusterBase
     /// <summary>Outcome of garbage collections.</summary>
     public IReadOnlyList<RepoGc> Collected { get; set; } = [];
 
-    public override Task<ClusterRepoGcResponse> RepoGc(ClusterRepoGcRequest request, ServerCallContext context) =>
-        Task.FromResult(new ClusterRepoGcResponse { Peers = { Collected } });
+    public override async Task StreamRepoGc(ClusterRepoGcRequest request, IServerStreamWriter<RepoGc> responseStream, ServerCallContext context)
+    {
+        foreach (RepoGc result in Collected) await responseStream.WriteAsync(result);
+    }
 
     public override Task<Pin> PinPath(PinPathRequest request, ServerCallContext context)
     {
@@ -216,12 +219,6 @@ internal sealed class FakeCluster : Cluster.Contracts.V1.Cluster.ClusterBase
         }
     }
 
-    public override Task<BlockAllocateResponse> BlockAllocate(BlockAllocateRequest request, ServerCallContext context) =>
-        Task.FromResult(Allocate(request));
-
-    /// <summary>Whether a batched call may allocate blocks, which older services reject.</summary>
-    public bool AllocatesInBatches { get; set; } = true;
-
     public long AllocatedBytes { get; private set; }
 
     /// <summary>The default of the minimum replication factor.</summary>
@@ -262,9 +259,7 @@ internal sealed class FakeCluster : Cluster.Contracts.V1.Cluster.ClusterBase
             case Call.CallOneofCase.Allocation:
                 return Pins.TryGetValue(call.Allocation.Cid, out Pin? found) ? new CallResult { Pin = found } : notPinned;
             case Call.CallOneofCase.BlockAllocate:
-                return AllocatesInBatches
-                    ? new CallResult { BlockAllocate = Allocate(call.BlockAllocate) }
-                    : new CallResult { Error = new ItemError { Code = (int)StatusCode.InvalidArgument, Message = "the call is empty" } };
+                return new CallResult { BlockAllocate = Allocate(call.BlockAllocate) };
             default:
                 return new CallResult { Status = Status(call.Status?.Cid ?? call.Recover.Cid) };
         }
@@ -316,12 +311,12 @@ internal sealed class FakeConnector : Connector.ConnectorBase
         }
     }
 
-    /// <summary>Rejects small uploads as an older connector does, so that they are streamed.</summary>
+    /// <summary>Rejects small uploads as a busy connector does, so that they are streamed.</summary>
     public override Task Calls(
         IAsyncStreamReader<ConnectorCallBatch> requestStream, IServerStreamWriter<ConnectorCallResultBatch> responseStream,
         ServerCallContext context) => BatchServer.ServeAsync(
         BatchAdapters.Connector, requestStream, responseStream,
-        static (_, _, _) => throw new RpcException(new Status(StatusCode.InvalidArgument, "the call is empty")),
+        static (_, _, _) => throw new RpcException(new Status(StatusCode.Aborted, "it is busy")),
         1024, CancellationToken.None, context.CancellationToken);
 
     public override Task<Empty> AbortUpload(AbortUploadRequest request, ServerCallContext context) => Task.FromResult(new Empty());

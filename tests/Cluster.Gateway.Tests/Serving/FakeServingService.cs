@@ -25,9 +25,6 @@ internal sealed class FakeServingService : ServingService.ServingServiceBase
 
     public bool HasWebStyle { get; set; }
 
-    /// <summary>Whether it lacks <c>ListDenied</c>, as earlier releases do.</summary>
-    public bool IsOlder { get; set; }
-
     public bool HasUntrustedHolders { get; set; }
 
     public int Lookups { get; private set; }
@@ -51,7 +48,7 @@ internal sealed class FakeServingService : ServingService.ServingServiceBase
             Holders = { Holders.Select(holder => holder.Description) },
             HasUntrustedHolders = HasUntrustedHolders,
             HasDenials = Denied.Count > 0,
-            DenialsRevision = IsOlder ? 0 : (ulong)Denied.Count + 1,
+            DenialsRevision = (ulong)Denied.Count + 1,
             EarlierRoots = { EarlierRoots.Where(_ => request.Cid.IsEmpty).Select(cid => cid.ToByteString()) },
             WebStyle = HasWebStyle && request.Cid.IsEmpty,
             Site = root.IsDefined ? request.Site : "",
@@ -61,9 +58,6 @@ internal sealed class FakeServingService : ServingService.ServingServiceBase
 
     public override Task<CheckHolderResponse> CheckHolder(CheckHolderRequest request, ServerCallContext context) =>
         Task.FromResult(new CheckHolderResponse { State = Find(request.Peer).Check(), Store = Find(request.Peer).Store });
-
-    public override Task<CheckDenialsResponse> CheckDenials(CheckDenialsRequest request, ServerCallContext context) =>
-        Task.FromResult(new CheckDenialsResponse { Denied = request.Cids.Any(cid => Denied.Contains(cid.ToCid())) });
 
     public override Task<ListDeniedResponse> ListDenied(Empty request, ServerCallContext context) =>
         Task.FromResult(new ListDeniedResponse { Revision = (ulong)Denied.Count + 1, Cids = { Denied.Select(cid => cid.ToByteString()) } });

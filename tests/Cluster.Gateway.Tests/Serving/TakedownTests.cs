@@ -10,13 +10,11 @@ public sealed class TakedownTests
     private static readonly string[] Files = ["a.txt=other", "guide/index.html=secret", "_redirects=/lost/* /guide/index.html 404"];
 
     [Theory]
-    [InlineData("guide/index.html", false)]
-    [InlineData("guide", false)]
-    [InlineData("guide", true)]
-    public async Task A_denial_holds_on_every_way_to_the_bytes(string denied, bool hasOlderConsensus)
+    [InlineData("guide/index.html")]
+    [InlineData("guide")]
+    public async Task A_denial_holds_on_every_way_to_the_bytes(string denied)
     {
         await using var content = await ContentFixture.StartAsync();
-        content.Serving.IsOlder = hasOlderConsensus;
         content.AddSite(Files);
         Assert.Equal("200 secret", await content.ReadAsync("/guide/", Host));
 

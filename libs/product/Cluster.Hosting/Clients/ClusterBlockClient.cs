@@ -17,7 +17,6 @@ public sealed class ClusterBlockClient(CallInvoker consensus, TimeProvider timeP
     private const int MaxWideWalks = 4;
 
     private readonly ClusterBlockService.ClusterBlockServiceClient _blocks = new(consensus);
-    private readonly ServingService.ServingServiceClient _serving = new(consensus);
     private int _wideWalks;
 
     /// <summary>The signs of life of the consensus service.</summary>
@@ -72,18 +71,8 @@ public sealed class ClusterBlockClient(CallInvoker consensus, TimeProvider timeP
             await Task.WhenAny(arrivals[index].Task, receiving);
             if (arrivals[index].Task.IsCompleted)
                 return await arrivals[index].Task;
-            try
-            {
-                await receiving;
-                return (null, false);
-            }
-            catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
-            {
-                // The consensus service is an older one, in a container of its own.
-                var search = new SearchBlockRequest { Cid = request.Cids[index], ShardedPin = request.Pin };
-                var found = await _serving.SearchBlockAsync(search, cancellationToken: cancellationToken);
-                return (found.HasData ? found.Data.ToByteArray() : null, !found.Peer.IsEmpty);
-            }
+            await receiving;
+            return (null, false);
         }
     }
 

@@ -39,25 +39,12 @@ internal sealed class HoldsHandler(
         {
             var response = new V1.CheckHolderResponse { State = await CheckAsync(request.Cid.ToCid(), cancellationToken) };
             if (request.DescribeStore && response.State == V1.HolderState.Whole)
-                response.Store = await DescribeStoreAsync(cancellationToken);
+                response.Store = await blocks.DescribeStoreAsync(new(), cancellationToken: cancellationToken);
             return response;
         }
         catch (RpcException error) when (!cancellationToken.IsCancellationRequested)
         {
             return CreateUnavailable(error.Status.Detail);
-        }
-    }
-
-    /// <summary>Returns null if the connector is an older one, in a container of its own.</summary>
-    private async Task<V1.DescribeStoreResponse?> DescribeStoreAsync(CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await blocks.DescribeStoreAsync(new(), cancellationToken: cancellationToken);
-        }
-        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
-        {
-            return null;
         }
     }
 

@@ -31,9 +31,6 @@ internal sealed class ServingApiService(
         return new() { State = request.AcceptStatus ? await ReadStatusAsync(peer, request, context) : V1.HolderState.Unsupported };
     }
 
-    public override Task<V1.CheckDenialsResponse> CheckDenials(V1.CheckDenialsRequest request, ServerCallContext context) =>
-        Task.FromResult(new V1.CheckDenialsResponse { Denied = request.Cids.Any(cid => locator.IsDenied(cid.ToCid())) });
-
     public override Task<V1.ListDeniedResponse> ListDenied(V1.Empty request, ServerCallContext context)
     {
         var list = locator.Denials;

@@ -16,22 +16,9 @@ internal sealed class DeltaSources(ServiceClients peer, ILogger logger)
 
     public static UploadRun? CreateRun(string id, bool trustsBase) => id.Length > 0 ? new() { Id = id, TrustsBase = trustsBase } : null;
 
-    public static RpcException CreateOlderServiceError() =>
-        new Status(StatusCode.FailedPrecondition, "a service of this peer runs an older release: only a whole upload is possible")
-            .ToException(ErrorCause.FullUploadNeeded);
-
     /// <exception cref="RpcException">The caller does not keep the base, or must send everything.</exception>
-    public async Task<DeltaPlan> PlanAsync(PlanDeltaRequest request, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await peer.SendAsync(_deltas.PlanDeltaAsync, request, cancellationToken);
-        }
-        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
-        {
-            throw CreateOlderServiceError();
-        }
-    }
+    public Task<DeltaPlan> PlanAsync(PlanDeltaRequest request, CancellationToken cancellationToken) =>
+        peer.SendAsync(_deltas.PlanDeltaAsync, request, cancellationToken);
 
     /// <summary>Plans an upload that has all its blocks. Returns null if its base cannot be used, which it does not need.</summary>
     public async Task<DeltaPlan?> FindBaseAsync(Cid named, CancellationToken cancellationToken)
@@ -81,17 +68,8 @@ internal sealed class DeltaSources(ServiceClients peer, ILogger logger)
     }
 
     /// <summary>Names a piece to its peers. Call it before they get its node, because only a later pin can count as its hash.</summary>
-    public async Task AnnounceAsync(AnnouncePieceRequest request, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await peer.SendAsync(_deltas.AnnouncePieceAsync, request, cancellationToken);
-        }
-        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
-        {
-            // The consensus service runs an older release, so the holders hash the piece after they have pinned it.
-        }
-    }
+    public Task AnnounceAsync(AnnouncePieceRequest request, CancellationToken cancellationToken) =>
+        peer.SendAsync(_deltas.AnnouncePieceAsync, request, cancellationToken);
 
     public Task CommitAsync(CommitPieceRequest request, CancellationToken cancellationToken) =>
         peer.SendAsync(_deltas.CommitPieceAsync, request, cancellationToken);

@@ -71,7 +71,7 @@ internal sealed class HolderFinder
             return known;
         var started = _timeProvider.GetTimestamp();
         var location = await _serving.LocateAsync(request, Limit(cancellationToken));
-        if (location.DenialsRevision != 0 && location.DenialsRevision != _denials.Revision)
+        if (location.DenialsRevision != _denials.Revision)
         {
             lock (_lock)
                 _denialsRead = ReadDenialsAsync(_denialsRead, location.DenialsRevision);
@@ -124,18 +124,6 @@ internal sealed class HolderFinder
                 holder, HolderFault.Unsupported, "runs an older version, whose gateway must be named in api.content.peer_gateways"),
             _ => new HolderException(holder, HolderFault.Unavailable, "is unavailable"),
         };
-    }
-
-    /// <summary>Returns whether any of some CIDs is denied.</summary>
-    /// <exception cref="RpcException">The consensus service is unavailable.</exception>
-    public async ValueTask<bool> IsAnyDeniedAsync(ContentLocation location, IReadOnlyList<Cid> cids, CancellationToken cancellationToken)
-    {
-        if (location.DenialsRevision != 0)
-            return cids.Any(_denials.Contains);
-
-        // An older consensus service in a container of its own cannot list its denials.
-        var request = new CheckDenialsRequest { Cids = { cids.Select(static cid => cid.ToByteString()) } };
-        return (await _serving.CheckDenialsAsync(request, Limit(cancellationToken))).Denied;
     }
 
     /// <exception cref="RpcException">The consensus service, or a peer that may have the block, is unavailable.</exception>

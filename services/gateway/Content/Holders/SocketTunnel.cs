@@ -31,7 +31,7 @@ internal sealed class SocketTunnel(Socket socket) : NetworkStream(socket, ownsSo
             await socket.SendAsync(frame, cancellationToken);
             return tunnel = new(socket);
         }
-        catch (Exception error) when (error is SocketException or RpcException { StatusCode: StatusCode.Unimplemented })
+        catch (SocketException)
         {
             return null;
         }

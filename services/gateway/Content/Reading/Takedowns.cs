@@ -13,7 +13,7 @@ internal sealed class Takedowns(HolderFinder holders, KuboDenylist denylist)
     /// <exception cref="ContentException">One of them is taken down.</exception>
     public async ValueTask RequireAllowedAsync(Download download, IReadOnlyList<Cid> blocks, string path = "", string otherPath = "")
     {
-        await RequireNotDeniedAsync(download, blocks);
+        RequireNotDenied(download, blocks);
         await denylist.RequireAllowedAsync(download, blocks, path, otherPath);
     }
 
@@ -26,7 +26,7 @@ internal sealed class Takedowns(HolderFinder holders, KuboDenylist denylist)
         var chunks = new HashSet<Cid>();
         return async (cid, block) =>
         {
-            await RequireNotDeniedAsync(download, [cid]);
+            RequireNotDenied(download, [cid]);
             if (!download.IsPinned)
                 return;
             bool isChunk;
@@ -59,9 +59,9 @@ internal sealed class Takedowns(HolderFinder holders, KuboDenylist denylist)
         }
     }
 
-    private async ValueTask RequireNotDeniedAsync(Download download, IReadOnlyList<Cid> blocks)
+    private void RequireNotDenied(Download download, IReadOnlyList<Cid> blocks)
     {
-        if (download.Location.HasDenials && await holders.IsAnyDeniedAsync(download.Location, blocks, download.Context.Aborted))
+        if (download.Location.HasDenials && blocks.Any(holders.Denials.Contains))
             throw ContentException.CreateDenied();
     }
 }

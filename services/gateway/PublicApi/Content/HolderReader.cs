@@ -108,9 +108,9 @@ internal sealed class HolderReader(
         {
             return (await holders.LocateAsync(new() { Cid = root.ToByteString() }, cancellationToken)).Holders;
         }
-        catch (RpcException error) when (error.StatusCode is StatusCode.Unimplemented or StatusCode.Unavailable)
+        catch (RpcException error) when (error.StatusCode == StatusCode.Unavailable)
         {
-            // The consensus service is an older one in a container of its own, or is not ready. The local way needs neither.
+            // The consensus service is not ready, and the local way does not need it.
             return [];
         }
     }

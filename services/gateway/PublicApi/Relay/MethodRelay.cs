@@ -17,21 +17,6 @@ internal sealed class MethodRelay(ServiceClients peer, params IRelayHook[] hooks
     /// <summary>Returns a service of which the gateway implements no method itself.</summary>
     public ApiService CreateService(ServiceDescriptor descriptor) => new(descriptor, Bind: _ => { }) { Relay = this };
 
-    /// <summary>Awaits a call, and tells the operator what to do if a service is too old to know its method.</summary>
-    public static async Task<T> ExplainMissingAsync<T>(string name, Task<T> call)
-    {
-        try
-        {
-            return await call;
-        }
-        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented && error.GetCause() == ErrorCause.Unspecified)
-        {
-            var text = $"{name} needs a newer release ({ServiceErrors.Describe(error).TrimEnd('.')}). "
-                + "If the services of this peer run separately, upgrade consensus and the others to the release of the gateway";
-            throw ApiStatus.Create(StatusCode.Unimplemented, ErrorCause.Unspecified, text);
-        }
-    }
-
     public UnaryServerMethod<IMessage, IMessage> CreateHandler(MethodDescriptor descriptor, ApiMethodFacts facts)
     {
         var method = CreateMethod(MethodType.Unary, descriptor);
@@ -39,7 +24,7 @@ internal sealed class MethodRelay(ServiceClients peer, params IRelayHook[] hooks
         {
             if (facts.IsList)
                 await context.GetRequest().BeginListAsync();
-            return await ExplainMissingAsync(method.Name, facts.Timeout == ApiTimeout.Watched
+            return await (facts.Timeout == ApiTimeout.Watched
                 ? peer.WhileConsensusAnswersAsync(method.FullName, Send, context.CancellationToken)
                 : peer.UnaryAsync(method.FullName, Send, facts.Timeout.ToTimeSpan(), context.CancellationToken));
 
@@ -57,10 +42,10 @@ internal sealed class MethodRelay(ServiceClients peer, params IRelayHook[] hooks
         {
             if (facts.IsList)
                 await context.GetRequest().BeginListAsync();
-            var (call, hasMessage) = await ExplainMissingAsync(method.Name, peer.OpenListAsync(
+            var (call, hasMessage) = await peer.OpenListAsync(
                 method.FullName,
                 options => peer.Consensus.AsyncServerStreamingCall(method, host: null, options, request),
-                context.CancellationToken));
+                context.CancellationToken);
             using (call)
             {
                 for (; hasMessage; hasMessage = await call.ResponseStream.MoveNext(context.CancellationToken))

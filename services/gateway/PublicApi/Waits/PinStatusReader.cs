@@ -1,7 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.PublicApi.Relay;
 using Cluster.Hosting.Clients;
 using Cluster.Hosting.PublicApi;
 using Google.Protobuf;
@@ -47,8 +46,8 @@ internal sealed class PinStatusReader(ServiceClients peer)
         await PollAsync([.. cids.Distinct()], wait, async chunk =>
         {
             var request = new BatchGetPinStatusesRequest { Cids = { chunk } };
-            var reading = peer.SendAsync(_pins.BatchGetPinStatusesAsync, request, cancellationToken);
-            foreach (var status in (await MethodRelay.ExplainMissingAsync("BatchGetPinStatuses", reading)).Statuses)
+            var response = await peer.SendAsync(_pins.BatchGetPinStatusesAsync, request, cancellationToken);
+            foreach (var status in response.Statuses)
                 statuses[status.Cid] = status;
             return chunk.Where(cid => wait is not null && IsWaiting(statuses[cid], wait));
         }, cancellationToken);

@@ -65,7 +65,7 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
         // Anchors matter only to the search for pins that are left over.
         pins = pins.Concat(OpenRepo().Anchors.Keys.Where(anchor => request.WithoutTemporary && !Keeper.IsTemporary(anchor))
             .Select(anchor => new ListPinsResponse.Types.Item { Cid = anchor.ToByteString(), Pin = DaemonPin.Recursive }));
-        return responseStream.WriteAsync(new ListPinsResponse { Items = { pins }, WithoutTemporary = request.WithoutTemporary });
+        return responseStream.WriteAsync(new ListPinsResponse { Items = { pins } });
     }
 
     public override async Task<GetStatedSizeResponse> GetStatedSize(GetStatedSizeRequest request, ServerCallContext context)
