@@ -6,36 +6,24 @@ using Cluster.RestClient;
 namespace Cluster.Ctl.Backups;
 
 /// <summary>The cluster's memory of its backups. A cluster that cannot update it, as without a quorum, is still backed up.</summary>
-internal sealed class ClusterHistory(BackupSession session, BackupHistory? history)
+internal sealed class ClusterHistory(BackupSession session, BackupHistory history)
 {
     private const int IdDigits = 12;
 
     private static readonly TimeSpan UpdateTimeout = TimeSpan.FromSeconds(30);
 
-    private BackupHistory? _history = history;
-
-    /// <summary>Whether the peer keeps a history, which one of an older release does not.</summary>
-    public bool IsSupported => _history is not null;
+    private BackupHistory _history = history;
 
     /// <summary>The cluster's ID; null if it has none.</summary>
-    public string? Cluster => _history?.ClusterId is { Length: > 0 } id ? id : null;
+    public string? Cluster => _history.ClusterId is { Length: > 0 } id ? id : null;
 
     /// <summary>The entry for the location of this command; null if the cluster does not know it.</summary>
-    public BackupLocation? Location => _history?.Locations.FirstOrDefault(location => location.Name == session.Context.Store.Location);
+    public BackupLocation? Location => _history.Locations.FirstOrDefault(location => location.Name == session.Context.Store.Location);
 
-    public string[] OwnBackups => _history is null ? [] : [_history.LastBackupId, .. _history.Locations.Select(static at => at.BackupId)];
+    public string[] OwnBackups => [_history.LastBackupId, .. _history.Locations.Select(static at => at.BackupId)];
 
-    public static async Task<ClusterHistory> ReadAsync(BackupSession session, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return new(session, await session.Ctl.Client.CallAsync<BackupHistory>(new GetBackupHistoryRequest(), cancellationToken));
-        }
-        catch (ClusterApiException error) when (error.Error.Code is 404 or 501)
-        {
-            return new(session, null);
-        }
-    }
+    public static async Task<ClusterHistory> ReadAsync(BackupSession session, CancellationToken cancellationToken) =>
+        new(session, await session.Ctl.Client.CallAsync<BackupHistory>(new GetBackupHistoryRequest(), cancellationToken));
 
     /// <summary>Gives the cluster an ID if it has none. It is random, because a new cluster may well have the old secret.</summary>
     public Task IdentifyAsync(CancellationToken cancellationToken) => Cluster is null
@@ -57,8 +45,6 @@ internal sealed class ClusterHistory(BackupSession session, BackupHistory? histo
 
     private async Task UpdateAsync(UpdateBackupHistoryRequest request, CancellationToken cancellationToken)
     {
-        if (!IsSupported)
-            return;
         using var timeout = new CancellationTokenSource(UpdateTimeout, session.Ctl.Clock);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try

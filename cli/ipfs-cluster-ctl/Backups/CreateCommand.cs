@@ -87,8 +87,6 @@ internal static class CreateCommand
     {
         var catalog = await Catalog.ReadAsync(session.Context.Store, cancellationToken);
         catalog.ThrowIfDamaged();
-        if (!history.IsSupported && ifMissing == "refuse" && catalog.Backups.Count == 0)
-            session.Note("the location is empty, and the peer is too old to tell whether it has had backups.");
         if (ifMissing == "accept" || history.Location is not { } known
             || catalog.Continues(history.Cluster ?? StoredBackup.UnknownCluster, known.BackupId, known.Missing))
         {

@@ -148,12 +148,6 @@ internal static class AddCommand
         {
             throw sources.Failure;
         }
-        catch (ClusterApiException error) when (error.Error.Code == 400 && !session.Json && ImportProfile.Find(parameters.Get("layout")) is not null)
-        {
-            progress?.Clear();
-            await invocation.NoteAsync("this --profile needs a peer of release 2.2.0 or later. An older one calls the layout invalid.");
-            throw;
-        }
         finally
         {
             progress?.Clear();

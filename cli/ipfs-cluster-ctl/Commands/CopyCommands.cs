@@ -13,7 +13,7 @@ internal static class CopyCommands
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The time for which a stop waits without any progress. Older peers show none while they hash one large file.</summary>
+    /// <summary>The time for which a stop waits without any progress.</summary>
     private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(10);
 
     public static Command Copies { get; } = new("copies", "Count the copies of all pins, or show those of one")

@@ -33,7 +33,7 @@ internal static class ProfileOption
         if (invocation.Text("format") == "car")
             throw new CommandException(string.Empty, "the blocks of a CAR file are added as they are, so leave --profile out.");
 
-        // An older peer would ignore a new parameter and return another CID. It rejects a layout that it does not know.
+        // v1.1.6 would ignore a new parameter and return another CID. It rejects a layout that it does not know.
         return parameters
             .Set("layout", profile.Shape == new DagShape() ? "balanced" : profile.Name)
             .Set("chunker", profile.Chunker)

@@ -9,9 +9,6 @@ namespace Cluster.Ctl.Commands;
 /// <summary>Uploads the directory or the CAR file of <c>sites publish</c>.</summary>
 internal static class SiteUploader
 {
-    /// <summary>The expiry of an upload for a peer that announces none, because its release is older.</summary>
-    private static readonly TimeSpan OlderPeersTtl = TimeSpan.FromDays(1);
-
     /// <summary>Adds a directory or a CAR with the site's factors, so that its blocks go to the peers that will hold the version.</summary>
     public static async Task<Cid> UploadAsync(
         Invocation invocation, CtlContext context, Site site, string path, CancellationToken cancellationToken)
@@ -26,7 +23,7 @@ internal static class SiteUploader
             throw new CommandException(string.Empty, $"{path} has no files to publish. Check that the site was built into it.");
         var options = new Model.PinOptions
         {
-            Name = site.Upload?.Name ?? $"site {site.Name}",
+            Name = site.Upload.Name,
             Replication = await PinOptionArguments.CompleteFactorsAsync(
                 new(site.ReplicationMin, site.ReplicationMax), context, cancellationToken),
         };
@@ -35,10 +32,10 @@ internal static class SiteUploader
             .Set("recursive", "true").Set("hidden", "true").Set("stream-channels", "true");
 
         // The peer computes the expiry, because the clock of this machine may be wrong.
-        parameters.Set("expire-in", $"{(long)(site.Upload?.Ttl?.ToTimeSpan() ?? OlderPeersTtl).TotalSeconds}s");
+        parameters.Set("expire-in", $"{site.Upload.Ttl.Seconds}s");
 
         // A whole upload names the base too, so that the owner is not charged twice for the blocks that it shares.
-        if (Cid.TryParse(site.Upload?.Base, out var earlier, out _))
+        if (Cid.TryParse(site.Upload.Base, out var earlier, out _))
             parameters.Set("base", earlier.ToString());
         var progress = AddProgress.Create(invocation.Channels, sources, quiet: context.Json);
         var uploader = new Uploader(invocation, context, sources, parameters, progress) { Base = earlier };

@@ -61,7 +61,7 @@ internal static class OverviewOutput
         if (backup.CompleteTime is { } time && time.Seconds - now.UnixSeconds <= BackupLimits.MaxClockSkew.TotalSeconds)
             return $"the last complete one began {HumanReadable.Age(GoTime.FromUnix(Math.Min(time.Seconds, now.UnixSeconds)), now)}";
 
-        // A peer leaves out a time that is in its future, but an older peer sends it.
+        // A peer leaves out a time that is in its future, but its clock may be ahead of the local one.
         var wasComplete = backup is { CompleteTime: not null } or { UnsavedCount: 0, Partial: false }
             || overview.Problems.Any(static problem => problem.Type == ProblemType.BackupOverdue);
         return wasComplete ? "the last complete one is dated in the future, so its age is unknown" : "none has been complete yet";

@@ -16,7 +16,7 @@ internal static class SiteOutput
     /// <summary>Returns a table, followed by the addresses of the previews, and the warnings about those and the live version.</summary>
     public static string Format(IReadOnlyCollection<SiteVersion> versions, bool isTerminal)
     {
-        // Scripts rely on the columns, the long numbers and the notes of release 2.1.0.
+        // Scripts rely on the columns, the long numbers and the notes.
         if (!isTerminal)
             versions = [.. versions.Select(static version => new SiteVersion(version) { ShortNumber = 0, RolledBack = false })];
         string[] titles = ["NO", "VERSION", "STATE", "CID", "PUBLISHED", "BY", "NOTE"];

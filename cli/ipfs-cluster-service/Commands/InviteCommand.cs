@@ -122,7 +122,7 @@ internal static class InviteCommand
         }
 
         if (invite.Protections is { ContentNeedsKey: true })
-            yield return "The new peer will ask readers for keys. If it is older than 2.3.0, set api.content.access there yourself.";
+            yield return "The new peer will ask readers for keys.";
         if (hasPasswords)
             yield return "The invite contains no passwords, so set basic_auth_credentials for the APIs of the new peer yourself.";
         if (invite.TrustedPeers.Count > 0)

@@ -30,9 +30,7 @@ internal static class PublicAccessDiagnosis
         }
         catch (RpcException error)
         {
-            return error.StatusCode == StatusCode.Unimplemented
-                ? ("Unknown: the running peer is an earlier release, which cannot check it.", [])
-                : ($"Unknown: the check failed ({PeerDiagnosis.GetReason(error)}).", []);
+            return ($"Unknown: the check failed ({PeerDiagnosis.GetReason(error)}).", []);
         }
     }
 }

@@ -18,9 +18,6 @@ import { notifyWarnings } from './Findings';
 
 const words = text.sites;
 
-/** A consensus service of an older release announces no expiry for uploads. */
-const OLDER_PEERS_TTL = '86400s';
-
 /** Browsers and other servers look for files in .well-known, so that folder does not count as hidden. */
 const HIDDEN_PART = /\/\.(?!well-known(\/|$)).*/s;
 
@@ -34,7 +31,7 @@ type Choices = Pick<PublishSiteRequest, 'preview' | 'previewName' | 'message' | 
 
 async function publish(site: Site, entries: Entry[], choices: Choices, signal: AbortSignal, onProgress: (fraction: number) => void) {
   // The version takes the place of this pin. If publishing fails, the pin expires.
-  const pin = toOptions({ ...EMPTY_DRAFT, name: site.upload?.name ?? site.name, expiry: site.upload?.ttl ?? OLDER_PEERS_TTL });
+  const pin = toOptions({ ...EMPTY_DRAFT, name: site.upload?.name ?? site.name, expiry: site.upload?.ttl ?? '' });
   const options = { ...pin, minCopies: site.replicationMin, maxCopies: site.replicationMax };
   // With the base, the owner is not charged again for the files that have stayed the same.
   const url = toAddUrl(options, '', !findFolder(entries), site.upload?.base);
