@@ -152,7 +152,7 @@ public static class ClaimRule
 
     private static bool AreEqual(Pin a, Pin b) => ToComparedBytes(a).AsSpan().SequenceEqual(ToComparedBytes(b));
 
-    // Peers of 2.3.0 drop the first timestamp, and must come to the same results.
+    // Older peers drop the first timestamp, and must come to the same results.
     private static byte[] ToComparedBytes(Pin pin) =>
         PinRecord.ToBytes(pin.FirstTimestamp.IsZero ? pin : pin with { FirstTimestamp = default });
 

@@ -27,6 +27,9 @@ public sealed record PeerError(PeerFailure Kind, string Message)
     /// <summary>The error of a call that ran out of time, in the words of v1.1.6.</summary>
     public static PeerError TimedOut { get; } = new(PeerFailure.TimedOut, "context deadline exceeded");
 
+    /// <summary>The error of a peer that lacks the protocol. Whatever its release, it is treated like one of v1.1.6.</summary>
+    public static PeerError Unsupported { get; } = new(PeerFailure.Unsupported, "it runs an older version, which cannot do this");
+
     /// <summary>The error of a call that found no free stream.</summary>
     public static PeerError Busy { get; } = new(PeerFailure.Busy, "it is busy with other requests");
 

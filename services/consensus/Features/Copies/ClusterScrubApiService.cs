@@ -63,8 +63,6 @@ public sealed class ClusterScrubApiService(IPeerCalls calls, IConsensus consensu
     private async Task<V1.ScrubResponse> CallAsync(PeerId peer, V1.ScrubRequest request, CancellationToken cancellationToken)
     {
         var result = await calls.CallAsync(peer, ScrubHandler.Method, request, cancellationToken);
-        return result.Succeeded
-            ? result.Value
-            : new() { Error = result.Error.Kind == PeerFailure.Unsupported ? "its version cannot scrub" : result.Error.Message };
+        return result.Succeeded ? result.Value : new() { Error = result.Error.Message };
     }
 }

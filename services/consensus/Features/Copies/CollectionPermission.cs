@@ -30,8 +30,6 @@ public sealed partial class CollectionPermission(
     public async Task<AllowCollectionResponse> GiveAsync(PeerId peer, bool force, CancellationToken cancellationToken)
     {
         var result = await calls.CallAsync(peer, Method, new() { Force = force }, cancellationToken);
-        if (result.Error?.Kind == PeerFailure.Unsupported)
-            throw new ClusterException(ClusterErrorKind.FailedPrecondition, $"{peer} runs an earlier release, which needs no permission");
         var response = result.GetValueOrThrow();
         return response.Error is { Length: > 0 } error
             ? throw new ClusterException(ClusterErrorKind.FailedPrecondition, error[..Math.Min(error.Length, MaxErrorLength)])

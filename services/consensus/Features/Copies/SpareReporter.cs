@@ -105,7 +105,7 @@ internal sealed class SpareReporter(
     {
         var result = await calls.CallAsync(peer, Method, request, cancellationToken);
         if (!result.Succeeded)
-            return new() { Error = result.Error.Kind == PeerFailure.Unsupported ? "its version cannot report them" : result.Error.Message };
+            return new() { Error = result.Error.Message };
 
         // The report of one peer must not make the response fail for all.
         var isValid = result.Value.CalculateSize() <= (request.CidBytes * 1.5) + MaxTextBytes

@@ -63,9 +63,7 @@ internal sealed class SourceHasher(IConsensus consensus, IPeerCalls calls, TimeP
             while (true)
             {
                 var response = await AskAsync(peer, sources, cancellationToken);
-
-                // An older peer responds with the progress of all its copies.
-                if (response is not { Remaining: > 0, Copies: 0 } || timeProvider.GetElapsedTime(startedAt) >= MaxWait)
+                if (response is not { Remaining: > 0 } || timeProvider.GetElapsedTime(startedAt) >= MaxWait)
                     return response is { Proven: true };
                 await Task.Delay(PollInterval, timeProvider, cancellationToken);
             }

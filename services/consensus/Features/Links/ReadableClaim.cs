@@ -15,7 +15,7 @@ internal sealed record ReadableClaim(Pin Pin, long Time)
     public long Expires => Pin.Options.HasExpiry ? Pin.Options.ExpireAt.UnixSeconds : long.MaxValue;
 
     /// <summary>Returns whether a link was made for this claim, or for one that it has continued.</summary>
-    /// <remarks>An export and a peer of 2.3.0 drop the first time. The series then begins again with the claim that the pin had.</remarks>
+    /// <remarks>An export and an older peer drop the first time. The series then begins again with the claim that the pin had.</remarks>
     public bool Matches(V1.LinkTerms link) => !link.HasClaimTime || link.ClaimTime == Time || link.ClaimTime == FirstTime
         || (link.HasFirstClaimTime && link.FirstClaimTime == FirstTime);
 }

@@ -61,7 +61,7 @@ internal static class HolderRule
     private static PublicFinding DescribeSilence(PeerExposure report) => report.Failure switch
     {
         PeerFailure.Unsupported => PublicCheck.Ipfs.Unknown(
-            "The peer runs IPFS Cluster v1.1.6 or an earlier release, which cannot report on its IPFS daemon.", "Upgrade the peer."),
+            "The peer runs an older version, such as IPFS Cluster v1.1.6, which cannot report on its IPFS daemon.", "Upgrade the peer."),
         PeerFailure.NotTrusted => PublicCheck.Ipfs.Unknown(
             "The peer does not trust the contacted one, and so tells it nothing.", "Run the check through a trusted peer."),
         null => PublicCheck.Ipfs.Unknown(

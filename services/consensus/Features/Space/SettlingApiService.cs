@@ -60,7 +60,7 @@ public sealed class SettlingApiService(
         if (result.Succeeded && await consensus.TryReachAsync(sender, result.Value.Position.Memory, timeProvider, cancellationToken))
             return result.Value;
 
-        // A peer that lacks the protocol runs an earlier release, and cannot confirm a mark.
+        // A peer that lacks the protocol cannot confirm a mark.
         if (result.Error?.Kind == PeerFailure.Unsupported)
             return new() { MayLackRecords = request.Marks.Count > 0 };
         if (await HasLeftAsync(sender, cancellationToken))

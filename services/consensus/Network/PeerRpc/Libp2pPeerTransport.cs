@@ -70,7 +70,7 @@ public sealed class Libp2pPeerTransport(Libp2pHost host) : IPeerTransport
         {
             PeerError failure = error switch
             {
-                ProtocolNotSupportedException => new(PeerFailure.Unsupported, error.Message),
+                ProtocolNotSupportedException => PeerError.Unsupported,
                 ResourceLimitException or StreamResetException { Code: StreamErrorCode.ResourceLimitExceeded } => PeerError.Busy,
                 DialException dial => new(PeerFailure.Unreachable, DialErrorMessages.GetMessage(dial)),
                 ObjectDisposedException => new(PeerFailure.Unreachable, "the contacted peer is shutting down"),

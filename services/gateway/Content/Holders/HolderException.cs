@@ -18,7 +18,7 @@ internal enum HolderFault
     /// <summary>The peer's IPFS daemon is another cluster, which keeps the content on another of its peers.</summary>
     Indirect,
 
-    /// <summary>The peer runs v1.1.6 or an earlier release.</summary>
+    /// <summary>The peer lacks the protocol, as v1.1.6 does.</summary>
     Unsupported,
 }
 
