@@ -344,7 +344,7 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
     }
 
     [KuboFact]
-    public async Task An_older_unpin_does_not_take_the_pin_on_which_an_upload_relies()
+    public async Task An_unpin_without_a_ticket_does_not_take_the_pin_on_which_an_upload_relies()
     {
         await UploadAsync(UploadPinning.Roots);
         await TrackAsync();

@@ -27,7 +27,7 @@ public sealed partial class Deleter(
     public BlockIndex Blocks => blocks;
 
     /// <summary>Deletes a copy, or all of it but its root block. Returns false if an upload has voided the check.</summary>
-    /// <param name="request">Has no ticket if it comes from a tracker of the previous release. The anchors of the CID then stay.</param>
+    /// <param name="request">Only a caller other than the tracker may omit the ticket. The anchors of the CID then stay.</param>
     /// <param name="suspended">The pins that healing would restore.</param>
     /// <param name="cancellationToken">Cancels the request.</param>
     internal async Task<bool> TryUnpinAsync(ConnectorUnpinRequest request, PinSuspender? suspended, CancellationToken cancellationToken)

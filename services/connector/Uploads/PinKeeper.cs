@@ -62,7 +62,7 @@ public sealed class PinKeeper(
         if (!request.Ticket.IsEmpty || request.Release || request.KeepRoot)
             return isDone;
 
-        // An older tracker does not try again, so whatever is left becomes a spare pin of an upload.
+        // A caller without a ticket does not try again, so whatever is left becomes a spare pin of an upload.
         var cid = request.Cid.ToCid();
         if (!isDone)
             _journal.TryAdd(new UploadPin(cid, cid, timeProvider.GetUtcNow()) { Pinning = UploadPinning.Roots });

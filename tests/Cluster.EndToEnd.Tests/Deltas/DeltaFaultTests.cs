@@ -89,23 +89,6 @@ public sealed class DeltaFaultTests(BalancedCluster peers, ReleasedProgramsFixtu
     }
 
     [NginxFact]
-    public async Task With_an_older_peer_behind_the_balancer_everything_is_sent()
-    {
-        var bytes = peers.Write("older", CreateFile());
-        var earlier = await peers.RunAsync(peers.AdminKey, $"{Add} older");
-        await ReplaceAsync(await ReleasedProgramsFixture.BuildServiceAsync("f8e59f9c"));
-        foreach (var port in Members.Select(member => member.Peer.RestPort).Append(peers.Port))
-        {
-            bytes = peers.Write("older", [.. bytes, 1]);
-            var output = await peers.RunAsync(peers.AdminKey, $"{Add} --resume --base {earlier} older", port);
-            Assert.Contains("sending everything", output);
-            Assert.Equal(2, await peers.CountCopiesAsync(ReadCid(output), bytes));
-        }
-
-        await ReplaceAsync(PublishedPrograms.Service);
-    }
-
-    [NginxFact]
     public async Task A_holder_of_the_last_release_proves_its_copy_of_a_delta()
     {
         const string Resume = "add -Q --resume --rmin 3 --rmax 3 --cid-version 1 -s size-512 mixed";

@@ -10,7 +10,7 @@ public sealed class ReleasedProgramsFixture : IAsyncLifetime
 
     public Task DisposeAsync() => Task.CompletedTask;
 
-    /// <summary>Makes a quick build of an earlier release, for a test of a peer that lacks a feature.</summary>
+    /// <summary>Makes a quick build of an earlier release, for a test that migrates its data.</summary>
     /// <remarks>Name the commit in <c>tests/tools/step</c> too, so that it is built before the tests compete for the processor.</remarks>
     public static async Task<string> BuildServiceAsync(string commit) => Path.Combine(await BuildAsync(commit), "ipfs-cluster-service");
 
