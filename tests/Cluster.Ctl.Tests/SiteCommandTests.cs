@@ -6,7 +6,8 @@ namespace Cluster.Ctl.Tests;
 public sealed class SiteCommandTests : IDisposable
 {
     private const string Cid = "bafkqaefmoi3iuwdkddazbcbzgvz44ayh";
-    private const string Site = """{"name":"docs","id":"1a","replicationMin":2,"replicationMax":3,"url":"http://docs.localhost:9098/"}""";
+    private const string Site = """{"name":"docs","id":"1a","replicationMin":2,"replicationMax":3,"url":"http://docs.localhost:9098/","""
+        + """ "upload":{"name":"site docs","ttl":"86400s"}}""";
 
     private readonly string _folder = Directory.CreateTempSubdirectory("site-").FullName;
 

@@ -24,6 +24,20 @@
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
+    <Target>T:Cluster.Contracts.V1.CheckDenialsRequest</Target>
+    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <Suppression>
+    <DiagnosticId>CP0001</DiagnosticId>
+    <Target>T:Cluster.Contracts.V1.CheckDenialsResponse</Target>
+    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <Suppression>
+    <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:Cluster.Contracts.V1.GetCopiesRequest</Target>
     <Left>lib/net10.0/Cluster.Contracts.dll</Left>
     <Right>lib/net10.0/Cluster.Contracts.dll</Right>
@@ -94,6 +108,13 @@
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
+    <Target>F:Cluster.Contracts.V1.ListPinsResponse.WithoutTemporaryFieldNumber</Target>
+    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <Suppression>
+    <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.FiguresService.FiguresServiceBase.PreviewAllocation(Cluster.Contracts.V1.PreviewAllocationRequest,Grpc.Core.ServerCallContext)</Target>
     <Left>lib/net10.0/Cluster.Contracts.dll</Left>
     <Right>lib/net10.0/Cluster.Contracts.dll</Right>
@@ -123,6 +144,20 @@
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.FiguresService.FiguresServiceClient.PreviewAllocationAsync(Cluster.Contracts.V1.PreviewAllocationRequest,Grpc.Core.Metadata,System.Nullable{System.DateTime},System.Threading.CancellationToken)</Target>
+    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <Suppression>
+    <DiagnosticId>CP0002</DiagnosticId>
+    <Target>M:Cluster.Contracts.V1.ListPinsResponse.get_WithoutTemporary</Target>
+    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <Suppression>
+    <DiagnosticId>CP0002</DiagnosticId>
+    <Target>M:Cluster.Contracts.V1.ListPinsResponse.set_WithoutTemporary(System.Boolean)</Target>
     <Left>lib/net10.0/Cluster.Contracts.dll</Left>
     <Right>lib/net10.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
@@ -193,6 +228,41 @@
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.SearchService.SearchServiceClient.SearchPinsAsync(Cluster.Contracts.V1.SearchPinsRequest,Grpc.Core.Metadata,System.Nullable{System.DateTime},System.Threading.CancellationToken)</Target>
+    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <Suppression>
+    <DiagnosticId>CP0002</DiagnosticId>
+    <Target>M:Cluster.Contracts.V1.ServingService.ServingServiceBase.CheckDenials(Cluster.Contracts.V1.CheckDenialsRequest,Grpc.Core.ServerCallContext)</Target>
+    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <Suppression>
+    <DiagnosticId>CP0002</DiagnosticId>
+    <Target>M:Cluster.Contracts.V1.ServingService.ServingServiceClient.CheckDenials(Cluster.Contracts.V1.CheckDenialsRequest,Grpc.Core.CallOptions)</Target>
+    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <Suppression>
+    <DiagnosticId>CP0002</DiagnosticId>
+    <Target>M:Cluster.Contracts.V1.ServingService.ServingServiceClient.CheckDenials(Cluster.Contracts.V1.CheckDenialsRequest,Grpc.Core.Metadata,System.Nullable{System.DateTime},System.Threading.CancellationToken)</Target>
+    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <Suppression>
+    <DiagnosticId>CP0002</DiagnosticId>
+    <Target>M:Cluster.Contracts.V1.ServingService.ServingServiceClient.CheckDenialsAsync(Cluster.Contracts.V1.CheckDenialsRequest,Grpc.Core.CallOptions)</Target>
+    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <Suppression>
+    <DiagnosticId>CP0002</DiagnosticId>
+    <Target>M:Cluster.Contracts.V1.ServingService.ServingServiceClient.CheckDenialsAsync(Cluster.Contracts.V1.CheckDenialsRequest,Grpc.Core.Metadata,System.Nullable{System.DateTime},System.Threading.CancellationToken)</Target>
     <Left>lib/net10.0/Cluster.Contracts.dll</Left>
     <Right>lib/net10.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>

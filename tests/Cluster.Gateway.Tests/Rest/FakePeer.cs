@@ -110,6 +110,7 @@ internal sealed class FakePeer : IAsyncDisposable
         services.MapGrpcService<FakeNetwork>();
         services.MapGrpcService<Adder.FakeDeltaService>();
         services.MapGrpcService<PublicApi.FakeFileService>();
+        services.MapGrpcService<PublicApi.FakeLocator>();
         services.MapGrpcService<PublicApi.FakePinService>();
         await services.StartAsync();
     }
