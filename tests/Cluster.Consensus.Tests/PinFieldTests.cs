@@ -149,7 +149,7 @@ public sealed class PinFieldTests
         return pin with { Options = read };
     }
 
-    /// <summary>Commits a pin, and reads it from that peer or from one to which <paramref name="copyAsync"/> has taken the pinset.</summary>
+    /// <summary>Commits a pin, and reads it there or on a peer to which the pinset has been copied.</summary>
     private static async Task<Pin> ThroughPinsetAsync(Pin pin, Func<TestPeer, TestPeer, Task>? copyAsync)
     {
         await using TestPeer source = new(), target = new();

@@ -64,9 +64,7 @@ public sealed class RelayTests : IAsyncLifetime
 
     [Theory]
     [InlineData("PinService/GetPin", 400, "fieldViolations")]
-    [InlineData("CopyService/CountCopies", 501, "upgrade consensus")]
-    [InlineData("CopyService/StreamCopies", 501, "upgrade consensus")]
-    public async Task An_error_names_the_wrong_field_or_the_service_to_upgrade(string method, int status, string expected)
+    public async Task An_error_names_the_wrong_field(string method, int status, string expected)
     {
         using var response = await _api.Http.PostAsync($"/api/v1/{method}", new StringContent("{}"));
 

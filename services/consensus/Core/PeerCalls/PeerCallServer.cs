@@ -24,7 +24,8 @@ public sealed class PeerCallServer(IEnumerable<PeerHandler> handlers, IConsensus
         where TRequest : class
         where TResponse : class => ((PeerHandler<TRequest, TResponse>)Find(method)).Handle(localPeer, request, cancellationToken);
 
-    private PeerHandler Find(PeerMethod method) => _handlers.GetValueOrDefault(method.Protocol) ?? throw PeerError.Unsupported.ToException();
+    private PeerHandler Find(PeerMethod method) =>
+        _handlers.GetValueOrDefault(method.Protocol) ?? throw PeerError.Unsupported.ToException();
 
     private bool MayCall(PeerId caller, PeerAccess access) => access switch
     {
