@@ -65,6 +65,9 @@ internal sealed class FakeConnector : Connector.ConnectorBase
     /// <summary>Whether the IPFS daemon has blocks, as far as the tracker's inspection is concerned.</summary>
     public bool HasBlocks { get; set; }
 
+    public override Task<BeginCheckResponse> BeginCheck(BeginCheckRequest request, ServerCallContext context) =>
+        Task.FromResult(new BeginCheckResponse());
+
     public override Task<InspectStoreResponse> InspectStore(InspectStoreRequest request, ServerCallContext context) =>
         Task.FromResult(new InspectStoreResponse { IpfsId = "12D3KooWDaemon", IsEmpty = !HasBlocks });
 

@@ -102,7 +102,7 @@ internal sealed class FakeState : Contracts.V1.State.StateBase
         if (request.Epoch.Span.SequenceEqual(_epoch) && after >= _oldest)
             await responseStream.WriteAsync(new StateWatchResponse { Sequence = after, Epoch = ByteString.CopyFrom(_epoch) });
         else
-            after = await SendSnapshotAsync(responseStream);
+            after = await SendSnapshotAsync(request, responseStream);
         while (true)
         {
             StateWatchResponse? response = null;
@@ -125,7 +125,7 @@ internal sealed class FakeState : Contracts.V1.State.StateBase
         }
     }
 
-    private async Task<ulong> SendSnapshotAsync(IServerStreamWriter<StateWatchResponse> responseStream)
+    private async Task<ulong> SendSnapshotAsync(StateWatchRequest request, IServerStreamWriter<StateWatchResponse> responseStream)
     {
         Pin[] pins;
         ulong sequence;
@@ -133,7 +133,8 @@ internal sealed class FakeState : Contracts.V1.State.StateBase
         lock (_lock)
             (pins, sequence, epoch) = ([.. _pins.Values], Sequence, _epoch);
         var load = AnnouncedTotal is { } total ? new StateLoad { Total = total } : null;
-        await responseStream.WriteAsync(new StateWatchResponse { Reset = true, Load = load, Epoch = ByteString.CopyFrom(epoch) });
+        var reason = request.Epoch.Span.SequenceEqual(epoch) ? StateResetReason.LogTrimmed : StateResetReason.PinsetReplaced;
+        await responseStream.WriteAsync(new StateWatchResponse { Reset = true, ResetReason = reason, Load = load, Epoch = ByteString.CopyFrom(epoch) });
         foreach (var chunk in pins.Chunk(700))
         {
             var response = new StateWatchResponse { Epoch = ByteString.CopyFrom(epoch) };

@@ -32,7 +32,7 @@ public sealed class KilledProcessTests : IAsyncLifetime
         await File.WriteAllTextAsync(Path.Combine(_folder, "service.json"), configuration.ToJson());
         var id = PrivateKey.GenerateEd25519().PublicKey.PeerId;
         await File.WriteAllTextAsync(Path.Combine(_folder, "identity.json"), $$"""{"id": "{{id}}", "private_key": "not looked at"}""");
-        _servers.Add(new GrpcTestServer(Socket("consensus"), s => s.AddSingleton(_state), a => a.MapGrpcService<FakeState>()));
+        _servers.Add(new GrpcTestServer(Socket("consensus"), s => s.AddSingleton(_state), FakeRounds.MapWithState));
         _servers.Add(new GrpcTestServer(Socket("connector"), s => s.AddSingleton(_connector), a => a.MapGrpcService<FakeConnector>()));
         foreach (var server in _servers)
             await server.StartAsync();

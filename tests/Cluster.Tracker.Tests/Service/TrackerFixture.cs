@@ -28,7 +28,7 @@ internal sealed class TrackerFixture : IAsyncDisposable
     public TrackerFixture(TrackerOptions? settings = null)
     {
         Settings = settings ?? new TrackerOptions();
-        _state = Server("state", s => s.AddSingleton(State), a => a.MapGrpcService<FakeState>());
+        _state = Server("state", s => s.AddSingleton(State), FakeRounds.MapWithState);
         _connector = Server("connector", s => s.AddSingleton(Connector), a => a.MapGrpcService<FakeConnector>());
         _tracker = Server("tracker", s => s.AddSingleton(_parts!.Service).AddSingleton(_parts.Reports).AddSingleton(_parts.Copies).AddSingleton(_parts.Space)
             .AddSingleton(_parts.KeptRoots), a =>
