@@ -12,6 +12,7 @@ using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Libp2p.Transfers;
 using Microsoft.Extensions.Logging;
+using Retries;
 using Monitor = Cluster.Contracts.V1.Monitor;
 
 namespace Cluster.Gateway.Clients;
@@ -31,8 +32,7 @@ public sealed class ServiceClients
     /// <summary>Deadline of a garbage collection, which processes complete repositories.</summary>
     public static readonly TimeSpan CollectionDeadline = TimeSpan.FromHours(24);
 
-    private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMilliseconds(500);
+    private static readonly Backoff RetryDelays = new(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(500));
 
     private readonly IBatchedClusterClient _calls;
     private readonly TimeProvider _timeProvider;
@@ -166,7 +166,7 @@ public sealed class ServiceClients
         call.Caller = CurrentCaller.Value;
         using var timeout = new Deadline(CallDeadline, _timeProvider, cancellationToken);
         long started = _timeProvider.GetTimestamp();
-        TimeSpan delay = InitialRetryDelay;
+        TimeSpan delay = RetryDelays.First;
         while (true)
         {
             try
@@ -193,7 +193,7 @@ public sealed class ServiceClients
         ArgumentNullException.ThrowIfNull(send);
         DateTime expiry = GetExpiry(deadline);
         long started = _timeProvider.GetTimestamp();
-        TimeSpan delay = InitialRetryDelay;
+        TimeSpan delay = RetryDelays.First;
         while (true)
         {
             try
@@ -231,7 +231,7 @@ public sealed class ServiceClients
         ArgumentNullException.ThrowIfNull(open);
         DateTime expiry = GetExpiry(deadline);
         long started = _timeProvider.GetTimestamp();
-        TimeSpan delay = InitialRetryDelay;
+        TimeSpan delay = RetryDelays.First;
         while (true)
         {
             AsyncServerStreamingCall<T> call = open(new CallOptions(deadline: expiry, cancellationToken: cancellationToken));
@@ -276,6 +276,6 @@ public sealed class ServiceClients
     {
         GatewayLog.Retry(_logger, name, error.Status.Detail);
         await Task.Delay(delay, _timeProvider, cancellationToken).ConfigureAwait(false);
-        return delay * 2 < MaxRetryDelay ? delay * 2 : MaxRetryDelay;
+        return RetryDelays.Next(delay);
     }
 }
