@@ -98,7 +98,8 @@ public sealed class IgnoreTests : IDisposable
     public async Task Publishing_obeys_the_rules_and_warns_of_those_for_another_host()
     {
         File.WriteAllText($"{_folder}/netlify.toml", "[build]\r\n[[redirects]]\r\n", Encoding.Unicode);
-        await using var peer = new StubPeer(StubPeer.Json("""{"id":"1","name":"docs"}"""), Added, StubPeer.Json("{}"));
+        var site = StubPeer.Json("""{"id":"1","name":"docs","upload":{"name":"site docs","ttl":"86400s"}}""");
+        await using var peer = new StubPeer(site, Added, StubPeer.Json("{}"));
 
         var run = await TerminalRun.InProcessAsync(peer, $"sites publish --ignore x.log docs {Tree}/", null);
 

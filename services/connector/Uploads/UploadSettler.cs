@@ -2,14 +2,14 @@ using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Google.Protobuf;
 using Grpc.Core;
+using Retries;
 
 namespace Cluster.Connector.Uploads;
 
 /// <summary>Asks the senders of uploads for their reports, until each upload is settled. Thread-safe.</summary>
 internal sealed class UploadSettler(UnsettledUploads unsettled, IPinsetReader pinset, TimeProvider timeProvider, ILogger logger)
 {
-    private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(10);
+    private static readonly Backoff Intervals = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(10));
     private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
@@ -21,15 +21,15 @@ internal sealed class UploadSettler(UnsettledUploads unsettled, IPinsetReader pi
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        for (var interval = MinInterval; ; interval = interval * 2 < MaxInterval ? interval * 2 : MaxInterval)
+        for (var interval = Intervals.First; ; interval = Intervals.Next(interval))
         {
             var delay = unsettled.Prune() ? Timeout.InfiniteTimeSpan : interval;
             await unsettled.Added.WhenSet.WaitAsync(delay, timeProvider, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
             // One report serves all uploads that end meanwhile.
-            await Task.Delay(MinInterval, timeProvider, cancellationToken);
-            interval = unsettled.Added.TryReset() ? MinInterval : interval;
+            await Task.Delay(Intervals.First, timeProvider, cancellationToken);
+            interval = unsettled.Added.TryReset() ? Intervals.First : interval;
             await SettleAsync(unsettled.GetAll(), cancellationToken);
         }
     }

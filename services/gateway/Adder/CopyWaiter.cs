@@ -4,6 +4,7 @@ using Cluster.Gateway.Clients;
 using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
+using Retries;
 
 namespace Cluster.Gateway.Adder;
 
@@ -18,8 +19,7 @@ internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyLi
 {
     private const int MaxAttempts = 3;
 
-    private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(1);
+    private static readonly Backoff Polls = new(TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(1), Factor: 1.25);
 
     /// <summary>The time after which a pin that is still queued is worth a further call to its holders.</summary>
     private static readonly TimeSpan ExpediteDelay = TimeSpan.FromMilliseconds(250);
@@ -32,7 +32,7 @@ internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyLi
         var firstAttempts = new Dictionary<ByteString, int>();
         long started = peer.Time.GetTimestamp();
         long polled = started;
-        for (TimeSpan interval = MinPollInterval; ; interval = interval < MaxPollInterval ? interval * 1.25 : interval)
+        for (TimeSpan interval = Polls.First; ; interval = Polls.Next(interval))
         {
             var call = new Call { Status = new StatusRequest { Cid = root.ToByteString() } };
             GlobalPinInfo status = (await peer.CallAsync(call, cancellationToken)).Status;

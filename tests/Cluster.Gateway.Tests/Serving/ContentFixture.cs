@@ -62,7 +62,7 @@ internal sealed class ContentFixture : IAsyncDisposable
         fixture.Serving.Holders.AddRange(fixture.First, fixture.Second);
         fixture.Serving.Pins[fixture.Stored.AddFile(FakeHolder.File)] = ServingVerdict.Pinned;
         fixture._consensus = await GrpcTestServer.StartAsync(fixture.Serving);
-        var channel = fixture._consensus.Channel.Intercept(fixture._scrubs, fixture.Paths);
+        var channel = fixture._consensus.Channel.Intercept(fixture._scrubs, fixture.Paths, new FakeBlockFetches(fixture.Serving));
         fixture.Holders = new(channel, channel, time, NullLogger.Instance);
         var section = new ContentApiSection
         {

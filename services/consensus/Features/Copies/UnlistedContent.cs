@@ -52,11 +52,6 @@ internal sealed class UnlistedContent(
             group.Command = "ipfs files rm -r PATH";
             return group.SizeBytes > 0 ? group : null;
         }
-        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
-        {
-            // The connector is of an earlier release.
-            return null;
-        }
         catch (Exception error) when (error is RpcException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
             var reason = error is RpcException failure && !deadline.HasExpired ? failure.Status.Detail : "it has not answered in time";

@@ -3,6 +3,7 @@ using Cluster.Consensus.Pinning;
 using Cluster.Contracts;
 using Ipld;
 using Libp2p;
+using Retries;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Deltas;
@@ -12,8 +13,7 @@ internal sealed class UploadProof(Cid root, ProofRule rule, ICopyCensus census, 
 {
     private const int MaxNamedPeers = 5;
 
-    private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(1);
+    private static readonly Backoff Polls = new(TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(1), Factor: 1.25);
     private static readonly TimeSpan LagTimeout = TimeSpan.FromSeconds(15);
 
     private readonly Dictionary<PeerId, int> _firstAttempts = [];
@@ -32,7 +32,7 @@ internal sealed class UploadProof(Cid root, ProofRule rule, ICopyCensus census, 
     {
         var (idle, polledAt) = (TimeSpan.Zero, timeProvider.GetTimestamp());
         long? reachedAt = null;
-        for (var interval = MinPollInterval; ; interval = interval < MaxPollInterval ? interval * 1.25 : interval)
+        for (var interval = Polls.First; ; interval = Polls.Next(interval))
         {
             await PollAsync(cancellationToken);
             if (rule.IsIdle(_proofs))
