@@ -73,7 +73,8 @@ public sealed partial class PinTracker
             (long)response.Bytes, (long)response.RemainingBytes, cid => View(cid).Pin is { IsCheckUrgent: true } pin ? pin : null);
         (response.PassBytes, response.RemainingBytes) = ((ulong)pass.Bytes, (ulong)pass.RemainingBytes);
         response.SecondsLeft = (uint)pass.TimeLeft.TotalSeconds;
-        (response.Due, response.DueBytes) = ((ulong)Progress.Due.Count, (ulong)DescribeDue().RemainingBytes);
+        var due = DescribeDue();
+        (response.Due, response.DueBytes, response.DuePassBytes) = ((ulong)Progress.Due.Count, (ulong)due.RemainingBytes, (ulong)due.Bytes);
         return response;
     }
 

@@ -84,6 +84,21 @@ public sealed class BlockTableTests : IBlockHasher, IDisposable
     }
 
     [Fact]
+    public async Task Filling_reads_only_new_blocks_and_gives_no_hash_that_nobody_has_held()
+    {
+        await CheckAsync(_first, Terms(1));
+        _held.Remove(1);
+        var terms = Terms(2);
+        terms.NeedsOnlyRows = true;
+
+        var result = await CheckAsync(_second, terms);
+
+        Assert.Equal((2, true), (_reads.Count, result.HasOnlyRows));
+        Assert.False((await CheckAsync(_second, Terms(2))).HasOnlyRows);
+        Assert.Equal([_shared, .. _leaves], _reads);
+    }
+
+    [Fact]
     public async Task Damage_ends_the_hash_for_every_copy_also_after_a_crash_and_healing_reads_that_block_alone()
     {
         await CheckAsync(_first, Terms(1));

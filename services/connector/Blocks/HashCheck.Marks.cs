@@ -33,7 +33,12 @@ public sealed partial class HashCheck
             _ => false,
         };
         if (!mayCount || await AdoptAsync(mark, cancellationToken) is not { } adopted)
-            return null;
+        {
+            // The doubt passes to the subtrees above, so that no other check takes them for hashed.
+            _hasPostponed |= _terms is { NeedsOnlyRows: true };
+            return _terms is { NeedsOnlyRows: true } ? mark with { IsInDoubt = true } : null;
+        }
+
         if (verdict == HashVerdict.NeedsFiles && !_isLenient)
         {
             adopted = adopted with { SeenAt = _table.ReadClock() };

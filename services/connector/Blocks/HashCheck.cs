@@ -24,7 +24,7 @@ public readonly record struct BlockDamage(Cid Block, bool IsMissing)
 public sealed partial class HashCheck
 {
     /// <summary>Beyond this many nodes, the walk relies on the table to know those that it has finished.</summary>
-    private const int MaxRemembered = 100_000;
+    private const int MaxRemembered = 20_000;
 
     private readonly BlockIndex _index;
     private readonly BlockTable _table;
@@ -82,7 +82,7 @@ public sealed partial class HashCheck
             _finished.Clear();
             await foreach (var damage in FindAllAsync(root, direct, cancellationToken))
                 return damage;
-            if (!_hasPostponed)
+            if (!_hasPostponed || _terms is { NeedsOnlyRows: true })
                 break;
         }
 
@@ -105,6 +105,7 @@ public sealed partial class HashCheck
             SpansRestart = _result.SeenAt < _table.History.LifeBegan,
             TableId = _table.Id,
             ReadBytes = ReadBytes,
+            HasOnlyRows = _hasPostponed,
         };
     }
 

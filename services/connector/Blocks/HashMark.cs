@@ -16,7 +16,7 @@ internal sealed record HashMark
     /// <summary>The start of the walk that has made the mark of a subtree. For a single block it is the time of its hash.</summary>
     public required long MadeAt { get; init; }
 
-    /// <summary>Whether the subtree has a hash that a restart had already put in doubt.</summary>
+    /// <summary>Whether the subtree has a hash that did not count, or was in doubt, when this mark was made.</summary>
     public bool IsInDoubt { get; init; }
 
     /// <summary>The size of the subtree, in which a repeated block counts each time. It serves only to show progress.</summary>

@@ -6,7 +6,7 @@ internal enum HashVerdict
     /// <summary>The blocks must be read.</summary>
     Void,
 
-    /// <summary>They must be read again, because they were new just before a restart. All others go first.</summary>
+    /// <summary>They must be read again, mostly because they were new just before a restart. All others go first.</summary>
     InDoubt,
 
     /// <summary>It counts once the files have been seen with the right size.</summary>

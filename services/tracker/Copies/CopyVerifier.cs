@@ -118,7 +118,7 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
     /// <summary>Checks a copy for its rows in the table of blocks. Returns false if that has to be repeated.</summary>
     internal async Task<bool> FillAsync(Cid cid, CancellationToken cancellationToken) =>
         tracker.View(cid).Pin is not { HasCopy: true, IsDamaged: false } pin
-        || await CheckAsync(pin, need: null, throttled: true, cancellationToken);
+        || await CheckAsync(pin, need: null, throttled: true, cancellationToken, needsOnlyRows: true);
 
     /// <summary>Returns how far the connector is with its checks; null if it fails, which the checks themselves report.</summary>
     internal async Task<GetCheckProgressResponse?> TryGetProgressAsync(CancellationToken cancellationToken)
@@ -163,7 +163,8 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
     }
 
     /// <summary>Returns false if the connector has failed.</summary>
-    private async Task<bool> CheckAsync(TrackedPin pin, HashNeed? need, bool throttled, CancellationToken cancellationToken)
+    private async Task<bool> CheckAsync(
+        TrackedPin pin, HashNeed? need, bool throttled, CancellationToken cancellationToken, bool needsOnlyRows = false)
     {
         try
         {
@@ -174,6 +175,7 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
                 : string.Empty;
             if (Begin() is not var (row, hash, plan, startedAt))
                 return true;
+            plan.Terms.NeedsOnlyRows = needsOnlyRows;
             var request = new VerifyContentRequest
             {
                 Cid = cid,
@@ -183,7 +185,10 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
                 OmitsSize = row.Size > 0,
             };
             var response = await FollowAsync(pin.Cid, _content.VerifyContentAsync(request, options).ResponseAsync, cancellationToken);
-            Report(row, hash, plan, startedAt, response, obstacle);
+            if (response.HasOnlyRows)
+                tracker.Apply((core, _) => core.Checks.Shared.OnFilled(pin.Cid, response.TableId));
+            else
+                Report(row, hash, plan, startedAt, response, obstacle);
             EndProgress(pin.Cid, response.ReadBytes);
             return true;
         }

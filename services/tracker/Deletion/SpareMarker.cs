@@ -1,4 +1,5 @@
 using Cluster.Contracts;
+using Cluster.Tracker.Evidence;
 using Cluster.Tracker.Operations;
 using Ipld;
 
@@ -8,7 +9,7 @@ namespace Cluster.Tracker.Deletion;
 /// Marks copies as spare and ends their graces. A mark deletes nothing: it only leads to a check. The end of a grace is stored as the
 /// row's <see cref="TrackedPin.RetryAt"/>. Not thread-safe.
 /// </summary>
-public sealed class SpareMarker(IPinIndex index, TrackerOptions settings, DeletionChecks checks)
+public sealed class SpareMarker(IPinIndex index, TrackerOptions settings, DeletionChecks checks, SharedHashes hashes)
 {
     private static readonly TimeSpan ClockReviewDelay = TimeSpan.FromMinutes(10);
 
@@ -29,6 +30,8 @@ public sealed class SpareMarker(IPinIndex index, TrackerOptions settings, Deleti
             MaxDepth = before is { Spare: SpareKind.Narrowed } ? -1 : before?.MaxDepth ?? -1,
             NeededVersions = index.GetNeededVersions(before, null),
         }, before);
+        if (before is not null)
+            hashes.OnRemoved(before, row);
 
         // An earlier mark may have been wrong, so the minimum retention counts from this one, as the grace does.
         if (before is { Spare: SpareKind.Removed })

@@ -34,7 +34,14 @@ public sealed class SharedHashes(IPinIndex index, StoreLife life, TrackerOptions
 
     /// <summary>Returns the copy with a number, if it has been held ever since it got that.</summary>
     public HeldCopy? Find(ulong number) => index.FindHeldCopy(number) is { } held && index.TryGet(held.Cid, out var pin)
-        && IsCurrent(held, pin) ? held : null;
+        && (pin.HasCopy || !pin.InPinset) && Describes(held, pin) ? held : null;
+
+    /// <summary>Continues the period of a removed copy until it is unpinned, so that its next version can take over its hashes.</summary>
+    public void OnRemoved(TrackedPin before, TrackedPin after)
+    {
+        if (index.FindHeldCopy(before.Cid) is var held && IsCurrent(held, before))
+            index.PutHeldCopy(held with { CopySince = after.Since });
+    }
 
     /// <summary>Begins a check.</summary>
     public CheckPlan Plan(TrackedPin pin, HashNeed? need, DateTimeOffset now)
@@ -83,6 +90,13 @@ public sealed class SharedHashes(IPinIndex index, StoreLife life, TrackerOptions
             : held with { TableId = tableId, AskedSince = now - held.AskedSince < MaxQuickCheck ? default : held.AskedSince });
     }
 
+    /// <summary>Notes a check that has completed the rows of a copy, but says nothing about its hashes.</summary>
+    public void OnFilled(Cid cid, long tableId)
+    {
+        if (index.FindHeldCopy(cid) is { } held)
+            index.PutHeldCopy(held with { TableId = tableId });
+    }
+
     /// <summary>Returns whether a check has left the rows of a copy in the present table of blocks.</summary>
     public bool HasRows(TrackedPin pin) => index.FindHeldCopy(pin.Cid)?.TableId == index.Scrubs.TableId;
 
@@ -112,7 +126,9 @@ public sealed class SharedHashes(IPinIndex index, StoreLife life, TrackerOptions
     }
 
     private static bool IsCurrent([NotNullWhen(true)] HeldCopy? held, TrackedPin pin) =>
-        pin.HasCopy && held?.CopySince == pin.Since && held.IsDirect == (pin.MaxDepth == 0);
+        held is not null && pin.HasCopy && Describes(held, pin);
+
+    private static bool Describes(HeldCopy held, TrackedPin pin) => held.CopySince == pin.Since && held.IsDirect == (pin.MaxDepth == 0);
 
     private static bool IsAsked(HeldCopy held, DateTimeOffset now) =>
         held.AskedSince != default && held.AskedAt <= now && now - held.AskedAt < MaxAskingPause;

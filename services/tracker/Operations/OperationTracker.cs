@@ -25,7 +25,7 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
     /// <summary>The only source of unpins.</summary>
     public DeletionChecks Deletions => field ??= new(index, settings, this, _logger);
 
-    public SpareMarker Marks => field ??= new(index, settings, Deletions);
+    public SpareMarker Marks => field ??= new(index, settings, Deletions, Checks.Shared);
 
     public OperationScheduler Scheduler => field ??= new(index, settings, Results, Deletions, Checks);
 

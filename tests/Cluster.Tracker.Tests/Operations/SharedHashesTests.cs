@@ -97,6 +97,23 @@ public sealed class SharedHashesTests
     }
 
     [Fact]
+    public void A_removed_copy_is_held_in_its_grace_but_not_through_a_new_pin()
+    {
+        var peer = new OperationTrackerFixture(new() { UnpinGrace = Day });
+        peer.Track(1);
+        peer.Complete(1);
+        var number = peer.Tracker.Checks.BeginCheck(CidOf(1), null, peer.Now)!.Value.Plan.Terms.Copy;
+        peer.Pass(Hour);
+        peer.Untrack(1);
+        Assert.NotNull(peer.Tracker.Checks.Shared.Find(number));
+
+        peer.Pass(Hour);
+        peer.Track(1);
+        peer.Complete(1);
+        Assert.Null(peer.Tracker.Checks.Shared.Find(number));
+    }
+
+    [Fact]
     public void Damage_that_an_earlier_release_has_found_lets_no_hash_count()
     {
         End(Begin());

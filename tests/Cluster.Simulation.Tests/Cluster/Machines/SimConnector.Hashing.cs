@@ -67,7 +67,7 @@ internal sealed partial class SimConnector
         }
 
         response.Unpinned = isRootOnly ? GetPin(content) == DaemonPin.Unpinned : !OpenRepo().Pins.Contains(content);
-        if (isRootOnly)
+        if (isRootOnly || response.HasOnlyRows)
             return response;
         var isWhole = response.Damage.Length == 0;
         if (isWhole && reads < content.Blocks.Length)

@@ -97,8 +97,9 @@ internal sealed class OverviewBuilder(
     private void AddEstimates(Overview overview, V1.ScrubResponse[] scrubs)
     {
         var now = timeProvider.GetUtcNow();
-        var passes = Array.ConvertAll(scrubs, static scrub => scrub.Remaining > 0 ? (Pins: scrub.Remaining, Bytes: scrub.RemainingBytes)
-            : scrub.DueBytes >= MinShownPassBytes ? (Pins: scrub.Due, Bytes: scrub.DueBytes)
+        var passes = Array.ConvertAll(scrubs, static scrub =>
+            scrub.Remaining > 0 ? (Pins: scrub.Remaining, Bytes: scrub.RemainingBytes, Total: scrub.PassBytes)
+            : scrub.DueBytes >= MinShownPassBytes ? (Pins: scrub.Due, Bytes: scrub.DueBytes, Total: scrub.DuePassBytes)
             : default);
         var (waiting, toScrub) = (overview.Counts.Waiting + overview.Counts.Pinning, passes.Sum(pass => pass.Pins.ToApi()));
 
@@ -111,6 +112,7 @@ internal sealed class OverviewBuilder(
         overview.CreateTime = now.ToTimestamp();
         overview.WaitingTimeLeft = _queue.Observe(now, waiting, 0).TimeLeft;
         var progress = _scrub.Observe(now, toScrub, passes.Sum(pass => pass.Bytes.ToApi()));
+        progress.TotalBytes = Math.Max(progress.TotalBytes, passes.Sum(pass => pass.Total.ToApi()));
 
         // The peers read side by side, so the slowest one decides.
         if (scrubs.Select(static scrub => scrub.SecondsLeft).DefaultIfEmpty().Max() is > 0 and var seconds)
