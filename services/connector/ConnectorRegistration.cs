@@ -33,15 +33,17 @@ internal static class ConnectorRegistration
         service.AnnounceStop(ConnectorLog.Facility, "stopping IPFS Connector");
         service.Services.AddSingleton(_ => new Meter("cluster-connector"));
         service.Services.AddSingleton(parts => new ConnectorObserver(parts.GetRequiredService<Meter>(), section.InformerTriggerInterval, logger));
-        service.Services.AddSingleton(parts => new KuboClient(options, parts.GetRequiredService<ConnectorObserver>(), parts.GetRequiredService<TimeProvider>()));
         service.Services.AddSingleton(parts => new IpfsHealthWatcher(
             parts.GetRequiredService<KuboClient>(), parts.GetRequiredService<TimeProvider>(), logger));
         if (service.Context.Options.Variable(ServiceOptions.BlockFolderVariable) is { Length: > 0 } blocks
             && BlockFolder.TryOpen(blocks) is { } folder)
         {
             service.Services.AddSingleton(folder);
+            service.AddCollector(folder, logger);
+            options = options with { Signature = $"{Guid.NewGuid():N}" };
         }
 
+        service.Services.AddSingleton(parts => new KuboClient(options, parts.GetRequiredService<ConnectorObserver>(), parts.GetRequiredService<TimeProvider>()));
         service.Services.AddSingleton(parts =>
             new BlockTable(Path.Combine(service.Context.Folder, BlockTable.FolderName), parts.GetRequiredService<TimeProvider>(), logger));
         service.Services.AddSingleton(parts =>
@@ -49,7 +51,17 @@ internal static class ConnectorRegistration
         service.Services.AddSingleton<FetchGate>();
         service.Services.AddSingleton(parts =>
             new UploadRecords(Path.Combine(service.Context.Folder, "uploads"), parts.GetRequiredService<TimeProvider>(), logger));
-        service.Services.AddSingleton(parts => ActivatorUtilities.CreateInstance<Deleter>(parts, parts.GetRequiredService<KuboClient>(), logger));
+        service.Services.AddSingleton(parts => new Deleter(
+            parts.GetRequiredService<KuboClient>(),
+            parts.GetRequiredService<BlockIndex>(),
+            parts.GetRequiredService<UploadRecords>(),
+            parts.GetRequiredService<FetchGate>(),
+            parts.GetRequiredService<TimeProvider>(),
+            logger)
+        {
+            OwnKubo = parts.GetService<IOwnKubo>(),
+            Garbage = parts.GetService<GarbageNotes>(),
+        });
         service.Services.AddSingleton(parts => new PinKeeper(
             parts.GetRequiredService<KuboClient>(),
             parts.GetRequiredService<UploadRecords>(),

@@ -33,6 +33,9 @@ internal sealed class FakePinset : IPinsetReader
         Records.Keys.ToAsyncEnumerable().Where(async (cid, token) => await GetAsync(cid, token) is { IsLocal: true })
         .Select(cid => (cid, HasRejectedFetches));
 
+    public IAsyncEnumerable<(Cid Root, bool IfWhole)> ListKeptRootsAsync(CancellationToken cancellationToken) =>
+        ListUnpinnedRootsAsync(isOrdered: false, cancellationToken);
+
     public Task<OpenUploads> SettleAsync(SettleUploadsRequest request, CancellationToken cancellationToken) => OpenUploads is { } open
         ? Task.FromResult(new OpenUploads { UploadIds = { open } })
         : throw new RpcException(new Status(StatusCode.Unavailable, "off"));

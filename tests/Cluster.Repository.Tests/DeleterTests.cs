@@ -27,6 +27,18 @@ public sealed partial class DeleterTests
         Assert.Equal(["Cluster.Connector.Deletion.Deleter"], calls.Select(static use => use.Type).Distinct());
     }
 
+    [Fact]
+    public void Only_the_deleter_moves_or_deletes_the_files_of_blocks()
+    {
+        Assert.Equal(["Cluster.Connector.Deletion.Deleter"], ListCallers("IOwnKubo", "TryMoveToTrash", "DeleteFromTrash"));
+        Assert.Equal(
+            ["Cluster.Connector.Deletion.OwnKubo", "Cluster.Hosting.Stores.BlockTrash"], ListCallers("BlockTrash", "TryMove", "Delete"));
+
+        static IEnumerable<string> ListCallers(string type, params string[] names) => Uses
+            .Where(use => use.Operand is MethodReference method && method.DeclaringType.Name == type && names.Contains(method.Name))
+            .Select(static use => use.Type).Distinct().Order();
+    }
+
     [Theory]
     [InlineData("Cluster.Consensus.")]
     [InlineData("Cluster.Gateway.")]

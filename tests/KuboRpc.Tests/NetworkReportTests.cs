@@ -13,6 +13,10 @@ public sealed class NetworkReportTests
         "operations":{"ongoing":{"key_provides":5},"past":{"keys_provided_per_minute":10.5}}},"Legacy":null}
         """;
 
+    private const string Requests = """
+        [{"StartTime":"2027-01-04T22:34:26Z","Active":true,"Command":"pin/add","Options":{"cluster-signature":"ours"},"Args":["Q"],"ID":5}]
+        """;
+
     private const string AutoNat = """{"reachability":"Private","reachable":["/ip4/45.0.0.1/tcp/4001"]}""";
     private const string Dht = """{"Name":"wan","Buckets":[{"Peers":[{"ID":"a"},{"ID":"b"}]},{"Peers":null},{"Peers":[{"ID":"c"}]}]}""";
 
@@ -66,7 +70,7 @@ public sealed class NetworkReportTests
 
     [Fact]
     public void Fuzzed_reports_are_read_or_rejected() =>
-        FuzzRunner.Run(KuboNetworkTarget.Fuzz, [.. new[] { Sweep, AutoNat, Dht }.Select(Encoding.UTF8.GetBytes)], 2000, 57);
+        FuzzRunner.Run(KuboNetworkTarget.Fuzz, [.. new[] { Sweep, AutoNat, Dht, Requests }.Select(Encoding.UTF8.GetBytes)], 2000, 57);
 
     private static async Task<T> ReadAsync<T>(int status, string body, Func<KuboClient, Task<T>> read)
     {

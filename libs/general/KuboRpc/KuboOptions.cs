@@ -9,6 +9,11 @@ public sealed record KuboOptions
     /// <summary>Credentials for an IPFS daemon with <c>API.Authorizations</c>; null for none.</summary>
     public KuboCredentials? Credentials { get; init; }
 
+    /// <summary>
+    /// Letters and digits that go with every request, by which the client finds its own among those in Kubo's log; null for none.
+    /// </summary>
+    public string? Signature { get; init; }
+
     /// <summary>Limit of a whole call that has no limit of its own (<c>ipfs_request_timeout</c>).</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromMinutes(5);
 

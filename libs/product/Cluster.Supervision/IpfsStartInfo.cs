@@ -10,4 +10,7 @@ public sealed record IpfsStartInfo(string Binary, IReadOnlyDictionary<string, st
 {
     /// <summary>Prepares the repository before Kubo is restarted, because its program may have been replaced by a newer one.</summary>
     public Func<CancellationToken, Task> BeforeRestart { get; init; } = static _ => Task.CompletedTask;
+
+    /// <summary>Leaves the repository in order for whatever opens it next, which may be an older release or Kubo alone.</summary>
+    public Action AfterStop { get; init; } = static () => { };
 }

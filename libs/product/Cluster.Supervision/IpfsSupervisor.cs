@@ -56,6 +56,7 @@ internal sealed class IpfsSupervisor(IpfsStartInfo start, TimeProvider timeProvi
             await stopping.CancelAsync();
             await restarting;
             await StopAsync();
+            start.AfterStop();
         }
     }
 

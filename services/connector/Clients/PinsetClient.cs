@@ -24,6 +24,7 @@ internal sealed class PinsetClient(CallInvoker consensus, CallInvoker tracker, T
     private readonly SpareService.SpareServiceClient _spares = new(tracker);
     private readonly SpaceService.SpaceServiceClient _space = new(tracker);
     private readonly Contracts.V1.Tracker.TrackerClient _tracker = new(tracker);
+    private readonly KeptRootService.KeptRootServiceClient _roots = new(tracker);
     private ByteString? _localPeer;
 
     /// <inheritdoc/>
@@ -56,22 +57,12 @@ internal sealed class PinsetClient(CallInvoker consensus, CallInvoker tracker, T
         [.. (await _spares.JudgeUploadsAsync(request, CreateOptions(cancellationToken))).Deletable.Select(static root => root.ToCid())];
 
     /// <inheritdoc/>
-    public async IAsyncEnumerable<(Cid Root, bool IfWhole)> ListUnpinnedRootsAsync(
-        bool isOrdered, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        var deadline = timeProvider.GetUtcNow().UtcDateTime + ListTimeout;
-        var roots = new KeptRootService.KeptRootServiceClient(tracker);
-        using var call = isOrdered
-            ? roots.ListUnpinnedRootsForOrder(new(), null, deadline, cancellationToken)
-            : roots.ListUnpinnedRoots(new(), null, deadline, cancellationToken);
-        await foreach (var page in call.ResponseStream.ReadAllAsync(cancellationToken))
-        {
-            foreach (var cid in page.Cids)
-                yield return (cid.ToCid(), false);
-            foreach (var cid in page.IfWhole)
-                yield return (cid.ToCid(), true);
-        }
-    }
+    public IAsyncEnumerable<(Cid Root, bool IfWhole)> ListUnpinnedRootsAsync(bool isOrdered, CancellationToken cancellationToken) =>
+        ListRootsAsync(isOrdered ? _roots.ListUnpinnedRootsForOrder : _roots.ListUnpinnedRoots, cancellationToken);
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<(Cid Root, bool IfWhole)> ListKeptRootsAsync(CancellationToken cancellationToken) =>
+        ListRootsAsync(_roots.ListKeptRoots, cancellationToken);
 
     /// <inheritdoc/>
     public async Task<NoteUploadsResponse> NoteUploadsAsync(NoteUploadsRequest request, CancellationToken cancellationToken) =>
@@ -88,6 +79,20 @@ internal sealed class PinsetClient(CallInvoker consensus, CallInvoker tracker, T
     public async Task<string?> FindHoldAsync(CancellationToken cancellationToken) =>
         (await TryCallAsync(options => _tracker.QueueSizeAsync(new(), options), cancellationToken))?.Holds
             .Where(HoldText.IsLasting).Select(HoldText.Advise).FirstOrDefault();
+
+    private async IAsyncEnumerable<(Cid Root, bool IfWhole)> ListRootsAsync(
+        Func<Empty, CallOptions, AsyncServerStreamingCall<UnpinnedRoots>> list,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var call = list(new(), CreateOptions(cancellationToken).WithDeadline(timeProvider.GetUtcNow().UtcDateTime + ListTimeout));
+        await foreach (var page in call.ResponseStream.ReadAllAsync(cancellationToken))
+        {
+            foreach (var cid in page.Cids)
+                yield return (cid.ToCid(), false);
+            foreach (var cid in page.IfWhole)
+                yield return (cid.ToCid(), true);
+        }
+    }
 
     /// <summary>Makes a call to the list of what holds space. No deletion depends on one, so the work goes on if it fails.</summary>
     private async Task<T?> TryCallAsync<T>(Func<CallOptions, AsyncUnaryCall<T>> call, CancellationToken cancellationToken)

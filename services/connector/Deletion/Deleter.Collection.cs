@@ -12,6 +12,8 @@ namespace Cluster.Connector.Deletion;
 // its MFS, and it cannot start when a power cut has emptied that block.
 public sealed partial class Deleter
 {
+    private const string NothingCollected = "nothing was collected";
+
     private Task _lastCollection = Task.CompletedTask;
 
     /// <summary>The number of anchors that collections have unpinned. Unlike other unpins, these leave no garbage.</summary>
@@ -21,9 +23,7 @@ public sealed partial class Deleter
     /// <exception cref="RpcException">The peer may not collect, or the blocks could not be protected.</exception>
     internal async Task<Collection> PrepareCollectionAsync(IPinsetReader pinset, bool isOrdered, CancellationToken cancellationToken)
     {
-        // Collections take turns, because one would delete the anchor that another is still building.
-        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await Interlocked.Exchange(ref _lastCollection, ended.Task);
+        var ended = await TakeTurnAsync();
         var collection = new Collection(this, client, uploads, pinset, isOrdered, ended, timeProvider);
         try
         {
@@ -35,6 +35,27 @@ public sealed partial class Deleter
             collection.Dispose();
             throw;
         }
+    }
+
+    /// <summary>Returns the error of a collection that cannot go on.</summary>
+    private static RpcException Refuse(Exception error, string outcome = NothingCollected)
+    {
+        var reason = error is RpcException { StatusCode: StatusCode.FailedPrecondition } refusal
+            ? refusal.Status.Detail
+            : $"content without a pin could not be protected: {(error as RpcException)?.Status.Detail ?? error.Message}";
+
+        // The tracker is away or still catching up, so the caller may soon try again.
+        var code = error is RpcException { StatusCode: StatusCode.Unavailable } ? StatusCode.Aborted : StatusCode.Unknown;
+        return new RpcException(new Status(code, $"{outcome}, because {reason}"));
+    }
+
+    /// <summary>Collections take turns, because one would delete the anchor that another is still building.</summary>
+    /// <returns>The turn, which the caller completes.</returns>
+    private async Task<TaskCompletionSource> TakeTurnAsync()
+    {
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await Interlocked.Exchange(ref _lastCollection, ended.Task);
+        return ended;
     }
 
     /// <summary>A prepared collection. Unless it runs to its end, the sweeper removes its anchors. Not thread-safe.</summary>
@@ -79,6 +100,8 @@ public sealed partial class Deleter
                     deleter.CollectionUnpins++;
             }
 
+            if (isOrdered)
+                deleter.Blocks.Table.Purge();
             await pinset.NoteCollectionAsync(error, cancellationToken);
         }
 
@@ -94,15 +117,8 @@ public sealed partial class Deleter
             _holds.Clear();
         }
 
-        private async IAsyncEnumerable<Cid> ListKeptAsync([EnumeratorCancellation] CancellationToken cancellationToken)
-        {
-            await foreach (var chunk in pinset.ListUnpinnedRootsAsync(isOrdered, cancellationToken).Chunk(StoredPartsWalk.BlocksPerLookup))
-            {
-                var ifWhole = chunk.ToLookup(static kept => kept.IfWhole, static kept => kept.Root);
-                foreach (var root in ifWhole[false].Concat(await _wholeness.SelectWholeAsync([.. ifWhole[true]], cancellationToken)))
-                    yield return root;
-            }
-        }
+        private IAsyncEnumerable<Cid> ListKeptAsync(CancellationToken cancellationToken) =>
+            _wholeness.SelectKeptAsync(pinset.ListUnpinnedRootsAsync(isOrdered, cancellationToken), cancellationToken);
 
         private async Task ProtectAsync(IAsyncEnumerable<Cid> roots, bool isPaused, CancellationToken cancellationToken)
         {
@@ -123,13 +139,7 @@ public sealed partial class Deleter
             catch (Exception error) when (error is RpcException or KuboException { IsDaemonAway: false })
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                var reason = error is RpcException { StatusCode: StatusCode.FailedPrecondition } refusal
-                    ? refusal.Status.Detail
-                    : $"content without a pin could not be protected: {(error as RpcException)?.Status.Detail ?? error.Message}";
-
-                // The tracker is away or still catching up, so the caller may soon try again.
-                var code = error is RpcException { StatusCode: StatusCode.Unavailable } ? StatusCode.Aborted : StatusCode.Unknown;
-                throw new RpcException(new Status(code, $"nothing was collected, because {reason}"));
+                throw Refuse(error);
             }
         }
 

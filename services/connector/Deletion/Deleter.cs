@@ -42,6 +42,7 @@ public sealed partial class Deleter(
         if (removal is null || !MayDelete(cid, request.Ticket))
             return false;
         await (request.KeepRoot ? NarrowAsync(cid, suspended, cancellationToken) : UnpinAsync(cid, suspended, cancellationToken));
+        Garbage?.Add(cid);
         _journal.Remove(cid, cid);
         foreach (var anchor in anchors)
             await RemoveAnchorAsync(anchor, cancellationToken);
@@ -60,7 +61,7 @@ public sealed partial class Deleter(
 
         var wasPinned = entry.IsAnchor
             ? await RemoveAnchorAsync(entry, cancellationToken)
-            : await IsOwnPinAsync(entry, cancellationToken) && await client.TryRemovePinAsync(entry.Pin, cancellationToken);
+            : await IsOwnPinAsync(entry, cancellationToken) && await TryRemovePinAsync(entry.Pin, cancellationToken);
         if (!entry.IsAnchor)
             _journal.Remove(entry.Root, entry.Root);
         if (wasPinned)
@@ -95,7 +96,7 @@ public sealed partial class Deleter(
             await client.PutBlockAsync(anchor, cancellationToken);
             _journal.TryAdd(entry = entry with { Pin = anchor.Cid });
             await client.PinAsync(new KuboPinRequest { Cid = anchor.Cid }, null, cancellationToken);
-            await client.TryRemovePinAsync(entry.Root, cancellationToken);
+            await TryRemovePinAsync(entry.Root, cancellationToken);
         }
 
         _journal.Remove(entry.Root, entry.Root);
@@ -127,8 +128,15 @@ public sealed partial class Deleter(
             return false;
         }
 
-        var wasPinned = await client.TryRemovePinAsync(entry.Pin, cancellationToken);
+        var wasPinned = await TryRemovePinAsync(entry.Pin, cancellationToken);
         _journal.Remove(entry.Pin, entry.Root);
+        return wasPinned;
+    }
+
+    private async Task<bool> TryRemovePinAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        var wasPinned = await client.TryRemovePinAsync(cid, cancellationToken);
+        Garbage?.Add(cid);
         return wasPinned;
     }
 

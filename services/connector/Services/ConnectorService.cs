@@ -228,16 +228,19 @@ public sealed partial class ConnectorService(
     /// <inheritdoc/>
     public override Task RepoGc(Empty request, IServerStreamWriter<RepoGcResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
+        if (await TryCollectFilesAsync(automatic: null, responseStream, cancelled))
+            return EmptyResponse;
         using var announcement = health.AnnounceCollection();
         using var collection = await pins.PrepareCollectionAsync(isOrdered: true, cancelled);
         using var withoutUploads = await uploads.BeginCollectionAsync(cancelled);
-        await context.WriteResponseHeadersAsync([]);
         return await CollectAsync(collection, responseStream, cancelled);
     });
 
     /// <inheritdoc/>
     public override Task Collect(CollectRequest request, IServerStreamWriter<RepoGcResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
+        if (await TryCollectFilesAsync(request, responseStream, cancelled))
+            return EmptyResponse;
         using var announcement = health.AnnounceCollection();
         using var collection = await pins.PrepareCollectionAsync(isOrdered: false, cancelled);
         var (gap, waited) = await uploads.TryBeginCollectionAsync(TimeSpan.FromSeconds(request.MaxWaitSeconds), cancelled);
@@ -264,6 +267,16 @@ public sealed partial class ConnectorService(
     /// <inheritdoc/>
     public override Task<PinStoredResponse> PinStored(PinStoredRequest request, ServerCallContext context) =>
         CallAsync(context, cancelled => pins.PinStoredAsync(request, cancelled));
+
+    private async Task<bool> TryCollectFilesAsync(
+        CollectRequest? automatic, IServerStreamWriter<RepoGcResponse> responses, CancellationToken cancellationToken)
+    {
+        var order = new Deletion.CollectionOrder(uploads, response => responses.WriteAsync(response, CancellationToken.None));
+        if (!await pins.TryCollectFilesAsync(order with { Automatic = automatic }, cancellationToken))
+            return false;
+        observer.RepoGcEnded();
+        return true;
+    }
 
     private async Task<Empty> CollectAsync(Deletion.Deleter.Collection collection, IServerStreamWriter<RepoGcResponse> responseStream, CancellationToken cancelled)
     {

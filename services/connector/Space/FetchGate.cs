@@ -14,6 +14,16 @@ public sealed class FetchGate
     private TaskCompletionSource _resumed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _pauses;
 
+    /// <summary>The CIDs whose pins are running.</summary>
+    public IReadOnlyList<Cid> Running
+    {
+        get
+        {
+            lock (_lock)
+                return [.. _running.Select(static fetch => fetch.Cid).Distinct()];
+        }
+    }
+
     /// <summary>Runs a pin outside of all pauses. If a pause interrupts it, it runs again after that pause.</summary>
     public async Task RunAsync(Cid cid, Func<CancellationToken, Task> pin, CancellationToken cancellationToken)
     {
@@ -52,8 +62,7 @@ public sealed class FetchGate
         var pause = new Pause(this, [.. running.Select(static fetch => fetch.Cid).Distinct()]);
         try
         {
-            await Task.WhenAll(running.Select(static fetch => fetch.Interruption.CancelAsync()));
-            await Task.WhenAll(running.Select(static fetch => fetch.Ended.Task)).WaitAsync(cancellationToken);
+            await InterruptAsync(running, cancellationToken);
             return pause;
         }
         catch
@@ -61,6 +70,29 @@ public sealed class FetchGate
             pause.Dispose();
             throw;
         }
+    }
+
+    /// <summary>Lets no pin begin until the result is disposed. The running ones go on.</summary>
+    public Pause HoldNew()
+    {
+        lock (_lock)
+            _pauses++;
+        return new(this, []);
+    }
+
+    /// <summary>Has the running pins of some CIDs begin again, and waits for the end of their present attempts.</summary>
+    public Task RestartAsync(IReadOnlyCollection<Cid> cids, CancellationToken cancellationToken)
+    {
+        Fetch[] running;
+        lock (_lock)
+            running = [.. _running.Where(fetch => cids.Contains(fetch.Cid))];
+        return InterruptAsync(running, cancellationToken);
+    }
+
+    private static async Task InterruptAsync(Fetch[] running, CancellationToken cancellationToken)
+    {
+        await Task.WhenAll(running.Select(static fetch => fetch.Interruption.CancelAsync()));
+        await Task.WhenAll(running.Select(static fetch => fetch.Ended.Task)).WaitAsync(cancellationToken);
     }
 
     private async ValueTask<Fetch> EnterAsync(Cid cid, CancellationToken cancellationToken)

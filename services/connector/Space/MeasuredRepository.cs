@@ -29,6 +29,9 @@ internal sealed class MeasuredRepository(KuboClient kubo, TimeProvider timeProvi
     /// <summary>Set on a volunteer, whose budget is what the disk loses.</summary>
     public Volunteering.RepositoryFootprint? Footprint { get; init; }
 
+    /// <summary>Set beside the peer's own Kubo, which does not know of the files that the peer has deleted.</summary>
+    public BlockTrash? Trash { get; init; }
+
     public static string[] GetUsualFolders(ServiceContext context) =>
     [
         Path.GetFullPath(context.Configuration.Kubo.Folder, Path.GetFullPath(context.Folder)),
@@ -38,6 +41,8 @@ internal sealed class MeasuredRepository(KuboClient kubo, TimeProvider timeProvi
     public async Task<RepoStat> RepoStatAsync(CancellationToken cancellationToken = default)
     {
         var stat = await kubo.RepoStatAsync(cancellationToken);
+        if (Trash is not null)
+            stat = stat with { RepoSize = RoomCorrector.SubtractDeleted(stat.RepoSize, ReadDeletedBytes(Trash)) };
         if (Footprint is not null)
             stat = stat with { RepoSize = Footprint.GetDiskSize(stat.RepoSize) };
         if (_layout is not { } layout || timeProvider.GetElapsedTime(layout.ReadAt) >= LayoutTtl)
@@ -96,6 +101,19 @@ internal sealed class MeasuredRepository(KuboClient kubo, TimeProvider timeProvi
         kubo.PinAsync(request, progress, cancellationToken);
 
     public ulong? TakeImportedPin(Cid cid) => kubo.TakeImportedPin(cid);
+
+    private long ReadDeletedBytes(BlockTrash trash)
+    {
+        try
+        {
+            return trash.ReadDeletedBytes();
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            SpaceLog.RoomUnknown(logger, error.Message);
+            return 0;
+        }
+    }
 
     private async Task<bool> IsMissingAsync(Cid cid, CancellationToken cancellationToken) =>
         (await kubo.FindMissingBlocksAsync([cid], cancellationToken)).Count > 0;

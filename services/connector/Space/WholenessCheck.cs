@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Cluster.Connector.Blocks;
 using Ipld;
 using KuboRpc;
@@ -12,6 +13,18 @@ internal sealed class WholenessCheck(IKuboStore store, BlockTable table)
 {
     /// <summary>A block that each root lacked, or null if the root is whole.</summary>
     private readonly Dictionary<Cid, Cid?> _gaps = [];
+
+    /// <summary>Leaves out those roots of the tracker that are kept only if they are whole, and are not.</summary>
+    public async IAsyncEnumerable<Cid> SelectKeptAsync(
+        IAsyncEnumerable<(Cid Root, bool IfWhole)> roots, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await foreach (var chunk in roots.Chunk(StoredPartsWalk.BlocksPerLookup).WithCancellation(cancellationToken))
+        {
+            var ifWhole = chunk.ToLookup(static kept => kept.IfWhole, static kept => kept.Root);
+            foreach (var root in ifWhole[false].Concat(await SelectWholeAsync([.. ifWhole[true]], cancellationToken)))
+                yield return root;
+        }
+    }
 
     /// <summary>Returns the whole ones of at most <see cref="StoredPartsWalk.BlocksPerLookup"/> roots.</summary>
     public async Task<IEnumerable<Cid>> SelectWholeAsync(IReadOnlyCollection<Cid> roots, CancellationToken cancellationToken)

@@ -26,6 +26,7 @@ internal static class StallRegistration
                 Folders = MeasuredRepository.GetUsualFolders(service.Context),
                 CollectsGarbage = service.Configuration.Replicas.GcInterval > GoDuration.Zero,
                 Footprint = parts.GetService<Volunteering.RepositoryFootprint>(),
+                Trash = parts.GetService<Hosting.Stores.BlockTrash>(),
             },
             parts.GetRequiredService<IStallRemedies>(),
             pinTimeout,

@@ -15,6 +15,9 @@ public interface IPinsetReader
     /// <returns>Each root, and whether it is kept only if all its blocks are stored.</returns>
     IAsyncEnumerable<(Cid Root, bool IfWhole)> ListUnpinnedRootsAsync(bool isOrdered, CancellationToken cancellationToken);
 
+    /// <summary>Returns those roots and the pinned ones, without asking the IPFS daemon for its pins.</summary>
+    IAsyncEnumerable<(Cid Root, bool IfWhole)> ListKeptRootsAsync(CancellationToken cancellationToken);
+
     /// <summary>Merges the changes of a peer, and returns the uploads that it may still commit.</summary>
     Task<OpenUploads> SettleAsync(SettleUploadsRequest request, CancellationToken cancellationToken);
 

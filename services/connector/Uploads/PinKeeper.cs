@@ -34,7 +34,16 @@ public sealed class PinKeeper(
     public async Task PinAsync(KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
     {
         var cid = request.Cid;
-        await uploads.Gate.PinAsync(cid, interrupted => deleter.Fetches.RunAsync(cid, PinOnceAsync, interrupted), cancellationToken);
+        try
+        {
+            await uploads.Gate.PinAsync(cid, interrupted => deleter.Fetches.RunAsync(cid, PinOnceAsync, interrupted), cancellationToken);
+        }
+        catch (Exception error) when (error is not NotBatchedException)
+        {
+            deleter.Garbage?.Add(cid);
+            throw;
+        }
+
         await Sweeper.ForEachAsync(_journal.GetByRoot(cid).Where(static entry => entry.IsAnchor), TakeOverAsync);
 
         Task PinOnceAsync(CancellationToken interrupted)
@@ -120,6 +129,10 @@ public sealed class PinKeeper(
     internal Task<Deleter.Collection> PrepareCollectionAsync(bool isOrdered, CancellationToken cancellationToken) =>
         deleter.PrepareCollectionAsync(pinset, isOrdered, cancellationToken);
 
+    /// <inheritdoc cref="Deleter.TryCollectFilesAsync"/>
+    internal Task<bool> TryCollectFilesAsync(CollectionOrder order, CancellationToken cancellationToken) =>
+        deleter.TryCollectFilesAsync(order, pinset, cancellationToken);
+
     /// <summary>Starts an upload.</summary>
     internal UploadSession BeginUpload() => new(client, _journal, uploads.Gate, uploads.Unsettled, timeProvider)
     {
@@ -130,6 +143,7 @@ public sealed class PinKeeper(
     internal Task FailAsync(UploadSession session, CancellationToken cancellationToken)
     {
         session.Dispose();
+        deleter.Garbage?.RequireFullCollection();
         return AbandonAsync(session.UploadId, session.Entries, cancellationToken);
     }
 

@@ -26,6 +26,11 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
 
     internal static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(3);
 
+    /// <summary>The same two times for a batch of the peer's own collection. The second doubles whenever it was too short.</summary>
+    private static readonly TimeSpan BatchDrainInterval = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan BatchDrainTimeout = TimeSpan.FromMilliseconds(250);
+
     /// <summary>Time for which a paused upload lets a collection wait for other uploads, which may be unable to pause.</summary>
     private static readonly TimeSpan YieldTimeout = TimeSpan.FromMinutes(1);
 
@@ -39,8 +44,8 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
 
     private readonly Lock _lock = new();
     private readonly Queue<UnpinnedUpload> _unpinned = new();
+    private readonly LinkedList<long> _openSince = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int _open;
     private int _collections;
     private int _waitingCollections;
 
@@ -56,10 +61,7 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
             lock (_lock)
             {
                 if (_collections == 0)
-                {
-                    _open++;
-                    return new Upload(this);
-                }
+                    return new Upload(this, _openSince.AddLast(time.GetTimestamp()));
                 changed = _changed.Task;
             }
             await changed.WaitAsync(cancellationToken);
@@ -74,12 +76,26 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
     }
 
     /// <summary>Waits until all uploaded blocks are pinned or abandoned. Uploads wait until the result is disposed.</summary>
-    public async Task<IDisposable> BeginCollectionAsync(CancellationToken cancellationToken)
+    public Task<IDisposable> BeginCollectionAsync(CancellationToken cancellationToken) =>
+        BeginCollectionAsync(isBatch: false, cancellationToken);
+
+    /// <summary>Does the same for a limited time. Returns no collection if uploads have outlasted it.</summary>
+    public Task<(IDisposable? Collection, TimeSpan Waited)> TryBeginCollectionAsync(TimeSpan limit, CancellationToken cancellationToken) =>
+        TryBeginCollectionAsync(limit, isBatch: false, cancellationToken);
+
+    /// <summary>
+    /// Does the same for one of the many short batches of the peer's own collection. It holds new uploads back sooner and more briefly,
+    /// and not at all beside an upload that is too old to be about to end.
+    /// </summary>
+    public Task<(IDisposable? Collection, TimeSpan Waited)> TryBeginBatchAsync(TimeSpan limit, CancellationToken cancellationToken) =>
+        TryBeginCollectionAsync(limit, isBatch: true, cancellationToken);
+
+    private async Task<IDisposable> BeginCollectionAsync(bool isBatch, CancellationToken cancellationToken)
     {
         Change(() => _waitingCollections++);
         try
         {
-            return await WaitForGapAsync(cancellationToken);
+            return await WaitForGapAsync(isBatch, cancellationToken);
         }
         finally
         {
@@ -87,14 +103,14 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
         }
     }
 
-    /// <summary>Does the same for a limited time. Returns no collection if uploads have outlasted it.</summary>
-    public async Task<(IDisposable? Collection, TimeSpan Waited)> TryBeginCollectionAsync(TimeSpan limit, CancellationToken cancellationToken)
+    private async Task<(IDisposable? Collection, TimeSpan Waited)> TryBeginCollectionAsync(
+        TimeSpan limit, bool isBatch, CancellationToken cancellationToken)
     {
         var began = time.GetTimestamp();
         using var deadline = new Deadline(limit, time, cancellationToken);
         try
         {
-            return (await BeginCollectionAsync(deadline.Token), time.GetElapsedTime(began));
+            return (await BeginCollectionAsync(isBatch, deadline.Token), time.GetElapsedTime(began));
         }
         catch (OperationCanceledException) when (deadline.HasExpired)
         {
@@ -102,8 +118,9 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
         }
     }
 
-    private async Task<IDisposable> WaitForGapAsync(CancellationToken cancellationToken)
+    private async Task<IDisposable> WaitForGapAsync(bool isBatch, CancellationToken cancellationToken)
     {
+        var (interval, timeout) = isBatch ? (BatchDrainInterval, BatchDrainTimeout) : (DrainInterval, DrainTimeout);
         while (true)
         {
             UnpinnedUpload? unpinned = null;
@@ -111,7 +128,7 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
             {
                 while (_unpinned.TryPeek(out unpinned) && time.GetElapsedTime(unpinned.Ended) >= PinDelay)
                     _unpinned.Dequeue();
-                if (_open == 0 && unpinned == null)
+                if (_openSince.Count == 0 && unpinned == null)
                 {
                     _collections++;
                     return new Collection(this);
@@ -119,11 +136,11 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
             }
             if (unpinned == null)
             {
-                if (!await WaitUntilNoneIsOpenAsync(DrainInterval, cancellationToken)
-                    && await TryDrainAsync(cancellationToken) is { } drained)
-                {
+                if (await WaitUntilNoneIsOpenAsync(interval, cancellationToken) || (isBatch && HasLongUpload()))
+                    continue;
+                if (await TryDrainAsync(timeout, cancellationToken) is { } drained)
                     return drained;
-                }
+                timeout = timeout * 2 < DrainTimeout ? timeout * 2 : DrainTimeout;
             }
             else if (await IsPinnedAsync(unpinned, cancellationToken))
                 Forget(unpinned);
@@ -132,18 +149,24 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
         }
     }
 
+    private bool HasLongUpload()
+    {
+        lock (_lock)
+            return _openSince.First is { } oldest && time.GetElapsedTime(oldest.Value) >= DrainTimeout;
+    }
+
     /// <summary>
     /// Holds new uploads back for a moment. Returns the collection if all others have ended by then and left nothing unpinned.
     /// </summary>
-    private async Task<IDisposable?> TryDrainAsync(CancellationToken cancellationToken)
+    private async Task<IDisposable?> TryDrainAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         lock (_lock)
             _collections++;
         using var hold = new Collection(this);
-        await WaitUntilNoneIsOpenAsync(DrainTimeout, cancellationToken);
+        await WaitUntilNoneIsOpenAsync(timeout, cancellationToken);
         lock (_lock)
         {
-            if (_open > 0 || _unpinned.Count > 0)
+            if (_openSince.Count > 0 || _unpinned.Count > 0)
                 return null;
             _collections++;
             return new Collection(this);
@@ -151,7 +174,7 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
     }
 
     private Task<bool> WaitUntilNoneIsOpenAsync(TimeSpan limit, CancellationToken cancellationToken) =>
-        WaitUntilAsync(() => _open == 0, limit, cancellationToken);
+        WaitUntilAsync(() => _openSince.Count == 0, limit, cancellationToken);
 
     private async Task<bool> WaitUntilAsync(Func<bool> condition, TimeSpan limit, CancellationToken cancellationToken)
     {
@@ -209,9 +232,9 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
         changed.SetResult();
     }
 
-    private void End(IReadOnlyCollection<Cid> roots) => Change(() =>
+    private void End(LinkedListNode<long> entry, IReadOnlyCollection<Cid> roots) => Change(() =>
     {
-        _open--;
+        _openSince.Remove(entry);
         if (roots.Count == 0)
             return;
         if (_unpinned.Count == MaxUnpinned)
@@ -234,10 +257,11 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
     public sealed class Upload : IDisposable
     {
         private readonly UploadTracker _owner;
+        private readonly LinkedListNode<long> _entry;
         private readonly Queue<Cid> _roots = new();
         private bool _disposed;
 
-        internal Upload(UploadTracker owner) => _owner = owner;
+        internal Upload(UploadTracker owner, LinkedListNode<long> entry) => (_owner, _entry) = (owner, entry);
 
         /// <summary>Notes a root that the upload does not pin itself. Only the last ones count.</summary>
         public void Add(Cid cid)
@@ -253,7 +277,7 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
             if (_disposed)
                 return;
             _disposed = true;
-            _owner.End(_roots);
+            _owner.End(_entry, _roots);
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Stores;
@@ -26,19 +27,24 @@ public sealed class KeptRootApiService(
 
     /// <inheritdoc/>
     public override Task ListUnpinnedRoots(Empty request, IServerStreamWriter<UnpinnedRoots> responseStream, ServerCallContext context) =>
-        ListAsync(isOrdered: false, responseStream, context);
+        ListAsync(isOrdered: false, withPinned: false, responseStream, context);
 
     /// <inheritdoc/>
     public override Task ListUnpinnedRootsForOrder(
         Empty request, IServerStreamWriter<UnpinnedRoots> responseStream, ServerCallContext context) =>
-        ListAsync(isOrdered: true, responseStream, context);
+        ListAsync(isOrdered: true, withPinned: false, responseStream, context);
+
+    /// <inheritdoc/>
+    public override Task ListKeptRoots(Empty request, IServerStreamWriter<UnpinnedRoots> responseStream, ServerCallContext context) =>
+        ListAsync(isOrdered: false, withPinned: true, responseStream, context);
 
     /// <summary>The blocks of a first fetch that does not fit are not kept, because they would fill the peer for good.</summary>
     internal static bool KeepsBlocks(TrackedPin pin) => pin.State is TrackedPinState.Remote or TrackedPinState.Sharded
         ? pin.MayBePinned
         : pin.HasHadCopy || pin is not { State: TrackedPinState.PinError or TrackedPinState.PinQueued, LacksSpace: true, MayBeLost: false };
 
-    private async Task ListAsync(bool isOrdered, IServerStreamWriter<UnpinnedRoots> responseStream, ServerCallContext context)
+    private async Task ListAsync(
+        bool isOrdered, bool withPinned, IServerStreamWriter<UnpinnedRoots> responseStream, ServerCallContext context)
     {
         // A volunteer's wait ends with the catching up, and so may that of an order.
         if (Share is null && (!isOrdered || oldBlocks is { Holding.Epoch.IsEmpty: false, NeedsNoPermission: false }))
@@ -55,18 +61,11 @@ public sealed class KeptRootApiService(
         var pending = Share?.ListPendingAsync(context.CancellationToken) ?? AsyncEnumerable.Empty<Cid>();
         await foreach (var cids in pending.Chunk(CidsPerMessage))
             await responseStream.WriteAsync(new() { Cids = { cids.Select(static cid => cid.ToByteString()) } });
-        for (var pins = new PinHashSet(PinReconciler.PinsInMemory); tracker.Total > 0;)
+        var kept = withPinned ? FindKept(pins: null).ToAsyncEnumerable() : FindUnpinnedAsync(context.CancellationToken);
+        await foreach (var roots in kept.Chunk(CidsPerMessage))
         {
-            await reconciler.ListAsync(pins, null, context.CancellationToken);
-            foreach (var roots in FindUnpinned(pins).Chunk(CidsPerMessage))
-            {
-                var ifWhole = roots.ToLookup(static root => root.IfWhole, static root => root.Cid.ToByteString());
-                await responseStream.WriteAsync(new() { Cids = { ifWhole[false] }, IfWhole = { ifWhole[true] } });
-            }
-
-            if (pins.To == ulong.MaxValue)
-                break;
-            pins = new(PinReconciler.PinsInMemory, pins.To + 1, pins.Seed);
+            var ifWhole = roots.ToLookup(static root => root.IfWhole, static root => root.Cid.ToByteString());
+            await responseStream.WriteAsync(new() { Cids = { ifWhole[false] }, IfWhole = { ifWhole[true] } });
         }
 
         // The IPFS daemon or the pinset may have been exchanged a moment ago.
@@ -82,15 +81,30 @@ public sealed class KeptRootApiService(
         throw new RpcException(new Status(StatusCode.FailedPrecondition, HoldText.Advise(hold)));
     }
 
-    private IEnumerable<(Cid Cid, bool IfWhole)> FindUnpinned(PinHashSet pins)
+    private async IAsyncEnumerable<(Cid Cid, bool IfWhole)> FindUnpinnedAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        for (var pins = new PinHashSet(PinReconciler.PinsInMemory); tracker.Total > 0;)
+        {
+            await reconciler.ListAsync(pins, null, cancellationToken);
+            foreach (var root in FindKept(pins))
+                yield return root;
+            if (pins.To == ulong.MaxValue)
+                break;
+            pins = new(PinReconciler.PinsInMemory, pins.To + 1, pins.Seed);
+        }
+    }
+
+    /// <param name="pins">A part of the pins of the IPFS daemon, to list only the roots that are missing from it; null to list all.</param>
+    private IEnumerable<(Cid Cid, bool IfWhole)> FindKept(PinHashSet? pins)
     {
         using var reader = tracker.OpenListing(null).Reader;
         while (reader.MoveNext())
         {
             var pin = reader.Current;
             var isDirect = pin is { MaxDepth: 0, Spare: not Deletion.SpareKind.Narrowed };
-            var isMissing = pins.Has(pin.Cid, isDirect ? IpfsPinStatus.Direct : IpfsPinStatus.Recursive) == false;
-            if ((KeepsBlocks(pin) || pin.IsAllocated) && isMissing && pins.Satisfies(pin.Cid, isDirect ? 0 : -1) != true)
+            var isMissing = pins is null || (pins.Has(pin.Cid, isDirect ? IpfsPinStatus.Direct : IpfsPinStatus.Recursive) == false
+                && pins.Satisfies(pin.Cid, isDirect ? 0 : -1) != true);
+            if ((KeepsBlocks(pin) || pin.IsAllocated) && isMissing)
                 yield return (isDirect ? Cid.CreateV1(Multicodec.Raw, pin.Cid.Multihash) : pin.Cid, !KeepsBlocks(pin));
         }
     }

@@ -34,6 +34,7 @@ public sealed class ClusterSimulationTests
         "machines with rates", "destinations dropped beside others",
         "new identities", "quick restarts", "offers of old blocks", "permissions to collect", "lone survivors", "unpinnable copies",
         "awaited pins given up", "leftover pins removed", "collections beside a last copy without a pin",
+        "batches deleted by the peer", "writes beside a batch",
     ];
 
     [Fact, Trait("Category", "Slow")]

@@ -111,11 +111,18 @@ internal static class SimulationProgram
         foreach (var script in scripts)
         {
             var (settings, features) = (ScriptedScenario.CreateSettings(script), ScriptedScenario.ListFeatures(script));
-            var played = await RunAsync(
-                folder => new SimCluster(1, folder, trace, settings, features) { BrokenFeature = broken },
-                cluster => new ScriptedScenario(cluster).RunAsync(script));
-            Console.WriteLine($"{script}: {played.Failure ?? "passed"}");
+            var played = await PlayAsync(features);
+
+            // Only a script that has collected can tell the two kinds of collection apart.
+            if (played.Failure is null && played.Tally.ContainsKey("attempts to collect"))
+                played = await PlayAsync([.. features, RunFeature.OwnKubo]);
+            var kind = played.Has(RunFeature.OwnKubo) ? $" (with {RunFeature.OwnKubo})" : string.Empty;
+            Console.WriteLine($"{script}: {(played.Failure is null ? "passed" : played.Failure + kind)}");
             exitCode = played.Failure is null ? exitCode : 1;
+
+            Task<SimCluster> PlayAsync(RunFeature[] all) => RunAsync(
+                folder => new SimCluster(1, folder, trace, settings, all) { BrokenFeature = broken },
+                cluster => new ScriptedScenario(cluster).RunAsync(script));
         }
 
         return exitCode;

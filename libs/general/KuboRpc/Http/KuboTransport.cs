@@ -142,6 +142,9 @@ internal sealed class KuboTransport : IDisposable
 
     private HttpRequestMessage Request(string target, HttpContent content)
     {
+        if (_options.Signature is { } signature)
+            target += $"{(target.Contains('?', StringComparison.Ordinal) ? '&' : '?')}{KuboRequestParser.SignatureOption}={signature}";
+
         // Verbatim: the IPFS daemon must receive the same escapes as from v1.1.6.
         var uri = new Uri(_base + target, new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });
         var request = new HttpRequestMessage(HttpMethod.Post, uri) { Content = content };

@@ -104,6 +104,16 @@ public sealed partial class KuboConfiguration(JsonNode? root)
             Set(setting.Key, JsonNode.Parse(setting.Json)!);
     }
 
+    /// <summary>Has Kubo ask the disk whether it has a block, because the peer deletes and restores the files of blocks itself.</summary>
+    public void DisableBlockCaches()
+    {
+        Set("Datastore.BlockKeyCacheSize", 0);
+        Set("Datastore.BloomFilterSize", 0);
+
+        // Without its cache, Kubo would otherwise write the root of each upload twice.
+        Set("Datastore.WriteThrough", false);
+    }
+
     /// <summary>Sets the limit of the repository. Exactly 10 GB would pass for Kubo's default, which the connector ignores.</summary>
     public void LimitStorage(long bytes) => Set("Datastore.StorageMax", Invariant($"{(bytes == 10_000_000_000 ? bytes - 1 : bytes)}B"));
 

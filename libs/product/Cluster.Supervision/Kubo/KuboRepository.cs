@@ -132,6 +132,24 @@ public sealed class KuboRepository(ClusterConfiguration peer)
         WriteSpec(sharding);
     }
 
+    /// <summary>Returns whether a Kubo has the repository open.</summary>
+    public bool IsLocked()
+    {
+        var path = Path.Combine(Root, "repo.lock");
+        if (!OperatingSystem.IsLinux() || !File.Exists(path))
+            return false;
+        try
+        {
+            using var file = File.Open(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+            file.Lock(0, 1);
+            return false;
+        }
+        catch (IOException)
+        {
+            return true;
+        }
+    }
+
     public KuboConfiguration ReadConfiguration() => Read(ConfigurationPath, static text =>
         new KuboConfiguration(JsonNode.Parse(text, documentOptions: new() { AllowDuplicateProperties = false })));
 

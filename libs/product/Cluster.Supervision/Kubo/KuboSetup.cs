@@ -64,6 +64,8 @@ public sealed class KuboSetup(
             _repository.FollowSharding();
             var kubo = _repository.ReadConfiguration();
             kubo.Apply(configuration);
+            if (kubo.Datastores.BlocksSharding is not null)
+                kubo.DisableBlockCaches();
             if (options.StorageMax is { } bytes)
                 kubo.LimitStorage(bytes);
 
@@ -77,6 +79,7 @@ public sealed class KuboSetup(
             }
 
             _repository.Write(kubo);
+            SettleCollections();
             await _repository.UpgradeAsync(binary, notify, cancellationToken);
             await _stores.RenewAsync(binary, cancellationToken);
             _stores.Remember(isCreated: false);
@@ -91,8 +94,10 @@ public sealed class KuboSetup(
                 BeforeRestart = token =>
                 {
                     RequireStores();
+                    SettleCollections();
                     return _repository.UpgradeAsync(binary, notify, token);
                 },
+                AfterStop = SettleCollections,
             };
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or Win32Exception)
@@ -110,6 +115,27 @@ public sealed class KuboSetup(
         }
 
         return null;
+    }
+
+    /// <summary>Returns the files that an interrupted collection has left in the trash, and tells Kubo what was deleted.</summary>
+    private void SettleCollections()
+    {
+        try
+        {
+            if (_repository.FlatBlocksPath is not { } path || BlockFolder.TryOpen(path) is not { } folder)
+                return;
+            var trash = new BlockTrash(folder);
+            trash.RestoreAll();
+
+            // The Kubo of a killed peer may still be stopping, and would then overwrite the count.
+            if (!_repository.IsLocked())
+                trash.CorrectDiskUsage();
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or StartupException)
+        {
+            // A peer with a full or read-only disk must still start.
+            notify($"could not clean up after the last garbage collection; the next start tries again: {error.Message}");
+        }
     }
 
     private void RequireStores() => new StoreCheck(configuration, _repository.Root).Require();

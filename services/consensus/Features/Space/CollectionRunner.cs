@@ -58,7 +58,8 @@ public sealed class CollectionRunner(
     {
         // The connector limits each of its requests to the IPFS daemon, but an automatic collection has no limit.
         var began = timeProvider.GetTimestamp();
-        using var call = connector.Collect(new() { MaxWaitSeconds = MaxWaitSeconds }, cancellationToken: cancellationToken);
+        var request = new V1.CollectRequest { MaxWaitSeconds = MaxWaitSeconds, IsRoutine = !space.IsShort };
+        using var call = connector.Collect(request, cancellationToken: cancellationToken);
         var (error, unreadable, start, hasOnlyWaited) = await ReadAsync(call.ResponseStream, space, cancellationToken);
         var elapsed = timeProvider.GetElapsedTime(began);
         var duration = hasOnlyWaited ? TimeSpan.Zero : elapsed - TimeSpan.FromMilliseconds((long)start.WaitedMs);
@@ -74,8 +75,8 @@ public sealed class CollectionRunner(
     }
 
     /// <summary>
-    /// Reads a collection to its end. Returns its first error, the unreadable blocks, its first message, and whether it has only waited for
-    /// the tracker.
+    /// Reads a collection to its end. Returns its first error, the unreadable blocks, its last message about the wait for uploads, and
+    /// whether it has only waited for the tracker.
     /// </summary>
     private async Task<(string Error, List<Cid> Unreadable, V1.RepoGcResponse Start, bool HasOnlyWaited)> ReadAsync(
         IAsyncStreamReader<V1.RepoGcResponse> responses, RepoSpace space, CancellationToken cancellationToken)
@@ -87,7 +88,7 @@ public sealed class CollectionRunner(
             {
                 if (start is null && !response.PutOff)
                     SpaceLog.Collecting(logger, space.Size, space.Max);
-                start ??= response;
+                start = start is null || response is { PutOff: true } or { WaitedMs: > 0 } ? response : start;
                 error = error.Length > 0 ? error : response.Keys.FirstOrDefault(static key => key.Error.Length > 0)?.Error ?? "";
                 unreadable.AddRange(response.UnreadableBlocks.Take(MaxUnreadableBlocks - unreadable.Count).Select(block => block.ToCid()));
             }

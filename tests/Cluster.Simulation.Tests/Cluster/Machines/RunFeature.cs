@@ -57,6 +57,9 @@ internal enum RunFeature
     /// <summary>At the end, all peers but one go for good, with or without a drain. Not together with followers.</summary>
     LoneSurvivor,
 
+    /// <summary>The peers run their own IPFS daemons, and so delete the files of blocks themselves.</summary>
+    OwnKubo,
+
     /// <summary>
     /// The only actions are adds and partitions. Nearly everything else gives a copy a reason to move, and so hides the moves that have
     /// none.
@@ -91,6 +94,7 @@ internal static class RunFeatures
         RunFeature.Limits or RunFeature.ReturningDisk or RunFeature.Volunteers or RunFeature.Queues => 10,
         RunFeature.NewIdentity or RunFeature.Restarts or RunFeature.Unpinnable or RunFeature.LoneSurvivor => 10,
         RunFeature.DirectPins or RunFeature.Shards => 7,
+        RunFeature.OwnKubo => 2,
         _ => 5,
     };
 }

@@ -1,3 +1,4 @@
+using Cluster.Connector.Deletion;
 using Cluster.Connector.Services;
 using Cluster.Connector.Space;
 using Cluster.Connector.Uploads;
@@ -41,10 +42,10 @@ internal sealed partial class SimConnector : IKuboRepository
     }
 
     public override Task RepoGc(Empty request, IServerStreamWriter<RepoGcResponse> responseStream, ServerCallContext context) =>
-        Collect(new() { MaxWaitSeconds = 3600 }, responseStream, context);
+        MapErrorsAsync(CollectAsync(automatic: null, responseStream, context.CancellationToken));
 
     public override Task Collect(CollectRequest request, IServerStreamWriter<RepoGcResponse> responseStream, ServerCallContext context) =>
-        MapErrorsAsync(CollectAsync(TimeSpan.FromSeconds(request.MaxWaitSeconds), responseStream, context.CancellationToken));
+        MapErrorsAsync(CollectAsync(request, responseStream, context.CancellationToken));
 
     public override Task<InspectStoreResponse> InspectStore(InspectStoreRequest request, ServerCallContext context) =>
         Task.FromResult(new InspectStoreResponse
@@ -143,8 +144,14 @@ internal sealed partial class SimConnector : IKuboRepository
         return KuboPinOutcome.Added;
     }
 
-    private async Task CollectAsync(TimeSpan maxWait, IServerStreamWriter<RepoGcResponse> responses, CancellationToken cancellationToken)
+    private async Task CollectAsync(
+        CollectRequest? automatic, IServerStreamWriter<RepoGcResponse> responses, CancellationToken cancellationToken)
     {
+        _cluster.Count("attempts to collect");
+        var order = new CollectionOrder(Uploads, response => responses.WriteAsync(response, CancellationToken.None));
+        if (await Keeper.TryCollectFilesAsync(order with { Automatic = automatic }, cancellationToken))
+            return;
+        var maxWait = TimeSpan.FromSeconds(automatic?.MaxWaitSeconds ?? 3600);
         using var collection = await Keeper.PrepareCollectionAsync(isOrdered: false, cancellationToken);
         var (gap, waited) = await Uploads.TryBeginCollectionAsync(maxWait, cancellationToken);
         using var withoutUploads = gap;

@@ -24,7 +24,11 @@ internal sealed partial class SimConnector
     private PinKeeper Keeper => field ??= new(
         this,
         Records,
-        new Deleter(this, Index, Records, new(), process.Clock, new SimLogger(process)),
+        new Deleter(this, Index, Records, new(), process.Clock, new SimLogger(process))
+        {
+            OwnKubo = _cluster.Has(RunFeature.OwnKubo) ? this : null,
+            Garbage = new(TimeSpan.FromMinutes(5), process.Clock),
+        },
         new PinsetClient(process.CreateGatewayChannel(), process.CreateGatewayChannel(), process.Clock, new SimLogger(process)),
         process.Clock,
         new SimLogger(process));
@@ -97,7 +101,11 @@ internal sealed partial class SimConnector
     /// <summary>Returns whether a block belongs to a running upload, which may have compared it already.</summary>
     public bool IsReceiving(SimBlock block) => _receiving.Exists(blocks => blocks.Contains(block));
 
-    public Task RunAsync() => Keeper.RunAsync(process.Killed);
+    public Task RunAsync()
+    {
+        ((IOwnKubo)this).RestoreAll();
+        return Keeper.RunAsync(process.Killed);
+    }
 
     private async Task<bool> TryImportSmallAsync(PutBlocksRequest upload, CancellationToken cancellationToken)
     {

@@ -6,6 +6,7 @@ namespace Cluster.Simulation.Tests.Clusters;
 internal sealed class SimRepo
 {
     private readonly Dictionary<SimBlock, bool> _isWhole = [];
+    private readonly Dictionary<SimBlock, bool> _trash = [];
     private readonly Dictionary<Multihash, long> _wholeReads = [];
     private readonly HashSet<Multihash> _proven = [];
 
@@ -46,6 +47,13 @@ internal sealed class SimRepo
     public HashSet<Cid> UnpinnableNodes { get; } = [];
 
     public IEnumerable<SimBlock> Blocks => _isWhole.Keys;
+
+    /// <summary>The blocks whose files a collection by the peer has moved away.</summary>
+    public IEnumerable<SimBlock> Trashed => _trash.Keys;
+
+    /// <summary>The blocks that Kubo's own collection keeps.</summary>
+    public IEnumerable<SimBlock> Needed =>
+        Pins.SelectMany(content => content.Blocks).Concat(Anchored).Concat(DirectPins.Select(content => content.Root));
 
     private IEnumerable<SimBlock> Anchored => Importing.Concat(Anchors.Values).SelectMany(blocks => blocks);
 
@@ -88,6 +96,23 @@ internal sealed class SimRepo
 
     public void Replace(SimBlock block) => _isWhole[block] = true;
 
+    public bool TryMoveToTrash(SimBlock block) => _isWhole.Remove(block, out var isWhole) && _trash.TryAdd(block, isWhole);
+
+    public void Restore(Func<SimBlock, bool> isSelected)
+    {
+        foreach (var block in Trashed.Where(isSelected).ToList())
+        {
+            _isWhole.TryAdd(block, _trash[block]);
+            _trash.Remove(block);
+        }
+    }
+
+    public void Delete(SimBlock block)
+    {
+        _isWhole.Remove(block);
+        _proven.Remove(block.Cid.Multihash);
+    }
+
     public void Rot(SimBlock block)
     {
         // A hash that found damage says nothing about a copy that has become whole since.
@@ -121,11 +146,7 @@ internal sealed class SimRepo
     /// <summary>Deletes the blocks that belong to no pin, no upload and none of the given fetches.</summary>
     public void CollectGarbage(IEnumerable<Content> fetching)
     {
-        var kept = Pins.Concat(fetching).SelectMany(content => content.Blocks).Concat(Anchored);
-        foreach (var block in _isWhole.Keys.Except(kept).Except(DirectPins.Select(content => content.Root)).ToList())
-        {
-            _isWhole.Remove(block);
-            _proven.Remove(block.Cid.Multihash);
-        }
+        foreach (var block in _isWhole.Keys.Except(Needed).Except(fetching.SelectMany(content => content.Blocks)).ToList())
+            Delete(block);
     }
 }

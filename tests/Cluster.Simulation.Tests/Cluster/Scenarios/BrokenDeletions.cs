@@ -42,6 +42,9 @@ internal static class BrokenDeletions
 
     private sealed class NoKeptRoots : KeptRootService.KeptRootServiceBase
     {
+        public override Task ListKeptRoots(
+            Empty request, IServerStreamWriter<UnpinnedRoots> responseStream, ServerCallContext context) => Task.CompletedTask;
+
         public override Task ListUnpinnedRoots(
             Empty request, IServerStreamWriter<UnpinnedRoots> responseStream, ServerCallContext context) => Task.CompletedTask;
     }

@@ -4,7 +4,7 @@ using KuboRpc.Json;
 
 namespace Cluster.Fuzzing.KuboRpc;
 
-/// <summary>The reports of an IPFS daemon on its network.</summary>
+/// <summary>The reports of an IPFS daemon on its network and its requests.</summary>
 public static class KuboNetworkTarget
 {
     private static readonly Action<JsonElement>[] Readers =
@@ -12,6 +12,7 @@ public static class KuboNetworkTarget
         static root => KuboNetworkParser.ReadReachability(root),
         static root => KuboNetworkParser.CountDhtPeers(root),
         static root => KuboNetworkParser.ReadSettings(root),
+        static root => KuboRequestParser.Read(root, "ours"),
         static root => Check.That(KuboNetworkParser.ReadAnnouncements(root) is null or { WaitingCids: >= 0 }, "a negative queue"),
     ];
 

@@ -6,6 +6,9 @@ namespace Cluster.Model.Configuration;
 /// <summary>The optional section <c>kubo</c>: the IPFS daemon of <c>daemon --with-ipfs</c>. v1.1.6 ignores it.</summary>
 public sealed record KuboSection : ISection<KuboSection>
 {
+    /// <summary>The <see cref="Collector"/> with which the peer deletes the files of blocks itself.</summary>
+    public const string PeerCollector = "peer";
+
     internal static readonly SettingTable Table = new("kubo");
 
     private static readonly Schema Keys = new("kubo", "kubo", "CLUSTER_KUBO", "kubo", Table.Settings);
@@ -50,6 +53,13 @@ public sealed record KuboSection : ISection<KuboSection>
 
     /// <summary>Null keeps the address that the repository has.</summary>
     public Multiaddr? GatewayAddress { get => Values.Get(GatewayAddressKey); init => Values = Values.With(GatewayAddressKey, value); }
+
+    private static readonly Declaration<string> CollectorKey = Table.Add(
+        "collector", Choice(PeerCollector, "kubo"), PeerCollector,
+        "Who [deletes unpinned blocks](../internals/collector.md). Kubo reads all pinned content for that, and takes no uploads meanwhile.",
+        OmitWhen.WhenDefault);
+
+    public string Collector { get => Values.Get(CollectorKey); init => Values = Values.With(CollectorKey, value); }
 
     static Schema ISection<KuboSection>.Schema => Keys;
 

@@ -1,0 +1,167 @@
+using System.Globalization;
+using System.Runtime.InteropServices;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using DurableFiles;
+using Ipld;
+
+namespace Cluster.Hosting.Stores;
+
+/// <summary>
+/// The directory <c>.trash</c> among the blocks of the peer's own Kubo, in which a garbage collection keeps files until it is sure that
+/// nothing needs them. Kubo skips a directory whose name begins with a dot. Errors are <see cref="IOException"/> and
+/// <see cref="UnauthorizedAccessException"/>. Thread-safe.
+/// </summary>
+/// <remarks>
+/// No rename is synced. It is atomic, so after a power cut each file is in one of its two places, and
+/// <see cref="RestoreAll"/> runs before Kubo starts.
+/// </remarks>
+public sealed partial class BlockTrash(BlockFolder folder)
+{
+    private const int CountLength = 20;
+    private const int MinSyncedBytes = 1 << 20;
+    private const int NoSuchFile = 2;
+    private const int FileExists = 17;
+
+    private readonly Lock _lock = new();
+    private readonly string _root = Path.Join(folder.Root, ".trash");
+    private readonly string _countPath = Path.Join(folder.Root, ".deleted-bytes");
+
+    /// <summary>Creates the directory if it is missing.</summary>
+    public void Create() => Directory.CreateDirectory(_root);
+
+    /// <summary>Moves the file of a block into the trash. Returns false if there is no such file.</summary>
+    public bool TryMove(Multihash hash) => Rename(folder.GetPath(hash), GetPath(hash)) switch
+    {
+        0 => true,
+        NoSuchFile => false,
+        var error => throw new IOException($"cannot move {folder.GetPath(hash)} to {_root}: {Marshal.GetPInvokeErrorMessage(error)}"),
+    };
+
+    /// <summary>Moves a file back if it is in the trash. If Kubo has written the block again meanwhile, the new file stays.</summary>
+    public void Restore(Multihash hash)
+    {
+        var error = Rename(GetPath(hash), folder.GetPath(hash));
+        if (error == FileExists)
+            Delete([hash]);
+        else if (error != 0 && File.Exists(GetPath(hash)))
+            throw new IOException($"cannot move {GetPath(hash)} back: {Marshal.GetPInvokeErrorMessage(error)}");
+    }
+
+    /// <summary>Moves back all that an interrupted collection has left.</summary>
+    public void RestoreAll()
+    {
+        foreach (var path in Directory.Exists(_root) ? Directory.GetFiles(_root) : [])
+        {
+            if (BlockFolder.TryParseFileName(Path.GetFileName(path), out var hash))
+                Restore(hash);
+        }
+    }
+
+    /// <summary>Deletes files from the trash, and returns those that were there.</summary>
+    public List<Multihash> Delete(IEnumerable<Multihash> hashes)
+    {
+        var (deleted, bytes) = (new List<Multihash>(), 0L);
+        try
+        {
+            foreach (var hash in hashes)
+            {
+                if (new FileInfo(GetPath(hash)) is not { Exists: true, Length: var length } file)
+                    continue;
+                file.Delete();
+                deleted.Add(hash);
+                bytes += length;
+            }
+        }
+        finally
+        {
+            AddDeletedBytes(bytes);
+        }
+
+        return deleted;
+    }
+
+    /// <summary>Returns the bytes that were deleted here and that Kubo still counts in its <c>RepoSize</c>.</summary>
+    public long ReadDeletedBytes()
+    {
+        lock (_lock)
+        {
+            return File.Exists(_countPath)
+                && long.TryParse(File.ReadAllBytes(_countPath), NumberStyles.None, CultureInfo.InvariantCulture, out var bytes)
+                    ? bytes
+                    : 0;
+        }
+    }
+
+    /// <summary>Subtracts the deleted bytes from the count that Kubo reads at its start. Kubo must be stopped.</summary>
+    public void CorrectDiskUsage()
+    {
+        if (ReadDeletedBytes() is not (> 0 and var deleted))
+            return;
+
+        // Kubo counts its blocks again if this file is missing, so a crash between these steps cannot subtract the bytes twice.
+        var path = Path.Join(folder.Root, "diskUsage.cache");
+        var usage = ReadDiskUsage(path);
+        File.Delete(path);
+        File.Delete(_countPath);
+        DirectorySync.Flush(folder.Root);
+        if (usage?["diskUsage"] is JsonValue value && value.TryGetValue(out long counted) && counted > deleted)
+        {
+            usage["diskUsage"] = counted - deleted;
+            AtomicFile.Write(path, Encoding.UTF8.GetBytes(usage.ToJsonString()));
+        }
+    }
+
+    private static JsonObject? ReadDiskUsage(string path)
+    {
+        try
+        {
+            return JsonNode.Parse(File.ReadAllBytes(path)) as JsonObject;
+        }
+        catch (Exception error) when (error is FileNotFoundException or JsonException)
+        {
+            // Kubo does not sync the file, and counts again if it cannot read it.
+            return null;
+        }
+    }
+
+    /// <summary>Renames a file unless the new name exists, and returns the error number. <c>File.Move</c> may copy instead.</summary>
+    private static int Rename(string from, string to)
+    {
+        const int WorkingDirectory = -100;
+        const uint NoReplace = 1;
+        try
+        {
+            return RenameAt(WorkingDirectory, from, WorkingDirectory, to, NoReplace) == 0 ? 0 : Marshal.GetLastPInvokeError();
+        }
+        catch (EntryPointNotFoundException error)
+        {
+            throw new IOException("the C library of this system lacks renameat2", error);
+        }
+    }
+
+    [LibraryImport("libc", EntryPoint = "renameat2", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int RenameAt(int fromFolder, string from, int toFolder, string to, uint flags);
+
+    private string GetPath(Multihash hash) => Path.Join(_root, BlockFolder.GetFileName(hash));
+
+    /// <summary>The count is overwritten in place, so that it needs no space on a full disk.</summary>
+    private void AddDeletedBytes(long bytes)
+    {
+        if (bytes == 0)
+            return;
+        lock (_lock)
+        {
+            // The supervisor may take the file away at any moment. Writing a new one from an earlier reading would count its bytes twice.
+            using var file = File.OpenHandle(_countPath, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite);
+            Span<byte> text = stackalloc byte[CountLength];
+            _ = long.TryParse(text[..RandomAccess.Read(file, text, 0)], NumberStyles.None, CultureInfo.InvariantCulture, out var before);
+            (before + bytes).TryFormat(text, out _, "D20", CultureInfo.InvariantCulture);
+            RandomAccess.Write(file, text, 0);
+            if (bytes >= MinSyncedBytes)
+                RandomAccess.FlushToDisk(file);
+        }
+    }
+}

@@ -1,0 +1,46 @@
+using System.IO.Hashing;
+using Ipld;
+
+namespace Cluster.Connector.Deletion;
+
+/// <summary>
+/// A set of hashes that takes under five bytes for each. It never denies a hash that was added. Among twenty million, it wrongly claims
+/// one in 14 million others, and each seed chooses different ones. Not thread-safe.
+/// </summary>
+internal sealed class FingerprintSet(long seed)
+{
+    private const int BucketBits = 16;
+
+    /// <summary>Sorted fingerprints. Many arrays grow by small steps, whereas one table needs three times its size to double.</summary>
+    private readonly uint[]?[] _buckets = new uint[]?[1 << BucketBits];
+
+    private readonly int[] _counts = new int[1 << BucketBits];
+
+    public long Count { get; private set; }
+
+    /// <summary>Adds a hash. If it returns true, the hash is certainly new.</summary>
+    public bool Add(Multihash hash)
+    {
+        var (bucket, fingerprint, index) = Find(hash);
+        if (index >= 0)
+            return false;
+        ref var items = ref _buckets[bucket];
+        var count = _counts[bucket]++;
+        if (items is null || items.Length == count)
+            Array.Resize(ref items, count + 4 + (count / 8));
+        Array.Copy(items, ~index, items, ~index + 1, count - ~index);
+        items[~index] = fingerprint;
+        Count++;
+        return true;
+    }
+
+    /// <summary>Returns false only if the hash was never added.</summary>
+    public bool MayContain(Multihash hash) => Find(hash).Index >= 0;
+
+    private (int Bucket, uint Fingerprint, int Index) Find(Multihash hash)
+    {
+        var bits = XxHash3.HashToUInt64(hash.Bytes, seed);
+        var (bucket, fingerprint) = ((int)(bits >> (64 - BucketBits)), (uint)bits);
+        return (bucket, fingerprint, _buckets[bucket].AsSpan(0, _counts[bucket]).BinarySearch(fingerprint));
+    }
+}

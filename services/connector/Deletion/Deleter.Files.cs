@@ -1,0 +1,77 @@
+using Cluster.Connector.Uploads;
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Grpc.Core;
+using KuboRpc;
+
+namespace Cluster.Connector.Deletion;
+
+// No request makes Kubo delete a block without walking all pins, so beside its own Kubo the peer deletes the files itself. It may delete
+// only what Kubo's collection would delete with the anchors of Deleter.Collection.cs. docs/internals/collector.md explains each step.
+public sealed partial class Deleter
+{
+    /// <summary>The peer's own Kubo; null if Kubo has to collect.</summary>
+    public IOwnKubo? OwnKubo { get; init; }
+
+    /// <summary>The places where the next collection looks for garbage; null if there is no <see cref="OwnKubo"/>.</summary>
+    public GarbageNotes? Garbage { get; init; }
+
+    private TimeProvider TimeProvider => timeProvider;
+
+    private ILogger Logger => logger;
+
+    /// <summary>Collects garbage without Kubo's collection. Returns false if that is not safe, so that Kubo has to collect.</summary>
+    /// <exception cref="RpcException">The peer may not collect.</exception>
+    internal async Task<bool> TryCollectFilesAsync(CollectionOrder order, IPinsetReader pinset, CancellationToken cancellationToken)
+    {
+        if (OwnKubo is not { } kubo)
+            return false;
+        var turn = await TakeTurnAsync();
+        using var collection = new FileCollection(this, kubo, order, pinset, new(client, Blocks.Table));
+        var isComplete = false;
+        try
+        {
+            if (await collection.RunAsync(Garbage?.Take(order.IsFull), cancellationToken) is { } stop)
+                return stop.Cause == StopCause.PutOff || LeaveToKubo(stop.Reason);
+            isComplete = true;
+
+            // A row contains the CIDs of a node's children, and an inline CID is content.
+            if (order.Automatic is null)
+                Blocks.Table.Purge();
+            await pinset.NoteCollectionAsync(string.Empty, cancellationToken);
+            return true;
+        }
+        catch (UnknownLinksException damage) when (damage.IsDamage)
+        {
+            // The caller heals the block, as after the same error of Kubo.
+            var response = new RepoGcResponse { Keys = { new RepoGcKey { Error = damage.Message } } };
+            response.UnreadableBlocks.Add(damage.Node.ToByteString());
+            await order.SendAsync(response);
+            await pinset.NoteCollectionAsync(damage.Message, cancellationToken);
+            return true;
+        }
+        catch (Exception error) when (error is UnknownLinksException or IOException or UnauthorizedAccessException
+            or KuboException { IsDaemonAway: false })
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return LeaveToKubo(error.Message);
+        }
+        catch (RpcException error)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            throw Refuse(error, collection.Deleted == 0 ? NothingCollected : "the collection has stopped");
+        }
+        finally
+        {
+            if (!isComplete)
+                Garbage?.RequireFullCollection();
+            turn.SetResult();
+        }
+
+        bool LeaveToKubo(string reason)
+        {
+            CollectorLog.LeftToKubo(logger, reason);
+            return false;
+        }
+    }
+}
