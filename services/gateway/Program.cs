@@ -13,8 +13,9 @@ public static class Program
     {
         service.Services.AddSingleton(provider => new BatchedClusterClient(new Contracts.V1.Cluster.ClusterClient(service.Context.Channels.For(ServiceName.Consensus))));
         service.Services.AddSingleton(provider => GatewayRegistration.Create(service.Context, TimeProvider.System, provider.GetRequiredService<BatchedClusterClient>()));
-        service.Services.AddSingleton(provider => provider.GetRequiredService<Clients.ServiceClients>().OpenUploads);
         service.MapGrpc<Adder.OpenUploadList>();
+        // The last registration counts, and the list that is served must be the one that the uploads fill.
+        service.Services.AddSingleton(provider => provider.GetRequiredService<Clients.ServiceClients>().OpenUploads);
         PublicApi.PublicApiRegistration.Add(service);
         Access.AccessRegistration.Add(service);
         service.Services.AddSingleton<RestApiHostedService>();

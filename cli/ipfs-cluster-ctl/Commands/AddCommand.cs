@@ -109,7 +109,7 @@ internal static class AddCommand
         {
             Base = CidArgument.IsContent(earlier) ? CidArgument.Parse(earlier) : default,
             BaseName = CidArgument.IsContent(earlier) ? string.Empty : earlier,
-            IsBaseMissing = await NoteMissingBaseAsync(invocation, session, earlier, cancel),
+            Watch = earlier.Length > 0 ? new(invocation, session, earlier) : null,
             TrustsBase = invocation.Boolean("trust-base"),
             Resumes = invocation.Boolean("resume"),
             ListsEntries = !quieter,
@@ -190,22 +190,6 @@ internal static class AddCommand
             var link = invocation.Boolean("no-pin") ? ContentLink.NoPin : await ContentLink.DescribeAsync(session.Client, last.Cid, cancel);
             await invocation.Error.WriteAsync(link + "\n");
         }
-    }
-
-    /// <summary>Tells the user if the base is not pinned, and returns whether it has. A whole upload would not notice that.</summary>
-    private static async Task<bool> NoteMissingBaseAsync(
-        Invocation invocation, CtlContext session, string earlier, CancellationToken cancel)
-    {
-        // A script may read both outputs as one JSON document.
-        if (earlier.Length == 0 || session.Json)
-            return false;
-        var isCid = CidArgument.IsContent(earlier);
-        Api.ListPinsRequest request = isCid ? new() { Query = $"{CidArgument.Parse(earlier)}" } : new() { Name = earlier, PageSize = 1 };
-        if (await session.CallIfSupportedAsync<Api.ListPinsResponse>(request, cancel) is not { Pins.Count: 0, NextPageToken: "" })
-            return false;
-        var named = isCid ? earlier : $"named \"{earlier}\"";
-        await invocation.NoteAsync($"you have no pin {named}, so all of the content counts as new, and no placement rule is inherited");
-        return true;
     }
 
     private static bool IsPartOfSharding(AddedOutput added, PinOptions options) => added.Cid.Codec == Multicodec.DagCbor

@@ -25,8 +25,8 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
     /// <inheritdoc cref="DeltaOptions.BaseName"/>
     public string BaseName { get; init; } = string.Empty;
 
-    /// <inheritdoc cref="DeltaOptions.IsBaseMissing"/>
-    public bool IsBaseMissing { get; init; }
+    /// <summary>Watches a base that the user has named; null without one.</summary>
+    public BaseWatch? Watch { get; init; }
 
     /// <inheritdoc cref="DeltaOptions.TrustsBase"/>
     public bool TrustsBase { get; init; }
@@ -42,6 +42,7 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
     /// <summary>Uploads the content, and returns its files and directories with the root at the end.</summary>
     public async IAsyncEnumerable<AddedOutput> SendAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        await CheckBaseAsync(cancellationToken);
         await using var waits = progress is null ? null : new UploadWaitReporter(context, parameters, progress);
         _delta = await TrySendDeltaAsync(cancellationToken);
         var entries = _delta?.Entries.ToAsyncEnumerable()
@@ -107,7 +108,7 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
             Source = string.Join('\0', sources.LocalPaths!.Prepend(Environment.MachineName)),
             Base = Base,
             BaseName = BaseName,
-            IsBaseMissing = IsBaseMissing,
+            CheckBaseAsync = CheckBaseAsync,
             ContentBytes = sources.TotalBytes(),
             TrustsBase = TrustsBase,
             WantsPieces = wantsPieces,
@@ -122,6 +123,8 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
             var result = await uploader.UploadAsync(cancellationToken);
             if (uploader.DoubtedBase is { } doubted)
                 parameters.Set("base", doubted);
+            if (result is null && Watch is { HadRule: true })
+                await CheckBaseAsync(cancellationToken);
             return result;
         }
         catch (Exception error) when (error is ClusterApiException or CommandException or OperationCanceledException)
@@ -132,11 +135,20 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
         }
     }
 
+    private async Task<bool> CheckBaseAsync(CancellationToken cancellationToken)
+    {
+        if (Watch is null)
+            return false;
+        progress?.Clear();
+        await Watch.CheckAsync(cancellationToken);
+        return Watch.IsMissing;
+    }
+
     private string AdviseOnPieces(Exception error)
     {
         var condition = error.GetCause() == ErrorCause.QuotaExceeded
             ? $"When your quota has room for all {SizeText.Format(sources.TotalBytes())}, run"
-            : "Run";
+            : Watch is { HadRule: true } ? "While the base is pinned, run" : "Run";
         return $"the upload is unfinished, and the cluster keeps what was sent for seven days. {condition} the same command again to "
             + "continue. \"add --discard\" removes all your unfinished uploads.";
     }

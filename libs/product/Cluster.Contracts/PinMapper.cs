@@ -50,6 +50,7 @@ public static class PinMapper
             PinUpdate = options.PinUpdate.ToByteString(),
             Base = options.Base.ToByteString(),
             BaseName = options.BaseName,
+            BaseRule = options.BaseRule?.ToMessage(),
             KeepsLabels = options.KeepsLabels,
             DefaultName = options.HasDefaultName,
         };
@@ -85,6 +86,7 @@ public static class PinMapper
             PinUpdate = options.PinUpdate.ToOptionalCid("pin_update"),
             Base = options.Base.ToOptionalCid("base"),
             BaseName = options.BaseName,
+            BaseRule = options.BaseRule?.ToModel(),
             KeepsLabels = options.KeepsLabels,
             HasDefaultName = options.DefaultName,
             Origins = options.Origins.Count == 0 ? null : [.. options.Origins.Select(ToOrigin)],

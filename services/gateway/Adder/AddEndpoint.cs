@@ -40,6 +40,7 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
     /// <summary>Adds the upload and writes the added files to the response.</summary>
     public async ValueTask AddAsync(RequestContext exchange, AddParameters parameters, string boundary, AddedOutputWriter write)
     {
+        using var open = peer.OpenUploads.BeginRequest(peer.Time);
         await exchange.BeginUploadAsync().ConfigureAwait(false);
         GatewayLog.Adding(logger, exchange.LoggedTarget);
         using AddResponse response = AddResponse.Create(exchange, parameters, write);

@@ -79,6 +79,8 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
         if (hasRule && parameters.Local && request.Options.UserAllocations.Count == 0) request.Options.UserAllocations.Add(_localPeer);
         request.Size = parameters.Shard ? (long)Math.Min((ulong)parameters.Length, parameters.Options.ShardSize) : parameters.Length;
         BlockAllocateResponse response = await peer.AllocateBlocksAsync(request, cancellationToken).ConfigureAwait(false);
+        // The base may be unpinned before the commit.
+        if (response.BaseRule is { } rule) parameters = parameters with { Options = parameters.Options with { BaseRule = rule.ToModel() } };
         if (owner is not null) Meter = new UploadMeter(owner, response.HasRemainingBytes ? response.RemainingBytes : long.MaxValue, peer.UploadedBytes);
         List<ByteString> allocations = [.. response.Peers];
         (_isDraining, _minCopies, _allocation) = (response.Draining, response.ReplicationFactorMin, response);

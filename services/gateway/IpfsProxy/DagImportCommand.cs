@@ -26,6 +26,7 @@ internal sealed class DagImportCommand(IpfsRpcClient daemon, StoredBlockAdder ad
     {
         if (!MultipartReader.TryGetBoundary(exchange.RequestHeaders.ContentType, out string boundary, out string error))
             throw new ProxyException(400, $"error reading request: {error}");
+        using var open = adder.BeginRequest();
         await exchange.BeginUploadAsync();
         using var files = new CarFilesContent(exchange.Body.AsStream(leaveOpen: true), boundary, exchange.ReserveMessage);
         if (await StoreAsync(exchange, files) is not { } statistics)

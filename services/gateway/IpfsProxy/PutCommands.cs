@@ -30,6 +30,7 @@ internal sealed class PutCommands(IpfsRpcClient daemon, StoredBlockAdder adder)
 
     private async ValueTask PutAsync(RequestContext exchange, bool isDag)
     {
+        using var open = adder.BeginRequest();
         await exchange.BeginUploadAsync().ConfigureAwait(false);
         string query = GoQuery.Parse(exchange.Target.Query).Set("pin", "false").ToString();
         using var request = new HttpRequestMessage(new HttpMethod(exchange.Method), daemon.GetUri($"{exchange.Target.RawPath}?{query}"));

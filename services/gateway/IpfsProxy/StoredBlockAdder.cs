@@ -16,6 +16,9 @@ internal sealed class StoredBlockAdder(ServiceClients peer, IpfsRpcClient daemon
 {
     private static readonly AddParameters Parameters = new() { Options = Model.PinOptions.Default, Car = true };
 
+    /// <inheritdoc cref="OpenUploadList.BeginRequest"/>
+    public IDisposable BeginRequest() => peer.OpenUploads.BeginRequest(peer.Time);
+
     /// <summary>Sends the blocks to the allocated peers, and pins each.</summary>
     /// <exception cref="AddException">A block is gone, or has too few copies.</exception>
     public async Task AddAsync(RequestContext exchange, IReadOnlyList<Cid> cids)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Cluster.Consensus.PeerRpc;
+using Cluster.Pinset.SystemRecords;
 using Google.Protobuf;
 using Ipld;
 using Libp2p;
@@ -30,6 +31,18 @@ public sealed class BlockTests : IAsyncLifetime
         await _cluster[0].Remote.DaemonOf(_cluster[1].Id).PutBlocksAsync(AsyncOf(blocks), () => null, count => written += count, CancellationToken.None).WaitAsync(Limit);
         Assert.Equal(blocks, _cluster[1].Core.Daemon.Stored);
         Assert.Equal(sizes.Length, written);
+    }
+
+    [Fact]
+    public async Task A_drained_peer_refuses_the_blocks_of_a_sender_that_does_not_know_it()
+    {
+        await _cluster[1].Core.ForceAsync(new ClusterJob(ClusterJobType.Drain, _cluster[1].Id).ToPin());
+        var daemon = _cluster[0].Remote.DaemonOf(_cluster[1].Id);
+        var error = await Assert.ThrowsAsync<ClusterException>(
+            () => daemon.PutBlocksAsync(EndlessAsync(), () => null, _ => { }, CancellationToken.None)).WaitAsync(Limit);
+        Assert.Contains("is being drained", error.Message);
+        Assert.Empty(_cluster[1].Core.Daemon.Stored);
+        Assert.False(_cluster[1].Parts.Uploads.HasOpen);
     }
 
     [Fact]

@@ -162,7 +162,9 @@ public sealed class GoldenServerTests
             var reports = new PinInfoBuilder(self, _core.Metrics, _core.Clock);
             var status = new GlobalStatus(consensus, _core.Tracker, remote, self, reports, _core.Daemon, _core.Settings, TimeProvider.System);
             var membership = new PeersetService(consensus, self, Daemon, remote, _core.Metrics, _core.Remover, TimeProvider.System);
-            Parts = new PeerRpcDependencies(consensus, _core.Operations, _core.Tracker, Daemon, self, membership, status, reports, _core.Settings);
+            Parts = new PeerRpcDependencies(
+                consensus, _core.Operations, _core.Tracker, Daemon, self, membership, status, reports, _core.Settings,
+                new(consensus, self, TimeProvider.System));
         }
 
         public static PeerId TestPeer { get; } = PeerId.Parse("12D3KooWA4Xop1JaT3MHxwYMkCepYsv4iPVopMXwCz5iHYdBfeSB");

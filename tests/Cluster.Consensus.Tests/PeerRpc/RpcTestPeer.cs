@@ -1,3 +1,4 @@
+using Cluster.Consensus.Copies;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.PeerRpc;
@@ -24,7 +25,7 @@ internal sealed class RpcTestPeer : IAsyncDisposable
 
         void Add(IServiceCollection services)
         {
-            services.AddSingleton<PeerRpcDependencies>();
+            services.AddSingleton<PeerRpcDependencies>().AddSingleton<InboundUploads>();
             if (tracker is not null)
                 services.AddSingleton(tracker);
         }

@@ -14,7 +14,8 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
 {
     public V1.BeginCheckResponse.Types.Upload[]? UnreportedUploads { get; set; } = [];
 
-    public bool HasOpenUploads { get; set; }
+    /// <summary>The next answers to the question whether a peer has open uploads. After them it has none.</summary>
+    public Queue<bool> OpenUploads { get; set; } = [];
 
     /// <summary>The state of all copies of a peer.</summary>
     public ConcurrentDictionary<PeerId, CopyState> States { get; } = [];
@@ -101,7 +102,8 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
     public Task<V1.BeginCheckResponse.Types.Upload[]?> FindAsync(PeerId peer, CancellationToken cancellationToken) =>
         Task.FromResult(UnreportedUploads);
 
-    public Task<bool> HasOpenAsync(PeerId peer, CancellationToken cancellationToken) => Task.FromResult(HasOpenUploads);
+    public Task<bool> HasOpenAsync(PeerId peer, CancellationToken cancellationToken) =>
+        Task.FromResult(OpenUploads.TryDequeue(out var isOpen) && isOpen);
 
     public void Link(PeerId peer) => Linked.Add(peer);
 

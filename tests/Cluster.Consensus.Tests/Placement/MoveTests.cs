@@ -35,10 +35,12 @@ public sealed class MoveTests
     {
         await using var cluster = new MoveFixture(Manual, 1, 2);
         await cluster.Commands.StartAsync(ClusterJobType.Drain, Id(1), default);
-        foreach (var isOpen in new[] { true, false })
+
+        // An upload may end during the census, or be known only after it.
+        foreach (var (before, after) in new[] { (true, false), (false, true), (false, false) })
         {
-            cluster.Peer.Copies.HasOpenUploads = isOpen;
-            Assert.Equal(!isOpen, (await cluster.Survey.SurveyDrainAsync(Id(1), default)).Settled);
+            cluster.Peer.Copies.OpenUploads = new([before, after]);
+            Assert.Equal(!before && !after, (await cluster.Survey.SurveyDrainAsync(Id(1), default)).Settled);
         }
     }
 

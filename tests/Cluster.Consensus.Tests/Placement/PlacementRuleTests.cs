@@ -145,6 +145,22 @@ public sealed class PlacementRuleTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_upload_keeps_the_rule_of_a_base_that_is_unpinned_meanwhile(bool isUser)
+    {
+        await PinAsync(Options(2, 2, "region=eu") with { Name = "data" });
+        var options = new PinOptions { Name = "data", BaseName = "data" };
+        var receivers = Peer.Planner.PlanBlocks(Pin.WithOptions(default, options), () => [Id(0)]);
+        options = options with { BaseRule = Peer.Planner.FindBaseRule(options) };
+        await Peer.UnpinAsync(1);
+
+        var (scope, upload) = (isUser ? Alice.GetScope() : PinScope.All, Request(2, options) with { Allocations = receivers });
+        await Peer.Operations.WriteAsync(scope, await Peer.Operations.PlanPinAsync(scope, upload, 10, default), default);
+        Assert.Equal(("1 2", "region=eu"), (_moves.GetHolders(2), Peer.State.Find(Cid(2))!.Options.Metadata![PlacementKeys.Only]));
+    }
+
+    [Theory]
     [InlineData(null)]
     [InlineData("alice")]
     public async Task A_missing_base_fails_an_upload_only_if_its_name_has_a_rule(string? owner)

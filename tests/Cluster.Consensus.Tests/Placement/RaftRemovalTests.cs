@@ -21,7 +21,8 @@ public sealed class RaftRemovalTests
         await using var leaving = CreateCore(follower);
         using var server = new PeerRpcServer(leader.Host, new PeerRpcDependencies(
             staying.Consensus, staying.Operations, staying.Tracker, staying.Daemon, staying.SelfPeer, staying.Membership, staying.Status,
-            new PinInfoBuilder(staying.SelfPeer, staying.Metrics, staying.Clock), staying.Settings));
+            new PinInfoBuilder(staying.SelfPeer, staying.Metrics, staying.Clock), staying.Settings,
+            new(staying.Consensus, staying.SelfPeer, staying.Clock)));
         var space = new Metric { Name = "freespace", Peer = leader.Id, Value = "1", Valid = true, Expire = long.MaxValue };
         staying.Metrics.Reset([space, space with { Name = "ping" }]);
         var pin = await staying.PinAsync(TestPeer.Request(1, TestPeer.Factors(1, 1)) with { Allocations = [follower.Id] });

@@ -78,9 +78,13 @@ public sealed partial class UserTests
 
         // A second visitor with the same bytes does not rename the pin.
         Assert.Equal(["a b.txt"], await UploadAsync($"{url}&filename=other.txt", new StringContent($"{mark} named")));
-        foreach (var existed in new[] { false, true })
+
+        // It learns that the pin existed only if the signer wants that.
+        terms = """{"maxBytes":100000,"options":{"merge":true}}""";
+        var telling = (string)JsonNode.Parse((await SendAsync(key, "POST", $"{First.Rest}api/v1/uploadUrls", terms))[4..])!["url"]!;
+        foreach (var (target, existed) in new[] { (telling, false), (telling, true), (url, false) })
         {
-            var response = await SendFromPageAsync(HttpMethod.Post, new(url), new StringContent($"{mark} twice"));
+            var response = await SendFromPageAsync(HttpMethod.Post, new(target), new StringContent($"{mark} twice"));
             Assert.Equal(existed, (bool)JsonNode.Parse(response.Body)!["roots"]![0]!["existed"]!);
         }
 

@@ -35,6 +35,9 @@ public sealed record PinOptions
     /// <summary>Without a <see cref="Base"/>, the name of that version's pin.</summary>
     public string BaseName { get; init; } = string.Empty;
 
+    /// <summary>The placement rule and the factors that the base had when the upload began. Only part of requests.</summary>
+    public PinOptions? BaseRule { get; init; }
+
     /// <summary>Whether an upload keeps the labels and origins of an existing pin that it does not set. Only part of requests.</summary>
     public bool KeepsLabels { get; init; }
 

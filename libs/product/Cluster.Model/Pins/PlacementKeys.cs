@@ -37,5 +37,6 @@ public static class PlacementKeys
         return pin with { Options = pin.Options with { Metadata = metadata.Count > 0 ? metadata : null } };
     }
 
-    private static bool IsRuleEntry(KeyValuePair<string, string> entry) => entry.Key is Only or OnePer;
+    /// <summary>Returns whether an entry of metadata is a part of a rule.</summary>
+    public static bool IsRuleEntry(KeyValuePair<string, string> entry) => entry.Key is Only or OnePer;
 }

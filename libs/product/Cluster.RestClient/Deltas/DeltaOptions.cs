@@ -30,8 +30,8 @@ public sealed record DeltaOptions
     /// <summary>The name of the earlier version's pin; empty if there is none.</summary>
     public string BaseName { get; init; } = string.Empty;
 
-    /// <summary>Whether the user has been told already that the base is not pinned.</summary>
-    public bool IsBaseMissing { get; init; }
+    /// <summary>Called if the base may be gone. Returns whether the user has been told that it is, or throws to end the upload.</summary>
+    public Func<CancellationToken, Task<bool>> CheckBaseAsync { get; init; } = static _ => Task.FromResult(false);
 
     /// <summary>Whether the holders' last hashes of the base and the pieces are accepted, although they precede this run.</summary>
     public bool TrustsBase { get; init; }

@@ -67,6 +67,8 @@ public sealed class DeltaUploader(ClusterClient client, DeltaOptions options, Ti
         }
         catch (ClusterApiException error) when (DeltaFailure.IsStale(error))
         {
+            // The next pieces may go out before the list has shown that the base is gone.
+            await options.CheckBaseAsync(cancellationToken);
             return await SendAsync(cancellationToken);
         }
     }
@@ -94,7 +96,8 @@ public sealed class DeltaUploader(ClusterClient client, DeltaOptions options, Ti
     private async Task ListAsync(KnownBlockSet known, CancellationToken cancellationToken)
     {
         await _requests.ListAsync(known, cancellationToken);
-        if (!_requests.HasBase && !options.IsBaseMissing && (options.Base.IsDefined || options.BaseName.Length > 0))
+        if (!_requests.HasBase && (options.Base.IsDefined || options.BaseName.Length > 0)
+            && !await options.CheckBaseAsync(cancellationToken))
         {
             var named = options.Base.IsDefined ? $"{options.Base}" : $"named \"{options.BaseName}\"";
             await options.NoteAsync($"you have no pin {named} that can be a base, so all of the content counts as new");

@@ -98,6 +98,7 @@ internal static class CopiesRegistration
         services.AddServiceClient(ServiceName.Connector, static channel => new V1.HashingService.HashingServiceClient(channel));
         services.AddSingleton<HashingHandler>();
         services.AddPeerHandler(HashingHandler.Method, static provider => provider.GetRequiredService<HashingHandler>().HandleAsync);
+        services.AddSingleton<InboundUploads>();
         services.AddSingleton<UnreportedUploads>();
         services.AddSingleton<IUnreportedUploads>(static provider => provider.GetRequiredService<UnreportedUploads>());
         services.AddPeerHandler(UnreportedUploads.Method, static provider => provider.GetRequiredService<UnreportedUploads>().HandleAsync);

@@ -7,8 +7,12 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Copies;
 
 /// <summary>Asks a peer for the uploads whose senders have not reported, and answers other peers in turn. Thread-safe.</summary>
-public sealed class UnreportedUploads(IPeerCalls calls, V1.Connector.ConnectorClient connector) : IUnreportedUploads
+public sealed class UnreportedUploads(
+    IPeerCalls calls, V1.Connector.ConnectorClient connector, V1.OpenUploadService.OpenUploadServiceClient gateway, InboundUploads inbound,
+    TimeProvider timeProvider) : IUnreportedUploads
 {
+    private static readonly TimeSpan GatewayTimeout = TimeSpan.FromSeconds(2);
+
     public static PeerMethod<V1.Empty, V1.BeginCheckResponse> Method { get; } = new()
     {
         Protocol = "/cluster-micro/unreported-uploads/1.0.0",
@@ -36,15 +40,39 @@ public sealed class UnreportedUploads(IPeerCalls calls, V1.Connector.ConnectorCl
 
     public async Task<V1.BeginCheckResponse> HandleAsync(PeerId caller, V1.Empty request, CancellationToken cancellationToken)
     {
+        // An upload passes through these places in this order, so one that moves on meanwhile is found in the next.
+        var isOpen = await IsPassingOnAsync(cancellationToken) || inbound.HasOpen;
         try
         {
             var check = await connector.BeginCheckAsync(new(), cancellationToken: cancellationToken);
-            return new() { Unsettled = { check.Unsettled }, OpenUploads = check.OpenUploads };
+            return new() { Unsettled = { check.Unsettled }, OpenUploads = isOpen || check.OpenUploads };
         }
         catch (RpcException) when (!cancellationToken.IsCancellationRequested)
         {
             // The census reports a peer without a connector as one whose IPFS daemon is down.
-            return new();
+            return new() { OpenUploads = isOpen };
+        }
+    }
+
+    /// <summary>
+    /// Returns whether a client began an upload through this peer before its drain, and is still sending. Later ones do not count, because
+    /// clients that go on using this peer would keep the drain from ever ending.
+    /// </summary>
+    private async Task<bool> IsPassingOnAsync(CancellationToken cancellationToken)
+    {
+        if (inbound.FindDrain() is not { } drain)
+            return false;
+        try
+        {
+            var now = timeProvider.GetUtcNow();
+            var deadline = (now + GatewayTimeout).UtcDateTime;
+            var open = await gateway.ListOpenUploadsAsync(new(), deadline: deadline, cancellationToken: cancellationToken);
+            return open.HasOldestRequestMillis && TimeSpan.FromMilliseconds(open.OldestRequestMillis) >= now - drain.Since;
+        }
+        catch (RpcException) when (!cancellationToken.IsCancellationRequested)
+        {
+            // A gateway service that is not running has no uploads.
+            return false;
         }
     }
 }

@@ -53,7 +53,7 @@ public sealed partial class PinPlanner
     /// </summary>
     public void ThrowIfRuleWouldBeLost(PinOptions options, string? owner)
     {
-        if (!NamesBase(options) || options.Name.Length == 0 || FindBase(options, owner) is not null)
+        if (!NamesBase(options) || options.Name.Length == 0 || options.BaseRule is not null || FindBase(options, owner) is not null)
             return;
         var namesake = FindBase(new() { BaseName = options.Name }, owner);
         string[] keys = [PlacementKeys.Only, PlacementKeys.OnePer];
@@ -66,6 +66,15 @@ public sealed partial class PinPlanner
 
         static bool Has(PinOptions options, string key) => options.Metadata?.ContainsKey(key) == true;
     }
+
+    /// <summary>Returns the <see cref="PinOptions.BaseRule"/> for confined options; null if they name no base with a rule.</summary>
+    public PinOptions? FindBaseRule(PinOptions options) => FindRuledBase(options) is { } earlier
+        ? new()
+        {
+            Replication = (ClaimRule.GetOwn(earlier) ?? earlier).Options.Replication,
+            Metadata = Metadata.From(earlier.Options.Metadata!.Where(PlacementKeys.IsRuleEntry)),
+        }
+        : null;
 
     /// <summary>Returns the options of a caller, in which a user's base is left only if the user keeps it.</summary>
     public PinOptions ConfineBase(PinOptions options, string? owner) =>
@@ -92,8 +101,8 @@ public sealed partial class PinPlanner
     internal Pin KeepRule(Pin pin, Metadata? given, Pin? existing, bool mayChangeFactors = true)
     {
         var source = pin.Type is PinType.Data or PinType.Meta ? FindRuleSource(pin.Cid, pin.Options, existing) : null;
-        if (NamesBase(pin.Options))
-            pin = pin with { Options = pin.Options with { Base = default, BaseName = string.Empty } };
+        if (NamesBase(pin.Options) || pin.Options.BaseRule is not null)
+            pin = pin with { Options = pin.Options with { Base = default, BaseName = string.Empty, BaseRule = null } };
         pin = PlacementKeys.Apply(pin, given, (source ?? existing)?.Options.Metadata, pin.Options.Metadata);
         if (!mayChangeFactors || source is null || !HasRule(pin) || !WithDefaults(pin).IsOnAllPeers)
             return pin;
@@ -119,8 +128,11 @@ public sealed partial class PinPlanner
             return HasRule(existing) ? existing : null;
         if (cid.IsDefined && cid.TryGetOtherVersion(out var other) && state.Find(other) is { } same && HasRule(same))
             return same;
-        return NamesBase(options) && FindBase(options, owner: null) is { } earlier && HasRule(earlier) ? earlier : null;
+        return FindRuledBase(options) ?? (options.BaseRule is { } rule ? Pin.WithOptions(cid, rule) : null);
     }
+
+    private Pin? FindRuledBase(PinOptions options) =>
+        NamesBase(options) && FindBase(options, owner: null) is { } earlier && HasRule(earlier) ? earlier : null;
 
     private Pin? FindBase(PinOptions options, string? owner)
     {

@@ -83,6 +83,7 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
                 PinUpdate = isOwned ? default : old?.Cid ?? default,
                 Base = lineage.Base,
                 BaseName = lineage.BaseName,
+                BaseRule = lineage.BaseRule,
             },
         };
         return CreateWrite(request, planner.PlanHold(isMetered ? content : RequestedContent.Mark(content), existing));

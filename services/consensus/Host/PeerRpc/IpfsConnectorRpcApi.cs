@@ -95,7 +95,8 @@ internal static class IpfsConnectorRpcApi
             throw new ClusterException(ClusterErrorKind.InvalidArgument, "BlockStream: no blocks to peek in blocks channel");
         var interval = source.Current.WantsNotices ? NoticeInterval : Timeout.InfiniteTimeSpan;
         V1.UploadEnd? end = null;
-        var storing = parts.Daemon.PutBlocksAsync(OneByOneAsync(source, received => end = received), () => end, static _ => { }, ending.Token);
+        var storing = parts.Uploads.ReceiveAsync(
+            () => parts.Daemon.PutBlocksAsync(OneByOneAsync(source, received => end = received), () => end, static _ => { }, ending.Token));
         try
         {
             while (!await HasEndedAsync(storing, interval, parts.Time))

@@ -24,6 +24,7 @@ internal sealed class BlockAllocator(
         var ruled = planner.CheckUpload(pin, isLocal ? local : null, request.Sharded);
         var response = new V1.BlockAllocateResponse { ReplicationFactorMin = planner.GetMinCopies(ruled) };
         response.Draining = draining.Contains(local);
+        response.BaseRule = planner.FindBaseRule(pin.Options)?.ToMessage();
         response.Pinset = consensus.State.CreateMark();
         if (remainingBytes is { } bytes)
             response.RemainingBytes = bytes;

@@ -33,6 +33,7 @@ internal sealed class BackupApi(ServiceClients peer, ILogger logger) : BackupSer
     public override async Task<RestoreContentResponse> RestoreContent(
         IAsyncStreamReader<RestoreContentRequest> requestStream, ServerCallContext context)
     {
+        using var open = peer.OpenUploads.BeginRequest(peer.Time);
         await context.GetRequest().BeginUploadAsync();
         if (!await requestStream.MoveNext(context.CancellationToken))
             return new();

@@ -4,6 +4,7 @@ using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Adder;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
+using Cluster.Gateway.PublicApi.Uploads;
 using Cluster.Gateway.PublicApi.Waits;
 using Cluster.Hosting.PublicApi;
 using Google.Protobuf.WellKnownTypes;
@@ -26,6 +27,7 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
     public override async Task<AddResponse> Add(IAsyncStreamReader<AddRequest> requestStream, ServerCallContext context)
     {
         var cancellationToken = context.CancellationToken;
+        using var open = peer.OpenUploads.BeginRequest(peer.Time);
         await context.GetRequest().BeginUploadAsync();
         if (!await requestStream.MoveNext(cancellationToken))
             throw ApiStatus.InvalidArgument("path", "there is nothing to add");
@@ -133,7 +135,8 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
             }
 
             limit?.ThrowIfExceeded(session.Roots.Distinct().Count(), session.Names.Values.Sum(Encoding.UTF8.GetByteCount));
-            existing = await FindPinnedAsync(session.Roots, cancellationToken);
+            var isSecret = request.Features.Get<Visitor>() is { SeesExistingPins: false };
+            existing = isSecret ? [] : await FindPinnedAsync(session.Roots, cancellationToken);
             await session.FinishAsync(cancellationToken);
         }
         catch (Exception error) when (error is not RpcException && AddEndpoint.GetErrorMessage(error) is { } message)

@@ -69,8 +69,9 @@ internal sealed class UploadEndpoint(ServiceClients peer, KeyRing keys, ApiMetho
             return;
         }
 
-        // A visitor who knows the bytes of a pin must not be able to erase its labels.
+        // A visitor who knows the bytes of a pin must not be able to erase its labels, nor find out unasked that it exists.
         var options = AddOptions.Parser.ParseFrom(upload.Terms.Options);
+        context.Features.Set(new Visitor(SeesExistingPins: options.Merge));
         options.Merge = true;
 
         // The body shows only the content of the files. Their names are counted where they have become blocks.

@@ -67,7 +67,7 @@ internal sealed class MoveReportBuilder(ICopyCensus census, bool isInForce)
     public void AddOpenUploads()
     {
         _report.Fetching++;
-        _report.Pins.Add(new V1.MoveReport.Types.Item { Stage = MoveStage.Fetching, Obstacle = "an upload to this peer is still running" });
+        _report.Pins.Add(new V1.MoveReport.Types.Item { Stage = MoveStage.Fetching, Obstacle = "an upload is still open on this peer" });
     }
 
     /// <summary>Adds an obstacle. Its CID is empty if it may concern any pin.</summary>

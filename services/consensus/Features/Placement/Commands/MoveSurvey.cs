@@ -106,11 +106,15 @@ public sealed class MoveSurvey(
         var report = new MoveReportBuilder(census, isInForce: present.Draining.Contains(drain.Peer));
 
         // These come first, because they bring the records of the other uploads into the pinset. Without a job, new ones keep coming.
-        if (!isSilent && present.Draining.Contains(drain.Peer) && await uploads.HasOpenAsync(drain.Peer, cancellationToken))
-            report.AddOpenUploads();
+        var awaitsUploads = !isSilent && present.Draining.Contains(drain.Peer);
+        var hadUploads = awaitsUploads && await uploads.HasOpenAsync(drain.Peer, cancellationToken);
         var unreported = isSilent ? [] : await uploads.FindAsync(drain.Peer, cancellationToken);
         Array.ForEach(unreported ?? [], report.AddBlocked);
         var summary = await stopChecks.Create(options).WalkAsync(query, Visit, cancellationToken);
+
+        // The peer may have heard of its drain only during the census, and has accepted uploads until then.
+        if (hadUploads || (awaitsUploads && await uploads.HasOpenAsync(drain.Peer, cancellationToken)))
+            report.AddOpenUploads();
         if (summary.LosesPinset)
             report.AddBlocked(ByteString.Empty, "no other trusted peer that stays has confirmed the pinset; start or add one");
 
