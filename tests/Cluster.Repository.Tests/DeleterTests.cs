@@ -23,7 +23,8 @@ public sealed partial class DeleterTests
     public void Only_the_deleter_calls_those_methods()
     {
         var calls = Uses.Where(static use => use.Operand is MethodReference { DeclaringType.Namespace: "KuboRpc" } method
-            && Senders.Append("UnpinAsync").Contains(method.Name) && use.Caller != $"{Client}.UnpinAsync");
+            && Senders.Append("UnpinAsync").Contains(method.Name) && use.Caller != $"{Client}.UnpinAsync"
+            && use.Caller != $"{Client}.{method.Name}");
         Assert.Equal(["Cluster.Connector.Deletion.Deleter"], calls.Select(static use => use.Type).Distinct());
     }
 

@@ -113,9 +113,13 @@ internal static class SimulationProgram
             var (settings, features) = (ScriptedScenario.CreateSettings(script), ScriptedScenario.ListFeatures(script));
             var played = await PlayAsync(features);
 
-            // Only a script that has collected can tell the two kinds of collection apart.
-            if (played.Failure is null && played.Tally.ContainsKey("attempts to collect"))
+            // Only a script that has collected can tell the two kinds of collection apart. Two are about Kubo's own.
+            if (played.Failure is null && played.Tally.ContainsKey("attempts to collect")
+                && script is not (Script.UploadsMeetLongCollection or Script.LongCollectionIsRare))
+            {
                 played = await PlayAsync([.. features, RunFeature.OwnKubo]);
+            }
+
             var kind = played.Has(RunFeature.OwnKubo) ? $" (with {RunFeature.OwnKubo})" : string.Empty;
             Console.WriteLine($"{script}: {(played.Failure is null ? "passed" : played.Failure + kind)}");
             exitCode = played.Failure is null ? exitCode : 1;
