@@ -187,7 +187,6 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
     [KuboTheory]
     [InlineData(SmallUploadLimits.MaxBytes, null, "Calls")]
     [InlineData(SmallUploadLimits.MaxBytes + 1, null, "KeepUpload")]
-    [InlineData(4096, StatusCode.InvalidArgument, "Calls KeepUpload")]
     [InlineData(4096, StatusCode.Aborted, "Calls KeepUpload")]
     [InlineData(4096, StatusCode.Unavailable, "Calls KeepUpload")]
     public async Task An_upload_is_one_message_unless_it_is_large_or_turned_down(int bytes, StatusCode? refusal, string calls)

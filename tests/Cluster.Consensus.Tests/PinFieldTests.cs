@@ -23,7 +23,10 @@ namespace Cluster.Consensus.Tests;
 public sealed class PinFieldTests
 {
     // These options say how a request is to be carried out, and are not part of the pin that it makes.
-    private const string OfRequests = "UserAllocations Base BaseName";
+    private const string OfRequests = $"UserAllocations {OfUploads}";
+
+    // Only the gateway's own calls have a place for these.
+    private const string OfUploads = "Base BaseName BaseRule KeepsLabels HasDefaultName";
 
     // v1.1.6 has no place for these, in its JSON or in its calls.
     private const string Own = "LeavingPeers HasUserAllocations Author RemovedBy Basis FirstTimestamp";
@@ -54,6 +57,9 @@ public sealed class PinFieldTests
             PinUpdate = TestPeer.Cid(3),
             Base = TestPeer.Cid(4),
             BaseName = "earlier",
+            BaseRule = new() { Replication = new(2, 3) },
+            KeepsLabels = true,
+            HasDefaultName = true,
             Origins = [Multiaddr.Parse($"/ip4/192.0.2.1/tcp/4001/p2p/{TestPeer.Id(4)}")],
         },
     };
@@ -73,20 +79,20 @@ public sealed class PinFieldTests
     {
         ["stored record"] = new($"{OfRequests} RemovedBy", static pin => PinRecord.Read(PinRecord.ToBytes(pin))),
         ["replicated protobuf"] = new($"{OfRequests} RemovedBy Basis", static pin => PinProtobuf.Parse(PinProtobuf.ToBytes(pin))),
-        ["msgpack of peer calls"] = new($"Base BaseName {Own}", ThroughMsgpack),
-        ["JSON"] = new($"Base BaseName {Own}", static pin => ThroughJson(output => ApiJsonWriter.Write(output, pin))),
+        ["msgpack of peer calls"] = new($"{OfUploads} {Own}", ThroughMsgpack),
+        ["JSON"] = new($"{OfUploads} {Own}", static pin => ThroughJson(output => ApiJsonWriter.Write(output, pin))),
         ["message, read as a record"] = new(
             $"{OfRequests} Basis FirstTimestamp", static pin => PinRecord.Read(pin.ToMessage().ToByteArray())),
         ["message of a request"] = new(
             $"Timestamp {Own}", static pin => new V1.PinRequest { Cid = pin.Cid.ToByteString(), Preset = pin.ToMessage() }.ToModel()),
 
         // An upload sends its base as a parameter of its own.
-        ["query of a request"] = new("Base BaseName", ThroughQuery),
+        ["query of a request"] = new(OfUploads, ThroughQuery),
         ["list of the REST API"] = new(
             $"{OfRequests} {Own}",
             static pin => ThroughJson(output => PinJson.WriteStored(output, V1.Pin.Parser.ParseFrom(PinRecord.ToBytes(pin))))),
         ["response of the REST API"] = new(
-            $"Base BaseName {Own}", static pin => ThroughJson(output => PinJson.WriteSubmitted(output, pin.ToMessage(), pin.Options))),
+            $"{OfUploads} {Own}", static pin => ThroughJson(output => PinJson.WriteSubmitted(output, pin.ToMessage(), pin.Options))),
         ["public API and command line"] = new(
             $"{OfRequests} {Own}", static pin => Ctl.Output.ApiPinMapper.ToModel(ApiPinMapper.ToApi(pin.ToMessage()))),
         ["pinset"] = new($"{OfRequests} RemovedBy Basis", static pin => ThroughPinsetAsync(pin, null)),
@@ -116,13 +122,13 @@ public sealed class PinFieldTests
 
     private static IEnumerable<(string Name, string Value)> ReadFields(object record) => record.GetType()
         .GetProperties(BindingFlags.Public | BindingFlags.Instance).Where(static property => property.CanWrite)
-        .SelectMany(property => property.GetValue(record) is var value && value is PinOptions
+        .SelectMany(property => property.GetValue(record) is var value && record is Pin && value is PinOptions
             ? ReadFields(value)
             : [(property.Name, Describe(value))]);
 
     private static string Describe(object? value) => value switch
     {
-        Pin or PinBasis => string.Join(", ", ReadFields(value)),
+        Pin or PinBasis or PinOptions => string.Join(", ", ReadFields(value)),
         IEnumerable items and not string => string.Join(", ", items.Cast<object>()),
         _ => $"{value}",
     };

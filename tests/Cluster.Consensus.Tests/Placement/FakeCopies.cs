@@ -20,6 +20,9 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
     /// <summary>The state of all copies of a peer.</summary>
     public ConcurrentDictionary<PeerId, CopyState> States { get; } = [];
 
+    /// <summary>The peers that answer a census, unless their copies are unknown or absent.</summary>
+    public HashSet<PeerId> Members { get; } = [];
+
     public Dictionary<PeerId, byte> Ranks { get; } = [];
 
     public HashSet<PeerId> Linked { get; } = [];
@@ -75,7 +78,9 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
 
         var lagging = States.Where(peer => peer.Value == CopyState.Unknown)
             .Select(peer => new PeerCensus(peer.Key, PeerPresence.Lagging, "it lags", new Dictionary<CopyState, long>()));
-        return new(new Dictionary<PinHealth, long>(), lastCopies, [.. lagging]);
+        var present = Members.Where(peer => GetState(peer) is not (CopyState.Unknown or CopyState.Absent))
+            .Select(peer => new PeerCensus(peer, PeerPresence.Present, string.Empty, new Dictionary<CopyState, long>()));
+        return new(new Dictionary<PinHealth, long>(), lastCopies, [.. lagging, .. present]);
     }
 
     public Task<byte> GetRankAsync(PeerId peer, CancellationToken cancellationToken) => Task.FromResult(Ranks.GetValueOrDefault(peer));

@@ -27,6 +27,7 @@ internal sealed class MoveFixture : IAsyncDisposable
             options, wrap: inner => new FakePeersetConsensus(inner, Self) { HasExplicitPeerset = hasExplicitPeerset, RemovalError = null });
         Peerset.Members.UnionWith(Enumerable.Range(1, 4).Select(Id));
         Peerset.Trusted.UnionWith(Peerset.Members);
+        Peer.Copies.Members.UnionWith([Self, .. Peerset.Members]);
         Peer.Readiness.SetReady();
         Peer.HaveFreeSpace(up);
         _up = [.. up];

@@ -69,6 +69,13 @@ internal sealed partial class SimConnector : IKuboRepository
         return Task.FromResult(new MeasurePinResponse { Bytes = OpenRepo().Pins.Contains(content) ? (ulong)content.Bytes : 0 });
     }
 
+    /// <summary>Nobody uses the file system of a simulated IPFS daemon.</summary>
+    public override Task<MeasureFilesResponse> MeasureFiles(Empty request, ServerCallContext context)
+    {
+        OpenRepo();
+        return Task.FromResult(new MeasureFilesResponse());
+    }
+
     public override Task<Empty> RejectWaitingUploads(Empty request, ServerCallContext context)
     {
         Admission.RejectWaiting();

@@ -16,7 +16,7 @@ internal sealed class CollectionOracle(SimCluster cluster)
     /// <summary>Runs a collection of the product, and checks it.</summary>
     public void CheckCollection(Machine machine, Action collect)
     {
-        var last = cluster.AllContents.Where(content => !_givenUp.Contains((machine.Repo, content))
+        var last = cluster.AllContents.Where(content => !_givenUp.Contains((machine.Repo, content)) && !IsDeclined(machine, content)
             && cluster.Machines.TrueForAll(each => IsWhole(each, content) == (each == machine)) && IsListed(content)).ToList();
         collect();
         ForgetEarlierCopies(machine);
@@ -27,6 +27,10 @@ internal sealed class CollectionOracle(SimCluster cluster)
                 cluster.Fail($"check 31: {machine} has collected the last whole copy of {content}, which is listed", content);
         }
     }
+
+    /// <summary>The blocks that a volunteer has fetched for a pin that it skips are no copy while their source offers them.</summary>
+    private static bool IsDeclined(Machine machine, Content content) =>
+        content.IsPublished && !machine.Repo.Pins.Contains(content) && VolunteerOracle.MayHaveSkipped(machine, content);
 
     private static bool IsWhole(Machine machine, Content content) => content.Blocks.All(machine.Repo.HasWhole);
 
