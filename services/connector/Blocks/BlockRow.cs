@@ -10,13 +10,20 @@ namespace Cluster.Connector.Blocks;
 /// <param name="Tree">The hashes of a node and all below it. A block without links has none.</param>
 internal sealed record BlockRow(BlockFacts Facts, HashMark? Own = null, HashMark? Tree = null)
 {
+    /// <summary>The first byte of the key of each row.</summary>
+    public const byte Tag = (byte)'b';
+
     /// <summary>Raise this with any change of the format or of a decoder of links. The table is then discarded.</summary>
     private const byte Version = 1;
 
     /// <summary>The part of the key that the rows of one block have in common under all codecs.</summary>
-    public static byte[] GetPrefix(Multihash hash) => [(byte)'b', .. hash.Bytes];
+    public static byte[] GetPrefix(Multihash hash) => [Tag, .. hash.Bytes];
 
-    public static byte[] GetKey(Cid cid) => [(byte)'b', .. cid.Multihash.Bytes, .. Varint.ToBytes(cid.Codec)];
+    public static byte[] GetKey(Cid cid) => [Tag, .. cid.Multihash.Bytes, .. Varint.ToBytes(cid.Codec)];
+
+    /// <summary>Returns the block of a key; null if the key is damaged.</summary>
+    public static Multihash? FindHash(ReadOnlySpan<byte> key) => Multihash.TryMeasure(key[1..], out var length, out _, out _, out _)
+        && Multihash.TryFromBytes(key.Slice(1, length), out var hash, out _) ? hash : null;
 
     /// <summary>Returns null if the value is damaged, belongs to another key or has another version.</summary>
     public static BlockRow? TryDecode(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)

@@ -16,6 +16,7 @@ public sealed partial class BlockTable(string? folder, TimeProvider timeProvider
     public const string FolderName = "block-table";
 
     private const int MaxRecentDamage = 10_000;
+    private const int KeysPerPage = 1024;
 
     private readonly Lock _lock = new();
 
@@ -40,6 +41,20 @@ public sealed partial class BlockTable(string? folder, TimeProvider timeProvider
                         batch.Delete(key);
                 },
                 creates: false);
+        }
+    }
+
+    /// <summary>Lists the block of each row. Other calls go on meanwhile, and their changes may or may not show.</summary>
+    public IEnumerable<Multihash> ListBlocks(CancellationToken cancellationToken)
+    {
+        for (byte[] start = [BlockRow.Tag]; Read(database => ListKeys(database, start)) is [.., var last] keys; start = [.. last, 0])
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            foreach (var key in keys)
+            {
+                if (BlockRow.FindHash(key) is { } hash)
+                    yield return hash;
+            }
         }
     }
 
@@ -128,6 +143,15 @@ public sealed partial class BlockTable(string? folder, TimeProvider timeProvider
 
     private static BlockRow DecodeRow(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => BlockRow.TryDecode(key, value)
         ?? throw new StorageException(StorageErrorKind.Corruption, "a row is damaged, or was written by another version");
+
+    private static List<byte[]> ListKeys(Database database, byte[] start)
+    {
+        List<byte[]> keys = [];
+        using var cursor = database.CreateCursor(CursorRange.FromRange(start, [BlockRow.Tag + 1]));
+        while (keys.Count < KeysPerPage && cursor.MoveNext())
+            keys.Add(cursor.Key.ToArray());
+        return keys;
+    }
 
     private static List<(byte[] Key, BlockRow Row)> ListRows(Database database, Multihash hash)
     {

@@ -47,16 +47,23 @@ public sealed partial class Deleter
         /// <summary>The files that have returned from the trash. A fetch may wait for one, since a rename wakes nothing in Kubo.</summary>
         private readonly HashSet<Multihash> _restored = [];
 
+        /// <summary>
+        /// The blocks that were in the trash when a rejected fetch was found to lack them, so that it may have been whole. Each one voids
+        /// only one batch, because a corrupt block is lacking in either place.
+        /// </summary>
+        private readonly HashSet<Multihash> _doubtfulGaps = [];
+
         /// <summary>The time for which uploads wait for a mark. It grows on a peer that needs longer to list its pins.</summary>
         private TimeSpan _markTimeout = TimeSpan.FromMilliseconds(500);
 
         private TimeSpan _waited;
 
-        public FileCollection(Deleter deleter, IOwnKubo kubo, CollectionOrder order, IPinsetReader pinset, WholenessCheck wholeness)
+        public FileCollection(Deleter deleter, IOwnKubo kubo, CollectionOrder order, IPinsetReader pinset, IKuboStore store)
         {
             (_kubo, _order, _table, _fetches) = (kubo, order, deleter.Blocks.Table, deleter.Fetches);
             (_timeProvider, _logger, _generation) = (deleter.TimeProvider, deleter.Logger, _table.Generation);
             _marker = new(kubo, deleter.Blocks, seed: _timeProvider.GetTimestamp(), onReached: Restore);
+            var wholeness = new WholenessCheck(store, _table) { OnGap = NoteGap };
             _roots = new(_marker, kubo, pinset, wholeness, deleter._journal, _fetches);
         }
 
@@ -93,6 +100,16 @@ public sealed partial class Deleter
             await _order.SendAsync(new() { WaitedMs = (ulong)_waited.TotalMilliseconds });
             CollectorLog.Collected(_logger, _marker.Count, Deleted, removedRoots is null);
             return null;
+        }
+
+        /// <summary>
+        /// Leaves nothing of the deleted blocks in the table, because a row contains the CIDs of a node's children, and an inline CID is
+        /// content. A crash or a collection by hand leaves rows without a file.
+        /// </summary>
+        public void PurgeTable(CancellationToken cancellationToken)
+        {
+            _table.Forget(_table.ListBlocks(cancellationToken).Where(hash => !_marker.IsMarked(hash) && !_kubo.HasFile(hash)));
+            _table.Purge();
         }
 
         public void Dispose() => _marker.Dispose();
@@ -153,6 +170,8 @@ public sealed partial class Deleter
                 RestoreAll();
                 await RestartFetchesAsync(_restored, cancellationToken);
                 _restored.Clear();
+                if (stop is { Cause: StopCause.Doubtful })
+                    await _roots.MarkKeptAsync(await _roots.ListTrackedAsync(cancellationToken), cancellationToken);
                 return stop;
             }
             finally
@@ -250,9 +269,12 @@ public sealed partial class Deleter
 
             // Below a node that only Kubo can read, a fetch has to look again. If it has ended, the next mark finds its pin.
             await RestartFetchesAsync(_marker.Opaque, cancellationToken);
+            var doubts = _doubtfulGaps.Count;
             await _roots.MarkAsync(await _roots.ListTrackedAsync(cancellationToken), cancellationToken);
             if (_table.Generation != _generation)
                 return new(StopCause.Unsafe, "the table of blocks was found to be faulty");
+            if (_doubtfulGaps.Count > doubts)
+                return new(StopCause.Doubtful, "a rejected fetch may be whole with the blocks in the trash");
 
             cancellationToken.ThrowIfCancellationRequested();
             var deleted = _kubo.DeleteFromTrash(_trashed);
@@ -280,6 +302,12 @@ public sealed partial class Deleter
             }
 
             await _fetches.RestartAsync(affected, cancellationToken);
+        }
+
+        private void NoteGap(Cid gap)
+        {
+            if (_trashed.Contains(gap.Multihash))
+                _doubtfulGaps.Add(gap.Multihash);
         }
 
         private void Restore(Multihash hash)
@@ -321,6 +349,9 @@ public sealed partial class Deleter
     {
         /// <summary>The mark has taken too long, and the next attempt follows at once.</summary>
         Slow,
+
+        /// <summary>The trash hides whether a root must be kept. That is decided with an empty trash before the next attempt.</summary>
+        Doubtful,
 
         /// <summary>Another program may have relied on a candidate.</summary>
         Disturbed,

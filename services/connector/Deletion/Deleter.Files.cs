@@ -27,17 +27,15 @@ public sealed partial class Deleter
         if (OwnKubo is not { } kubo)
             return false;
         var turn = await TakeTurnAsync();
-        using var collection = new FileCollection(this, kubo, order, pinset, new(client, Blocks.Table));
+        using var collection = new FileCollection(this, kubo, order, pinset, client);
         var isComplete = false;
         try
         {
             if (await collection.RunAsync(Garbage?.Take(order.IsFull), cancellationToken) is { } stop)
                 return stop.Cause == StopCause.PutOff || LeaveToKubo(stop.Reason);
             isComplete = true;
-
-            // A row contains the CIDs of a node's children, and an inline CID is content.
             if (order.Automatic is null)
-                Blocks.Table.Purge();
+                collection.PurgeTable(cancellationToken);
             await pinset.NoteCollectionAsync(string.Empty, cancellationToken);
             return true;
         }
@@ -59,7 +57,7 @@ public sealed partial class Deleter
         catch (RpcException error)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            throw Refuse(error, collection.Deleted == 0 ? NothingCollected : "the collection has stopped");
+            throw Refuse(error, DescribeOutcome());
         }
         finally
         {
@@ -68,8 +66,21 @@ public sealed partial class Deleter
             turn.SetResult();
         }
 
+        string DescribeOutcome() => collection.Deleted == 0 ? NothingCollected : "the collection has stopped";
+
         bool LeaveToKubo(string reason)
         {
+            try
+            {
+                kubo.RestoreAll();
+            }
+            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+            {
+                // Kubo would take a node in the trash for missing, and delete the blocks below it unless they are pinned.
+                var detail = $"a block cannot return from the trash: {error.Message}. Check the disk and the permissions of that directory";
+                throw Refuse(new RpcException(new Status(StatusCode.FailedPrecondition, detail)), DescribeOutcome());
+            }
+
             CollectorLog.LeftToKubo(logger, reason);
             return false;
         }

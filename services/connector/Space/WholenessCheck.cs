@@ -14,6 +14,9 @@ internal sealed class WholenessCheck(IKuboStore store, BlockTable table)
     /// <summary>A block that each root lacked, or null if the root is whole.</summary>
     private readonly Dictionary<Cid, Cid?> _gaps = [];
 
+    /// <summary>Learns the missing block for which a root is left out, each time that this happens.</summary>
+    public Action<Cid>? OnGap { get; init; }
+
     /// <summary>Leaves out those roots of the tracker that are kept only if they are whole, and are not.</summary>
     public async IAsyncEnumerable<Cid> SelectKeptAsync(
         IAsyncEnumerable<(Cid Root, bool IfWhole)> roots, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -33,6 +36,8 @@ internal sealed class WholenessCheck(IKuboStore store, BlockTable table)
         var arrived = waiting.Count > 0 ? await store.FindStoredAsync([.. waiting.Select(static gap => gap.Key)], cancellationToken) : [];
         foreach (var root in arrived.SelectMany(gap => waiting[gap]))
             _gaps[root] = await StoredPartsWalk.FindGapAsync(store, table, root, cancellationToken);
+        foreach (var gap in roots.Select(GetGap).OfType<Cid>())
+            OnGap?.Invoke(gap);
         return roots.Where(root => GetGap(root) is null);
     }
 

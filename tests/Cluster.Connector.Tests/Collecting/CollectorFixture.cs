@@ -54,6 +54,8 @@ internal sealed class CollectorFixture : IAsyncDisposable
 
     public string TableFolder => Path.Combine(_folder, "table");
 
+    public UploadJournal Journal => _records.Journal;
+
     public FakePinset Pinset { get; } = new();
 
     public Deleter Deleter { get; }

@@ -52,8 +52,8 @@ public sealed class CollectorTests
         Assert.InRange(counted - (long)(await peer.Client.RepoStatAsync()).RepoSize, 950_000, 1_050_000);
     }
 
-    [KuboFact]
-    public async Task An_ordered_collection_leaves_no_inline_content_in_the_files_of_the_table()
+    [KuboTheory, InlineData(false), InlineData(true)]
+    public async Task An_ordered_collection_leaves_no_inline_content_in_the_files_of_the_table(bool isCollectedByHand)
     {
         await using var peer = await StartAsync();
         var secret = CreateLeaf(32).Data.ToArray();
@@ -64,6 +64,8 @@ public sealed class CollectorTests
         Assert.True(IsInTable());
 
         await peer.CallAsync($"pin/rm?arg={root.Cid}");
+        if (isCollectedByHand)
+            await peer.CallAsync("repo/gc");
         await peer.CollectWellAsync();
 
         Assert.False(IsInTable() || peer.Has(root));

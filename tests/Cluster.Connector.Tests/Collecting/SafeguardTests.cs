@@ -86,6 +86,50 @@ public sealed class SafeguardTests
     }
 
     [KuboFact]
+    public async Task Garbage_stays_that_a_fetch_has_reached_through_a_node_that_the_earlier_marks_have_missed()
+    {
+        await using var peer = await StartAsync();
+        var top = CreateNode(_root.Cid);
+        await peer.PutAsync(top, _node);
+        using var stop = new CancellationTokenSource();
+        var fetching = peer.Keeper.PinAsync(new() { Cid = top.Cid }, null, stop.Token);
+        await peer.WaitUntilWantedAsync(_root);
+        peer.Kubo.Once(Move, () => Task.WhenAll(peer.PutAsync(_root), peer.WaitUntilWantedAsync(_leaf)));
+
+        await peer.CollectWellAsync();
+
+        Assert.True(peer.Has(_node));
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => fetching);
+    }
+
+    [KuboFact]
+    public async Task The_blocks_of_an_upload_stay_although_Kubo_has_lost_its_pin()
+    {
+        await using var peer = await StartAsync();
+        await peer.PutAsync(_leaf, _node);
+        peer.Journal.TryAdd(new(_node.Cid, _node.Cid, DateTimeOffset.UtcNow));
+
+        await peer.CollectWellAsync();
+
+        Assert.True(peer.Has(_node) && peer.Has(_leaf));
+    }
+
+    [KuboFact]
+    public async Task A_table_that_is_found_faulty_during_a_batch_voids_it()
+    {
+        await using var peer = await StartAsync();
+        await peer.PutAsync(_leaf, _node);
+        await peer.CallAsync($"pin/add?arg={_node.Cid}");
+        peer.Table.TryPut(_node.Cid, new(_node.Data.Length, Links: []));
+        peer.Kubo.Once(Move, () => peer.Deleter.Blocks.ReadAsync(_node.Cid, CancellationToken.None).AsTask());
+
+        Assert.Null(await peer.CollectAsync());
+
+        Assert.True(peer.Has(_leaf));
+    }
+
+    [KuboFact]
     public async Task A_fetch_that_waits_for_a_file_in_the_trash_begins_again_and_no_other_does()
     {
         await using var peer = await StartAsync();
@@ -225,6 +269,63 @@ public sealed class SafeguardTests
         }
 
         Assert.NotEqual(0, savedByRestore);
+    }
+
+    [KuboFact]
+    public async Task Kubo_does_not_collect_while_a_file_cannot_return_from_the_trash()
+    {
+        await using var peer = await StartAsync();
+        await peer.PutAsync(_leaf, _node, _root);
+        peer.Pinset.Records[_root.Cid] = new(IsLocal: true, MaxDepth: -1);
+        peer.Trash.TryMove(_root.Cid.Multihash);
+        peer.Trash.TryMove(_node.Cid.Multihash);
+        var shard = Path.GetDirectoryName(peer.Folder.GetPath(_root.Cid.Multihash))!;
+        Directory.Move(shard, shard + "-away");
+
+        var error = await Assert.ThrowsAsync<Grpc.Core.RpcException>(() => peer.CollectAsync());
+
+        Assert.StartsWith("nothing was collected, because a block cannot return from the trash", error.Status.Detail);
+        Assert.True(peer.Has(_node) || peer.Folder.GetPath(_node.Cid.Multihash).StartsWith(shard, StringComparison.Ordinal));
+    }
+
+    [KuboFact]
+    public async Task An_error_of_the_disk_does_not_turn_the_blocks_below_a_kept_node_into_garbage()
+    {
+        await using var peer = await StartAsync();
+        var data = DagCbor.EncodeIndexedLinks([_leaf.Cid]);
+        var list = new KuboBlock(CidPrefix.V1.Sum(Multicodec.DagCbor, data), data);
+        await peer.PutAsync(_leaf);
+        Directory.CreateDirectory(peer.Folder.GetPath(list.Cid.Multihash));
+        peer.Pinset.Records[list.Cid] = new(IsLocal: true, MaxDepth: -1);
+
+        Assert.Null(await peer.CollectAsync());
+
+        await Assert.ThrowsAsync<Grpc.Core.RpcException>(peer.CollectByKuboAsync);
+        Assert.True(peer.Has(_leaf));
+    }
+
+    [KuboTheory, InlineData(true), InlineData(false)]
+    public async Task A_rejected_fetch_stays_if_it_has_become_whole_since_the_first_mark(bool isWhole)
+    {
+        await using var peer = await StartAsync();
+        await peer.PutAsync(_node, _root);
+        (peer.Pinset.Records[_root.Cid], peer.Pinset.HasRejectedFetches) = (new(IsLocal: true, MaxDepth: -1), true);
+        peer.Kubo.Once(nameof(IOwnKubo.ListFiles), () => isWhole ? peer.PutAsync(_leaf) : Task.CompletedTask);
+
+        await peer.CollectWellAsync();
+
+        Assert.All([_root, _node, _leaf], block => Assert.Equal(isWhole, peer.Has(block)));
+    }
+
+    [KuboFact]
+    public async Task A_rejected_fetch_with_a_corrupt_root_does_not_void_batches_for_ever()
+    {
+        await using var peer = await StartAsync();
+        await peer.PutAsync(_leaf, _node, _root);
+        File.WriteAllText(peer.Folder.GetPath(_root.Cid.Multihash), "rot");
+        (peer.Pinset.Records[_root.Cid], peer.Pinset.HasRejectedFetches) = (new(IsLocal: true, MaxDepth: -1), true);
+
+        Assert.Contains(_root.Cid.Multihash, await peer.CollectWellAsync().WaitAsync(Patience));
     }
 
     private static KuboRequest AsReader(KuboRequest request) => request with { Command = "id" };

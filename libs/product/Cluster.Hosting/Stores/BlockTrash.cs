@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.ExceptionServices;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
@@ -49,14 +50,25 @@ public sealed partial class BlockTrash(BlockFolder folder)
             throw new IOException($"cannot move {GetPath(hash)} back: {Marshal.GetPInvokeErrorMessage(error)}");
     }
 
-    /// <summary>Moves back all that an interrupted collection has left.</summary>
+    /// <summary>Moves back all that an interrupted collection has left. A file that cannot return holds up no other one.</summary>
     public void RestoreAll()
     {
+        Exception? failure = null;
         foreach (var path in Directory.Exists(_root) ? Directory.GetFiles(_root) : [])
         {
-            if (BlockFolder.TryParseFileName(Path.GetFileName(path), out var hash))
-                Restore(hash);
+            try
+            {
+                if (BlockFolder.TryParseFileName(Path.GetFileName(path), out var hash))
+                    Restore(hash);
+            }
+            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+            {
+                failure ??= error;
+            }
         }
+
+        if (failure is not null)
+            ExceptionDispatchInfo.Throw(failure);
     }
 
     /// <summary>Deletes files from the trash, and returns those that were there.</summary>

@@ -137,8 +137,9 @@ internal sealed class BlockMarker(IOwnKubo kubo, BlockIndex index, long seed, Ac
         if (await index.GetAsync(cid, cancellationToken) is { } facts)
             return facts.IsDecoded ? facts.Links : null;
 
-        // Kubo withholds a block that is on its denylist, but its own collection reads it.
-        return cid.Codec == Multicodec.DagPb && kubo.ReadFile(cid.Multihash) is { } bytes && BlockHash.Matches(cid, bytes) == true
+        // Kubo withholds a block that is on its denylist, but its own collection reads it. Kubo's answer to an error of the disk also
+        // counts as a missing block, whereas this read then throws.
+        return kubo.ReadFile(cid.Multihash) is { } bytes && BlockHash.Matches(cid, bytes) == true
             ? BlockLinks.Read(cid.Codec, bytes)
             : null;
     }
