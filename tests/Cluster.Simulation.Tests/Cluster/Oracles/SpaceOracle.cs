@@ -37,6 +37,8 @@ internal sealed class SpaceOracle(SimCluster cluster)
     /// <param name="giveUp">Runs <c>pin rm</c>.</param>
     public Task CheckFreedAsync(Func<Content, Task> giveUp) => CheckAsync(giveUp);
 
+    private static bool Lists(Machine machine, Content content) => machine.Replica!.State.Contains(content.Root.Cid);
+
     /// <summary>A volunteer may still choose any pin that is on all peers.</summary>
     private static IEnumerable<SimBlock> ListWanted(Machine machine, Content content) =>
         machine.Replica!.State.Find(content.Root.Cid) switch
@@ -69,7 +71,7 @@ internal sealed class SpaceOracle(SimCluster cluster)
             var (problem, wait) = (default((string Text, Content Content)?), 0L);
             foreach (var machine in cluster.Machines.ToList())
             {
-                if (FindSurplus(machine, []) is null)
+                if (FindSurplus(machine, []) is null || AwaitsFirstPin(machine))
                     continue;
                 var list = await ReadListAsync(machine);
                 var groups = list.Groups.Where(group => endsWaits || HoldText.StopsCollections(group)).Append(list.Garbage);
@@ -99,6 +101,11 @@ internal sealed class SpaceOracle(SimCluster cluster)
             await cluster.Scheduler.DelayAsync(VisitInterval);
         }
     }
+
+    /// <summary>If all trusted peers have lost the pinset, the old blocks of a volunteer may be the last copies.</summary>
+    private bool AwaitsFirstPin(Machine machine) => machine is { IsVolunteer: true, HasLostPinset: true }
+        && cluster.Members.All(member => member.HasLostPinset && !cluster.AllContents.Any(each => Lists(member, each)))
+        && machine.Process?.ListHolds().Groups.Any(static group => group.Reason == SpareReason.OldBlocks) == true;
 
     /// <summary>Returns a content with a block on a machine that neither the pinset nor some listed CIDs account for.</summary>
     private Content? FindSurplus(Machine machine, HashSet<string> listed)
@@ -152,8 +159,12 @@ internal sealed class SpaceOracle(SimCluster cluster)
                     new JobService.JobServiceClient(peer.Channel).StartDrainAsync(new() { Peer = id }).ResponseAsync);
                 break;
             case ["pin", "purge", "CID"]:
+                // The purge of a part is refused with the CID of its file.
+                var files = cluster.Files
+                    .Where(file => !Lists(asked, file.Root) && file.Parts.Any(part => group.Cids.Contains($"{part.Root.Cid}"))).ToList();
                 cluster.Graces.OnPurging(cluster.AllContents.Where(content => group.Cids.Contains($"{content.Root.Cid}")));
-                foreach (var cid in group.Cids)
+                cluster.Graces.OnPurging(files.SelectMany(static file => file.Parts.Append(file.Root)));
+                foreach (var cid in group.Cids.Union(files.Select(static file => $"{file.Root.Root.Cid}")))
                 {
                     await TryAsync(asked, group.Command, peer =>
                         new RemovedPinService.RemovedPinServiceClient(peer.Channel).PurgePinAsync(new() { Cid = cid }).ResponseAsync);

@@ -374,10 +374,13 @@ internal sealed class ClusterScenario
             _cluster.Fail(reason, content);
     }
 
-    /// <summary>Returns whether all members await a lost node. It says so only once, so that an endless wait fails the run.</summary>
+    /// <summary>
+    /// Returns whether a member awaits a lost node. One with a new disk does so again after the others have given that node up. This says
+    /// so only once, so that an endless wait fails the run.
+    /// </summary>
     private bool TryTakeLeapForGap()
     {
-        if (_hasLeaptForGap || !_cluster.Members.All(machine => machine.Replica!.AwaitsOlderChanges()))
+        if (_hasLeaptForGap || !_cluster.Members.Any(machine => machine.Replica!.AwaitsOlderChanges()))
             return false;
         _cluster.Count("waits for lost nodes");
         _hasLeaptForGap = true;
