@@ -33,10 +33,13 @@ internal sealed class RandomRepository(CollectorFixture peer, Random random)
         }
 
         // A pin keeps one block as a leaf and as a node, in either order. The only way to the last leaf leads through that node.
-        var hidden = await PutNodeAsync([await CreateAsync(kind: 0)]);
-        Cid[] both = [Cid.CreateV1(Multicodec.Raw, hidden.Multihash), await PutNodeAsync([hidden])];
-        await peer.CallAsync($"pin/add?arg={await PutNodeAsync(both)}");
-        PinnedNodes.AddRange([hidden, both[1]]);
+        foreach (var isLeafFirst in (bool[])[true, false])
+        {
+            var hidden = await PutNodeAsync([await CreateAsync(kind: 0)]);
+            var (asLeaf, parent) = (AsRaw(hidden), await PutNodeAsync([hidden]));
+            await peer.CallAsync($"pin/add?arg={await PutNodeAsync(isLeafFirst ? [asLeaf, parent] : [parent, asLeaf])}");
+            PinnedNodes.AddRange([hidden, parent]);
+        }
 
         // The anchor of a piece and a shard link blocks without what is below them. The list of the shards has a direct pin.
         var piece = AnchorBuilder.CreateNode(Pick(5).Select(AsRaw));
