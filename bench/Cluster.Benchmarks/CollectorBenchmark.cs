@@ -33,8 +33,9 @@ internal sealed class CollectorBenchmark(int pins, int leavesPerPin, ulong leafC
     {
         // A small run loads the code, whose memory is not that of a collection.
         await new CollectorBenchmark(10, 10, Multicodec.DagPb).MeasureAsync(TextWriter.Null);
-        var pins = (int)Math.Clamp(blocks / 100, 3, 10_000);
-        await new CollectorBenchmark(pins, (int)(blocks / pins), hasRawLeaves ? Multicodec.Raw : Multicodec.DagPb).MeasureAsync(Console.Out);
+        var pins = (int)Math.Clamp(blocks / 100, 4, 10_000);
+        var leafCodec = hasRawLeaves ? Multicodec.Raw : Multicodec.DagPb;
+        await new CollectorBenchmark(pins, (int)(blocks / pins), leafCodec).MeasureAsync(Console.Out);
     }
 
     public Task<string?> FindObstacleAsync(CancellationToken cancellationToken) => Task.FromResult<string?>(null);
@@ -142,6 +143,7 @@ internal sealed class CollectorBenchmark(int pins, int leavesPerPin, ulong leafC
             var deleter = new Deleter(client, new(client, table), records, new(), time, logger) { OwnKubo = this, Garbage = notes };
             notes.Take(isFull: true);
             await output.WriteLineAsync($"{pins * BlocksPerPin} blocks in {pins} pins, with {Multicodec.NameOf(leafCodec)} leaves");
+            await MeasureJobAsync("first", deleter, new() { IsRoutine = true, MaxWaitSeconds = 60 }, output);
             await MeasureJobAsync("routine", deleter, new() { IsRoutine = true, MaxWaitSeconds = 60 }, output);
             await MeasureJobAsync("full", deleter, new() { MaxWaitSeconds = 60 }, output);
             await MeasureJobAsync("ipfs gc", deleter, automatic: null, output);

@@ -267,11 +267,15 @@ public sealed class BlockTableTests : IBlockHasher, IDisposable
         var random = new Random(1);
         for (var round = 0; round < 500; round++)
         {
-            var row = new BlockRow(new(random.Next(), [.. _blocks.Keys.Take(random.Next(5))]), CreateMark(), CreateMark());
+            var row = new BlockRow(new(random.Next(), [.. _blocks.Keys.Take(random.Next(5))]), CreateMark(), CreateMark())
+            {
+                HasOnlyLeaves = round % 2 == 0,
+            };
             var key = BlockRow.GetKey(_first);
             var value = row.Encode(key);
             var decoded = BlockRow.TryDecode(key, value)!;
             Assert.Equal((row.Own, row.Tree, true), (decoded.Own, decoded.Tree, decoded.Facts.IsSameAs(row.Facts)));
+            Assert.Equal(row.HasOnlyLeaves, decoded.HasOnlyLeaves);
             Assert.Null(BlockRow.TryDecode(BlockRow.GetKey(_second), value));
             Assert.Null(BlockRow.TryDecode(key, value.AsSpan(0, random.Next(value.Length))));
             value[random.Next(value.Length)] ^= (byte)random.Next(1, 256);

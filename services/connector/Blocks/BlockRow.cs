@@ -14,7 +14,10 @@ internal sealed record BlockRow(BlockFacts Facts, HashMark? Own = null, HashMark
     public const byte Tag = (byte)'b';
 
     /// <summary>Raise this with any change of the format or of a decoder of links. The table is then discarded.</summary>
-    private const byte Version = 1;
+    private const byte Version = 2;
+
+    /// <summary>Whether the rows of all children have shown that they have no links. Like those, that never changes.</summary>
+    public bool HasOnlyLeaves { get; init; }
 
     /// <summary>The part of the key that the rows of one block have in common under all codecs.</summary>
     public static byte[] GetPrefix(Multihash hash) => [Tag, .. hash.Bytes];
@@ -31,7 +34,7 @@ internal sealed record BlockRow(BlockFacts Facts, HashMark? Own = null, HashMark
         if (value is not [Version, _, _, _, _, ..] || BinaryPrimitives.ReadUInt32LittleEndian(value[^4..]) != GetChecksum(key, value[..^4]))
             return null;
         using var reader = new BinaryReader(new MemoryStream(value[1..^4].ToArray()));
-        var (size, own, tree) = (reader.Read7BitEncodedInt(), ReadMark(reader), ReadMark(reader));
+        var (size, hasOnlyLeaves, own, tree) = (reader.Read7BitEncodedInt(), reader.ReadBoolean(), ReadMark(reader), ReadMark(reader));
         List<Cid> links = [];
         for (var rest = value[(1 + (int)reader.BaseStream.Position)..^4]; !rest.IsEmpty;)
         {
@@ -41,7 +44,7 @@ internal sealed record BlockRow(BlockFacts Facts, HashMark? Own = null, HashMark
             rest = rest[length..];
         }
 
-        return new(new(size, links), own, tree);
+        return new(new(size, links), own, tree) { HasOnlyLeaves = hasOnlyLeaves };
     }
 
     public byte[] Encode(ReadOnlySpan<byte> key)
@@ -50,6 +53,7 @@ internal sealed record BlockRow(BlockFacts Facts, HashMark? Own = null, HashMark
         using var writer = new BinaryWriter(stream);
         writer.Write(Version);
         writer.Write7BitEncodedInt(Facts.Size);
+        writer.Write(HasOnlyLeaves);
         WriteMark(writer, Own);
         WriteMark(writer, Tree);
         foreach (var link in Facts.Links)

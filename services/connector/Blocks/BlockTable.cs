@@ -74,6 +74,23 @@ public sealed partial class BlockTable(string? folder, TimeProvider timeProvider
 
     internal BlockRow? FindRow(Cid cid) => Read(database => ReadRow(database, BlockRow.GetKey(cid)));
 
+    /// <summary>
+    /// Returns whether all children of a node are known to have no links. The node's row keeps a yes, because nearly all blocks are such
+    /// children, and a walk then needs none of their rows.
+    /// </summary>
+    internal bool HasOnlyLeaves(Cid node, BlockRow row)
+    {
+        if (row.HasOnlyLeaves)
+            return true;
+        var generation = Generation;
+        var encoded = row.Facts.Links.Where(static link => link.Codec != Multicodec.Raw);
+        if (!encoded.All(link => Find(link) is { Links.Count: 0 }))
+            return false;
+        if (encoded.Any())
+            TryUpdate(node, generation, static stored => stored with { HasOnlyLeaves = true });
+        return true;
+    }
+
     /// <summary>Stores the facts of verified bytes, and perhaps their hash. A row that contradicts them discards the table.</summary>
     /// <param name="cid">The block.</param>
     /// <param name="facts">What its bytes say.</param>

@@ -35,6 +35,36 @@ public sealed class CollectorTests
     }
 
     [KuboFact]
+    public async Task A_mark_passes_over_the_children_of_a_node_only_after_all_their_rows_have_shown_no_links()
+    {
+        await using var peer = await StartAsync();
+        var (leaf, deep) = (CreateEncodedLeaf(), CreateEncodedLeaf());
+        var (flat, late) = (CreateNode(leaf.Cid), CreateNode(deep.Cid));
+        var unfinished = CreateNode(leaf.Cid, late.Cid);
+        await peer.PutAsync(leaf, flat, unfinished);
+        peer.Pinset.Records[flat.Cid] = peer.Pinset.Records[unfinished.Cid] = new(IsLocal: true, MaxDepth: -1);
+        await peer.CollectWellAsync();
+        await peer.CollectWellAsync();
+        await peer.PutAsync(late, deep);
+        await peer.CollectWellAsync();
+
+        // A mark that looked at this leaf would have to read it, and would make its row again.
+        peer.Pinset.Records.TryRemove(unfinished.Cid, out _);
+        Assert.True(peer.Has(late) && peer.Has(deep));
+        peer.Table.Forget([leaf.Cid.Multihash]);
+        await peer.CollectWellAsync();
+
+        Assert.True(peer.Has(leaf));
+        Assert.Null(peer.Table.Find(leaf.Cid));
+
+        static KuboBlock CreateEncodedLeaf()
+        {
+            var data = DagPbNode.Encode([], CreateLeaf().Data);
+            return new(CidPrefix.V1.Sum(Multicodec.DagPb, data), data);
+        }
+    }
+
+    [KuboFact]
     public async Task The_deleted_bytes_leave_the_size_of_the_repository_now_and_after_a_restart()
     {
         await using var peer = await StartAsync();

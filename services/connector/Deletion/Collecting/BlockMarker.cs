@@ -80,15 +80,14 @@ internal sealed class BlockMarker(IOwnKubo kubo, BlockIndex index, long seed, Ac
         {
             cancellationToken.ThrowIfCancellationRequested();
             var cid = next.Cid;
-            var isNew = _marked.Add(cid.Multihash);
-            onReached(cid.Multihash);
+            var isNew = MarkBlock(cid.Multihash);
             if (cid.Codec == Multicodec.Raw || (!isNew && IsWalked(cid, kind)))
                 continue;
 
             // The file is looked for first, so that a node which arrives in between counts as a gap and not as unreadable.
-            var facts = index.Table.Find(cid);
-            var isStored = facts is not null || IsStored(cid);
-            if ((facts?.Links ?? (isStored ? await ReadLinksAsync(cid, cancellationToken) : null)) is not { } links)
+            var row = index.Table.FindRow(cid);
+            var isStored = row is not null || IsStored(cid);
+            if ((row?.Facts.Links ?? (isStored ? await ReadLinksAsync(cid, cancellationToken) : null)) is not { } links)
             {
                 OnUnknownLinks(cid, kind, isStored, next.IsSureLink, isRoot);
                 continue;
@@ -96,9 +95,23 @@ internal sealed class BlockMarker(IOwnKubo kubo, BlockIndex index, long seed, Ac
 
             if (links.Count > 0 || isRoot)
                 _walked[(int)kind].Add(cid);
+            var hasOnlyLeaves = row is not null && index.Table.HasOnlyLeaves(cid, row);
             foreach (var link in links)
-                pending.Push((link, next.IsSureLink && cid.Codec is Multicodec.DagPb or Multicodec.DagCbor));
+            {
+                if (hasOnlyLeaves)
+                    MarkBlock(link.Multihash);
+                else
+                    pending.Push((link, next.IsSureLink && cid.Codec is Multicodec.DagPb or Multicodec.DagCbor));
+            }
         }
+    }
+
+    /// <returns>True only if the block is certainly new.</returns>
+    private bool MarkBlock(Multihash hash)
+    {
+        var isNew = _marked.Add(hash);
+        onReached(hash);
+        return isNew;
     }
 
     private void OnUnknownLinks(Cid cid, RootKind kind, bool isStored, bool isSureLink, bool isRoot)
