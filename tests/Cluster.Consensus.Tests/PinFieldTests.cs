@@ -29,7 +29,7 @@ public sealed class PinFieldTests
     private const string OfUploads = "Base BaseName BaseRule KeepsLabels HasDefaultName";
 
     // v1.1.6 has no place for these, in its JSON or in its calls.
-    private const string Own = "LeavingPeers HasUserAllocations Author RemovedBy Basis FirstTimestamp";
+    private const string Own = "LeavingPeers HasUserAllocations Author RemovedBy Basis FirstTimestamp Ancestry";
 
     private static readonly GoTime Time = GoTime.FromUnix(1_700_000_000);
 
@@ -46,6 +46,7 @@ public sealed class PinFieldTests
         MaxDepth = PinDepth.Recursive,
         Timestamp = Time,
         FirstTimestamp = GoTime.FromUnix(1_600_000_000),
+        Ancestry = new(TestPeer.Cid(5), TestPeer.Cid(3), 7),
         Options = new()
         {
             Replication = new(1, 2),

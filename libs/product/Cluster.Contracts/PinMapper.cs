@@ -29,6 +29,7 @@ public static class PinMapper
             HasUserAllocations = pin.HasUserAllocations,
             Author = pin.Author,
             RemovedBy = pin.RemovedBy,
+            Ancestry = pin.Ancestry is { } ancestry ? ByteString.CopyFrom(ancestry.ToBytes()) : ByteString.Empty,
         };
         AddPeers(message.LeavingPeers, pin.LeavingPeers);
         AddPeers(message.Allocations, pin.Allocations);

@@ -236,7 +236,7 @@ public sealed class DeletionChecks(IPinIndex index, TrackerOptions settings, Ope
 
     private void ConfirmUpdates(Cid version)
     {
-        foreach (var update in index.GetUpdates(version, VersionGraph.MaxUpdates).Where(static row => row.State == TrackedPinState.Remote))
+        foreach (var update in index.ListNextVersions(version).Where(static row => row.State == TrackedPinState.Remote))
             Moves.Add(update.Cid);
     }
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
+using Cluster.Model;
 using Cluster.Tracker.Operations;
 using Ipld;
 using FetchRoute = Cluster.Contracts.V1.FetchRoute;
@@ -24,6 +25,9 @@ internal static class TrackedPinCodec
     private const byte UrgentCopyFlag = 1;
     private const byte LostCopyFlag = 2;
     private const byte NoSpaceCopyFlag = 4;
+
+    // The other flags are used up, so this one shares its byte with the kind.
+    private const byte AncestryFlag = 128;
 
     // The route and the stage each take two bits of the copy's flags, which earlier releases ignore.
     private const int RouteShift = 3;
@@ -62,7 +66,7 @@ internal static class TrackedPinCodec
         var head = target.GetSpan(FixedLength);
         head[0] = (byte)pin.State;
         head[1] = flags;
-        head[2] = (byte)pin.Kind;
+        head[2] = (byte)((byte)pin.Kind | (pin.Ancestry is null ? 0 : AncestryFlag));
         BinaryPrimitives.WriteInt64LittleEndian(head[3..], pin.Since.UtcTicks);
         BinaryPrimitives.WriteInt64LittleEndian(head[11..], pin.Created.UtcTicks);
         target.Advance(FixedLength);
@@ -77,6 +81,8 @@ internal static class TrackedPinCodec
 
         if (pin.PinUpdate is { } update)
             WriteBytes(target, update.Bytes);
+        if (pin.Ancestry is { } ancestry)
+            WriteBytes(target, ancestry.ToBytes());
         if (pin.NeededVersions.Count > 0)
         {
             WriteVarint(target, (uint)pin.NeededVersions.Count);
@@ -138,6 +144,7 @@ internal static class TrackedPinCodec
         }
 
         Cid? update = (flags & UpdateFlag) != 0 ? Cid.FromBytes(ReadBytes(row, ref at)) : null;
+        var ancestry = (row[2] & AncestryFlag) != 0 ? PinAncestry.Read(ReadBytes(row, ref at)) : null;
         Cid[] versions = [];
         for (var count = (flags & VersionsFlag) != 0 ? ReadVarint(row, ref at) : 0; count > 0; count--)
             versions = [.. versions, Cid.FromBytes(ReadBytes(row, ref at))];
@@ -156,7 +163,7 @@ internal static class TrackedPinCodec
         {
             Cid = cid,
             State = (TrackedPinState)row[0],
-            Kind = (PinsetEntryType)row[2],
+            Kind = (PinsetEntryType)(row[2] & ~AncestryFlag),
             Since = Time(row[3..]),
             Created = Time(row[11..]),
             Priority = (flags & PriorityFlag) != 0,
@@ -166,6 +173,7 @@ internal static class TrackedPinCodec
             Generation = generation,
             RetryAt = retryAt,
             PinUpdate = update,
+            Ancestry = ancestry,
             NeededVersions = versions,
             Verification = verification,
             Size = copy.IsEmpty ? 0 : BinaryPrimitives.ReadInt64LittleEndian(copy),

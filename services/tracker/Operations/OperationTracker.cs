@@ -254,7 +254,7 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
     private void TrackNotHeld(PinsetEntry wanted, TrackedPin? before, Operation? operation, DateTimeOffset now)
     {
         var isMeta = wanted.Kind == PinsetEntryType.Meta;
-        if (!isMeta && before is null && wanted.PinUpdate is null && !Scheduler.IsEnding(wanted.Cid)
+        if (!isMeta && before is null && wanted is { PinUpdate: null, Ancestry: null } && !Scheduler.IsEnding(wanted.Cid)
             && !Omitted.TryAcquireSingleRequest(now))
         {
             Omitted.NoteOmitted(wanted.Sequence);
@@ -311,7 +311,8 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
         Kind = wanted.Kind,
         MaxDepth = wanted.MaxDepth,
         PinUpdate = wanted.PinUpdate,
-        NeededVersions = index.GetNeededVersions(before, wanted.PinUpdate),
+        Ancestry = wanted.Ancestry ?? before?.Ancestry,
+        NeededVersions = index.GetNeededVersions(before, wanted),
         Created = wanted.Created,
         Details = wanted.Details,
     }, before);

@@ -1,3 +1,4 @@
+using Cluster.Model;
 using Cluster.Tracker.Deletion;
 using Ipld;
 using FetchRoute = Cluster.Contracts.V1.FetchRoute;
@@ -75,6 +76,9 @@ public sealed record TrackedPin
     /// <summary>Source of an update, whose blocks the IPFS daemon may reuse.</summary>
     public Cid? PinUpdate { get; init; }
 
+    /// <summary>The chain of versions that the item belongs to. A removed item keeps it only if it may have blocks here.</summary>
+    public PinAncestry? Ancestry { get; init; }
+
     /// <summary>Time at which the pin was submitted.</summary>
     public DateTimeOffset Created { get; init; }
 
@@ -141,7 +145,10 @@ public sealed record TrackedPin
 
     public bool IsInGrace => State == TrackedPinState.InGrace || (Spare == SpareKind.Narrowed && Stage == SpareStage.None);
 
-    /// <summary>The earlier versions whose blocks this item may still need: the sources of all updates since it was last whole.</summary>
+    /// <summary>
+    /// The earlier versions whose blocks this item may still need: the sources of all updates since it was last whole. A listed item may
+    /// also name its whole chain, as <see cref="VersionGraph"/> explains.
+    /// </summary>
     public IReadOnlyList<Cid> NeededVersions { get; init; } = [];
 
     /// <summary>Whether the IPFS daemon determines if the item is pinned or unexpectedly unpinned.</summary>
@@ -171,6 +178,8 @@ public sealed record PinsetEntry
     public int MaxDepth { get; init; } = -1;
 
     public Cid? PinUpdate { get; init; }
+
+    public PinAncestry? Ancestry { get; init; }
 
     public required DateTimeOffset Created { get; init; }
 

@@ -31,6 +31,7 @@ internal static class PinsetEntryMapper
             IsRenewed = pin.Type is PinType.Shard or PinType.ClusterDag && options.Metadata.ContainsKey(Model.ShardParts.RenewedKey),
             MaxDepth = pin.MaxDepth,
             PinUpdate = !options.PinUpdate.IsEmpty && Cid.TryFromBytes(options.PinUpdate.Span, out var source, out _) ? source : null,
+            Ancestry = pin.Ancestry.IsEmpty ? null : Model.PinAncestry.Read(pin.Ancestry.Span),
             Created = pin.Timestamp.ToDateTimeOffset(),
             Source = SourceOf(pin.Author, options),
             Details = pin.ToDetails().ToByteArray(),

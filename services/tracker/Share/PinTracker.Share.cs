@@ -44,6 +44,7 @@ public sealed partial class PinTracker
             Kind = row.Kind,
             MaxDepth = row.MaxDepth,
             PinUpdate = row.PinUpdate,
+            Ancestry = row.Ancestry,
             Created = row.Created,
             Details = row.Details,
         };

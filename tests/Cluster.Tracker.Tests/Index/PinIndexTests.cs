@@ -295,6 +295,7 @@ public sealed class PinIndexTests : IDisposable
         {
             Cid = OperationTrackerFixture.CidOf(number),
             State = (TrackedPinState)(random.Next(5) == 0 ? random.Next(11, 13) : random.Next(1, 9)),
+            Ancestry = random.Next(2) == 0 ? null : new(OperationTrackerFixture.CidOf(1), OperationTrackerFixture.CidOf(2), 9),
             NeededVersions = [.. Enumerable.Range(random.Next(5), random.Next(3)).Select(OperationTrackerFixture.CidOf)],
             Verification = random.Next(3) == 0 ? new(OperationTrackerFixture.Start.AddSeconds(number), new string('x', random.Next(3))) : null,
             Since = OperationTrackerFixture.Start.AddTicks(random.NextInt64(1L << 40)),

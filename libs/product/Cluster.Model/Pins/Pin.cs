@@ -50,6 +50,9 @@ public sealed record Pin
     /// </summary>
     public GoTime FirstTimestamp { get; init; }
 
+    /// <summary>The chain of versions that the pin continues; null if it was made from no other. Not part of the JSON form.</summary>
+    public PinAncestry? Ancestry { get; init; }
+
     /// <summary>Time since which the pin has existed without a break, as far as that is known.</summary>
     public GoTime KeptSince => FirstTimestamp.IsZero ? Timestamp : FirstTimestamp;
 

@@ -18,6 +18,7 @@ public static class PinProtobuf
     private const int HasUserAllocationsField = 102;
     private const int AuthorField = 103;
     private const int FirstTimestampField = 105;
+    private const int AncestryField = 106;
 
     /// <summary>Writes <paramref name="pin"/> to <paramref name="output"/>.</summary>
     public static void Write(IBufferWriter<byte> output, Pin pin)
@@ -74,7 +75,7 @@ public static class PinProtobuf
     {
         pin = null;
         var allocations = new List<PeerId>();
-        ReadOnlySpan<byte> cid = default, reference = default;
+        ReadOnlySpan<byte> cid = default, reference = default, ancestry = default;
         ulong type = 0, timestamp = 0, firstTimestamp = 0;
         var depth = 0;
         var options = new OptionFields();
@@ -106,6 +107,7 @@ public static class PinProtobuf
                 case (HasUserAllocationsField, 0): hasUserAllocations = reader.Number != 0; break;
                 case (AuthorField, 2): author = Encoding.UTF8.GetString(reader.Content); break;
                 case (FirstTimestampField, 0): firstTimestamp = reader.Number; break;
+                case (AncestryField, 2): ancestry = reader.Content; break;
             }
         }
 
@@ -125,6 +127,7 @@ public static class PinProtobuf
             Reference = ReadCid(reference),
             Timestamp = ReadTime(timestamp),
             FirstTimestamp = ReadTime(firstTimestamp),
+            Ancestry = ancestry.IsEmpty ? null : PinAncestry.Read(ancestry),
             Options = options.ToOptions(PinDepth.ToMode(depth)),
         };
         return true;
@@ -158,6 +161,7 @@ public static class PinProtobuf
         fields.Varint(HasUserAllocationsField, pin.HasUserAllocations ? 1UL : 0);
         fields.Text(AuthorField, pin.Author);
         fields.Varint(FirstTimestampField, pin.FirstTimestamp.IsZero ? 0 : unchecked((ulong)pin.FirstTimestamp.UnixSeconds));
+        fields.Bytes(AncestryField, pin.Ancestry?.ToBytes());
     }
 
     private static void OptionsOf(ref ProtobufWriter fields, PinOptions options)

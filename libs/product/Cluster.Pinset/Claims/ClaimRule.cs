@@ -152,9 +152,9 @@ public static class ClaimRule
 
     private static bool AreEqual(Pin a, Pin b) => ToComparedBytes(a).AsSpan().SequenceEqual(ToComparedBytes(b));
 
-    // Older peers drop the first timestamp, and must come to the same results.
-    private static byte[] ToComparedBytes(Pin pin) =>
-        PinRecord.ToBytes(pin.FirstTimestamp.IsZero ? pin : pin with { FirstTimestamp = default });
+    // Older peers drop the first timestamp and the ancestry, and must come to the same results.
+    private static byte[] ToComparedBytes(Pin pin) => PinRecord.ToBytes(
+        pin is { FirstTimestamp.IsZero: true, Ancestry: null } ? pin : pin with { FirstTimestamp = default, Ancestry = null });
 
     private static Pin WithoutPlacement(Pin pin) =>
         pin with { Allocations = [], LeavingPeers = [], HasUserAllocations = false, Basis = null };

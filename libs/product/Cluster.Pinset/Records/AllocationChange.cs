@@ -44,6 +44,8 @@ public sealed class AllocationChange
         present is not null && Hash(present).AsSpan().SequenceEqual(_expectedHash) ? ClaimRule.WithPlacement(present, _placement) : null;
 
     // A Raft member drops these fields until it is upgraded. With them in the hash, members would later decide differently.
-    private static byte[] Hash(Pin pin) => SHA256.HashData(PinRecord.ToBytes(
-        pin with { LeavingPeers = [], HasUserAllocations = false, Author = string.Empty, FirstTimestamp = default, Basis = null }));
+    private static byte[] Hash(Pin pin) => SHA256.HashData(PinRecord.ToBytes(pin with
+    {
+        LeavingPeers = [], HasUserAllocations = false, Author = string.Empty, FirstTimestamp = default, Ancestry = null, Basis = null,
+    }));
 }

@@ -20,9 +20,10 @@ public static class PinRecord
         var options = pin.Options;
         var optionsSize = OptionsSize(pin);
         var basis = pin.Basis is null ? null : PinBasisCodec.ToBytes(pin.Basis);
+        var ancestry = pin.Ancestry?.ToBytes() ?? [];
         var size = SizeOfBytes(pin.Cid.Bytes.Length) + 2 + SizeOfPeers(pin.Allocations) + 6 + SizeOfBytes(pin.Reference.Bytes.Length)
             + TimeSize(pin.Timestamp) + SizeOfBytes(optionsSize, evenEmpty: true) + SizeOfPeers(pin.LeavingPeers) + 2 + SizeOfText(pin.Author)
-            + TimeSize(pin.FirstTimestamp) + (basis is null ? 0 : SizeOfBytes(basis.Length, evenEmpty: true));
+            + TimeSize(pin.FirstTimestamp) + (basis is null ? 0 : SizeOfBytes(basis.Length, evenEmpty: true)) + SizeOfBytes(ancestry.Length);
         var bytes = new byte[size];
         var writer = new ProtobufWriter(bytes);
         writer.Bytes(1, pin.Cid.Bytes);
@@ -45,6 +46,7 @@ public static class PinRecord
         if (basis is not null)
             writer.BytesAlways(12, basis);
         WriteTime(ref writer, 13, pin.FirstTimestamp);
+        writer.Bytes(14, ancestry);
         return writer.Length == bytes.Length ? bytes : bytes[..writer.Length];
     }
 
@@ -63,6 +65,7 @@ public static class PinRecord
         List<PeerId>? allocations = null, leaving = null;
         var hasUserAllocations = false;
         PinBasis? basis = null;
+        PinAncestry? ancestry = null;
         string author = string.Empty, removedBy = string.Empty;
         var reader = new ProtobufReader(record, Name);
         while (reader.Next())
@@ -82,6 +85,7 @@ public static class PinRecord
                 case 11: removedBy = Encoding.UTF8.GetString(reader.Content); break;
                 case 12 when hasBasis: basis = PinBasisCodec.Read(reader.Content); break;
                 case 13: firstTimestamp = ReadTime(reader.Content); break;
+                case 14: ancestry = PinAncestry.Read(reader.Content); break;
             }
         }
 
@@ -99,6 +103,7 @@ public static class PinRecord
             Reference = reference,
             Timestamp = timestamp,
             FirstTimestamp = firstTimestamp,
+            Ancestry = ancestry,
             Options = ReadOptions(options, PinDepth.ToMode(depth)),
         };
     }

@@ -51,6 +51,9 @@ internal sealed class DeltaCommitter(PinStore state, PinOperations pins, UploadS
         if (needed.Count > 0 || (named.IsDefined && !hasBase && !request.HasResentBytes))
             throw DeltaErrors.SourceRemoved();
 
+        if (hasBase)
+            root = root with { Ancestry = PinAncestry.After(snapshot.Find(named), root.Cid) };
+
         // A request with the size 0 would count as a pin by CID.
         var resent = request.HasResentBytes ? request.ResentBytes : (long?)null;
         return new(root, Math.Max(1, request.Size), hasBase && named != root.Cid ? named : default, used, resent);

@@ -33,6 +33,7 @@ public sealed partial class PinPlanner(
         var existing = state.Find(requested.Cid);
         var requests = existing is null && state.Requests.Totals.Unpinned == 0 ? RequestTally.Empty : state.Requests.GetTally(requested.Cid);
         var given = requested.Options;
+        var ancestry = FindAncestry(requested, given.PinUpdate.IsDefined ? state.Find(given.PinUpdate) : null) ?? existing?.Ancestry;
         if (given.KeepsLabels)
             requested = KeepLabels(requested, existing);
 
@@ -60,7 +61,7 @@ public sealed partial class PinPlanner(
         // The mark of requests is bookkeeping. Copied into a claim for the CID that it names, it would have the pin removed.
         if (RequestedContent.IsMarked(pin) || isUpdate)
             pin = RequestedContent.Unmark(pin);
-        pin = pin with { FirstTimestamp = FindFirstTimestamp(existing, pin.Timestamp) };
+        pin = pin with { FirstTimestamp = FindFirstTimestamp(existing, pin.Timestamp), Ancestry = ancestry };
         LogPinning(pin);
         var isChosenHere = requests.Count > 0 ? !requests.Factors.IsAllPeers : !isUpdate && requested.Allocations is not { Count: > 0 };
         return new ClaimPlan(pin, requests, isChosenHere && existing is not null && HasFewerHolders(pin, existing) ? existing : null);
@@ -77,6 +78,15 @@ public sealed partial class PinPlanner(
         pin = Plan(KeepRule(pin, given: null, existing), existing, RequestTally.Empty);
         LogPinning(pin);
         return pin;
+    }
+
+    /// <summary>Returns the ancestry that a write brings, or else that of a version after the pin that it updates or its base.</summary>
+    internal PinAncestry? FindAncestry(Pin requested, Pin? updated)
+    {
+        if (requested.Type != PinType.Data || UploadPiece.IsPiece(requested.Options.Metadata))
+            return null;
+        var parent = updated ?? (NamesBase(requested.Options) ? FindBase(requested.Options, owner: null) : null);
+        return requested.Ancestry ?? PinAncestry.After(parent, requested.Cid);
     }
 
     /// <summary>Returns a pin with holders for its factors: those of the existing pin, as far as they are needed and enough.</summary>

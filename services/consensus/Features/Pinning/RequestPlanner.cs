@@ -71,6 +71,7 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
         {
             Allocations = followsOld ? [.. holders.Take(request.Replication.Maximum)] : requested.Allocations,
             Author = request.Owner,
+            Ancestry = planner.FindAncestry(requested with { Options = lineage with { Metadata = metadata } }, old),
             Options = new PinOptions
             {
                 Replication = request.Replication,
@@ -79,7 +80,7 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
                 ShardSize = requested.Options.ShardSize,
                 Metadata = isMetered ? RequestedContent.MarkMetered(metadata, request.Cid) : metadata,
 
-                // Trackers keep an old version that an unfinished pin names, and no quota would count that.
+                // The holders would pin an update without reading the blocks of the old version, and only reading measures a quota.
                 PinUpdate = isOwned ? default : old?.Cid ?? default,
                 Base = lineage.Base,
                 BaseName = lineage.BaseName,
