@@ -37,6 +37,23 @@ public sealed class SlowBucketTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => writing);
     }
 
+    [Theory]
+    [InlineData(128, false)]
+    [InlineData(890, false)]
+    [InlineData(910, true)]
+    public async Task A_pack_that_buffers_have_taken_gets_the_time_that_a_slow_link_needs(int seconds, bool isRepeated)
+    {
+        using var store = Open(new BufferingClient(_time, TimeSpan.FromSeconds(seconds)));
+        using var ended = new CancellationTokenSource();
+
+        var writing = store.WriteAsync("pack", new byte[3_200_000], ended.Token);
+        await Eventually.HoldsAsync(() => writing.IsCompleted || _warnings.Count > 0);
+
+        Assert.Equal((isRepeated, !isRepeated), (_warnings.Count > 0, writing.IsCompletedSuccessfully));
+        await ended.CancelAsync();
+        await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    }
+
     private S3Store Open(AmazonS3Client client) => S3Store.Open("backups", client, new StoreRetry(_time, _warnings.Add));
 
     private sealed class CrawlingClient(FakeTimeProvider time, int stopsAt)
@@ -56,6 +73,19 @@ public sealed class SlowBucketTests
 
         public override Task<GetObjectResponse> GetObjectAsync(GetObjectRequest request, CancellationToken cancellationToken = default) =>
             Task.FromResult(new GetObjectResponse { ResponseStream = new CrawlingStream(time) });
+    }
+
+    private sealed class BufferingClient(FakeTimeProvider time, TimeSpan responseTime)
+        : AmazonS3Client(new AnonymousAWSCredentials(), new AmazonS3Config { ServiceURL = "http://127.0.0.1:1" })
+    {
+        public override async Task<PutObjectResponse> PutObjectAsync(
+            PutObjectRequest request, CancellationToken cancellationToken = default)
+        {
+            await request.InputStream.CopyToAsync(Stream.Null, cancellationToken);
+            time.Advance(responseTime);
+            cancellationToken.ThrowIfCancellationRequested();
+            return new();
+        }
     }
 
     private sealed class CrawlingStream(FakeTimeProvider time) : MemoryStream(new byte[FileBytes])

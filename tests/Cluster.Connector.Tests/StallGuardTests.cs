@@ -34,6 +34,22 @@ public sealed class StallGuardTests
     }
 
     [Fact]
+    public async Task A_fetch_whose_bytes_were_arriving_is_reconnected_when_they_have_stopped()
+    {
+        (_fetch.Receiving = new()).SetResult(Reconnection.NotNeeded);
+        var pin = _guard.PinAsync(Request, _fetch);
+        await PassAsync(10);
+        Assert.Equal(["pin", "reconnect"], _fetch.Calls);
+
+        _fetch.Receiving = null;
+        await PassAsync(20);
+        _fetch.End.SetResult(KuboPinOutcome.Added);
+        await pin;
+
+        Assert.Equal(["pin", "reconnect", "reconnect"], _fetch.Calls);
+    }
+
+    [Fact]
     public async Task The_origins_of_a_fetch_are_dialled_again_only_while_it_has_no_progress()
     {
         _ = _guard.PinAsync(Request with { Origins = ["/ip4/192.0.2.1/tcp/4001"] });
@@ -165,6 +181,8 @@ public sealed class StallGuardTests
     {
         public ConcurrentQueue<string> Calls { get; } = [];
 
+        public TaskCompletionSource<Reconnection>? Receiving { get; set; }
+
         public bool HasHolder { get; set; } = true;
 
         public TaskCompletionSource<KuboPinOutcome> End { get; set; } = new();
@@ -188,7 +206,7 @@ public sealed class StallGuardTests
         public Task<Reconnection> ReconnectAsync(KuboPinRequest request, CancellationToken cancellationToken)
         {
             Calls.Enqueue("reconnect");
-            return Task.FromResult(HasHolder ? Reconnection.Made : Reconnection.NoHolder);
+            return Receiving?.Task ?? Task.FromResult(HasHolder ? Reconnection.Made : Reconnection.NoHolder);
         }
 
         public Task<bool> CopyAsync(KuboPinRequest request, Action<int> onReceived, CancellationToken cancellationToken)

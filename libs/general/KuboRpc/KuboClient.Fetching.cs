@@ -1,5 +1,7 @@
+using System.Text.Json;
 using Ipld;
 using KuboRpc.Json;
+using Libp2p;
 using Libp2p.Transfers;
 
 namespace KuboRpc;
@@ -60,19 +62,27 @@ public sealed partial class KuboClient
         }
     }
 
-    private async Task<ulong> ReadBitswapBytesAsync(CancellationToken cancellationToken)
+    /// <summary>Returns the bytes that have arrived from a node, and their present rate. Both are 0 if the daemon counts none.</summary>
+    public Task<(ulong Bytes, double BytesPerSecond)> ReadReceivedAsync(PeerId node, CancellationToken cancellationToken) =>
+        ReadReceivedAsync($"peer={node}", cancellationToken);
+
+    private async Task<ulong> ReadBitswapBytesAsync(CancellationToken cancellationToken) =>
+        (await ReadReceivedAsync($"proto={JsonFields.Escape("/ipfs/bitswap/1.2.0")}", cancellationToken)).Bytes;
+
+    private async Task<(ulong Bytes, double BytesPerSecond)> ReadReceivedAsync(string filter, CancellationToken cancellationToken)
     {
         using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
         try
         {
-            using var response = await _transport.PostAsync($"stats/bw?proto={JsonFields.Escape("/ipfs/bitswap/1.2.0")}", timeout);
+            using var response = await _transport.PostAsync($"stats/bw?{filter}", timeout);
             using var document = await response.ReadDocumentAsync();
-            return JsonFields.Size(document.RootElement, "TotalIn");
+            var rate = JsonFields.Find(document.RootElement, "RateIn") is { ValueKind: JsonValueKind.Number } found ? found.GetDouble() : 0;
+            return (JsonFields.Size(document.RootElement, "TotalIn"), rate);
         }
         catch (KuboResponseException)
         {
             // Its bandwidth metrics are switched off, or it is no Kubo.
-            return 0;
+            return default;
         }
     }
 }

@@ -13,6 +13,9 @@ public enum Reconnection
 
     /// <summary>The two IPFS daemons have a new connection.</summary>
     Made,
+
+    /// <summary>Bytes were arriving from that IPFS daemon, so the connection was left alone. They have stopped since.</summary>
+    NotNeeded,
 }
 
 /// <summary>The remedies for a stalled fetch. They log their own errors, because the pin keeps the error of the IPFS daemon.</summary>
@@ -22,6 +25,7 @@ public interface IStallRemedies
     void RedialOrigins(KuboPinRequest request);
 
     /// <summary>Reconnects the IPFS daemon to that of a peer which has the first missing block of a pin.</summary>
+    /// <remarks>While bytes arrive from there, it waits instead.</remarks>
     Task<Reconnection> ReconnectAsync(KuboPinRequest request, CancellationToken cancellationToken);
 
     /// <summary>Copies the missing blocks of a pin from other peers, and reports the size of each. Returns true if none is left.</summary>

@@ -124,7 +124,9 @@ public sealed class StallGuard(IKuboRepository kubo, IStallRemedies remedies, Ti
                     && timeProvider.GetElapsedTime(start) - silentTime >= _reconnectDelay)
                 {
                     reconnection = await remedies.ReconnectAsync(request, cancellationToken);
-                    if (reconnection != Reconnection.NoHolder)
+                    if (reconnection == Reconnection.NotNeeded)
+                        reconnection = null;
+                    if (reconnection is Reconnection.Made or Reconnection.NotMade)
                         _outage.Observe(isProven: false);
                     if (reconnection == Reconnection.Made)
                         fetch.MarkReconnected();

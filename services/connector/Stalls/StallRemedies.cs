@@ -35,6 +35,8 @@ internal sealed class StallRemedies(
             var search = new FindHolderRequest { Block = block.ToByteString(), Pin = request.Cid.ToByteString() };
             if ((await _holders.FindHolderAsync(search, cancellationToken: deadline.Token)).Daemon is not { } daemon)
                 return Reconnection.NoHolder;
+            if (reconnector is not null && await reconnector.WaitWhileReceivingAsync(daemon, cancellationToken))
+                return Reconnection.NotNeeded;
             return reconnector is not null && await reconnector.TryReconnectAsync(daemon, cancellationToken)
                 ? Reconnection.Made
                 : Reconnection.NotMade;

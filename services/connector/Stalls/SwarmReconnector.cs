@@ -11,6 +11,14 @@ internal sealed class SwarmReconnector(KuboClient kubo, TimeProvider timeProvide
 {
     private const int MaxAddresses = 16;
 
+    // The wants and answers of a search that finds nothing stay below this in one interval.
+    private const ulong MinFetchedBytes = 16 << 10;
+
+    // Kubo's rate is an average that falls to a third with each quiet second. Below this, no large frame has arrived for seconds.
+    private const double MinBytesPerSecond = 100;
+
+    private static readonly TimeSpan TrafficInterval = TimeSpan.FromSeconds(10);
+
     // A fetch can also stall because the link is full, and then each new connection costs the blocks that were in transit.
     private static readonly TimeSpan MinInterval = TimeSpan.FromMinutes(2);
 
@@ -20,6 +28,27 @@ internal sealed class SwarmReconnector(KuboClient kubo, TimeProvider timeProvide
 
     private readonly Lock _lock = new();
     private readonly Dictionary<PeerId, (long At, Task<bool> Result)> _attempts = [];
+
+    /// <summary>
+    /// Waits while bytes arrive from an IPFS daemon, and returns whether any did. Kubo reports the blocks of a fetch only when a whole
+    /// message of them has arrived, which takes long on a slow link. A new connection would lose that message.
+    /// </summary>
+    public async Task<bool> WaitWhileReceivingAsync(IpfsId daemon, CancellationToken cancellationToken)
+    {
+        if (!PeerId.TryParse(daemon.Id, out var node, out _))
+            return false;
+        var (total, rate) = await kubo.ReadReceivedAsync(node, cancellationToken);
+        if (rate < MinBytesPerSecond)
+            return false;
+        for (var hasReceived = false; ; hasReceived = true)
+        {
+            var before = total;
+            await Task.Delay(TrafficInterval, timeProvider, cancellationToken);
+            (total, _) = await kubo.ReadReceivedAsync(node, cancellationToken);
+            if (total < before + MinFetchedBytes)
+                return hasReceived;
+        }
+    }
 
     /// <summary>Returns whether there is a new connection. Callers share a running attempt, which goes on if they cancel.</summary>
     public Task<bool> TryReconnectAsync(IpfsId daemon, CancellationToken cancellationToken)

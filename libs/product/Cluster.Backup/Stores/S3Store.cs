@@ -213,14 +213,25 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
         }
     }
 
-    /// <summary>The SDK reads the content as fast as the connection takes it. All its ways to read end in this method.</summary>
+    /// <summary>
+    /// The SDK reads the content as fast as the connection takes it, and all its ways to read end in one method. What it has read may
+    /// still wait in the buffers of a socket, a tunnel or a proxy, where nothing shows its progress. So the request is stuck only after
+    /// the time that those bytes need on a very slow link.
+    /// </summary>
     private sealed class WatchedContent(ArraySegment<byte> bytes, TransferWatch watch)
         : MemoryStream(bytes.Array!, bytes.Offset, bytes.Count, writable: false)
     {
+        private const long MaxBufferedBytes = 8 << 20;
+        private const long MinBytesPerSecond = 4 << 10;
+
+        private readonly TimeSpan _stuckTimeout = watch.StuckTimeout;
+
         public override int Read(byte[] buffer, int offset, int count)
         {
+            var read = base.Read(buffer, offset, count);
+            watch.StuckTimeout = _stuckTimeout + TimeSpan.FromSeconds(Math.Min(Position, MaxBufferedBytes) / MinBytesPerSecond);
             watch.Advance();
-            return base.Read(buffer, offset, count);
+            return read;
         }
     }
 }
