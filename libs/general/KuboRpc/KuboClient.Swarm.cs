@@ -47,7 +47,8 @@ public sealed partial class KuboClient
     }
 
     /// <summary>
-    /// Makes the IPFS daemon stay connected to the nodes at some multiaddresses until it stops. Does nothing if it lacks the command.
+    /// Makes the IPFS daemon stay connected to the nodes at some multiaddresses until it stops. They replace the addresses that it had for
+    /// these nodes. Does nothing if it lacks the command.
     /// </summary>
     public async Task AddPeeringAsync(IEnumerable<string> addresses, CancellationToken cancellationToken = default)
     {
@@ -57,6 +58,14 @@ public sealed partial class KuboClient
         if (answer is not null)
             await answer.ReadBytesAsync(MaxShortAnswer);
     }
+
+    /// <summary>Returns the addresses at which the IPFS daemon peers with a node now. They do not end with the node's ID.</summary>
+    public Task<string[]> ListPeeringAsync(PeerId node, CancellationToken cancellationToken) =>
+        ReadPeeringAsync("swarm/peering/ls", static root => root, node, cancellationToken);
+
+    /// <summary>Returns the addresses of a node in the setting <c>Peering.Peers</c>. They do not end with the node's ID.</summary>
+    public Task<string[]> ListConfiguredPeeringAsync(PeerId node, CancellationToken cancellationToken) =>
+        ReadPeeringAsync("config/show", static root => JsonFields.Find(root, "Peering"), node, cancellationToken);
 
     /// <summary>Returns the name and version that the IPFS daemon tells other nodes, such as <c>kubo/0.40.1/39f8a65</c>.</summary>
     public async Task<string> GetAgentAsync(CancellationToken cancellationToken = default)
@@ -88,6 +97,22 @@ public sealed partial class KuboClient
                 throw new ConfigKeyException("key not found in configuration");
         }
         return value.GetRawText();
+    }
+
+    private async Task<string[]> ReadPeeringAsync(
+        string target, Func<JsonElement, JsonElement?> select, PeerId node, CancellationToken cancellationToken)
+    {
+        using var limit = _transport.Limit(_options.RequestTimeout, cancellationToken);
+        using var answer = await _transport.PostOrDefaultAsync(target, limit, static refusal => refusal.IsUnknownCommand);
+        if (answer is null)
+            return [];
+        using var document = await answer.ReadDocumentAsync();
+        var peers = select(document.RootElement) is { } peering ? JsonFields.List(peering, "Peers") : [];
+        return
+        [
+            .. peers.Where(peer => PeerId.TryParse(JsonFields.Text(peer, "ID"), out var id, out _) && id == node)
+                .SelectMany(static peer => JsonFields.List(peer, "Addrs")).Select(static address => JsonFields.Text(address)),
+        ];
     }
 
     private async Task SwarmConnectAsync(KuboTransport transport, string address, CancellationToken cancellationToken)

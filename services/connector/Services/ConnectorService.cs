@@ -28,6 +28,8 @@ public sealed partial class ConnectorService(
     private static readonly Empty EmptyResponse = new();
     private static readonly Cid AnyContent = Cid.CreateV1(Multicodec.Raw, Multihash.Create(MultihashCode.Identity, []));
 
+    private readonly PeeringMerger _peering = new(client);
+
     /// <summary>Timeout for resolving a path. Callers wait a minute, and would not know the reason.</summary>
     public TimeSpan ResolveTimeout { get; init; } = TimeSpan.FromSeconds(50);
 
@@ -173,7 +175,7 @@ public sealed partial class ConnectorService(
     /// <inheritdoc/>
     public override Task<Empty> AddPeering(SwarmConnectRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
-        await client.AddPeeringAsync(request.Addresses, cancelled);
+        await _peering.AddAsync(request.Addresses, cancelled);
         return EmptyResponse;
     });
 
