@@ -130,6 +130,7 @@ internal static class ConsensusRegistration
             configuration.IpfsHttp.ConnectSwarmsDelay.ToTimeSpan(), p.GetRequiredService<TimeProvider>(), p.GetRequiredService<ILogger>())
         {
             Repeats = service.Context.Options.Variable(ServiceOptions.IpfsNetworkVariable) == IpfsNetworks.Private,
+            ListDaemons = () => p.GetRequiredService<MetricCache>().ListOtherDaemons(network.Host.Id),
         });
         if (configuration.Metrics.EnableStats)
             parts.AddSingleton(new Libp2pMetrics(network.Host, network.Relay));

@@ -79,6 +79,19 @@ public sealed class IpfsSwarmConnectorTests : IAsyncLifetime
         await repeating.StopAsync(_limit.Token);
     }
 
+    [Fact]
+    public async Task A_repeated_round_is_left_out_until_an_IPFS_daemon_is_not_connected()
+    {
+        var looks = 0;
+        using var repeating = CreateHost(repeats: true, () => Interlocked.Increment(ref looks) <= 3 ? ["b"] : ["b", "c"]);
+        await repeating.StartAsync(_limit.Token);
+
+        await ConnectedAsync();
+        await ConnectedAsync();
+        Assert.InRange(Volatile.Read(ref looks), 4, int.MaxValue);
+        await repeating.StopAsync(_limit.Token);
+    }
+
     private static V1.DaemonHealth Up(string id) => new() { Up = true, Id = new V1.IpfsId { Id = id } };
 
     private static async IAsyncEnumerable<V1.PeerInfo> Members([System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellationToken)
@@ -93,11 +106,12 @@ public sealed class IpfsSwarmConnectorTests : IAsyncLifetime
     private static V1.PeerInfo Member(int number, string address) =>
         new() { Id = ByteString.CopyFrom(TestPeer.Id(number).Bytes), Ipfs = new V1.IpfsId { Id = "x", Addresses = { address } } };
 
-    private WorkerHost CreateHost(bool repeats)
+    private WorkerHost CreateHost(bool repeats, Func<IReadOnlyCollection<string>>? listDaemons = null)
     {
         var swarm = new IpfsSwarmConnector(TestPeer.Id(1), _server.Channel.CreateCallInvoker(), Members, Delay, _clock, NullLogger.Instance)
         {
             Repeats = repeats,
+            ListDaemons = listDaemons,
         };
         var runner = new WorkerRunner(Failures.IsExpected, _clock, NullLogger.Instance);
         return new(runner, [swarm, swarm.CreateHealthWatcher()], Task.CompletedTask);
@@ -125,6 +139,9 @@ public sealed class IpfsSwarmConnectorTests : IAsyncLifetime
             await foreach (var health in Volatile.Read(ref _health).Reader.ReadAllAsync(context.CancellationToken))
                 await responseStream.WriteAsync(health);
         }
+
+        public override Task<V1.SwarmPeersResponse> SwarmPeers(V1.Empty request, ServerCallContext context) =>
+            Task.FromResult(new V1.SwarmPeersResponse { Peers = { "b" } });
 
         public override Task<V1.Empty> SwarmConnect(V1.SwarmConnectRequest request, ServerCallContext context)
         {

@@ -21,6 +21,7 @@ public sealed class DirectGossipTests
     };
 
     private static readonly GossipsubOptions Direct = MeshOnly with { MaxDirectPeers = 256 };
+    private static readonly GossipsubOptions Patient = Direct with { PatientTopics = ["news"] };
 
     [Theory]
     [InlineData(4)]
@@ -32,6 +33,40 @@ public sealed class DirectGossipTests
         var frames = CountFrames(gossip, () => gossip.Publish(1, Metrics));
         Assert.All(gossip.Deliveries, count => Assert.Equal(Metrics.Length, count));
         Assert.Equal(Enumerable.Range(0, hosts).Select(host => host == 1 ? 0 : 2), frames);
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(30)]
+    public void Patient_messages_cost_each_host_one_frame_and_are_offered_once(int hosts)
+    {
+        var gossip = Start(hosts, _ => Patient);
+        Assert.Equal(Enumerable.Range(0, hosts).Select(host => host == 1 ? 0 : 1), CountFrames(gossip, () => gossip.Publish(1, Metrics)));
+        Assert.Equal(hosts == 2 ? 0 : hosts - 1, CountFrames(gossip, gossip.Heartbeat).Sum());
+        Assert.Equal(0, CountFrames(gossip, gossip.Heartbeat).Sum());
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(30)]
+    public void A_patient_message_arrives_with_the_next_heartbeat_when_the_author_has_only_one_working_link(int hosts)
+    {
+        var gossip = Start(hosts, _ => Patient);
+        gossip.IsLost = (from, to) => from == 0 && to != 2;
+        gossip.Publish(0, Metrics[0]);
+        gossip.Heartbeat();
+        Assert.All(gossip.Deliveries, count => Assert.Equal(1, count));
+    }
+
+    [Fact]
+    public void Patient_hosts_and_those_of_other_kinds_get_all_messages_of_each_other_at_once()
+    {
+        var gossip = Start(30, host => new[] { MeshOnly, Direct, Patient }[host % 3]);
+        gossip.Disconnect(2, 5);
+        for (var host = 0; host < 30; host++)
+            gossip.Publish(host, Metrics[0]);
+        Assert.All(gossip.Deliveries, count => Assert.Equal(30, count));
     }
 
     [Fact]

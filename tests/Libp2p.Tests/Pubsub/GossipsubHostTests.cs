@@ -72,6 +72,24 @@ public sealed class GossipsubHostTests
         return nodes;
     }
 
+    [Fact]
+    public async Task Patched_frames_are_short_and_their_messages_reach_a_host_without_that_protocol()
+    {
+        var patching = Quick with { PatchesFrames = true };
+        Node[] nodes = [await Node.StartAsync(patching), await Node.StartAsync(patching), await Node.StartAsync()];
+        await nodes[0].ConnectAsync(nodes[1]);
+        await nodes[1].ConnectAsync(nodes[2]);
+        await Eventually.HoldsAsync(() => nodes.All(node => node.Gossip.MeshOf(Topic).Count == node.Host.ConnectedPeers.Count));
+        string[] messages = [.. Enumerable.Range(0, 10).Select(number => $"{number}".PadRight(900))];
+
+        foreach (var message in messages)
+            nodes[0].Gossip.Publish(Topic, Encoding.UTF8.GetBytes(message));
+
+        await EachGotOnceAsync(nodes, messages);
+        Assert.InRange(nodes[0].Host.Traffic.Single(each => each.Protocol == PubsubProtocols.Patched).Sent, 900, 2500);
+        await StopAsync(nodes);
+    }
+
     private static async Task StopAsync(IEnumerable<Node> nodes)
     {
         foreach (var node in nodes) await node.DisposeAsync();

@@ -32,6 +32,7 @@ public sealed class Gossipsub : IHostObserver, IAsyncDisposable
 
     private readonly Libp2pHost _host;
     private readonly GossipsubOptions _options;
+    private readonly IReadOnlyList<string> _protocols;
     private readonly GossipsubLog _log;
     private readonly GossipsubMetrics _metrics = new();
     private readonly GossipsubCore _core;
@@ -53,6 +54,7 @@ public sealed class Gossipsub : IHostObserver, IAsyncDisposable
         ArgumentNullException.ThrowIfNull(host);
         _host = host;
         _options = options ?? new GossipsubOptions();
+        _protocols = _options.PatchesFrames ? [PubsubProtocols.Patched, .. PubsubProtocols.All] : PubsubProtocols.All;
         _log = new GossipsubLog(logger ?? NullLogger.Instance);
         _core = new GossipsubCore(host.Id, _options, host.Options.Random)
         {
@@ -61,7 +63,7 @@ public sealed class Gossipsub : IHostObserver, IAsyncDisposable
         };
         // Starts at the clock's nanoseconds, so that a restarted peer does not repeat numbers that others remember.
         _sequence = (ulong)(host.Options.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100;
-        foreach (var protocol in PubsubProtocols.All) host.Handle(protocol, ReceiveAsync);
+        foreach (var protocol in _protocols) host.Handle(protocol, ReceiveAsync);
         _observing = host.Observe(this);
         foreach (var connection in host.Connections)
             if (connection.Identified.IsCompleted) OnIdentified(connection);
@@ -190,7 +192,7 @@ public sealed class Gossipsub : IHostObserver, IAsyncDisposable
                 {
                     if (IsServed(peer)) return;
                 }
-                var stream = await connection.NewStreamAsync(PubsubProtocols.All, _stopping.Token);
+                var stream = await connection.NewStreamAsync(_protocols, _stopping.Token);
                 stream.Class = TrafficClass.Control;
                 gossip = new OutboundRpcStream(stream, _options.OutboundQueue, () => Dropped(peer));
                 lock (_gate)
@@ -251,10 +253,12 @@ public sealed class Gossipsub : IHostObserver, IAsyncDisposable
         former?.Reset();
         try
         {
-            while (await stream.Input.ReadFrameBytesAsync(_options.MaxRpcSize, cancellationToken) is { } frame)
+            var patcher = stream.Protocol == PubsubProtocols.Patched ? new FramePatcher() : null;
+            var maxLength = _options.MaxRpcSize + (patcher is null ? 0 : FramePatcher.MaxOverhead);
+            while (await stream.Input.ReadFrameBytesAsync(maxLength, cancellationToken) is { } packet)
             {
-                if (frame.Length == 0) continue;
-                if (!PubsubRpc.TryParse(frame, out var rpc))
+                if (packet.Length == 0) continue;
+                if ((patcher is null ? packet : patcher.Unpack(packet)) is not { } frame || !PubsubRpc.TryParse(frame, out var rpc))
                 {
                     _log.Garbage(peer, "a frame is no protobuf");
                     stream.Reset();
@@ -458,7 +462,7 @@ public sealed class Gossipsub : IHostObserver, IAsyncDisposable
     {
         if (_stopping.IsCancellationRequested) return;
         _observing.Dispose();
-        foreach (var protocol in PubsubProtocols.All) _host.RemoveHandler(protocol);
+        foreach (var protocol in _protocols) _host.RemoveHandler(protocol);
         await _stopping.CancelAsync();
         Task[] tasks;
         PeerStream[] streams;

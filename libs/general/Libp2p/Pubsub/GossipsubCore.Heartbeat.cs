@@ -13,7 +13,8 @@ public sealed partial class GossipsubCore
         {
             MaintainMesh(topic, members, now, output);
             Gossip(topic, members.Contains, output);
-            OfferToRecipients(topic, output);
+            if (IsPatient(topic)) OfferToSuccessor(topic, output);
+            else OfferToRecipients(topic, output);
         }
         MaintainFanouts(now, output);
         _history.Shift();

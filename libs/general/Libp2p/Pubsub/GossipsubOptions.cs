@@ -66,6 +66,15 @@ public sealed record GossipsubOptions
     /// </summary>
     public int MaxDirectPeers { get; init; }
 
+    /// <summary>
+    /// Topics whose direct messages may be a heartbeat late if a link has failed unnoticed. Receivers only offer them to that listed peer,
+    /// instead of relaying them.
+    /// </summary>
+    public IReadOnlyCollection<string> PatientTopics { get; init; } = [];
+
+    /// <summary>Whether <see cref="PubsubProtocols.Patched"/> is offered and preferred.</summary>
+    public bool PatchesFrames { get; init; }
+
     /// <summary>Minimum size in bytes of messages for which IDONTWANT is sent.</summary>
     public int IDontWantThreshold { get; init; } = 1024;
 

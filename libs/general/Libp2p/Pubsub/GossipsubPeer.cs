@@ -49,13 +49,16 @@ public static class PubsubProtocols
     /// <summary>floodsub.</summary>
     public const string Floodsub = "/floodsub/1.0.0";
 
-    /// <summary>All that are spoken, best first.</summary>
+    /// <summary>meshsub 1.2.0, with each frame passed through a <see cref="FramePatcher"/>. Other implementations lack it.</summary>
+    public const string Patched = "/cluster-micro/meshsub/1.0.0";
+
+    /// <summary>The standard ones that are spoken, best first.</summary>
     public static IReadOnlyList<string> All { get; } = ["/meshsub/1.3.0", "/meshsub/1.2.0", "/meshsub/1.1.0", "/meshsub/1.0.0", Floodsub];
 
     /// <summary>Returns the features of a protocol version.</summary>
     public static PubsubFeatures FeaturesOf(string protocol) => protocol switch
     {
-        "/meshsub/1.3.0" or "/meshsub/1.2.0" => PubsubFeatures.Mesh | PubsubFeatures.PruneDetails | PubsubFeatures.IDontWant,
+        Patched or "/meshsub/1.3.0" or "/meshsub/1.2.0" => PubsubFeatures.Mesh | PubsubFeatures.PruneDetails | PubsubFeatures.IDontWant,
         "/meshsub/1.1.0" => PubsubFeatures.Mesh | PubsubFeatures.PruneDetails,
         "/meshsub/1.0.0" => PubsubFeatures.Mesh,
         _ => PubsubFeatures.None,

@@ -22,9 +22,12 @@ internal sealed class MessageCache(int length, int gossip)
     }
 
     /// <summary>Returns the messages of a topic from the windows that are gossiped about.</summary>
-    public List<(MessageId Id, PubsubMessage Message)> GetGossiped(string topic) =>
+    public List<(MessageId Id, PubsubMessage Message)> GetGossiped(string topic) => GetRecent(topic, gossip);
+
+    /// <summary>Returns the messages of a topic from the last few windows.</summary>
+    public List<(MessageId Id, PubsubMessage Message)> GetRecent(string topic, int windows) =>
     [
-        .. _windows.Take(gossip).SelectMany(window => window).Where(entry => entry.Topic == topic)
+        .. _windows.Take(windows).SelectMany(window => window).Where(entry => entry.Topic == topic)
             .Select(entry => (entry.Id, _messages[entry.Id].Message)),
     ];
 

@@ -10,10 +10,12 @@ internal sealed class OutboundRpcStream
     private readonly Channel<PubsubRpc> _queue;
     private readonly Lock _lock = new();
     private readonly PendingState _state = new();
+    private readonly FramePatcher? _patcher;
 
     public OutboundRpcStream(PeerStream stream, int capacity, Action dropped)
     {
         _stream = stream;
+        _patcher = stream.Protocol == PubsubProtocols.Patched ? new() : null;
         _queue = Channel.CreateBounded<PubsubRpc>(new BoundedChannelOptions(capacity) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true },
             lost =>
             {
@@ -67,9 +69,11 @@ internal sealed class OutboundRpcStream
     {
         PubsubRpc? state;
         lock (_lock) state = _state.Take();
-        if (state is not null) _stream.Output.WriteFrame(state.Encode());
-        if (!rpc.IsEmpty) _stream.Output.WriteFrame(rpc.Encode());
+        if (state is not null) WriteFrame(state.Encode());
+        if (!rpc.IsEmpty) WriteFrame(rpc.Encode());
     }
+
+    private void WriteFrame(byte[] frame) => _stream.Output.WriteFrame(_patcher is null ? frame : _patcher.Pack(frame).Span);
 
     private async Task WatchAsync(CancellationTokenSource stop)
     {

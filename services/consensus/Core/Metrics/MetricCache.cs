@@ -181,6 +181,13 @@ public sealed class MetricCache(TimeProvider clock)
         }
     }
 
+    /// <summary>Returns the IDs of the IPFS daemons that serve other peers, apart from the one that a peer uses itself.</summary>
+    public string[] ListOtherDaemons(PeerId peer) =>
+    [
+        .. Latest("ping").Select(static ping => ping.Peer).Where(IsServing).Select(each => PingOf(each).IpfsId)
+            .Except([PingOf(peer).IpfsId, string.Empty]),
+    ];
+
     /// <summary>Returns a tag as a peer states it. An untrusted peer can state anything.</summary>
     public PeerTag FindTag(PeerId peer, string name)
     {

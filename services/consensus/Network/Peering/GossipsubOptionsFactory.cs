@@ -19,6 +19,9 @@ internal static class GossipsubOptionsFactory
     {
         var (pubsub, usual) = (cluster.Pubsub, new GossipsubOptions());
         var factor = pubsub.DFactor;
+
+        // The ping before a lost one is valid for another interval, within which an offer must make up for the loss.
+        var canMetricsWait = pubsub.HeartbeatInterval.ToTimeSpan() * 3 <= cluster.MonitorPingInterval.ToTimeSpan() * 2;
         return usual with
         {
             Degree = factor * usual.Degree,
@@ -33,6 +36,8 @@ internal static class GossipsubOptionsFactory
             SeenTtl = SeenFor,
             FloodPublish = pubsub.FloodPublish,
             MaxDirectPeers = MaxDirectPeers,
+            PatientTopics = canMetricsWait ? [PubsubTopics.Metrics] : [],
+            PatchesFrames = true,
             PeerExchange = !cluster.FollowerMode,
             MessageIdOf = MessageId.ShortAuthor(AuthorBytes),
         };

@@ -37,9 +37,16 @@ public sealed class IpfsSwarmConnector(
     private readonly Signal _due = new();
     private bool _hasWaited;
     private bool _hasConnected;
+    private bool _isRepetition;
 
     /// <summary>Whether the rounds repeat. A private network has no bootstrap nodes through which IPFS daemons meet again after an outage.</summary>
     public bool Repeats { get; init; }
+
+    /// <summary>
+    /// Returns the IDs of the other members' running IPFS daemons, as their pings name them. With it, a repeated round is left out while
+    /// all of them are connected, because a round calls every member.
+    /// </summary>
+    public Func<IReadOnlyCollection<string>>? ListDaemons { get; init; }
 
     /// <inheritdoc/>
     public string Name => "ipfs-swarm";
@@ -84,14 +91,33 @@ public sealed class IpfsSwarmConnector(
     {
         if (!_hasWaited)
         {
+            _isRepetition = _hasConnected && !_due.WhenSet.IsCompleted;
             _due.Reset();
             _hasWaited = true;
             return Pace.After(_hasConnected && delay > MaxReturnDelay ? MaxReturnDelay : delay);
         }
 
-        await ConnectAsync(cancellationToken);
+        if (!_isRepetition || !await AreAllConnectedAsync(cancellationToken))
+            await ConnectAsync(cancellationToken);
         (_hasWaited, _hasConnected) = (false, true);
         return UntilDue;
+    }
+
+    private async Task<bool> AreAllConnectedAsync(CancellationToken cancellationToken)
+    {
+        if (ListDaemons?.Invoke() is not { } daemons)
+            return false;
+        try
+        {
+            var deadline = DateTime.UtcNow + RepeatInterval;
+            var swarm = await _connector.SwarmPeersAsync(new V1.Empty(), deadline: deadline, cancellationToken: cancellationToken);
+            return !daemons.Except(swarm.Peers).Any();
+        }
+        catch (RpcException) when (!cancellationToken.IsCancellationRequested)
+        {
+            // The round meets the same error, and logs it.
+            return false;
+        }
     }
 
     private async Task WatchHealthAsync(Action alive, CancellationToken cancellationToken)

@@ -86,7 +86,9 @@ public sealed class MetricGossip : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(metrics);
         var messages = new List<ReadOnlyMemory<byte>>();
-        foreach (var metric in metrics)
+
+        // In a constant order, a frame differs from the last one in few bytes.
+        foreach (var metric in metrics.OrderBy(static metric => metric.Name, StringComparer.Ordinal))
         {
             if (metric.IsDiscarded(Now))
             {

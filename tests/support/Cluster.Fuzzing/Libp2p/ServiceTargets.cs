@@ -17,6 +17,10 @@ public static class PubsubTarget
     /// <summary>The target.</summary>
     public static void Fuzz(ReadOnlySpan<byte> input)
     {
+        var (sender, receiver) = (new FramePatcher(), new FramePatcher());
+        foreach (byte[] sent in (byte[][])[new byte[input.Length], input.ToArray()])
+            Check.That(sent.AsSpan().SequenceEqual(receiver.Unpack(sender.Pack(sent).Span)), "a patched frame has changed");
+        receiver.Unpack(input);
         if (!PubsubRpc.TryParse(input, out var rpc)) return;
         Check.That(PubsubRpc.TryParse(rpc.Encode(), out _), "what was read cannot be written");
         var core = new GossipsubCore(Key.PeerId, new GossipsubOptions { MessageIdOf = MessageId.ShortAuthor(16) }, new Random(1));
