@@ -199,8 +199,10 @@ export const text = {
     started: 'The job has started.',
     stopped: 'The job was stopped.',
     blocked: (count: Count) => `${pins(count)} cannot be moved`,
-    left: (count: Count, size: Count, time?: string) =>
-      `${pins(count)} (${bytes(size)}) remaining${time ? `, about ${duration(time)} left` : ''}`,
+    automaticRepair: 'Automatic repair',
+    left: (count: Count, size: Count, rate: Count, time?: string) =>
+      `${pins(count)} (${bytes(size)}) remaining${Number(rate) > 0 ? ` at ${bytes(rate)}/s` : ''}` +
+      (time ? `, about ${duration(time)} left` : ''),
     plan: (count: number, size: Count) =>
       count > 0
         ? `This moves ${pins(count)} (about ${bytes(size)}). An old copy is removed only after its new copy is complete.`

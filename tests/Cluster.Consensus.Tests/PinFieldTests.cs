@@ -29,7 +29,7 @@ public sealed class PinFieldTests
     private const string OfUploads = "Base BaseName BaseRule KeepsLabels HasDefaultName";
 
     // v1.1.6 has no place for these, in its JSON or in its calls.
-    private const string Own = "LeavingPeers HasUserAllocations Author RemovedBy Basis FirstTimestamp Ancestry";
+    private const string Own = "LeavingPeers HasUserAllocations Author RemovedBy Basis FirstTimestamp Ancestry ReplacedPeers";
 
     private static readonly GoTime Time = GoTime.FromUnix(1_700_000_000);
 
@@ -39,6 +39,7 @@ public sealed class PinFieldTests
         Type = PinType.Data,
         Allocations = [TestPeer.Id(1), TestPeer.Id(2)],
         LeavingPeers = [TestPeer.Id(2)],
+        ReplacedPeers = [TestPeer.Id(5)],
         HasUserAllocations = true,
         Author = "anna",
         RemovedBy = "ben",
@@ -83,7 +84,7 @@ public sealed class PinFieldTests
         ["msgpack of peer calls"] = new($"{OfUploads} {Own}", ThroughMsgpack),
         ["JSON"] = new($"{OfUploads} {Own}", static pin => ThroughJson(output => ApiJsonWriter.Write(output, pin))),
         ["message, read as a record"] = new(
-            $"{OfRequests} Basis FirstTimestamp", static pin => PinRecord.Read(pin.ToMessage().ToByteArray())),
+            $"{OfRequests} Basis FirstTimestamp ReplacedPeers", static pin => PinRecord.Read(pin.ToMessage().ToByteArray())),
         ["message of a request"] = new(
             $"Timestamp {Own}", static pin => new V1.PinRequest { Cid = pin.Cid.ToByteString(), Preset = pin.ToMessage() }.ToModel()),
 

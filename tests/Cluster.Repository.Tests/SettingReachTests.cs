@@ -32,6 +32,7 @@ public sealed class SettingReachTests
     [
         Reads("replicas.copy_before_release", false, Tracker, p => p.Tracker.CopyBeforeRelease, false),
         Reads("replicas.add_requires_minimum", false, Gateway, p => p.File.Replicas.AddRequiresMinimum, false),
+        Reads("replicas.silence_delay", "7h", Consensus, p => p.Consensus.Replicas.SilenceDelay.ToTimeSpan(), Hours),
         Reads("replicas.repair_delay", "7h", Consensus, p => p.Consensus.RepairDelay, Hours),
         Reads("replicas.concurrent_moves", 7, Consensus, p => p.Consensus.ConcurrentMoves, 7),
         Reads("replicas.auto_rebalance", true, Consensus, p => p.Consensus.AutoRebalance, true),

@@ -22,7 +22,7 @@ internal static class OverviewOutput
         if (overview.ListIndex is { } index)
             text.Append("\nIndex  ").Append(index.Percent).Append(" % built; lists of the Pinning Service API wait for it");
         foreach (var job in overview.Jobs)
-            text.Append("\nJob    ").Append(FormatJob(job, overview));
+            text.Append("\nJob    ").Append(FormatJob(job, overview)).Append(FormatProgress(job.Progress, now));
         foreach (var note in overview.Notes)
             text.Append("\nNote   ").Append(TerminalText.Escape(note));
         text.Append("\n\n").Append(PeerTables.FormatPeers(overview.Peers, now, width, withIds: false));
@@ -70,6 +70,18 @@ internal static class OverviewOutput
     private static string FormatJob(Job job, Overview overview)
     {
         var name = overview.Peers.FirstOrDefault(peer => peer.Id == job.Peer)?.Name ?? "";
-        return job.Type.ToString().ToLowerInvariant() + (job.Peer.Length > 0 ? $" of {TextOutput.PeerLabel(name, job.Peer)}" : "");
+        return (job.Automatic ? "automatic " : "") + job.Type.ToString().ToLowerInvariant()
+            + (job.Peer.Length > 0 ? $" of {TextOutput.PeerLabel(name, job.Peer)}" : "");
+    }
+
+    private static string FormatProgress(JobProgress? progress, GoTime now)
+    {
+        if (progress is not { Settled: false, RemainingBytes: > 0 })
+            return "";
+        var left = $": {HumanReadable.Count(progress.RemainingPins, "pin")} ({HumanReadable.Bytes((ulong)progress.RemainingBytes)}) left";
+        var rate = progress.BytesPerSecond > 0 ? $" at {HumanReadable.Bytes((ulong)progress.BytesPerSecond)}/s" : "";
+        return left + rate + (progress.TimeLeft is { } time
+            ? $", done {HumanReadable.Age(GoTime.FromUnix(now.UnixSeconds + time.Seconds), now)}"
+            : "; ask again for the rate");
     }
 }

@@ -48,10 +48,12 @@ function Progress({ job: { type, progress, endTime } }: { job: Job }) {
   return (
     <div class="gauge">
       <Bar fraction={1 - left} />
-      {text.jobs.left(progress.remainingPins, progress.remainingBytes, progress.timeLeft)}
+      {text.jobs.left(progress.remainingPins, progress.remainingBytes, progress.bytesPerSecond, progress.timeLeft)}
     </div>
   );
 }
+
+const kindOf = (job: Job) => (job.automatic ? text.jobs.automaticRepair : text.jobs.types[job.type]);
 
 export function Jobs({ jobs }: { jobs: Job[] }) {
   if (jobs.length === 0) return null;
@@ -61,13 +63,13 @@ export function Jobs({ jobs }: { jobs: Job[] }) {
         rows={jobs}
         rowKey={(job) => job.type + job.peer}
         columns={[
-          { title: text.columns.job, cell: (job) => <b>{text.jobs.name(text.jobs.types[job.type], peerName(job.peer))}</b> },
+          { title: text.columns.job, cell: (job) => <b>{text.jobs.name(kindOf(job), peerName(job.peer))}</b> },
           { title: text.columns.progress, kind: 'wide', cell: (job) => <Progress job={job} /> },
           { title: text.columns.since, cell: (job) => <Time value={job.startTime} /> },
           mayManage.value && {
             title: text.columns.actions,
             kind: 'actions',
-            cell: (job) => <StopJobButton type={job.type} peer={job.peer} />,
+            cell: (job) => !job.automatic && <StopJobButton type={job.type} peer={job.peer} />,
           },
         ]}
       />

@@ -5,7 +5,7 @@ import { text } from '../text';
 
 function describe({ jobs, pins, peers, counts, minCopies, automaticRepair }: Overview, problem: Problem) {
   const words = text.problems.repair;
-  if (jobs.some((job) => job.type === 'JOB_TYPE_REPAIR' && !job.progress?.settled)) return words.ordered;
+  if (jobs.some((job) => job.type === 'JOB_TYPE_REPAIR' && !job.automatic && !job.progress?.settled)) return words.ordered;
   if (findPeer(problem.peer?.id)?.maintenanceEndTime) return words.maintenance;
   if (pins?.degraded === '0' && pins.unavailable === '0' && !isCountOutdated.value)
     return pins.lastCopy === '0' ? words.unneeded : words.lastCopy;

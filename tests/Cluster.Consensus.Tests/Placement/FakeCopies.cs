@@ -30,6 +30,9 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
     /// <summary>The number of copies of each pin that peers without an allocation retain.</summary>
     public int Retained { get; set; }
 
+    /// <summary>The peers that report a copy of each pin that is not allocated to them.</summary>
+    public HashSet<PeerId> Retaining { get; } = [];
+
     public ulong Size { get; set; } = 100 << 20;
 
     /// <summary>The number of copies for which each peer has room.</summary>
@@ -59,6 +62,7 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
                 .Select(peer => new PeerCopy(peer, GetState(peer)) { Size = query.Cids is null ? 0 : Size, FetchedBytes = Fetched })
                 .Select(copy => copy with { IsReliable = copy.State == CopyState.Good && !query.Leaving.Contains(copy.Peer) })
                 .ToList();
+            var awaitsReplacement = pin.ReplacedPeers.Count > 0 && copies.Exists(copy => copy.State != CopyState.Good);
             var good = copies.Where(copy => copy.State == CopyState.Good).Select(copy => copy.Peer).ToList();
             var (needed, elsewhere) = (pin.Options.Replication.Minimum, good.Except(query.Leaving).Count());
             var isOnLeaving = pin.Allocations!.Any(query.Leaving.Contains);
@@ -70,7 +74,9 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
                 LosesLastCopy = isOnLeaving && elsewhere == 0,
                 BreaksRule = BreaksRule(pin),
                 LacksAllocations = copies.Count < needed,
+                AwaitsReplacement = awaitsReplacement,
             };
+            copies.AddRange(Retaining.Except(pin.Allocations!).Select(peer => new PeerCopy(peer, CopyState.Retained) { Size = Size }));
             lastCopies += count.LosesLastCopy ? 1 : 0;
             if (visit is not null && query.Filter?.Invoke(count) != false && !await visit(new PinCensus(pin, count, copies)))
                 break;

@@ -108,8 +108,24 @@ public sealed class OverviewTests
         Assert.Null(estimator.Observe(start, 10, 1000).TimeLeft);
         var progress = estimator.Observe(start.AddSeconds(10), 5, 900);
         Assert.Equal((90, 10, 1000), (progress.TimeLeft.Seconds, progress.TotalPins, progress.TotalBytes));
+        Assert.Equal(10, progress.BytesPerSecond);
         Assert.NotNull(estimator.Observe(start.AddMinutes(5), 5, 900).TimeLeft);
         Assert.Null(estimator.Observe(start.AddMinutes(10), 5, 900).TimeLeft);
+    }
+
+    [Fact]
+    public void The_command_line_shows_the_rate_of_a_repair_and_the_time_left()
+    {
+        var (estimator, start) = (new ProgressEstimator(), DateTimeOffset.UnixEpoch);
+        Assert.Contains("\nJob    automatic repair: 10 pins (900 MB) left; ask again for the rate\n", Format(0, 10, 900_000_000));
+        Assert.Contains("\nJob    automatic repair: 9 pins (875 MB) left at 250 kB/s, done in 58m\n", Format(100, 9, 875_000_000));
+
+        string Format(int seconds, long pins, long bytes)
+        {
+            var progress = estimator.Observe(start.AddSeconds(seconds), pins, bytes);
+            var overview = new Overview { Jobs = { new Job { Type = JobType.Repair, Automatic = true, Progress = progress } } };
+            return Ctl.Output.OverviewOutput.Format(overview, Model.GoTime.FromUnix(1_700_000_000), width: 120);
+        }
     }
 
     [Fact]

@@ -20,6 +20,9 @@ public sealed record Pin
     /// <summary>Those of the allocations that are removed when the others have confirmed their copies. Not part of the JSON form.</summary>
     public IReadOnlyList<PeerId> LeavingPeers { get; init; } = [];
 
+    /// <summary>The holders that a repair has replaced while they were away, and that may come back. Not part of the JSON form.</summary>
+    public IReadOnlyList<PeerId> ReplacedPeers { get; init; } = [];
+
     /// <summary>Whether a user chose the allocations, so that rebalancing leaves them alone. Not part of the JSON form.</summary>
     public bool HasUserAllocations { get; init; }
 

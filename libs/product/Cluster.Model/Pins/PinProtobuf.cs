@@ -19,6 +19,7 @@ public static class PinProtobuf
     private const int AuthorField = 103;
     private const int FirstTimestampField = 105;
     private const int AncestryField = 106;
+    private const int ReplacedPeersField = 107;
 
     /// <summary>Writes <paramref name="pin"/> to <paramref name="output"/>.</summary>
     public static void Write(IBufferWriter<byte> output, Pin pin)
@@ -80,7 +81,7 @@ public static class PinProtobuf
         var depth = 0;
         var options = new OptionFields();
         string? badAllocation = null;
-        List<PeerId>? leaving = null;
+        List<PeerId>? leaving = null, replaced = null;
         var hasUserAllocations = false;
         var author = string.Empty;
 
@@ -104,6 +105,9 @@ public static class PinProtobuf
                 case (LeavingPeersField, 2) when GoAddressParser.TryReadPeerId(reader.Content, out var leavingPeer, out _):
                     (leaving ??= []).Add(leavingPeer);
                     break;
+                case (ReplacedPeersField, 2) when GoAddressParser.TryReadPeerId(reader.Content, out var replacedPeer, out _):
+                    (replaced ??= []).Add(replacedPeer);
+                    break;
                 case (HasUserAllocationsField, 0): hasUserAllocations = reader.Number != 0; break;
                 case (AuthorField, 2): author = Encoding.UTF8.GetString(reader.Content); break;
                 case (FirstTimestampField, 0): firstTimestamp = reader.Number; break;
@@ -121,6 +125,7 @@ public static class PinProtobuf
             Type = PinTypes.FromStoredIndex(type),
             Allocations = allocations,
             LeavingPeers = leaving?.ToArray() ?? [],
+            ReplacedPeers = replaced?.ToArray() ?? [],
             HasUserAllocations = hasUserAllocations,
             Author = author,
             MaxDepth = depth,
@@ -162,6 +167,8 @@ public static class PinProtobuf
         fields.Text(AuthorField, pin.Author);
         fields.Varint(FirstTimestampField, pin.FirstTimestamp.IsZero ? 0 : unchecked((ulong)pin.FirstTimestamp.UnixSeconds));
         fields.Bytes(AncestryField, pin.Ancestry?.ToBytes());
+        for (var i = 0; i < pin.ReplacedPeers.Count; i++)
+            fields.BytesAlways(ReplacedPeersField, pin.ReplacedPeers[i].Bytes);
     }
 
     private static void OptionsOf(ref ProtobufWriter fields, PinOptions options)

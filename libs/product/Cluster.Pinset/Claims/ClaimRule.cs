@@ -108,6 +108,7 @@ public static class ClaimRule
     {
         Allocations = placed.Allocations,
         LeavingPeers = placed.LeavingPeers,
+        ReplacedPeers = placed.ReplacedPeers,
         HasUserAllocations = placed.HasUserAllocations,
     };
 
@@ -157,7 +158,7 @@ public static class ClaimRule
         pin is { FirstTimestamp.IsZero: true, Ancestry: null } ? pin : pin with { FirstTimestamp = default, Ancestry = null });
 
     private static Pin WithoutPlacement(Pin pin) =>
-        pin with { Allocations = [], LeavingPeers = [], HasUserAllocations = false, Basis = null };
+        pin with { Allocations = [], LeavingPeers = [], ReplacedPeers = [], HasUserAllocations = false, Basis = null };
 
     private static Pin WithoutBasis(Pin pin) => pin.Basis is null ? pin : pin with { Basis = null };
 }

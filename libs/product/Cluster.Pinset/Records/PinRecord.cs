@@ -23,7 +23,8 @@ public static class PinRecord
         var ancestry = pin.Ancestry?.ToBytes() ?? [];
         var size = SizeOfBytes(pin.Cid.Bytes.Length) + 2 + SizeOfPeers(pin.Allocations) + 6 + SizeOfBytes(pin.Reference.Bytes.Length)
             + TimeSize(pin.Timestamp) + SizeOfBytes(optionsSize, evenEmpty: true) + SizeOfPeers(pin.LeavingPeers) + 2 + SizeOfText(pin.Author)
-            + TimeSize(pin.FirstTimestamp) + (basis is null ? 0 : SizeOfBytes(basis.Length, evenEmpty: true)) + SizeOfBytes(ancestry.Length);
+            + TimeSize(pin.FirstTimestamp) + (basis is null ? 0 : SizeOfBytes(basis.Length, evenEmpty: true))
+            + SizeOfBytes(ancestry.Length) + SizeOfPeers(pin.ReplacedPeers);
         var bytes = new byte[size];
         var writer = new ProtobufWriter(bytes);
         writer.Bytes(1, pin.Cid.Bytes);
@@ -47,6 +48,8 @@ public static class PinRecord
             writer.BytesAlways(12, basis);
         WriteTime(ref writer, 13, pin.FirstTimestamp);
         writer.Bytes(14, ancestry);
+        for (var i = 0; i < pin.ReplacedPeers.Count; i++)
+            writer.BytesAlways(15, pin.ReplacedPeers[i].Bytes);
         return writer.Length == bytes.Length ? bytes : bytes[..writer.Length];
     }
 
@@ -62,7 +65,7 @@ public static class PinRecord
         var depth = 0;
         GoTime timestamp = default, firstTimestamp = default;
         ReadOnlySpan<byte> options = default;
-        List<PeerId>? allocations = null, leaving = null;
+        List<PeerId>? allocations = null, leaving = null, replaced = null;
         var hasUserAllocations = false;
         PinBasis? basis = null;
         PinAncestry? ancestry = null;
@@ -86,6 +89,7 @@ public static class PinRecord
                 case 12 when hasBasis: basis = PinBasisCodec.Read(reader.Content); break;
                 case 13: firstTimestamp = ReadTime(reader.Content); break;
                 case 14: ancestry = PinAncestry.Read(reader.Content); break;
+                case 15: (replaced ??= []).Add(PeerId.FromBytes(reader.Content)); break;
             }
         }
 
@@ -95,6 +99,7 @@ public static class PinRecord
             Type = type,
             Allocations = allocations is null ? [] : allocations,
             LeavingPeers = leaving?.ToArray() ?? [],
+            ReplacedPeers = replaced?.ToArray() ?? [],
             HasUserAllocations = hasUserAllocations,
             Author = author,
             RemovedBy = removedBy,

@@ -28,6 +28,7 @@ public readonly ref struct PinRecordView
                 case 7: options = reader.Content; break;
                 case 8: HasLeavingPeers = true; break;
                 case 9: HasUserAllocations = reader.Number != 0; break;
+                case 15: HasReplacedPeers = true; break;
             }
         }
 
@@ -83,6 +84,9 @@ public readonly ref struct PinRecordView
 
     /// <summary>Whether a move is in progress.</summary>
     public bool HasLeavingPeers { get; }
+
+    /// <summary>Whether a repair has replaced holders that were away.</summary>
+    public bool HasReplacedPeers { get; }
 
     /// <summary>Whether a user chose the allocations.</summary>
     public bool HasUserAllocations { get; }

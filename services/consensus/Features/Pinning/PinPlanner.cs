@@ -251,6 +251,7 @@ public sealed partial class PinPlanner(
         {
             Cid = requested.Cid,
             Timestamp = now,
+            ReplacedPeers = [],
             Options = Inherit(source.Options, options, target) with
             {
                 PinUpdate = options.PinUpdate == requested.Cid ? source.Options.PinUpdate : options.PinUpdate,

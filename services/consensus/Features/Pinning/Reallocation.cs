@@ -11,9 +11,15 @@ public sealed record Reallocation(Pin Stored, IReadOnlyList<PeerId> Allocations)
     /// <inheritdoc cref="Pin.LeavingPeers"/>
     public IReadOnlyList<PeerId> LeavingPeers { get; init; } = [];
 
+    /// <inheritdoc cref="Pin.ReplacedPeers"/>
+    public IReadOnlyList<PeerId> ReplacedPeers { get; init; } = [];
+
     /// <inheritdoc cref="Pin.HasUserAllocations"/>
     public bool HasUserAllocations { get; init; } = Stored.HasUserAllocations;
 
     /// <summary>The pin afterwards. Its options and its timestamp are the user's.</summary>
-    public Pin Result => Stored with { Allocations = Allocations, LeavingPeers = LeavingPeers, HasUserAllocations = HasUserAllocations };
+    public Pin Result => Stored with
+    {
+        Allocations = Allocations, LeavingPeers = LeavingPeers, ReplacedPeers = ReplacedPeers, HasUserAllocations = HasUserAllocations,
+    };
 }

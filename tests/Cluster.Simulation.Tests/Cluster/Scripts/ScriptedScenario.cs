@@ -67,7 +67,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
 
     private static ClusterOptions CreateOptions(Script script) => new()
     {
-        DisableRepinning = script != Script.LimitedUserLosesHolder,
+        DisableRepinning = script is not (Script.LimitedUserLosesHolder or Script.HolderReturnsDuringRepair),
         GcInterval = script is Script.WaitsOutlastRestarts or Script.CollectionAwaitsLostHead or Script.LongCollectionIsRare
             ? TimeSpan.FromHours(3)
             : TimeSpan.Zero,
@@ -133,6 +133,9 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.VolunteerHasLastCopies => DisplaceLastCopiesAsync(),
             Script.PinOutgrowsBudget => AllocateOversizedPinAsync(),
             Script.VolunteerMissesUpdates => MissTwoUpdatesAsync(),
+            Script.PeerMissesVersions => MissVersionsAsync(caller: null),
+            Script.PeerMissesVersionsOfUser => MissVersionsAsync(Bob),
+            Script.HolderReturnsDuringRepair => ReturnDuringRepairsAsync(),
             Script.DeltaHasRuledBase => AddOnRuledBaseAsync(),
             Script.RestoreSpreadsRuledPin => RestoreRuledOnAllPeersAsync(),
             Script.NewWriteMeetsHash => RewriteDuringHashAsync(),

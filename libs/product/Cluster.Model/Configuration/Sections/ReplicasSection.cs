@@ -33,6 +33,13 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
 
     public GoDuration RepairDelay { get => Values.Get(RepairDelayKey); init => Values = Values.With(RepairDelayKey, value); }
 
+    private static readonly Declaration<GoDuration> SilenceDelayKey = Table.Add(
+        "silence_delay", Duration, GoDuration.Zero,
+        "How long automatic repair waits for a holder after its pings have expired, before it replaces that holder.",
+        OmitWhen.WhenDefault);
+
+    public GoDuration SilenceDelay { get => Values.Get(SilenceDelayKey); init => Values = Values.With(SilenceDelayKey, value); }
+
     private static readonly Declaration<int> ConcurrentMovesKey = Table.Add(
         "concurrent_moves", Range(1, 1024), 4,
         "The number of moves that this peer fetches at once. Small pins count for less.");

@@ -23,4 +23,7 @@ public readonly record struct CopyCount(PinHealth Health, int Good, int Needed, 
 
     /// <summary>Whether fewer peers are allocated than the minimum. Retained copies can hide that, and are never released then.</summary>
     public bool LacksAllocations { get; init; }
+
+    /// <summary>Whether a repair has replaced a holder that was away, and an allocated peer has no good copy yet.</summary>
+    public bool AwaitsReplacement { get; init; }
 }

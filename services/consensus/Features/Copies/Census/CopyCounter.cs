@@ -113,6 +113,8 @@ public sealed class CopyCounter
             LosesLastCopy = losesLastCopy,
             MayBeRetained = mayBeRetained,
             BreaksRule = breaksRule,
+            AwaitsReplacement = pin.HasReplacedPeers
+                && _involved.Exists(static holder => holder is { IsAllocated: true, State: not CopyState.Good }),
             LacksAllocations = health == PinHealth.Misplaced && _involved.Count(static holder => holder.IsAllocated) < needed,
         };
     }

@@ -15,7 +15,7 @@ namespace Cluster.Consensus.Figures;
 /// </summary>
 internal sealed class OverviewBuilder(
     PeerDirectory directory, ClusterFigures cluster, CopyQueries copies, JobRequests requests, ClusterOptions settings, ApiSteps steps,
-    PeerDescriber describer, TimeProvider timeProvider, IHostApplicationLifetime lifetime)
+    PeerDescriber describer, MoveSurvey survey, TimeProvider timeProvider, IHostApplicationLifetime lifetime)
 {
     /// <summary>A regular pass of the scrub is shown as a job only while it has this much left, because most take a moment.</summary>
     private const ulong MinShownPassBytes = 1_000_000_000;
@@ -42,7 +42,9 @@ internal sealed class OverviewBuilder(
         var (census, isOutdated) = isFollower ? default : await _census.GetAsync(figures);
         var count = census?.Value;
         var plan = isFollower ? null : PinPreview.ToPlan(cluster.PreviewAllocation(PinScope.Background, new()));
-        var errors = await AddProgressAsync(isFollower ? [] : Array.FindAll(jobs, job => job.Type != JobType.Maintenance));
+        var mayBeRepairing = !settings.DisableRepinning && count?.Pins is { Degraded: > 0 } && jobs.All(job => job.Type != JobType.Repair);
+        Job[] repairs = mayBeRepairing ? [new() { Type = JobType.Repair, Automatic = true }] : [];
+        var errors = await AddProgressAsync(isFollower ? [] : [.. jobs.Where(job => job.Type != JobType.Maintenance), .. repairs]);
         var overview = new Overview
         {
             Consensus = figures.Consensus,
@@ -55,7 +57,7 @@ internal sealed class OverviewBuilder(
             FreeBytes = figures.Peers.Sum(peer => peer.GetFreeBytes().GetValueOrDefault().ToApi()),
             CapacityBytes = figures.Peers.Where(peer => peer.GetFreeBytes() is not null).Sum(peer => peer.Space.StorageMax.ToApi()),
             Peers = { peers },
-            Jobs = { jobs },
+            Jobs = { jobs, repairs.Where(static repair => repair.Progress is { Settled: false }) },
         };
         AddEstimates(overview, [.. figures.Peers.Select(peer => peer.Counts?.Scrub).OfType<V1.ScrubResponse>()]);
         if (figures.HasListIndexPercent)
@@ -139,7 +141,10 @@ internal sealed class OverviewBuilder(
         async Task<JobProgress> SurveyAsync()
         {
             var report = await steps.RunAsync(
-                "SurveyMoves", ApiTimeout.Count.ToTimeSpan(), token => requests.SurveyAsync(request, token), lifetime.ApplicationStopping);
+                "SurveyMoves",
+                ApiTimeout.Count.ToTimeSpan(),
+                token => job.Automatic ? survey.SurveyAutomaticRepairAsync(token) : requests.SurveyAsync(request, token),
+                lifetime.ApplicationStopping);
             var pins = report.Queued + report.Fetching + report.Confirming + report.Releasing + report.Blocked;
             var progress = estimator.Observe(timeProvider.GetUtcNow(), pins, report.Bytes, report.Blocked);
             progress.Settled = report.Settled;

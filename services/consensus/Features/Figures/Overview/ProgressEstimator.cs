@@ -3,7 +3,7 @@ using Google.Protobuf.WellKnownTypes;
 
 namespace Cluster.Consensus.Figures;
 
-/// <summary>Derives totals and the time left from the work that was seen remaining. Not thread-safe.</summary>
+/// <summary>Derives totals, the rate and the time left from the work that was seen remaining. Not thread-safe.</summary>
 internal sealed class ProgressEstimator
 {
     private const double MaxSeconds = 10 * 365 * 86400.0;
@@ -26,6 +26,7 @@ internal sealed class ProgressEstimator
         (_totalPins, _totalBytes) = (Math.Max(_totalPins, pins), Math.Max(_totalBytes, bytes));
         var (left, done) = bytes > 0 && _base.Bytes > bytes ? (bytes, _base.Bytes - bytes) : (now.Pins, _base.Pins - now.Pins);
         var seconds = done > 0 ? Math.Ceiling((time - _base.Time).TotalSeconds * left / done) : 0;
+        var rate = time > _base.Time ? Math.Max(0, _base.Bytes - bytes) / (time - _base.Time).TotalSeconds : 0;
         return new JobProgress
         {
             RemainingPins = pins,
@@ -33,6 +34,7 @@ internal sealed class ProgressEstimator
             RemainingBytes = bytes,
             TotalBytes = _totalBytes,
             BlockedPins = blocked,
+            BytesPerSecond = (long)rate,
             TimeLeft = seconds is > 0 and < MaxSeconds ? new Duration { Seconds = (long)seconds } : null,
         };
     }

@@ -58,6 +58,16 @@ public sealed class MoveSurvey(
         return await report.BuildAsync(isInForce, cancellationToken);
     }
 
+    /// <summary>Reports what is left of an automatic repair. The first copies of new pins are no part of it.</summary>
+    public async Task<V1.MoveReport> SurveyAutomaticRepairAsync(CancellationToken cancellationToken)
+    {
+        var view = placement.CreateView() with { Repairs = true };
+        var report = new MoveReportBuilder(census, isInForce: false);
+        var faultyPins = new CensusQuery { Filter = static count => count.HasFault || count.AwaitsReplacement };
+        await WalkAsync(faultyPins, report, pin => MoveStatus.FromRepair(pin, view), cancellationToken);
+        return await report.BuildAsync(isOpen: false, cancellationToken);
+    }
+
     /// <summary>Reports the moves of one pass of a rebalance, and all moves in progress.</summary>
     public async Task<V1.MoveReport> SurveyRebalanceAsync(CancellationToken cancellationToken)
     {

@@ -22,6 +22,12 @@ public sealed class MoveCoordinator(
 
     private static readonly TimeSpan ResultTtl = TimeSpan.FromSeconds(5);
 
+    /// <summary>
+    /// An election costs calls to other peers. While nothing is to be moved, only a rank that a restart has changed can make it outdated,
+    /// because a peer that comes or goes causes a new one.
+    /// </summary>
+    private static readonly TimeSpan IdleResultTtl = TimeSpan.FromMinutes(2);
+
     private volatile Election? _last;
 
     /// <summary>Returns the rank of the local peer, as it is told to a caller.</summary>
@@ -35,13 +41,19 @@ public sealed class MoveCoordinator(
     }
 
     /// <summary>Returns whether the local peer coordinates.</summary>
-    public async Task<bool> IsLocalAsync(CancellationToken cancellationToken)
+    public Task<bool> IsLocalAsync(CancellationToken cancellationToken) => IsLocalAsync(isIdle: false, cancellationToken);
+
+    /// <inheritdoc cref="IsLocalAsync(CancellationToken)"/>
+    /// <param name="isIdle">Whether the caller knows of no job, move or missing holder.</param>
+    /// <param name="cancellationToken">Cancels the calls to other peers.</param>
+    public async Task<bool> IsLocalAsync(bool isIdle, CancellationToken cancellationToken)
     {
         var rank = GetRank(localPeer);
         if (rank == CannotAct || !consensus.IsMember(localPeer))
             return false;
         var candidates = GetCandidates();
-        if (_last is { } last && last.Candidates.SequenceEqual(candidates) && timeProvider.GetElapsedTime(last.HeldAt) < ResultTtl)
+        var ttl = isIdle ? IdleResultTtl : ResultTtl;
+        if (_last is { } last && last.Candidates.SequenceEqual(candidates) && timeProvider.GetElapsedTime(last.HeldAt) < ttl)
             return last.IsWon;
 
         var isWon = await WinsAsync(candidates, rank, cancellationToken);

@@ -35,6 +35,7 @@ public sealed class MoveStarter(
     private RepairScan? _scan;
     private Situation? _scanned;
     private long _scannedAt;
+    private long _changedAt;
     private long _unrepairable;
     private (DateTimeOffset Date, TimeSpan Monotonic)? _startedAt;
 
@@ -58,7 +59,7 @@ public sealed class MoveStarter(
         {
             // This is also what keeps the known members up to date on every peer.
             var standing = await placement.GetStandingAsync(cancellationToken);
-            if (Observe(standing) is not { } situation || !await coordinator.IsLocalAsync(cancellationToken))
+            if (Observe(standing) is not { } situation || !await coordinator.IsLocalAsync(IsIdle(situation), cancellationToken))
                 return false;
             var progressed = await AdvanceAsync(situation, cancellationToken);
             _pending = _queue.Concat(rebalancer.Queue).Concat(_window.Moves).CountBy(static move => move.Reason).ToDictionary();
@@ -84,14 +85,18 @@ public sealed class MoveStarter(
             .Select(pin => ReplicaPlanner.Plan(pin, view)).OfType<Move>(),
     ];
 
+    /// <summary>A peer that has just started may have asked others before they were ready.</summary>
+    private bool IsIdle(Situation situation) => situation is { Jobs: [], Lost: [] } && !IsStarting && _queue.Count == 0
+        && rebalancer.Queue.Count == 0 && !_window.Moves.Any() && !situation.HasMoves;
+
     /// <summary>Times the faults of peers. Returns null if no allocation may change now.</summary>
     private Situation? Observe(Standing standing)
     {
         using var snapshot = consensus.State.CreateSnapshot();
         using var moving = snapshot.Moving();
-        var now = timeProvider.GetUtcNow();
+        var (now, hasMoves) = (timeProvider.GetUtcNow(), moving.MoveNext());
         ClusterJob[] jobs = [.. consensus.State.Jobs.All.Where(job => job.IsActive(now))];
-        if (options is { DisableRepinning: true, AutoRebalance: false } && jobs.Length == 0 && !moving.MoveNext())
+        if (options is { DisableRepinning: true, AutoRebalance: false } && jobs.Length == 0 && !hasMoves)
         {
             faults.Observe([], []);
             return null;
@@ -111,7 +116,11 @@ public sealed class MoveStarter(
         var view = present with { IsEligible = peer => present.IsEligible(peer) && !lost.Contains(peer) };
         if (!jobs.Any(static job => job.Type == ClusterJobType.Repair))
             view = view with { IsOverdue = faults.IsOverdue };
-        return new(view, jobs, lost, [.. view.Metrics.Peers.Where(view.CanReceive).Order()], holders.Any(view.Draining.Contains));
+        PeerId[] receivers = [.. view.Metrics.Peers.Where(view.CanReceive).Order()];
+        return new(view, jobs, lost, receivers, [.. live.Where(view.IsEligible).Order()], holders.Any(view.Draining.Contains))
+        {
+            HasMoves = hasMoves,
+        };
     }
 
     private async Task<bool> AdvanceAsync(Situation situation, CancellationToken cancellationToken)
@@ -141,15 +150,22 @@ public sealed class MoveStarter(
         // A peer that had not heard of the drain yet may have allocated more.
         var isOpen = situation.IsDraining || situation.Jobs.Any(NeedsRescan);
         var interval = isOpen && _queue.Count == 0 ? Min(regular, MaxJobScanInterval) : regular;
+        var hasChanged = _scan is null || !situation.IsLike(_scanned!);
+        if (hasChanged)
+            _changedAt = timeProvider.GetTimestamp();
+
+        // A holder that is back reports its copies when it has caught up, usually within seconds. One with an empty disk never does.
+        if (_scan is { AwaitsReturn: true } && _queue.Count == 0)
+            interval = Min(interval, timeProvider.GetElapsedTime(_changedAt) / 4);
         var elapsed = timeProvider.GetElapsedTime(_scannedAt);
-        if (_scan is null || !situation.IsLike(_scanned!) || (elapsed >= interval && elapsed >= MinScanInterval))
+        if (hasChanged || (elapsed >= interval && elapsed >= MinScanInterval))
         {
             (_scan, _scanned, _scannedAt) = (new RepairScan(census), situation, timeProvider.GetTimestamp());
             _queue.Clear();
             faults.ForgetCopies((regular + MinScanInterval) * 4);
         }
 
-        if (_scan.IsCompleted || _queue.Count > MaxQueued / 2)
+        if (_scan!.IsCompleted || _queue.Count > MaxQueued / 2)
             return;
         var began = timeProvider.GetTimestamp();
         var cids = await _scan.ReadAsync(MaxQueued - _queue.Count, situation.View, cancellationToken);
@@ -194,9 +210,12 @@ public sealed class MoveStarter(
     private bool NeedsRescan(ClusterJob job) => job.Type == ClusterJobType.Repair
         && _scan is { HasGaps: true } && timeProvider.GetUtcNow() - job.Since < options.RepairDelay;
 
-    private sealed record Situation(PlacementView View, ClusterJob[] Jobs, PeerId[] Lost, PeerId[] Receivers, bool IsDraining)
+    private sealed record Situation(
+        PlacementView View, ClusterJob[] Jobs, PeerId[] Lost, PeerId[] Receivers, PeerId[] Eligible, bool IsDraining)
     {
-        public bool IsLike(Situation other) => View.Standing == other.View.Standing
+        public bool HasMoves { get; init; }
+
+        public bool IsLike(Situation other) => View.Standing == other.View.Standing && Eligible.SequenceEqual(other.Eligible)
             && Jobs.SequenceEqual(other.Jobs) && Lost.SequenceEqual(other.Lost) && Receivers.SequenceEqual(other.Receivers);
     }
 }

@@ -29,6 +29,9 @@ internal sealed class RepairScan(ICopyCensus census)
     /// <summary>Whether a peer lagged in any walk, so that faults of its copies may have been missed.</summary>
     public bool HasGaps { get; private set; }
 
+    /// <summary>Whether a replaced holder is up again while its replacement goes on. It may not have reported its copy yet.</summary>
+    public bool AwaitsReturn { get; private set; }
+
     /// <summary>Number of pins below their minimum for which no peer has room.</summary>
     public long Unrepairable { get; private set; }
 
@@ -53,6 +56,7 @@ internal sealed class RepairScan(ICopyCensus census)
         ValueTask<bool> Visit(PinCensus pin)
         {
             _after = pin.Pin.Cid;
+            AwaitsReturn |= pin.Count.AwaitsReplacement && pin.Pin.ReplacedPeers.Any(view.IsEligible);
             if (ReplicaPlanner.Plan(pin, view) is not null)
                 found.Add(pin.Pin.Cid);
             else if (view.Repairs && LacksRoom(pin, view))
@@ -70,7 +74,9 @@ internal sealed class RepairScan(ICopyCensus census)
     {
         if (count.Health is PinHealth.Degraded or PinHealth.Unavailable)
             return count.Good;
-        return count.HasFault || count.IsOnLeaving || count.LacksAllocations || count.BreaksRule ? LastLevel : null;
+        return count.HasFault || count.IsOnLeaving || count.LacksAllocations || count.BreaksRule || count.AwaitsReplacement
+            ? LastLevel
+            : null;
     }
 
     /// <summary>Returns whether a pin belongs to the current walk, and notes the level of one that belongs to a later walk.</summary>

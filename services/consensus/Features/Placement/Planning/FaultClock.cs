@@ -69,7 +69,8 @@ public sealed class FaultClock(ClusterOptions options, TimeProvider timeProvider
             if (_hasMajority && _cutOffAt.TryGetValue(peer, out var cutOffAt) && timeProvider.GetElapsedTime(cutOffAt) < RejoinDelay)
                 return false;
             return _missing.TryGetValue(peer, out var since)
-                ? _alerted.Contains(peer) || timeProvider.GetElapsedTime(since) >= options.StateSyncInterval
+                ? timeProvider.GetElapsedTime(since) is var silence && silence >= options.Replicas.SilenceDelay.ToTimeSpan()
+                    && (_alerted.Contains(peer) || silence >= options.StateSyncInterval)
                 : _ipfsDown.TryGetValue(peer, out since) && timeProvider.GetElapsedTime(since) >= options.RepairDelay;
         }
     }

@@ -29,8 +29,8 @@ public sealed record Move(Reallocation Write, MoveReason Reason, long Size)
     /// <summary>Whether a peer has or may have a good copy to fetch.</summary>
     public bool HasSource { get; init; } = true;
 
-    /// <summary>The peers that become holders.</summary>
-    public IReadOnlyList<PeerId> Receivers { get; } = [.. Write.Allocations.Except(Write.Stored.Allocations ?? [])];
+    /// <summary>The peers that become holders, and have to fetch the content.</summary>
+    public IReadOnlyList<PeerId> Receivers { get; init; } = [.. Write.Allocations.Except(Write.Stored.Allocations ?? [])];
 
     /// <summary>The holders that go, now or with the second write.</summary>
     public IEnumerable<PeerId> Replaced => Write.Stored.GetStayingPeers().Except(Write.Result.GetStayingPeers());

@@ -24,7 +24,9 @@ public static class ReplicaPlanner
 
         // Pings outlive a partition by some seconds, and answers return before them when it heals. So both must show a majority.
         var standing = view.Standing < census.Standing ? view.Standing : census.Standing;
-        return standing == Standing.Majority ? PlanReplacement(census, view) : PlanTemporaryCopies(census, view, standing);
+        return standing == Standing.Majority
+            ? ReturnRule.Plan(census, view) ?? PlanReplacement(census, view)
+            : PlanTemporaryCopies(census, view, standing);
     }
 
     /// <summary>Returns the first write that leaves a pin on exactly the given peers.</summary>
@@ -69,7 +71,9 @@ public static class ReplicaPlanner
 
         var dropped = FindDroppable(census, lost, view).Except(staying);
         PeerId[] allocations = [.. pin.GetAllocatedPeers().Except(dropped).Union(staying)];
-        return CreateMove(census, view, allocations, leaving: [.. allocations.Except(staying)], reason);
+        var away = lost.Where(peer => census.GetCopy(peer).State == CopyState.Absent && !view.IsRemoved(peer));
+        var move = CreateMove(census, view, allocations, leaving: [.. allocations.Except(staying)], reason);
+        return move is null ? null : move with { Write = move.Write with { ReplacedPeers = ReturnRule.ListAwaited(pin, away, staying) } };
     }
 
     /// <summary>

@@ -1,0 +1,72 @@
+using Cluster.Consensus;
+using Cluster.Consensus.Pinning;
+using Cluster.Model;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+// The histories of a peer that is away for a while, and returns with its disk.
+internal sealed partial class ScriptedScenario
+{
+    /// <summary>A peer misses three updates. When it returns, it has the only reachable copy of a block of the newest version.</summary>
+    private async Task MissVersionsAsync(V1.Caller? caller)
+    {
+        var (absent, others) = (cluster.Machines[2], cluster.Machines[..2]);
+        var (scope, pins) = (caller is null ? PinScope.All : PinScope.FromCaller(caller), Peer.Get<PinOperations>());
+        Content[] versions = [cluster.Contents[2], Subject, cluster.Contents[3], cluster.Contents[4], cluster.Contents[8]];
+        for (var number = 0; number < versions.Length; number++)
+        {
+            var (version, source) = (versions[number], number > 0 ? versions[number - 1].Root.Cid : default);
+            if (number == 2)
+                absent.KillPeer();
+            version.IsPublished = true;
+            await pins.PinAsync(scope, Pin.WithOptions(version.Root.Cid, Copies(-1) with { PinUpdate = source }), default);
+            await PassAsync(10);
+            version.IsPublished = false;
+            if (source.IsDefined)
+                await pins.UnpinAsync(scope, source, default);
+            await UntilAsync(() => !source.IsDefined || !Peer.Consensus.State.Contains(source));
+        }
+
+        others.ForEach(machine => machine.SetIpfs(false));
+        absent.StartPeer();
+        await PassAsync(100);
+        Assert.False(absent.Process!.Consensus.State.Contains(Subject.Root.Cid));
+        Assert.True(absent.Repo.Keeps(Subject), "the last whole version has gone before the newest was fetched");
+
+        others.ForEach(machine => machine.SetIpfs(true));
+        await PassAsync(600);
+        Assert.Equal([versions[^1]], absent.Repo.Pins);
+    }
+
+    /// <summary>A holder is cut off until it is replaced, and returns while the replacement is still fetching.</summary>
+    private async Task ReturnDuringRepairAsync(int holder)
+    {
+        var (away, staying, spare) = (cluster.Machines[holder], cluster.Machines[(holder + 1) % 3], cluster.Machines[(holder + 2) % 3]);
+        Subject.IsPublished = true;
+        await PutAsync(CreatePin(Subject, away, staying));
+        await PassAsync(60);
+        (Subject.IsPublished, spare.ExtraWalkTime, away.Side) = (false, TimeSpan.FromSeconds(100), 1);
+        await UntilAsync(() => !staying.Process!.Consensus.State.Find(Subject.Root.Cid)!.IsAllocatedTo(away.Id));
+
+        away.Side = 0;
+        await PassAsync(30);
+        Assert.Equal([.. new[] { away.Id, staying.Id }.Order()], Recorded!.Allocations!.Order());
+        await PassAsync(300);
+        Assert.True(away.Repo.Keeps(Subject) && staying.Repo.Keeps(Subject));
+        Assert.Empty(spare.Repo.Pins);
+        spare.ExtraWalkTime = TimeSpan.Zero;
+    }
+
+    /// <summary>Each peer is away in turn, so that one of them is the coordinator when it returns.</summary>
+    private async Task ReturnDuringRepairsAsync()
+    {
+        cluster.Network.IsGossipReliable = true;
+        for (var holder = 0; holder < 3; holder++)
+        {
+            await ReturnDuringRepairAsync(holder);
+            await Peer.Get<PinOperations>().UnpinAsync(PinScope.All, Subject.Root.Cid, default);
+            await UntilAsync(() => cluster.Machines.TrueForAll(machine => machine.Repo.Pins.Count == 0));
+        }
+    }
+}
