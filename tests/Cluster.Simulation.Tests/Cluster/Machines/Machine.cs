@@ -83,6 +83,9 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
     /// <summary>The additional time that the IPFS daemon needs to read the blocks of a delta before it pins the root.</summary>
     public TimeSpan ExtraWalkTime { get; set; }
 
+    /// <summary>The time that its IPFS daemon needs for each block of a fetch, beyond the search.</summary>
+    public TimeSpan ExtraFetchTime { get; set; }
+
     public TimeSpan ClockError { get; set; }
 
     /// <summary>Whether a fault or an operator is stopping and starting the machine, so that no other one may.</summary>

@@ -127,6 +127,7 @@ internal sealed partial class SimConnector : IKuboRepository
                 start = process.Clock.GetTimestamp();
             }
 
+            await Task.Delay(_machine.ExtraFetchTime, process.Clock, cancellationToken);
             await SearchAsync(content, missing, cancellationToken);
 
             // The bytes of an unfinished fetch count against a quota.

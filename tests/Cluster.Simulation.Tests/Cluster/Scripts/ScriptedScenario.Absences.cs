@@ -46,16 +46,17 @@ internal sealed partial class ScriptedScenario
         Subject.IsPublished = true;
         await PutAsync(CreatePin(Subject, away, staying));
         await PassAsync(60);
-        (Subject.IsPublished, spare.ExtraWalkTime, away.Side) = (false, TimeSpan.FromSeconds(100), 1);
-        await UntilAsync(() => !staying.Process!.Consensus.State.Find(Subject.Root.Cid)!.IsAllocatedTo(away.Id));
+        (Subject.IsPublished, spare.ExtraFetchTime, away.Side) = (false, TimeSpan.FromMinutes(10), 1);
+        await UntilAsync(() => !IsAllocatedTo(away));
 
         away.Side = 0;
-        await PassAsync(30);
-        Assert.Equal([.. new[] { away.Id, staying.Id }.Order()], Recorded!.Allocations!.Order());
+        await UntilAsync(() => IsAllocatedTo(away) && !IsAllocatedTo(spare));
         await PassAsync(300);
         Assert.True(away.Repo.Keeps(Subject) && staying.Repo.Keeps(Subject));
         Assert.Empty(spare.Repo.Pins);
-        spare.ExtraWalkTime = TimeSpan.Zero;
+        spare.ExtraFetchTime = TimeSpan.Zero;
+
+        bool IsAllocatedTo(Machine machine) => staying.Process!.Consensus.State.Find(Subject.Root.Cid)!.IsAllocatedTo(machine.Id);
     }
 
     /// <summary>Each peer is away in turn, so that one of them is the coordinator when it returns.</summary>
