@@ -15,6 +15,9 @@ public interface INetworkView
     /// <summary>Completes during the start with whether the peerstore or the configuration names other peers.</summary>
     Task<bool> NamesPeers { get; }
 
+    /// <summary>The peers that are connected only through a relay, each with that relay.</summary>
+    IEnumerable<(PeerId Peer, PeerId Relay)> Detours => [];
+
     /// <summary>Returns whether a peer has announced that it understands a kind of operation. The local peer understands all.</summary>
     bool HasAnnounced(PeerId peer, StateOperationKind kind);
 }

@@ -46,6 +46,8 @@ internal static class ConsensusRegistration
             ? new RaftMode(service, network, peering)
             : new CrdtMode(service, network, peering, metrics));
         var consensus = mode.Consensus;
+        if (network.Relay is { } relay && !settings.FollowerMode)
+            relay.MayDetour = consensus.IsTrusted;
         var database = consensus.State.Database;
         recorder.RecordOpened(consensus.State);
         service.AddStores(recorder, logger);

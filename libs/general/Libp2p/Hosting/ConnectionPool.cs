@@ -51,7 +51,7 @@ internal sealed class ConnectionPool
         lock (_gate) return _byPeer.TryGetValue(peer, out var list) ? [.. list] : [];
     }
 
-    /// <summary>The connection to use for a new stream: open, with most streams already, else the oldest.</summary>
+    /// <summary>The connection for a new stream. Of equally good ones it is that with most streams, else the oldest.</summary>
     public PeerConnection? SelectConnection(PeerId peer)
     {
         lock (_gate)
@@ -60,9 +60,16 @@ internal sealed class ConnectionPool
             if (!_byPeer.TryGetValue(peer, out var list)) return null;
             foreach (var connection in list)
             {
-                if (connection.IsOpen && (best is null || connection.StreamCount > best.StreamCount)) best = connection;
+                if (connection.IsOpen && (best is null || IsBetter(connection, best))) best = connection;
             }
             return best;
         }
+
+        static bool IsBetter(PeerConnection one, PeerConnection other) =>
+            other.IsWorseThan(one) || (!one.IsWorseThan(other) && one.StreamCount > other.StreamCount);
     }
+
+    /// <summary>Returns an open connection to the peer that goes through no relay, if there is one.</summary>
+    public PeerConnection? FindDirect(PeerId peer) =>
+        To(peer).FirstOrDefault(static connection => connection.IsOpen && !connection.IsRelayed);
 }

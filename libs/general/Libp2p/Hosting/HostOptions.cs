@@ -68,6 +68,12 @@ public sealed record HostOptions
     /// </summary>
     public bool Relay { get; init; }
 
+    /// <summary>
+    /// The name under which relays offer the hop protocol without limits, to the peers that they trust. A host asks for such a detour
+    /// when hole punching has not succeeded within <see cref="DialTimeout"/>. With null it neither asks for one nor offers any.
+    /// </summary>
+    public string? DetourProtocol { get; init; }
+
     /// <summary>Whether the router of a private network is asked to forward the listen ports. Has no effect for a host that listens on loopback alone.</summary>
     public bool PortMapping { get; init; }
 

@@ -35,6 +35,7 @@ public sealed class Libp2pHost : IAsyncDisposable
     private readonly IdentifyPushScheduler _push;
     private readonly PeerRouting _routing;
     private readonly HolePuncher _puncher;
+    private readonly Detours _detours;
     private readonly RelayReservations? _reservations;
     private PortMapper? _mapper;
     private readonly ConnectionDependencies _services;
@@ -68,6 +69,7 @@ public sealed class Libp2pHost : IAsyncDisposable
         _push = new IdentifyPushScheduler(_identify, _pool, Peerstore, options.Time, _log, _stopping.Token);
         _services = new ConnectionDependencies(options, _ledger, _handlers, _metrics, _log, Peerstore, _stopping.Token);
         _puncher = new HolePuncher(this, _log);
+        _detours = new Detours(this, circuits, _upgrader, _log);
         if (options.Relay)
         {
             Register(CircuitTransport.StopProtocol, circuits.HandleStopAsync, null);
@@ -122,6 +124,9 @@ public sealed class Libp2pHost : IAsyncDisposable
 
     /// <summary>Whether a connection to the peer is open.</summary>
     public bool IsConnected(PeerId peer) => _pool.SelectConnection(peer) is not null;
+
+    /// <summary>Returns the connection that a new stream to a peer would use, without dialling; null if there is none.</summary>
+    public PeerConnection? FindConnection(PeerId peer) => _pool.SelectConnection(peer);
 
     /// <summary>Starts to listen on all addresses of the options. Those that cannot be used are logged.</summary>
     /// <exception cref="TransportException">Addresses were given, and none of them can be listened on.</exception>
@@ -250,8 +255,14 @@ public sealed class Libp2pHost : IAsyncDisposable
         ObjectDisposedException.ThrowIf(_disposed != 0, this);
         cancellationToken.ThrowIfCancellationRequested();
         if (peer == Id) throw new DialException(peer, DialFailure.Self, "it is this host.");
-        if (_pool.SelectConnection(peer) is { } open) return open;
-        return await _dialer.DialAsync(peer, at, ignoreBackoff, () => _pool.SelectConnection(peer), AdoptAsync, _stopping.Token, cancellationToken);
+        return _pool.SelectConnection(peer)
+            ?? await DialUnlessAsync(() => _pool.SelectConnection(peer), peer, at, ignoreBackoff, cancellationToken);
+    }
+
+    private Task<PeerConnection> DialUnlessAsync(
+        Func<PeerConnection?> connected, PeerId peer, IReadOnlyList<Multiaddr> at, bool ignoreBackoff, CancellationToken cancellationToken)
+    {
+        return _dialer.DialAsync(peer, at, ignoreBackoff, connected, AdoptAsync, _stopping.Token, cancellationToken);
 
         Task<PeerConnection> AdoptAsync(SecuredConnection secured)
         {
@@ -261,7 +272,7 @@ public sealed class Libp2pHost : IAsyncDisposable
         }
     }
 
-    /// <summary>Uses a relayed connection to get a direct one, which the other side initiates.</summary>
+    /// <summary>Uses a relayed connection to get a direct one, which the other side initiates, or else a detour.</summary>
     private async Task<PeerConnection> AwaitDirectAsync(SecuredConnection secured)
     {
         var peer = secured.RemoteKey.PeerId;
@@ -270,8 +281,23 @@ public sealed class Libp2pHost : IAsyncDisposable
         var relayed = await AddConnectionAsync(secured, inbound: false);
         if (_pool.SelectConnection(peer) is { } present) return present;
         await Task.WhenAny(direct.Connected, relayed.Closed, Task.Delay(_options.DialTimeout, _options.Time, _stopping.Token));
+        if (!IsConnected(peer) && await _detours.TryOpenAsync(peer, _stopping.Token) is { } detour)
+            _ = IgnoreErrorsAsync(SeekDirectAsync(await AddConnectionAsync(detour, inbound: false)));
         return _pool.SelectConnection(peer)
             ?? throw new DialException(peer, [new DialAttempt(secured.Remote, DialFailure.OnlyRelayed, "the relay reaches the peer, but there is no direct connection yet")], null);
+    }
+
+    /// <summary>Repeats the whole dial, with its hole punching, for as long as a detour is the only way to its peer.</summary>
+    private async Task SeekDirectAsync(PeerConnection detour)
+    {
+        var peer = detour.RemotePeer;
+        while (await Task.WhenAny(detour.Closed, Task.Delay(Detours.RetryInterval, _options.Time, _stopping.Token)) != detour.Closed)
+        {
+            _stopping.Token.ThrowIfCancellationRequested();
+            // The dialer logs a failure, after which the detour stays in use.
+            Task dial = DialUnlessAsync(() => _pool.FindDirect(peer), peer, Peerstore.Addresses(peer), ignoreBackoff: true, _stopping.Token);
+            await dial.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 
     /// <summary>Serves a connection that a relay brought, to its end.</summary>
@@ -356,9 +382,11 @@ public sealed class Libp2pHost : IAsyncDisposable
         session.Output.OnSpeedChanged = secured.OnSpeedChanged;
         var connection = new PeerConnection(_services, session, secured, inbound);
         var pool = connection.IsLimited ? _limited : _pool;
+        var older = connection.IsLimited ? [] : _pool.To(peer);
         pool.Add(connection);
         _metrics.ConnectionOpened(inbound);
         _log.Connected(peer, secured.Remote, inbound ? "inbound" : "outbound", secured.Security);
+        foreach (var other in older) _ = other.DoubtAsync(connection, _stopping.Token);
         session.Start();
         if (connection.ProvesReachability) Reachability.IsPublic = true;
         if (!connection.IsLimited) _observers.Notify(o => o.OnConnected(connection));

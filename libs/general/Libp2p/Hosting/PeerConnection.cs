@@ -8,10 +8,14 @@ namespace Libp2p;
 /// <summary>A secured connection to another peer, which carries any number of streams.</summary>
 public sealed class PeerConnection
 {
+    /// <summary>The time in which a connection that is in doubt usually shows that it works.</summary>
+    internal static readonly TimeSpan DoubtInterval = TimeSpan.FromSeconds(1);
+
     private readonly YamuxSession _session;
     private readonly ConnectionDependencies _services;
     private readonly TaskCompletionSource _identified = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _streams;
+    private long _doubtedAt = long.MinValue;
 
     internal PeerConnection(ConnectionDependencies services, YamuxSession session, SecuredConnection secured, bool inbound)
     {
@@ -44,6 +48,9 @@ public sealed class PeerConnection
 
     /// <summary>Whether it goes through a relay.</summary>
     public bool IsRelayed => Relay.CircuitTransport.IsRelayed(RemoteAddress);
+
+    /// <summary>The peer that relays it; null for a direct connection.</summary>
+    public PeerId? RelayPeer => Relay.CircuitTransport.TryGetRelay(RemoteAddress, out var relay) ? relay.PeerId : null;
 
     /// <summary>Whether the relay ends it soon: it serves to agree on a direct connection, and nothing else uses it.</summary>
     public bool IsLimited { get; }
@@ -82,7 +89,27 @@ public sealed class PeerConnection
 
     internal YamuxSession Session => _session;
 
+    /// <summary>Whether the peer has opened a newer connection, and has given no sign of life on this one since.</summary>
+    internal bool IsDoubted => _session.LastHeard < Volatile.Read(ref _doubtedAt);
+
     internal void SetIdentified() => _identified.TrySetResult();
+
+    /// <summary>Whether another connection to the same peer is better: one that is known to work, or else a direct one.</summary>
+    internal bool IsWorseThan(PeerConnection other) => IsDoubted != other.IsDoubted ? IsDoubted : IsRelayed && !other.IsRelayed;
+
+    /// <summary>
+    /// Tests this connection because the peer has a newer one, and ends it if it stays silent. When a router restarts or gets a new
+    /// address, only the peer behind it learns that its connections are gone.
+    /// </summary>
+    internal async Task DoubtAsync(PeerConnection newer, CancellationToken cancellationToken)
+    {
+        Volatile.Write(ref _doubtedAt, Time.GetTimestamp());
+        using var watch = new TransferWatch(Liveness, Time, cancellationToken);
+        Liveness.Probe();
+        while (IsOpen && IsDoubted && newer.IsOpen && !watch.Token.IsCancellationRequested)
+            await Task.Delay(DoubtInterval, Time, watch.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (watch.HasFailed && IsDoubted) _session.Abort(new ConnectionClosedException("The peer answers only on a newer connection."));
+    }
 
     /// <summary>Opens a stream on the first of the protocols that the remote peer supports.</summary>
     /// <param name="protocols">Protocols in order of preference.</param>

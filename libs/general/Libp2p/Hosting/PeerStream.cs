@@ -63,6 +63,9 @@ public sealed class PeerStream : IDuplexPipe, IAsyncDisposable
         set => _muxed.Class = value;
     }
 
+    /// <summary>Keeps the receive window from growing, so that little data can wait here for a slow reader.</summary>
+    internal void FixWindow() => _muxed.HasFixedWindow = true;
+
     /// <summary>A number that changes whenever the stream moves in either direction, for <see cref="TransferWatch.Follow"/>.</summary>
     public long Progress => _muxed.Progress;
 

@@ -18,7 +18,7 @@ internal sealed class SimultaneousDialer(
     {
         using var race = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, stopping);
         var attempts = addresses.Where(transport.CanDial).Select(a => DialAsync(peer, a, client, dial, race.Token)).ToList();
-        while (attempts.Count > 0 && connections.SelectConnection(peer) is null)
+        while (attempts.Count > 0 && connections.FindDirect(peer) is null)
         {
             var done = await Task.WhenAny(attempts);
             attempts.Remove(done);
@@ -26,7 +26,7 @@ internal sealed class SimultaneousDialer(
         }
         await race.CancelAsync();
         await Task.WhenAll(attempts);
-        return connections.SelectConnection(peer) is not null;
+        return connections.FindDirect(peer) is not null;
     }
 
     private async Task<bool> DialAsync(PeerId peer, Multiaddr address, bool client, Libp2pHost.PortDial? dial, CancellationToken cancellationToken)

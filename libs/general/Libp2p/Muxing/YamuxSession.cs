@@ -65,6 +65,9 @@ internal sealed class YamuxSession : IAsyncDisposable
 
     public ILiveness Liveness => _keepAlive;
 
+    /// <summary>The timestamp of the last sign of life.</summary>
+    public long LastHeard => _activity.LastHeard;
+
     /// <summary>Completes with the reason when the session has ended.</summary>
     public Task<Exception> Closed => _closed.Task;
 

@@ -101,6 +101,9 @@ internal sealed class YamuxStream : IDuplexPipe
 
     public TrafficClass Class { get; set; } = TrafficClass.Waiting;
 
+    /// <summary>Whether the receive window stays at its present size.</summary>
+    public bool HasFixedWindow { get; set; }
+
     /// <summary>
     /// A number that changes whenever the stream sends or receives bytes, or the remote peer reports that it has read some. While the stream
     /// waits for its turn, the progress of the whole connection counts.
@@ -290,7 +293,7 @@ internal sealed class YamuxStream : IDuplexPipe
             bool isDue = delta >= _receiveWindow / (IsWidened ? 8 : 2);
             if (!isDue && (_credit > 0 || _session.Time.GetElapsedTime(_windowEpoch) < MaxRenewalDelay)) return;
             var rtt = _session.RoundTrip;
-            if (isDue && rtt > TimeSpan.Zero && _session.Time.GetElapsedTime(_windowEpoch) < 4 * rtt)
+            if (isDue && !HasFixedWindow && rtt > TimeSpan.Zero && _session.Time.GetElapsedTime(_windowEpoch) < 4 * rtt)
             {
                 uint grown = (uint)Math.Min(2UL * _receiveWindow, _session.Options.MaxWindow);
                 if (!IsWidened && _session.TryWiden(_receiveWindow, out uint wide))

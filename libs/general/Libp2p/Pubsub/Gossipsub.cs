@@ -188,16 +188,27 @@ public sealed class Gossipsub : IHostObserver, IAsyncDisposable
             OutboundRpcStream? gossip = null;
             try
             {
+                bool isInDoubt;
                 lock (_gate)
                 {
-                    if (IsServed(peer)) return;
+                    if (IsServed(connection)) return;
+                    isInDoubt = _outbound.GetValueOrDefault(peer) is { Connection: { IsOpen: true, IsDoubted: true } };
+                }
+                if (isInDoubt)
+                {
+                    // After simultaneous dials both connections work, and changing the stream would cost the place in the meshes.
+                    await Task.Delay(PeerConnection.DoubtInterval, _host.Options.Time, _stopping.Token);
+                    lock (_gate)
+                    {
+                        if (IsServed(connection)) return;
+                    }
                 }
                 var stream = await connection.NewStreamAsync(_protocols, _stopping.Token);
                 stream.Class = TrafficClass.Control;
                 gossip = new OutboundRpcStream(stream, _options.OutboundQueue, () => Dropped(peer));
                 lock (_gate)
                 {
-                    if (IsServed(peer))
+                    if (IsServed(connection))
                     {
                         stream.Reset();
                         return;
@@ -231,8 +242,10 @@ public sealed class Gossipsub : IHostObserver, IAsyncDisposable
         if (!_stopping.IsCancellationRequested && _host.ConnectionsTo(peer).FirstOrDefault(other => other.IsOpen && other != connection) is { } next) OnIdentified(next);
     }
 
-    /// <summary>Whether a stream to the peer is open on a connection that lives.</summary>
-    private bool IsServed(PeerId peer) => _outbound.TryGetValue(peer, out var gossip) && gossip.Connection.IsOpen;
+    /// <summary>Whether a stream to the peer of a connection is open on that connection, or on another that is as good.</summary>
+    private bool IsServed(PeerConnection connection) =>
+        _outbound.TryGetValue(connection.RemotePeer, out var gossip)
+        && gossip.Connection.IsOpen && !gossip.Connection.IsWorseThan(connection);
 
     /// <summary>A stream that a peer opened to us: read only. A second one replaces the first.</summary>
     private async Task ReceiveAsync(PeerStream stream, CancellationToken cancellationToken)

@@ -30,14 +30,18 @@ internal sealed class CircuitTransport : ITransport
     public Task<ITransportListener> ListenAsync(Multiaddr address, CancellationToken cancellationToken) =>
         throw new TransportException(TransportFailure.AddressUnavailable, $"{address} cannot be listened on: relays are found automatically.");
 
-    public async Task<RawConnection> DialAsync(Multiaddr address, PeerId peer, CancellationToken cancellationToken)
+    public Task<RawConnection> DialAsync(Multiaddr address, PeerId peer, CancellationToken cancellationToken) =>
+        DialAsync(address, peer, HopProtocol, cancellationToken);
+
+    /// <summary>Dials with the hop protocol under a given name.</summary>
+    public async Task<RawConnection> DialAsync(Multiaddr address, PeerId peer, string protocol, CancellationToken cancellationToken)
     {
         if (!TryGetRelay(address, out var relay) || relay.PeerId == _host.Id || relay.PeerId == peer)
             throw new TransportException(TransportFailure.Unreachable, $"{address} names no relay that leads to {peer}.");
         try
         {
             var connection = await _host.DialAsync(relay.PeerId!.Value, [relay.WithoutPeer()], cancellationToken);
-            var stream = await connection.NewStreamAsync(HopProtocol, cancellationToken);
+            var stream = await connection.NewStreamAsync(protocol, cancellationToken);
             try
             {
                 var answer = await AskAsync(stream, new CircuitMessage { Type = CircuitMessage.Kind.Connect, Peer = peer }, stop: false, cancellationToken);
@@ -95,7 +99,8 @@ internal sealed class CircuitTransport : ITransport
     /// <summary>The component that stands for a relay.</summary>
     public static Multiaddr Circuit { get; } = Multiaddr.Parse("/p2p-circuit");
 
-    private static bool TryGetRelay(Multiaddr address, out Multiaddr relay)
+    /// <summary>Finds the address of the relay, with its peer id, in an address that leads through one.</summary>
+    public static bool TryGetRelay(Multiaddr address, out Multiaddr relay)
     {
         relay = address.WithoutPeer().Decapsulate(Circuit);
         return address.WithoutPeer().EndsWith(Circuit) && relay.PeerId is not null && !IsRelayed(relay);

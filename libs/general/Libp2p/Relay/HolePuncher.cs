@@ -89,7 +89,7 @@ internal sealed class HolePuncher(Libp2pHost host, HostLog log)
         try
         {
             await Task.WhenAny(dial, Task.Delay(HeadStart, host.Options.Time, cancellationToken));
-            for (int i = 1; i <= Attempts && relayed.IsOpen && !host.IsConnected(peer); i++)
+            for (int i = 1; i <= Attempts && relayed.IsOpen && DirectAddressOf(peer) is null; i++)
             {
                 var (port, own) = ChoosePort();
                 var (addresses, roundTrip) = await AgreeAsync(relayed, own, cancellationToken);
@@ -154,7 +154,8 @@ internal sealed class HolePuncher(Libp2pHost host, HostLog log)
         return (port, [.. outer.Select(ip => Multiaddr.FromEndPoint(new IPEndPoint(ip, port)))]);
     }
 
-    private Multiaddr? DirectAddressOf(PeerId peer) => host.ConnectionsTo(peer).FirstOrDefault(c => c.IsOpen)?.RemoteAddress;
+    private Multiaddr? DirectAddressOf(PeerId peer) =>
+        host.ConnectionsTo(peer).FirstOrDefault(c => c.IsOpen && !c.IsRelayed)?.RemoteAddress;
 
     private static async Task SendAsync(PeerStream stream, HolePunchMessage message, CancellationToken cancellationToken)
     {

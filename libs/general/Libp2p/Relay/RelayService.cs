@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Net;
 using Libp2p.Hosting;
+using Libp2p.Transfers;
 
 namespace Libp2p.Relay;
 
@@ -57,6 +58,12 @@ public sealed class RelayService : IHostObserver, IDisposable
     /// <summary>Bytes that were relayed, in both directions.</summary>
     public long RelayedBytes => Interlocked.Read(ref _relayedBytes);
 
+    /// <summary>
+    /// Says which peers get connections without limits to each other, under <see cref="HostOptions.DetourProtocol"/>. Their bytes give
+    /// way to the relay's own. Set it before the host starts.
+    /// </summary>
+    public Func<PeerId, bool>? MayDetour { get; set; }
+
     /// <summary>Raised with its duration when a relayed connection has ended.</summary>
     public event Action<TimeSpan>? CircuitClosed;
 
@@ -70,6 +77,7 @@ public sealed class RelayService : IHostObserver, IDisposable
             _serving = true;
         }
         _host.Handle(CircuitTransport.HopProtocol, HandleAsync);
+        if (MayDetour is not null && _host.Options.DetourProtocol is { } detours) _host.Handle(detours, HandleAsync);
     }
 
     /// <inheritdoc/>
@@ -85,6 +93,7 @@ public sealed class RelayService : IHostObserver, IDisposable
     {
         _observing.Dispose();
         if (_serving) _host.RemoveHandler(CircuitTransport.HopProtocol);
+        if (_serving && _host.Options.DetourProtocol is { } detours) _host.RemoveHandler(detours);
         lock (_lock) _reservations.Keys.ToList().ForEach(Release);
     }
 
@@ -144,12 +153,16 @@ public sealed class RelayService : IHostObserver, IDisposable
     private async Task ConnectAsync(PeerStream source, PeerId destination, CancellationToken handshake, CancellationToken cancellationToken)
     {
         var from = source.RemotePeer;
-        var connection = _host.ConnectionsTo(destination).FirstOrDefault(c => c.IsOpen);
+        var connection = _host.FindConnection(destination);
+        bool isDetour = source.Protocol != CircuitTransport.HopProtocol;
+        bool isDenied = source.Connection.IsRelayed || (isDetour && !MayDetourBetween(from, destination));
+        CircuitLimit? limit = isDetour ? null : _options.Limit;
         bool reserved;
         lock (_lock) reserved = _reservations.TryGetValue(destination, out var held) && held.Expires > _host.Options.Time.GetUtcNow();
-        if (source.Connection.IsRelayed || !reserved || connection is null)
+        // A peer has places at two relays only, and those may be unwilling to carry a detour.
+        if (isDenied || !(reserved || isDetour) || connection is null or { IsRelayed: true })
         {
-            await AnswerAsync(source, source.Connection.IsRelayed ? CircuitStatus.PermissionDenied : CircuitStatus.NoReservation, handshake);
+            await AnswerAsync(source, isDenied ? CircuitStatus.PermissionDenied : CircuitStatus.NoReservation, handshake);
             return;
         }
         if (!TryCount(from, destination))
@@ -159,15 +172,15 @@ public sealed class RelayService : IHostObserver, IDisposable
         }
         try
         {
-            await using var target = await OpenAsync(connection, from, handshake);
+            await using var target = await OpenAsync(connection, from, limit, handshake);
             if (target is null)
             {
                 await AnswerAsync(source, CircuitStatus.ConnectionFailed, handshake);
                 return;
             }
-            await CircuitTransport.SendAsync(source, Status(CircuitStatus.Ok) with { Limit = _options.Limit }, stop: false, handshake);
+            await CircuitTransport.SendAsync(source, Status(CircuitStatus.Ok) with { Limit = limit }, stop: false, handshake);
             long started = _host.Options.Time.GetTimestamp();
-            await RelayAsync(source, target, cancellationToken);
+            await RelayAsync(source, target, limit, cancellationToken);
             CircuitClosed?.Invoke(_host.Options.Time.GetElapsedTime(started));
         }
         finally
@@ -181,13 +194,14 @@ public sealed class RelayService : IHostObserver, IDisposable
     }
 
     /// <summary>Announces a connection to its destination; null if that does not accept it.</summary>
-    private async Task<PeerStream?> OpenAsync(PeerConnection connection, PeerId from, CancellationToken cancellationToken)
+    private static async Task<PeerStream?> OpenAsync(
+        PeerConnection connection, PeerId from, CircuitLimit? limit, CancellationToken cancellationToken)
     {
         PeerStream? stream = null;
         try
         {
             stream = await connection.NewStreamAsync(CircuitTransport.StopProtocol, cancellationToken);
-            var request = new CircuitMessage { Type = CircuitMessage.Kind.Connect, Peer = from, Limit = _options.Limit };
+            var request = new CircuitMessage { Type = CircuitMessage.Kind.Connect, Peer = from, Limit = limit };
             if ((await CircuitTransport.AskAsync(stream, request, stop: true, cancellationToken)).Status == CircuitStatus.Ok) return stream;
         }
         catch (Exception e) when (e is IOException or TimeoutException)
@@ -198,14 +212,21 @@ public sealed class RelayService : IHostObserver, IDisposable
         return null;
     }
 
-    private async Task RelayAsync(PeerStream source, PeerStream target, CancellationToken cancellationToken)
+    private async Task RelayAsync(PeerStream source, PeerStream target, CircuitLimit? limit, CancellationToken cancellationToken)
     {
+        if (limit is null)
+        {
+            source.Class = target.Class = TrafficClass.Background;
+            // The two peers cannot reorder what waits here, so their short calls would wait behind a wide window of content.
+            source.FixWindow();
+            target.FixWindow();
+        }
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        using var limit = new CancellationTokenSource(_options.Limit.Duration, _host.Options.Time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(end.Token, limit.Token);
+        using var expiry = new CancellationTokenSource(limit?.Duration ?? System.Threading.Timeout.InfiniteTimeSpan, _host.Options.Time);
+        using var both = CancellationTokenSource.CreateLinkedTokenSource(end.Token, expiry.Token);
         try
         {
-            await Task.WhenAll(CopyAsync(source, target, both), CopyAsync(target, source, both));
+            await Task.WhenAll(CopyAsync(source, target, limit, both), CopyAsync(target, source, limit, both));
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
@@ -214,15 +235,17 @@ public sealed class RelayService : IHostObserver, IDisposable
         }
     }
 
-    private async Task CopyAsync(PeerStream from, PeerStream to, CancellationTokenSource end)
+    private async Task CopyAsync(PeerStream from, PeerStream to, CircuitLimit? limit, CancellationTokenSource end)
     {
         try
         {
-            ulong left = _options.Limit.Data;
+            ulong left = limit?.Data ?? ulong.MaxValue;
             while (true)
             {
                 var read = await from.Input.ReadAsync(end.Token);
                 if ((ulong)read.Buffer.Length > left) throw new FrameException("The connection carries more than the relay permits.");
+                if (limit is null && !MayDetourBetween(from.RemotePeer, to.RemotePeer))
+                    throw new FrameException("The peers may no longer use a detour.");
                 left -= (ulong)read.Buffer.Length;
                 foreach (var part in read.Buffer) to.Output.Write(part.Span);
                 Interlocked.Add(ref _relayedBytes, read.Buffer.Length);
@@ -239,6 +262,8 @@ public sealed class RelayService : IHostObserver, IDisposable
             throw;
         }
     }
+
+    private bool MayDetourBetween(PeerId one, PeerId other) => MayDetour is { } allows && allows(one) && allows(other);
 
     private bool TryCount(PeerId from, PeerId to)
     {

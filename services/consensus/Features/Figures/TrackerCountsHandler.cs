@@ -1,4 +1,5 @@
 using Cluster.Consensus.PeerCalls;
+using Cluster.Contracts;
 using Cluster.Hosting.Stores;
 using Cluster.Hosting.Workers;
 using Grpc.Core;
@@ -14,6 +15,7 @@ public sealed class TrackerCountsHandler(
     V1.HealingService.HealingServiceClient healing,
     V1.Connector.ConnectorClient connector,
     PeerNotices notices,
+    INetworkView network,
     ClusterOptions options,
     TimeProvider timeProvider)
 {
@@ -42,12 +44,16 @@ public sealed class TrackerCountsHandler(
             ClockJump = Format(notices.ClockJump),
             IpfsReplacement = Format(notices.IpfsReplacement),
             HealingNote = await ReadHealingNoteAsync(cancellationToken),
+            Detours = { network.Detours.Take(DetourNotes.MaxPerPeer).Select(ToMessage) },
             GatewayAccess = request.WithGatewayAccess ? (int)options.GatewayAccess : 0,
             StoreError = request.WithStoreError
                 ? (await connector.RepoStatAsync(new V1.Empty(), cancellationToken: cancellationToken)).StoreError
                 : "",
         };
     }
+
+    private static V1.Detour ToMessage((PeerId Peer, PeerId Relay) detour) =>
+        new() { Peer = detour.Peer.ToByteString(), Relay = detour.Relay.ToByteString() };
 
     private static string Format(V1.Finding? finding) => finding is { IsNote: false } ? $"{finding.Description} {finding.Cure}" : "";
 

@@ -41,6 +41,7 @@ internal static class ClusterHostFactory
                 Yamux = new YamuxOptions { RoundTripInterval = TimeSpan.FromMinutes(5), TargetBytesPerSecond = 160 << 20 },
                 Transports = settings.Transports,
                 Relay = true,
+                DetourProtocol = "/cluster-micro/detour/1.0.0",
                 PortMapping = true,
                 Dns = settings.Dns,
                 Time = time,

@@ -12,6 +12,12 @@ internal sealed class NetworkView(PeeringManager peering) : INetworkView
 
     public Task<bool> NamesPeers => peering.Peerstore.NamesPeers;
 
+    public IEnumerable<(PeerId Peer, PeerId Relay)> Detours =>
+        from peer in peering.Network.Host.ConnectedPeers
+        let relay = peering.Network.Host.FindConnection(peer)?.RelayPeer
+        where relay is not null
+        select (peer, relay.Value);
+
     public bool HasAnnounced(PeerId peer, StateOperationKind kind)
     {
         var host = peering.Network.Host;

@@ -81,6 +81,7 @@ internal sealed class OverviewBuilder(
         overview.Notes.Add(ProblemFinder.FindSlowHealing(figures.Peers));
         overview.Problems.Add(ProblemFinder.FindWaitingCollections(figures.Peers));
         overview.Notes.Add(CollectionNotes.Find(figures.Peers));
+        overview.Notes.Add(DetourNotes.Find(figures.Peers));
         overview.Problems.Add(figures.UnservedSites.Select(site => ProblemFinder.DescribeUnserved(site.Name, site.Reason)));
         ProblemFinder.Judge(overview, count?.Peers ?? [], plan, census is { Value: null } ? [census.Status.Detail, .. errors] : errors);
         return overview;
