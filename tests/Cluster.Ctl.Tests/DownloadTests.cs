@@ -16,6 +16,12 @@ public sealed class DownloadTests : IDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("get-").FullName;
 
+    private static string NoCopy => Json("""{"code":503,"message":"no reachable peer has a whole copy"}""", 503);
+
+    /// <summary>The archive of one file, which breaks off after five of its nine bytes.</summary>
+    private static string BrokenFile =>
+        Archive("long name")[..(Archive("long name").LastIndexOf("long name", StringComparison.Ordinal) + 5)];
+
     private string Target => $"{_folder}/saved";
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
@@ -97,7 +103,7 @@ public sealed class DownloadTests : IDisposable
     [Fact]
     public async Task A_download_that_breaks_off_saves_nothing()
     {
-        await using var peer = new StubPeer(Json(Encoding.ASCII.GetString(Pack("a/", "a/b")))[..^10]);
+        await using var peer = new StubPeer(Archive("a/", "a/b")[..^10], Json("""{"code":404,"message":"it is not pinned"}""", 404));
 
         var run = await TerminalRun.InProcessAsync(peer, $"get -o {Target} {Cid}");
 
@@ -176,6 +182,39 @@ public sealed class DownloadTests : IDisposable
         Assert.Equal([Target], Directory.GetFileSystemEntries(_folder));
     }
 
+    [Fact]
+    public async Task A_download_continues_by_itself_after_an_outage_of_more_than_a_minute()
+    {
+        var clock = new SkippingTimeProvider();
+
+        var requests = await DownloadAsync([BrokenFile, .. Enumerable.Repeat(NoCopy, 6), .. Enumerable.Repeat("", 6), Json("name")], clock);
+
+        Assert.Equal("long name", File.ReadAllText(Target));
+        Assert.Contains("&offset=5 ", requests[^1]);
+        Assert.InRange(clock.Elapsed, TimeSpan.FromMinutes(1), Outage.MaxDuration);
+    }
+
+    [Fact]
+    public async Task A_download_gives_up_after_a_long_outage_and_does_not_blame_the_address()
+    {
+        var clock = new SkippingTimeProvider();
+
+        var error = await Assert.ThrowsAsync<ClusterApiException>(() => DownloadAsync([BrokenFile], clock));
+
+        Assert.InRange(clock.Elapsed, Outage.MaxDuration, Outage.MaxDuration + TimeSpan.FromSeconds(10));
+        Assert.DoesNotContain("--host", Output.PeerErrors.Advise(error));
+    }
+
+    [Fact]
+    public async Task A_download_waits_neither_before_its_first_byte_nor_for_content_that_always_breaks_at_one_place()
+    {
+        var clock = new SkippingTimeProvider();
+        await Assert.ThrowsAsync<ClusterApiException>(() => DownloadAsync([NoCopy], clock));
+        Assert.Equal(TimeSpan.Zero, clock.Elapsed);
+
+        await Assert.ThrowsAnyAsync<IOException>(() => DownloadAsync([BrokenFile, .. Enumerable.Repeat(Json("name")[..^4], 3)], clock));
+    }
+
     [Theory]
     [InlineData("content/b", "x", 2)]
     [InlineData("state-1", "x", 0)]
@@ -212,7 +251,7 @@ public sealed class DownloadTests : IDisposable
     }
 
     /// <summary>Runs a download that is kept however small it is, and returns its requests.</summary>
-    private async Task<string[]> DownloadAsync(string[] responses)
+    private async Task<string[]> DownloadAsync(string[] responses, TimeProvider? clock = null)
     {
         await using var peer = new StubPeer(responses);
         var client = new ClusterClient([EndpointResolver.FromUrl(new($"http://127.0.0.1:{peer.Port}"), new())], new());
@@ -221,6 +260,7 @@ public sealed class DownloadTests : IDisposable
         {
             MinKeptBytes = 1,
             BytesPerRequest = 1,
+            Clock = clock,
             NoteAsync = _ => Task.CompletedTask,
         };
         await download.RunAsync(default);

@@ -74,7 +74,8 @@ internal static class ContentCommands
         try
         {
             staging = StagingFolder.Open(target, $"{cid}/{path}");
-            await new Download(context.Client, cid, path, staging, extractor) { NoteAsync = NoteAsync }.RunAsync(cancellationToken);
+            await new Download(context.Client, cid, path, staging, extractor) { NoteAsync = NoteAsync, Clock = context.Clock }
+                .RunAsync(cancellationToken);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or InvalidDataException)
         {
@@ -124,13 +125,8 @@ internal static class ContentCommands
 
     private static string Summarize(long files, long bytes) => $"{HumanReadable.Count(files, "file")}, {HumanReadable.Bytes((ulong)bytes)}";
 
-    // .NET gives errors of the file system a type of their own, the positive number of a Unix error, or a code of Win32.
-    private static bool IsLocal(Exception error) =>
-        error is UnauthorizedAccessException or PathTooLongException or DirectoryNotFoundException or FileNotFoundException
-            or IOException { HResult: > 0 } || (error is IOException && error.HResult >>> 16 == 0x8007);
-
-    private static int GetExitCode(Exception error) => IsLocal(error) ? ExitCodes.Failure : ExitCodes.PeerError;
+    private static int GetExitCode(Exception error) => Download.IsLocal(error) ? ExitCodes.Failure : ExitCodes.PeerError;
 
     private static string Describe(Exception error) =>
-        IsLocal(error) || error is InvalidDataException ? ErrorText.Describe(error).TrimEnd('.') + "." : Incomplete;
+        Download.IsLocal(error) || error is InvalidDataException ? ErrorText.Describe(error).TrimEnd('.') + "." : Incomplete;
 }

@@ -35,6 +35,8 @@ internal static class PeerErrors
         RequestFailure.NotNegotiated => "Check the peer ID in --host and --secret, and that the API has a libp2p_listen_multiaddress.",
         RequestFailure.TimedOut => "The request took longer than --timeout allows. It may still have had its effect.",
         RequestFailure.DownloadFailed => "The URL to add could not be downloaded. Check it, or download the file yourself and add that.",
+        RequestFailure.LongOutage =>
+            "The transfer waited three minutes in vain. Check the network and \"health\", and then run the same command again.",
         RequestFailure.OtherServer => "This is not the REST API of a peer. Its port is 9094 by default; check --host.",
         _ => null,
     };

@@ -47,7 +47,7 @@ public sealed partial class ClusterClient
         }
         catch (OperationCanceledException error) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new ClusterApiException("context deadline exceeded", error);
+            throw new ClusterApiException("context deadline exceeded", error) { Failure = RequestFailure.TimedOut };
         }
     }
 

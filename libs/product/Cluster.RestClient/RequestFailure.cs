@@ -35,4 +35,7 @@ public enum RequestFailure
 
     /// <summary>The server has answered with a redirect that the client does not follow.</summary>
     Redirected,
+
+    /// <summary>During a transfer, the peer or the holders have been away for longer than an <see cref="Outage"/> may last.</summary>
+    LongOutage,
 }

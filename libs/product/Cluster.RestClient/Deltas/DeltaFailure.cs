@@ -21,6 +21,12 @@ internal static class DeltaFailure
             ? Delays.After(repetitions)
             : null;
 
+    /// <summary>Returns whether an upload in pieces waits for the cause of a failure to pass.</summary>
+    /// <param name="error">The failure.</param>
+    /// <param name="hadPeers">Whether the upload has found enough peers before, so that those which it lacks now are only away.</param>
+    public static bool MayPass(ClusterApiException error, bool hadPeers) =>
+        IsTransient(error) || (hadPeers && error.Cause is ErrorCause.NotEnoughPeers or ErrorCause.IpfsUnreachable);
+
     /// <summary>
     /// Returns whether an ordinary add follows. That is so in any doubt, unless the peer cannot be reached, or the add would give up
     /// pieces that a later run can use.
@@ -30,6 +36,7 @@ internal static class DeltaFailure
         ErrorCause.BlocksMissing or ErrorCause.NotPinned or ErrorCause.CopyNotHealed => true,
         ErrorCause.QuotaExceeded => !(hasPieces && keepsPiecesAtQuota),
         ErrorCause.Forbidden or ErrorCause.CidDenied => false,
+        ErrorCause.NotEnoughPeers when error.Failure == RequestFailure.LongOutage => false,
         _ => IsUnsupported(error) || !(hasPieces || IsOutage(error)),
     };
 
@@ -41,7 +48,7 @@ internal static class DeltaFailure
     private static bool IsOutage(ClusterApiException error) => error.Error.Code is 0 or 429 or 502 or 503 or 504;
 
     private static bool IsTransient(ClusterApiException error) =>
-        error.Failure is RequestFailure.None or RequestFailure.NotConnected or RequestFailure.UnknownHost or RequestFailure.ProxyFailed
-        && (IsOutage(error) || error is { Cause: ErrorCause.Unspecified, Error.Code: 500 }
-            || error.Cause is ErrorCause.ServiceRestarting or ErrorCause.ShuttingDown or ErrorCause.UploadTruncated);
+        Outage.Explains(error)
+        || error is { Failure: RequestFailure.None } and ({ Cause: ErrorCause.Unspecified, Error.Code: 500 }
+            or { Cause: ErrorCause.UploadTruncated });
 }

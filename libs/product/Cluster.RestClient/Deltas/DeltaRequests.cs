@@ -138,18 +138,32 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
 
     private async Task<T> RepeatAsync<T>(Func<Task<T>> send, CancellationToken cancellationToken)
     {
+        Outage? outage = null;
         for (var repetitions = 0; ; repetitions++)
         {
             try
             {
                 return await send();
             }
-            catch (ClusterApiException error) when (MayRepeat(error) && DeltaFailure.GetDelay(error, repetitions) is { } delay)
+            catch (ClusterApiException error)
+                when (options.WantsPieces && HasListed && DeltaFailure.MayPass(error, hadPeers: SentBytes > 0 || outage is not null))
             {
-                var reason = error.Error.Code == 0 ? "the connection to the peer broke" : $"a request failed with {error.Error.Code}";
-                await options.NoteAsync($"{reason}; trying again in {delay.TotalSeconds} seconds");
-                await Task.Delay(delay, timeProvider, cancellationToken);
+                await PauseAsync(error, (outage ??= new(timeProvider)).GetPause(error));
             }
+            catch (ClusterApiException error)
+                when (MayRepeat(error) && DeltaFailure.GetDelay(error, repetitions - (outage?.Pauses ?? 0)) is { } delay)
+            {
+                await PauseAsync(error, delay);
+            }
+        }
+
+        async Task PauseAsync(ClusterApiException error, TimeSpan delay)
+        {
+            var reason = error.Error.Code == 0 ? "the connection to the peer broke"
+                : error.Cause == ErrorCause.NotEnoughPeers ? "too few peers are online and have room"
+                : $"a request failed with {error.Error.Code}";
+            await options.NoteAsync($"{reason}; trying again in {delay.TotalSeconds} seconds");
+            await Task.Delay(delay, timeProvider, cancellationToken);
         }
     }
 
