@@ -17,6 +17,7 @@ internal sealed partial class GuideFixture(Network network, List<ModestMachine> 
         name => new MachineFixture(network, name.Item, PublishedPrograms.Out, limits.ElementAtOrDefault(name.Index)));
 
     private readonly HashSet<string> _running = [];
+    private (string Machine, SlowCable Cable)? _router;
     private string _finalVerdict = "Healthy|Warning";
 
     public GuideTranscript Transcript { get; } = new();
@@ -32,14 +33,21 @@ internal sealed partial class GuideFixture(Network network, List<ModestMachine> 
         // Machines in different places do not find each other by multicast.
         await network.ChangeAsync($"for m in {string.Join(' ', Names)}; do ip -n $p$m link set eth0 multicast off; done");
         var (machines, cables) = (new List<ModestMachine>(), new List<SlowCable>());
+        (string, SlowCable)? router = null;
         foreach (var (name, machine) in Names.Zip(profile))
         {
             machines.Add(await ModestMachine.CreateAsync(machine));
-            if (machine.Link is { } link && await SlowCable.TryInsertAsync(network, name, link) is { } cable)
-                cables.Add(cable);
+            if (machine.Link is not { } link)
+                continue;
+            if (link.HasRouter)
+                await HomeRouter.InsertAsync(network, name);
+            if (await SlowCable.TryInsertAsync(network, link.HasRouter ? HomeRouter.Name : name, link) is not { } cable)
+                continue;
+            cables.Add(cable);
+            router = link.HasRouter ? (name, cable) : router;
         }
 
-        return new GuideFixture(network, machines, cables);
+        return new GuideFixture(network, machines, cables) { _router = router };
     }
 
     public Task TakeAsync(Guide.Step step) => step switch
@@ -178,8 +186,19 @@ internal sealed partial class GuideFixture(Network network, List<ModestMachine> 
         await _machines[name].StartAsync($"{settings} {command}");
     }
 
+    /// <summary>A machine dies at the worst moment: just after the router has got a new address, and while its queue is full.</summary>
     private async Task DestroyAsync(string name)
     {
+        if (_router is { Machine: var hidden, Cable: var cable })
+        {
+            await HomeRouter.RestartAsync(network);
+            var command = $"ss -Htn state established '( sport = :9096 and dst {HomeRouter.NewAddress} )' | wc -l";
+            foreach (var other in _running.Where(other => other != hidden))
+                await _machines[other].ObserveAsync(command, static count => count.Trim() != "0");
+            await WaitForPeersAsync();
+            await cable.FillQueueAsync();
+        }
+
         _running.Remove(name);
         await _machines[name].DisposeAsync();
     }

@@ -55,6 +55,16 @@ public sealed class GuideTests
         Assert.Equal(0, reader.MemoryKills);
     }
 
+    public sealed class BehindRouter
+    {
+        [MachineTheory]
+        [Trait("Category", "Long")]
+        [InlineData("start/three-machines.md")]
+        [InlineData("operate/dead-machine.md")]
+        public Task A_guide_works_after_a_new_address_and_behind_a_full_queue(string page) =>
+            FollowAsync(page, GuidePart.Slow, MachineLimits.RouterProfile);
+    }
+
     public sealed class FirstShare
     {
         [MachineTheory]

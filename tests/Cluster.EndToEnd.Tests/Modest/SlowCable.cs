@@ -23,10 +23,18 @@ internal sealed class SlowCable : IAsyncDisposable
         [
             .. network.CommandOn("lan"), "python3", "tests/support/slow_cable.py", $"{machine}-eth0",
             Invariant($"{limits.BitsPerSecond}"), Invariant($"{limits.RoundTrip.TotalMilliseconds}"),
+            Invariant($"{limits.Queue.TotalMilliseconds}"),
         ];
         var relay = PublishedPrograms.Start("env", arguments, line => firstLine.TrySetResult(line), line => firstLine.TrySetResult(line));
         Assert.Equal("ready", await firstLine.Task.WaitAsync(Timeout));
         return new SlowCable(relay);
+    }
+
+    /// <summary>From now on, each packet of the machine waits for the whole length of the queue.</summary>
+    public async Task FillQueueAsync()
+    {
+        await _relay.StandardInput.WriteLineAsync();
+        await _relay.StandardInput.FlushAsync();
     }
 
     public async ValueTask DisposeAsync()
