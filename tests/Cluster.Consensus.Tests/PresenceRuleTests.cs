@@ -18,18 +18,6 @@ public sealed class PresenceRuleTests
     public void The_state_follows_from_both_responses(string counts, string space, bool reportsIpfsDown, PeerPresence expected) =>
         Assert.Equal(expected, PresenceRule.Apply(CreateError(counts), CreateError(space), reportsIpfsDown).Presence);
 
-    [Fact]
-    public void A_peer_that_misses_an_answer_is_excused_for_some_seconds()
-    {
-        var timeProvider = new FakeTimeProvider();
-        var slow = new SlowPeers(timeProvider);
-        Assert.True(slow.IsExcused(TestPeer.Self, hasTimedOut: true));
-        timeProvider.Advance(SlowPeers.SilenceDelay);
-        Assert.False(slow.IsExcused(TestPeer.Self, hasTimedOut: true));
-        Assert.False(slow.IsExcused(TestPeer.Self, hasTimedOut: false));
-        Assert.True(slow.IsExcused(TestPeer.Self, hasTimedOut: true));
-    }
-
     private static ClusterException? CreateError(string kind) => kind switch
     {
         "" => null,

@@ -49,7 +49,7 @@ public sealed class GatewayProbeTests : IDisposable
 
     private async Task<Task<bool>> StartAsync()
     {
-        var test = KuboGateway.IsNoFetchAsync(_probe, _ => Task.FromResult<Stream>(_control), _time, default);
+        var test = KuboGateway.IsNoFetchAsync(_probe, _ => Task.FromResult<Stream>(_control), TimeSpan.FromSeconds(4), _time, default);
         await AdvanceAsync(1);
         return test;
     }

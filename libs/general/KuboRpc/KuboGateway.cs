@@ -16,7 +16,6 @@ public static class KuboGateway
     private const int MaxHeadBytes = 8 * 1024;
 
     private static readonly TimeSpan ControlDelay = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ControlTimeout = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>Opens a connection.</summary>
@@ -52,12 +51,14 @@ public static class KuboGateway
     /// </summary>
     /// <param name="connection">The connection to test.</param>
     /// <param name="connectAsync">Opens a second connection, which tells a gateway that searches from one that has stalled.</param>
+    /// <param name="controlTimeout">The time within which the gateway must respond on the second connection.</param>
     /// <param name="timeProvider">The clock.</param>
     /// <param name="cancellationToken">Ends the test.</param>
     /// <exception cref="IOException">The connection failed, or the gateway is stalled or overloaded.</exception>
     public static async Task<bool> IsNoFetchAsync(
         Stream connection,
         Func<CancellationToken, Task<Stream>> connectAsync,
+        TimeSpan controlTimeout,
         TimeProvider timeProvider,
         CancellationToken cancellationToken)
     {
@@ -68,7 +69,7 @@ public static class KuboGateway
         {
             if (!await EndsWithinAsync(ControlDelay))
             {
-                var control = RequireResponseAsync(connectAsync, timeProvider, ended.Token);
+                var control = RequireResponseAsync(connectAsync, controlTimeout, timeProvider, ended.Token);
                 if (await Task.WhenAny(probe, control) == control)
                     await control;
                 if (!await EndsWithinAsync(ProbeTimeout))
@@ -97,9 +98,9 @@ public static class KuboGateway
         ReadStatusAsync(connection, "bafkqaaa", cancellationToken);
 
     private static async Task RequireResponseAsync(
-        Func<CancellationToken, Task<Stream>> connectAsync, TimeProvider timeProvider, CancellationToken cancellationToken)
+        Func<CancellationToken, Task<Stream>> connectAsync, TimeSpan limit, TimeProvider timeProvider, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(ControlTimeout, timeProvider);
+        using var timeout = new CancellationTokenSource(limit, timeProvider);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {

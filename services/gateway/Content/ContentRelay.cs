@@ -1,5 +1,4 @@
 using System.Buffers;
-using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Content.Holders;
 using Cluster.Gateway.Content.Reading;
@@ -7,26 +6,13 @@ using Cluster.Gateway.Content.Responses;
 using Cluster.Gateway.Http;
 using Ipld;
 using Libp2p.Transfers;
-using Microsoft.Extensions.Logging;
 
 namespace Cluster.Gateway.Content;
 
 /// <summary>Streams bytes from a holder to the reader, and takes the rest of a file from another holder if it fails. Thread-safe.</summary>
-internal sealed class ContentRelay(HolderFinder holders, HolderClient client, DagWalks walks, TimeProvider timeProvider, ILogger logger)
+internal sealed class ContentRelay(HolderFinder holders, HolderClient client, DagWalks walks, TimeProvider timeProvider)
 {
-    public const int MaxResumes = 3;
-
     private const int BufferBytes = 128 * 1024;
-
-    /// <summary>Kubo ends a response when a write has waited this long, as it does behind a reader that pauses or a slow link.</summary>
-    private static readonly TimeSpan KuboPatience = TimeSpan.FromSeconds(30);
-
-    /// <summary>A damaged block ends a response at once. One that ends after such a wait has lost its link.</summary>
-    private static readonly TimeSpan MaxDamageDelay = TimeSpan.FromSeconds(5);
-
-    /// <summary>Returns how often a read may leave a holder that is only slow, which is once for each other holder.</summary>
-    public static int CountAlternatives(IEnumerable<ContentHolder> holders) =>
-        holders.Count(static holder => holder is { Allocated: true, Offline: false }) - 1;
 
     /// <summary>Sends a range of a file, which either the holder's Kubo or this gateway hashes.</summary>
     /// <exception cref="ContentException">The range cannot be completed.</exception>
@@ -72,32 +58,19 @@ internal sealed class ContentRelay(HolderFinder holders, HolderClient client, Da
     /// <summary>Passes a range on as the holders send it. Returns false when the next holder's Kubo is not known to hash it.</summary>
     private async Task<bool> TryRelayAsync(Download download, Cid file, long offset, long length)
     {
-        var (context, alternatives) = (download.Context, CountAlternatives(download.Location.Holders));
-        for (var resumes = 0; context.BytesWritten < length;)
+        var (context, rule) = (download.Context, new ResumeRule(download.Location.Holders, isResumable: true));
+        while (context.BytesWritten < length)
         {
             var (first, last) = (offset + context.BytesWritten, offset + length - 1);
             var (holder, range) = await client.AskAsync(
                 download, (next, token) => OpenAtAsync(next, download, file, first, last, token), context.Aborted);
             if (range.Response is null)
                 return false;
-            var (started, leavesIfSlow) = (timeProvider.GetTimestamp(), alternatives > 0);
-            if (await CopyAsync(context, range.Response, leavesIfSlow) is not ({ } error, var waited))
+            if (await CopyAsync(context, range.Response, rule.LeavesSlowHolder) is not ({ } error, var waited))
                 break;
-
-            // Such an end says nothing about the holder or its copy. If either has a fault, the next attempt shows it.
-            var hasLasted = timeProvider.GetElapsedTime(started) - waited >= KuboPatience && offset + context.BytesWritten > first;
-            resumes = hasLasted ? 0 : resumes;
-            if (hasLasted && error is not TransferException)
-                continue;
-            ContentLog.BrokeOff(logger, download.Root, holder.Peer.ToPeerId(), context.BytesWritten, error.Message);
-            holders.Order.MarkFailed(holder);
-            if (waited < MaxDamageDelay)
-                holders.RequestScrub(holder, download.Location.Root);
-            if (leavesIfSlow && error is TransferException)
-                alternatives--;
-            else if (++resumes > MaxResumes)
+            var broken = new BrokenRead(offset + context.BytesWritten - first, waited);
+            if (!holders.HandleBreak(rule, holder, download.Location.Root, broken, error.Message))
                 throw CreateBrokenOff(download);
-            ContentMetrics.Failovers.Add(1);
         }
 
         return true;

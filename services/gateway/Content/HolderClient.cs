@@ -13,9 +13,6 @@ internal sealed class HolderClient(HolderFinder holders, HolderConnections conne
     /// <summary>The time for which a reader waits for the first whole copy of a new pin.</summary>
     public static readonly TimeSpan FirstCopyTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>The time within which a holder must respond, so that the reader has an answer within ten seconds.</summary>
-    public static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(9);
-
     private static readonly TimeSpan FirstCopyInterval = TimeSpan.FromMilliseconds(100);
     private static readonly UriCreationOptions AsWritten = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
@@ -54,23 +51,13 @@ internal sealed class HolderClient(HolderFinder holders, HolderConnections conne
 
     /// <summary>Returns what the first holder delivers. If a copy is still being made, it waits a little for that.</summary>
     /// <exception cref="ContentException">No holder delivers, or Kubo's denylist has the content.</exception>
-    public Task<(ContentHolder Holder, T Value)> AskAsync<T>(
-        Download download, Func<ContentHolder, CancellationToken, Task<T>> attemptAsync, CancellationToken cancellationToken)
-        where T : class, IDisposable => AskAsync(download, attemptAsync, null, cancellationToken);
-
-    /// <summary>Does the same, but does not give up while <paramref name="isReceiving"/> says that an attempt reads a body.</summary>
     public async Task<(ContentHolder Holder, T Value)> AskAsync<T>(
-        Download download,
-        Func<ContentHolder, CancellationToken, Task<T>> attemptAsync,
-        Func<bool>? isReceiving,
-        CancellationToken cancellationToken)
+        Download download, Func<ContentHolder, CancellationToken, Task<T>> attemptAsync, CancellationToken cancellationToken)
         where T : class, IDisposable
     {
         for (var started = timeProvider.GetTimestamp(); ; await Task.Delay(FirstCopyInterval, timeProvider, cancellationToken))
         {
-            var left = HeadersTimeout - timeProvider.GetElapsedTime(started);
-            var (holder, value, failures) =
-                await holders.Race.RunAsync(download.Location.Holders, left, attemptAsync, isReceiving, cancellationToken);
+            var (holder, value, failures) = await holders.Race.RunAsync(download.Location.Holders, attemptAsync, cancellationToken);
 
             // It is only to be expected that a peer without an allocation has no copy.
             var relevant = failures.Where(static failure => failure.Holder.Allocated || failure.Status != 0).ToList();

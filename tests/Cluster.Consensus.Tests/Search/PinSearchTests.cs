@@ -162,11 +162,12 @@ public sealed class PinSearchTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_silent_peer_counts_as_unreachable_after_two_seconds()
+    public async Task A_silent_peer_holds_up_a_report_for_only_two_seconds()
     {
         var timeProvider = new FakeTimeProvider();
         var request = new V1.ReportCopiesRequest { Cids = { Pins[0].Cid.ToByteString() } };
-        var reading = new TimedReportSource(new FakeSilentSource(), timeProvider).ReadAsync(TestPeer.Id(1), request, default).ToListAsync();
+        var source = new TimedReportSource(new FakeSilentSource(), new(_ => null, timeProvider));
+        var reading = source.ReadAsync(TestPeer.Id(1), request, default).ToListAsync();
 
         timeProvider.Advance(TimeSpan.FromSeconds(2));
 

@@ -15,7 +15,8 @@ public sealed class UnpinCheckerTests
         await peer.ForceAsync(Request(0));
         var (holders, dials) = (Enumerable.Range(0, 4).Select(Id).ToList(), 0);
         var checker = new UnpinChecker(
-            peer.Consensus, null!, (id, _, _) => new(GetStatus(id)), id => $"p{holders.IndexOf(id)}", peer.Clock);
+            peer.Consensus, null!, (id, _, _) => new(GetStatus(id)), id => $"p{holders.IndexOf(id)}",
+            new(_ => null, peer.Clock), peer.Clock);
 
         var checks = await checker.CheckAsync(
             PinScope.All,

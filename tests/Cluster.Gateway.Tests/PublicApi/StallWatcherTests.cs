@@ -42,6 +42,14 @@ public sealed class StallWatcherTests
     }
 
     [Fact]
+    public async Task A_holder_whose_reports_come_too_late_does_not_end_a_read()
+    {
+        using var watcher = Watch(count => count == 100 && _read.TrySetResult(true) ? 1 : 0, PinCopyState.Unknown);
+
+        Assert.True(await watcher.WaitAsync(_read.Task));
+    }
+
+    [Fact]
     public async Task A_frozen_connector_ends_the_read()
     {
         var time = new FakeTimeProvider();
@@ -58,13 +66,13 @@ public sealed class StallWatcherTests
         Assert.Equal(StatusCode.DeadlineExceeded, (await Assert.ThrowsAsync<RpcException>(() => read)).StatusCode);
     }
 
-    private StallWatcher Watch(Func<int, int> getGoodCopies)
+    private StallWatcher Watch(Func<int, int> getGoodCopies, PinCopyState state = PinCopyState.Unreachable)
     {
         var counts = 0;
-        PinCopy copy = new() { PeerName = "two", State = PinCopyState.Unreachable };
+        PinCopy copy = new() { PeerName = "two", State = state };
         return new(
             _ => Task.FromResult(new PinStatus { GoodCopies = getGoodCopies(counts++), Copies = { copy } }),
-            new ProbedLiveness(_ => Task.FromResult(true), _timeProvider),
+            new ProbedLiveness(_ => Task.FromResult(true), new FakeTimeProvider()),
             _timeProvider,
             CancellationToken.None);
     }

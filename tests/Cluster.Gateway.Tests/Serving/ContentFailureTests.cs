@@ -55,7 +55,7 @@ public sealed class ContentFailureTests
     public async Task A_download_that_breaks_off_continues_from_another_holder(string range, int offset, int length)
     {
         await using var content = await ContentFixture.StartAsync();
-        content.First.BreaksAfter = 100_000;
+        content.First.CorruptAt = 100_000;
 
         Assert.Equal(FakeHolder.File[offset..(offset + length)], await content.DownloadAsync(range));
 
@@ -74,15 +74,15 @@ public sealed class ContentFailureTests
     }
 
     [Fact]
-    public async Task A_download_is_reset_after_three_resumes_and_each_copy_is_scrubbed_once()
+    public async Task A_download_is_reset_after_three_resumes_without_a_byte_and_each_copy_is_scrubbed_once()
     {
         var timeProvider = new FakeTimeProvider { AutoAdvanceAmount = TimeSpan.FromTicks(1) };
         await using var content = await ContentFixture.StartAsync(timeProvider);
-        content.First.BreaksAfter = content.Second.BreaksAfter = 10_000;
+        content.First.CorruptAt = content.Second.CorruptAt = 10_000;
 
         await Assert.ThrowsAsync<HttpRequestException>(() => content.DownloadAsync());
 
-        Assert.Equal((2, 2), (content.First.Streams.Count, content.Second.Streams.Count));
+        Assert.Equal((3, 2), (content.First.Streams.Count, content.Second.Streams.Count));
         Assert.Equal(2, content.Scrubs.Count);
     }
 
@@ -90,7 +90,7 @@ public sealed class ContentFailureTests
     public async Task A_holder_that_sends_the_whole_file_again_does_not_continue_a_download()
     {
         await using var content = await ContentFixture.StartAsync();
-        content.First.BreaksAfter = 10_000;
+        content.First.CorruptAt = 10_000;
         content.Second.Respond = context => context.AnswerTextAsync(200, "text/plain", new string('x', FakeHolder.File.Length));
 
         await Assert.ThrowsAsync<HttpRequestException>(() => content.DownloadAsync());
@@ -205,12 +205,12 @@ public sealed class ContentFailureTests
     public async Task The_public_API_continues_a_file_from_another_holder(int offset, int length)
     {
         await using var content = await ContentFixture.StartAsync();
-        content.First.BreaksAfter = 5000;
+        content.First.CorruptAt = 5000;
         var reader = new HolderReader(
             content.Holders,
             ContentFixture.Root,
             (_, _) => throw new InvalidOperationException("the local IPFS daemon must not be asked"),
-            _ => Task.CompletedTask,
+            (_, _) => Task.CompletedTask,
             new FakeTimeProvider());
 
         var parts = await reader.ReadAsync(new() { Read = new() { Offset = offset, Length = length } }, default).ToListAsync();
@@ -225,7 +225,11 @@ public sealed class ContentFailureTests
         content.First.Check = content.Second.Check = () => HolderState.Unsupported;
         HolderPart[] local = [new() { Stat = new() { Size = 7 } }];
         var reader = new HolderReader(
-            content.Holders, ContentFixture.Root, (_, _) => local.ToAsyncEnumerable(), _ => Task.CompletedTask, new FakeTimeProvider());
+            content.Holders,
+            ContentFixture.Root,
+            (_, _) => local.ToAsyncEnumerable(),
+            (_, _) => Task.CompletedTask,
+            new FakeTimeProvider());
 
         Assert.Equal(local, await reader.ReadAsync(new() { Stat = new() }, default).ToArrayAsync());
     }

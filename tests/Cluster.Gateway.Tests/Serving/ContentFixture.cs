@@ -52,6 +52,9 @@ internal sealed class ContentFixture : IAsyncDisposable
 
     public ChannelReader<ScrubPeersRequest> Scrubs => _scrubs.Requests.Reader;
 
+    /// <summary>The number of times that the gateway has probed the consensus service.</summary>
+    public int HealthChecks => Volatile.Read(ref _scrubs.HealthChecks);
+
     /// <summary>Starts the gateway. Its default clock stands still, so that no time limit passes on a busy machine.</summary>
     public static async Task<ContentFixture> StartAsync(
         TimeProvider? timeProvider = null, ServedContent serve = ServedContent.Pins, int maxDownloads = 1024, long cacheBytes = 256 << 10,
@@ -138,6 +141,8 @@ internal sealed class ContentFixture : IAsyncDisposable
 
     private sealed class ScrubRecorder : Interceptor
     {
+        public int HealthChecks;
+
         public Channel<ScrubPeersRequest> Requests { get; } = Channel.CreateUnbounded<ScrubPeersRequest>();
 
         public override AsyncUnaryCall<TOut> AsyncUnaryCall<TIn, TOut>(
@@ -145,6 +150,8 @@ internal sealed class ContentFixture : IAsyncDisposable
         {
             if (request is ScrubPeersRequest scrub)
                 Requests.Writer.TryWrite(scrub);
+            if (request is Grpc.Health.V1.HealthCheckRequest)
+                Interlocked.Increment(ref HealthChecks);
             return continuation(request, context);
         }
     }

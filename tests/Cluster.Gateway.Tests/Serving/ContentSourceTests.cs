@@ -27,7 +27,7 @@ public sealed class ContentSourceTests
     public async Task A_download_is_reset_if_its_rest_is_damaged_on_a_holder_that_does_not_hash()
     {
         await using var content = await ContentFixture.StartAsync();
-        (content.First.BreaksAfter, content.Second.Store) = (100_000, new());
+        (content.First.CorruptAt, content.Second.Store) = (100_000, new());
         content.Serving.Holders.ForEach(holder => holder.Damaged.Add(content.Stored.Walk(ContentFixture.Root).Last()));
 
         await Assert.ThrowsAsync<HttpRequestException>(() => content.DownloadAsync());
@@ -97,7 +97,8 @@ public sealed class ContentSourceTests
     {
         await using var content = await ContentFixture.StartAsync();
         content.First.Store = content.Second.Store = null;
-        var reader = new HolderReader(content.Holders, ContentFixture.Root, ReadLocally, _ => Task.CompletedTask, new FakeTimeProvider());
+        var reader = new HolderReader(
+            content.Holders, ContentFixture.Root, ReadLocally, (_, _) => Task.CompletedTask, new FakeTimeProvider());
 
         var part = await reader.ReadAsync(new() { Read = new() }, default).SingleAsync();
 

@@ -33,6 +33,9 @@ internal sealed class FakeHolder(string name, FakeContent content) : IAsyncDispo
     /// <summary>The number of bytes of each file after which it waits for <see cref="Break"/>, and then cuts the connection.</summary>
     public int BreaksAfter { get; set; } = int.MaxValue;
 
+    /// <summary>The offset in each file of a block that it cannot read.</summary>
+    public int CorruptAt { get; set; } = int.MaxValue;
+
     public Task Break { get; set; } = Task.CompletedTask;
 
     /// <summary>Whether it sends the rest of the file after the <see cref="Break"/> instead.</summary>
@@ -66,6 +69,10 @@ internal sealed class FakeHolder(string name, FakeContent content) : IAsyncDispo
 
     /// <summary>The targets and headers of the requests for files and CARs.</summary>
     public ConcurrentQueue<(string Target, Dictionary<string, string> Headers)> Streams { get; } = [];
+
+    /// <summary>Returns how many bytes of a range it sends before its fault, which is all of them if it has none.</summary>
+    public int GetSoundLength(long offset, long length) =>
+        (int)Math.Min(Math.Min(length, BreaksAfter), offset <= CorruptAt ? CorruptAt - offset : length);
 
     public async Task StartAsync()
     {
@@ -138,13 +145,14 @@ internal sealed class FakeHolder(string name, FakeContent content) : IAsyncDispo
         context.ResponseHeaders.ContentLength = length;
         if (status == 206)
             context.ResponseHeaders.ContentRange = $"bytes {offset}-{offset + length - 1}/{file.Length}";
-        await context.Output.WriteAsync(file.AsMemory((int)offset, (int)Math.Min(length, BreaksAfter)));
-        if (BreaksAfter >= length)
+        var sound = GetSoundLength(offset, length);
+        await context.Output.WriteAsync(file.AsMemory((int)offset, sound));
+        if (sound == length)
             return;
 
         // A response that ends short of its length makes the server close the connection after the bytes that were written.
         await Break.WaitAsync(context.Aborted);
         if (ContinuesAfterBreak)
-            await context.Output.WriteAsync(file.AsMemory((int)offset + BreaksAfter, (int)length - BreaksAfter));
+            await context.Output.WriteAsync(file.AsMemory((int)offset + sound, (int)length - sound));
     }
 }

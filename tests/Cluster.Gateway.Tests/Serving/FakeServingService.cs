@@ -67,13 +67,26 @@ internal sealed class FakeServingService : ServingService.ServingServiceBase
 
     public override async Task ReadFromHolder(HolderRead request, IServerStreamWriter<HolderPart> responseStream, ServerCallContext context)
     {
-        var holder = Find(request.Peer);
-        var rest = FakeHolder.File.Skip((int)request.Read.Offset);
-        foreach (var (index, part) in (request.Read.Length > 0 ? rest.Take((int)request.Read.Length) : rest).Chunk(1000).Index())
+        var (holder, offset) = (Find(request.Peer), (int)request.Read.Offset);
+        var length = request.Read.Length > 0 ? (int)request.Read.Length : FakeHolder.File.Length - offset;
+        if (holder.IsFrozen || holder.Check() != HolderState.Whole)
+            throw new RpcException(new(StatusCode.Unavailable, "it cannot be reached"));
+        holder.Streams.Enqueue(($"{request.Read}", []));
+        var sound = holder.GetSoundLength(offset, length);
+        await SendAsync(offset, sound);
+        if (sound == length)
+            return;
+        await holder.Break.WaitAsync(context.CancellationToken);
+        if (offset + sound == holder.CorruptAt)
+            throw new RpcException(new(StatusCode.Unknown, "block in storage has different hash than requested"));
+        if (!holder.ContinuesAfterBreak)
+            throw new RpcException(new(StatusCode.Unavailable, "the connection was lost"));
+        await SendAsync(offset + sound, length - sound);
+
+        async Task SendAsync(int start, int count)
         {
-            if (index * 1000 >= holder.BreaksAfter)
-                throw new RpcException(new(StatusCode.Unavailable, "the connection was lost"));
-            await responseStream.WriteAsync(new() { Read = new() { Data = ByteString.CopyFrom(part) } });
+            foreach (var part in FakeHolder.File[start..(start + count)].Chunk(10_000))
+                await responseStream.WriteAsync(new() { Read = new() { Data = ByteString.CopyFrom(part) } });
         }
     }
 

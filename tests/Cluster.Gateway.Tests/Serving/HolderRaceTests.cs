@@ -6,8 +6,6 @@ namespace Cluster.Gateway.Tests.Serving;
 
 public sealed class HolderRaceTests
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(9);
-
     private readonly FakeTimeProvider _timeProvider = new();
     private readonly ContentHolder[] _holders =
         [.. "abcdefgh".Select(name => new ContentHolder { Peer = ByteString.CopyFromUtf8($"{name}") })];
@@ -38,7 +36,7 @@ public sealed class HolderRaceTests
     {
         var (order, late, fast) = (new HolderOrder(_timeProvider), new TaskCompletionSource<Opened>(), new Opened());
         var race = new HolderRace(order, _timeProvider).RunAsync(
-            _holders[..2], Timeout, (holder, _) => holder == _holders[0] ? late.Task : Task.FromResult(fast), default);
+            _holders[..2], (holder, _) => holder == _holders[0] ? late.Task : Task.FromResult(fast), default);
         Assert.False(race.IsCompleted);
 
         _timeProvider.Advance(HolderRace.NextHolderDelay);
@@ -51,14 +49,15 @@ public sealed class HolderRaceTests
     }
 
     [Fact]
-    public async Task A_race_of_silent_holders_ends_at_its_time_limit()
+    public async Task A_race_waits_for_its_last_attempt_however_long_that_takes()
     {
-        var silent = new TaskCompletionSource<Opened>();
-        var race = new HolderRace(new(_timeProvider), _timeProvider).RunAsync(_holders[..1], Timeout, (_, _) => silent.Task, default);
+        var (slow, opened) = (new TaskCompletionSource<Opened>(), new Opened());
+        var race = new HolderRace(new(_timeProvider), _timeProvider).RunAsync(_holders[..1], (_, _) => slow.Task, default);
 
-        _timeProvider.Advance(Timeout);
+        _timeProvider.Advance(TimeSpan.FromHours(1));
+        slow.SetResult(opened);
 
-        Assert.Equal("does not respond", Assert.Single((await race).Failures).Message);
+        Assert.Same(opened, (await race).Value);
     }
 
     private sealed class Opened : IDisposable

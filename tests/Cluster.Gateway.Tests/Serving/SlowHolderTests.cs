@@ -57,6 +57,39 @@ public sealed class SlowHolderTests
     }
 
     [Fact]
+    public async Task Headers_are_awaited_for_as_long_as_the_holder_answers_its_probes()
+    {
+        await using var content = await StartAsync();
+        content.First.Respond = SendLateAsync;
+
+        Assert.Equal(FakeHolder.File, await content.DownloadAsync());
+
+        async ValueTask SendLateAsync(RequestContext context)
+        {
+            await PassProbesAsync(content.First, 20);
+            context.SendEmpty(206, json: false);
+            context.ResponseHeaders.ContentLength = FakeHolder.File.Length;
+            context.ResponseHeaders.ContentRange = $"bytes 0-{FakeHolder.File.Length - 1}/{FakeHolder.File.Length}";
+            await context.Output.WriteAsync(FakeHolder.File);
+        }
+    }
+
+    [Fact]
+    public async Task A_holder_that_is_frozen_from_the_start_is_named_as_silent()
+    {
+        await using var content = await StartAsync();
+        content.First.IsFrozen = true;
+        var (answer, started) = (content.ReadAsync("/ipfs/ROOT"), _time.GetTimestamp());
+
+        while (!answer.IsCompleted)
+            await PassSecondAsync();
+
+        Assert.StartsWith("503 ", await answer);
+        Assert.True(_time.GetElapsedTime(started) >= 10 * Second);
+        Assert.Contains("peer \"one\" is unavailable (no answer for 10 s)", await answer);
+    }
+
+    [Fact]
     public async Task A_long_download_continues_as_often_as_Kubo_loses_its_patience()
     {
         await using var content = await StartAsync();

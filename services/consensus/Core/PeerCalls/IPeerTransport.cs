@@ -14,6 +14,9 @@ public interface IPeerTransport
     /// <inheritdoc cref="IPeerCalls.IsConnected"/>
     bool IsConnected(PeerId peer);
 
+    /// <summary>Returns the time since the last sign of life from a peer; null if the transport has no connection to observe.</summary>
+    TimeSpan? GetSilence(PeerId peer) => null;
+
     /// <summary>Sends a request and returns the responses. Disposing the enumerator early ends the call at the other peer.</summary>
     /// <exception cref="ClusterException">The call failed. The exception comes from <see cref="PeerError.ToException"/>.</exception>
     IAsyncEnumerable<byte[]> ExchangeAsync(PeerId peer, PeerMethod method, byte[] request, CancellationToken cancellationToken);

@@ -8,6 +8,8 @@ public static class PeerCallRegistration
     {
         services.AddSingleton<PeerCallServer>();
         services.AddSingleton<IPeerCalls, PeerCallClient>();
+        services.AddSingleton(static provider =>
+            new SlowPeers(provider.GetRequiredService<IPeerTransport>().GetSilence, provider.GetRequiredService<TimeProvider>()));
     }
 
     /// <summary>Serves a method that has one response. The handler is resolved at each call, so it may itself call peers.</summary>

@@ -5,7 +5,6 @@ using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
-using Cluster.Hosting.Workers;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
@@ -14,14 +13,11 @@ namespace Cluster.Consensus.Figures;
 /// <summary>Collects space and counts of all peers. Thread-safe.</summary>
 public sealed class PeerFiguresReader(
     IConsensus consensus, KnownMembers knownMembers, MetricCache metrics, PlacementReader placement, ClusterOptions options,
-    TimeProvider timeProvider, LocalPeer local, IPeerCalls calls, IIpfsConnector ipfs, IRemotePeers remote, PeerDescriber describer)
+    SlowPeers slowPeers, LocalPeer local, IPeerCalls calls, IIpfsConnector ipfs, IRemotePeers remote, PeerDescriber describer)
 {
     private const int MaxListedAddresses = 3;
     private const int MaxTextLength = 500;
 
-    private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(2);
-
-    private readonly SlowPeers _slowPeers = new(timeProvider);
     private volatile Dictionary<PeerId, V1.RepoStatResponse> _lastSpace = [];
 
     /// <summary>Returns a peer with its last known name.</summary>
@@ -91,13 +87,15 @@ public sealed class PeerFiguresReader(
     {
         var daemon = figures.Local ? ipfs : remote.DaemonOf(peer);
         var request = new V1.TrackerCountsRequest { WithGatewayAccess = true };
+        var counting = slowPeers.CallAsync(peer, ended => RequestCountsAsync(peer, request, ended), cancellationToken);
+        var measuring = slowPeers.WaitAsync(peer, async ended => await daemon.RepoStatAsync(ended), cancellationToken);
         var errors = await Task.WhenAll(
-            CallAsync(async ended => figures.Counts = await RequestCountsAsync(peer, request, ended), cancellationToken),
-            CallAsync(async ended => figures.Space = await daemon.RepoStatAsync(ended), cancellationToken));
+            CatchAsync(counting, counts => figures.Counts = counts, cancellationToken),
+            CatchAsync(measuring, space => figures.Space = space, cancellationToken));
         var ping = metrics.PingOf(peer);
         var (presence, error) = PresenceRule.Apply(errors[0], errors[1], ping.IsDaemonDown || ping.HasNoDaemon);
         var hasTimedOut = presence == PeerPresence.Unreachable && (errors[0] ?? errors[1]) is { InnerException: TimeoutException };
-        if (_slowPeers.IsExcused(peer, hasTimedOut && placement.GetLivePeers().Contains(peer)))
+        if (hasTimedOut && placement.GetLivePeers().Contains(peer) && !slowPeers.IsSilent(peer))
             presence = PeerPresence.Lagging;
         (figures.Presence, figures.Error) = (presence, Cut(error));
         if (presence == PeerPresence.Present && figures.Space is { } space && space.StorageMax <= space.RepoSize)
@@ -114,26 +112,26 @@ public sealed class PeerFiguresReader(
 
     /// <summary>Asks a peer that offers no room for the reason. Without an answer it is reported as full.</summary>
     private Task<ClusterException?> AddStoreErrorAsync(PeerId peer, V1.TrackerCounts counts, CancellationToken cancellationToken) =>
-        CallAsync(
-            async ended => counts.StoreError = Cut((await RequestCountsAsync(peer, new() { WithStoreError = true }, ended)).StoreError),
+        CatchAsync(
+            slowPeers.WaitAsync(peer, ended => RequestCountsAsync(peer, new() { WithStoreError = true }, ended), cancellationToken),
+            answer => counts.StoreError = Cut(answer.StoreError),
             cancellationToken);
 
     private async Task<V1.TrackerCounts> RequestCountsAsync(
         PeerId peer, V1.TrackerCountsRequest request, CancellationToken cancellationToken) =>
         (await calls.CallAsync(peer, TrackerCountsHandler.Method, request, cancellationToken)).GetValueOrThrow();
 
-    private async Task<ClusterException?> CallAsync(Func<CancellationToken, Task> call, CancellationToken cancellationToken)
+    private static async Task<ClusterException?> CatchAsync<T>(Task<T> call, Action<T> take, CancellationToken cancellationToken)
     {
-        using var deadline = new Deadline(PeerTimeout, timeProvider, cancellationToken);
         try
         {
-            await call(deadline.Token);
+            take(await call);
             return null;
         }
         catch (Exception error) when (!cancellationToken.IsCancellationRequested)
         {
-            return deadline.HasExpired
-                ? new ClusterException(ClusterErrorKind.Unavailable, "no response within two seconds", new TimeoutException())
+            return error is TimeoutException
+                ? new ClusterException(ClusterErrorKind.Unavailable, error.Message, error)
                 : Failures.ToClusterException(error);
         }
     }

@@ -1,6 +1,7 @@
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Copies;
+using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Hosting.Workers;
@@ -61,7 +62,7 @@ internal sealed class PinCounter(
     {
         if (pin is not { Type: PinType.Meta })
             return pin is null ? new() : CreateEmpty("");
-        using var deadline = new Deadline(TimedReportSource.Timeout, timeProvider, cancellationToken);
+        using var deadline = new Deadline(SlowPeers.MinPatience, timeProvider, cancellationToken);
         IReadOnlyList<Cid> shards;
         try
         {

@@ -2,6 +2,7 @@ using Cluster.Consensus.Allocation;
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Copies;
 using Cluster.Consensus.Metrics;
+using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
 
 namespace Cluster.Consensus.Search;
@@ -17,9 +18,10 @@ internal sealed class TimedCensus(
     SampleMisses misses,
     PassedSamples passed,
     PeerDescriber describer,
+    SlowPeers slowPeers,
     TimeProvider timeProvider)
 {
     public CopyCensus Census { get; } = new(
-        consensus, new TimedReportSource(reports, timeProvider), knownMembers, metrics, options, roots, misses, passed, describer,
+        consensus, new TimedReportSource(reports, slowPeers), knownMembers, metrics, options, roots, misses, passed, describer,
         timeProvider);
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Cluster.Consensus.Clients;
+using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Hosting.Workers;
@@ -15,6 +16,7 @@ internal sealed class UnpinChecker(
     IClusterDagReader dags,
     Func<PeerId, Cid, CancellationToken, ValueTask<V1.PinInfo>> getStatus,
     Func<PeerId, string> getName,
+    SlowPeers slowPeers,
     TimeProvider timeProvider)
 {
     private const int MaxConcurrentPins = 16;
@@ -70,14 +72,14 @@ internal sealed class UnpinChecker(
         {
             foreach (var part in parts)
             {
-                var info = await CallAsync(ended => getStatus(peer, part, ended), cancellationToken);
+                var info = await slowPeers.CallAsync(peer, ended => getStatus(peer, part, ended).AsTask(), cancellationToken);
                 if (info.Status != V1.TrackerStatus.Unpinned)
                     return info.Error.Length > 0 ? info.Error : "it has not unpinned it yet";
             }
 
             return null;
         }
-        catch (ClusterException error)
+        catch (Exception error) when (error is ClusterException or TimeoutException)
         {
             return _unreachable[peer] = error.Message;
         }
@@ -85,7 +87,7 @@ internal sealed class UnpinChecker(
 
     private async Task<T> CallAsync<T>(Func<CancellationToken, ValueTask<T>> call, CancellationToken cancellationToken)
     {
-        using var deadline = new Deadline(TimedReportSource.Timeout, timeProvider, cancellationToken);
+        using var deadline = new Deadline(SlowPeers.MinPatience, timeProvider, cancellationToken);
         try
         {
             return await call(deadline.Token);

@@ -1,5 +1,6 @@
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Metrics;
+using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
 using Ipld;
 using Libp2p;
@@ -15,9 +16,10 @@ internal sealed class UnpinCheckerFactory(
     IRemotePeers remote,
     LocalPeer local,
     MetricCache metrics,
+    SlowPeers slowPeers,
     TimeProvider timeProvider)
 {
-    public UnpinChecker Create() => new(consensus, dags, GetStatusAsync, GetName, timeProvider);
+    public UnpinChecker Create() => new(consensus, dags, GetStatusAsync, GetName, slowPeers, timeProvider);
 
     private string GetName(PeerId peer) => metrics.PingOf(peer).PeerName is { Length: > 0 } name ? name : peer.ToString();
 

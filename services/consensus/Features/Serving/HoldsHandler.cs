@@ -4,6 +4,7 @@ using Cluster.Contracts;
 using Grpc.Core;
 using Ipld;
 using Libp2p;
+using Libp2p.Transfers;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Serving;
@@ -27,6 +28,9 @@ internal sealed class HoldsHandler(
         Request = FrameCodec.Of(V1.CheckHolderRequest.Parser),
         Response = FrameCodec.Of(V1.CheckHolderResponse.Parser),
         MaxResponseBytes = 64 << 10,
+
+        // A read waits for this call, so a watch must end it when the holder is silent.
+        Class = TrafficClass.Waiting,
         MaxStreamsPerPeer = 16,
         Refusal = new(NotTrusted, static _ => CreateUnavailable(NotTrusted), static response => response.Error == NotTrusted),
     };

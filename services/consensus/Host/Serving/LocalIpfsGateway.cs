@@ -45,7 +45,7 @@ internal sealed class LocalIpfsGateway(ClusterConfiguration configuration, Conne
         try
         {
             await using var connection = await ConnectAsync(cancellationToken);
-            if (!await KuboGateway.IsNoFetchAsync(connection, ConnectAsync, timeProvider, cancellationToken))
+            if (!await KuboGateway.IsNoFetchAsync(connection, ConnectAsync, TimeSpan.FromSeconds(4), timeProvider, cancellationToken))
                 return Findings.Create(Topic, $"the gateway of the IPFS daemon fetches content, {Effect}", GetCure("Gateway.NoFetch"));
             return (await ReadConfigurationAsync("Datastore", cancellationToken))?["HashOnRead"]?.ToString() == "true"
                 ? null

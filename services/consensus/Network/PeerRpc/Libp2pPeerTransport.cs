@@ -15,6 +15,9 @@ public sealed class Libp2pPeerTransport(Libp2pHost host) : IPeerTransport
     public bool IsConnected(PeerId peer) => host.IsConnected(peer);
 
     /// <inheritdoc/>
+    public TimeSpan? GetSilence(PeerId peer) => host.FindConnection(peer)?.Liveness.Silence;
+
+    /// <inheritdoc/>
     public IAsyncEnumerable<byte[]> ExchangeAsync(PeerId peer, PeerMethod method, byte[] request, CancellationToken cancellationToken) =>
         RunAsync(peer, method, request, null, cancellationToken);
 

@@ -26,8 +26,6 @@ internal sealed class HolderConnections(
 {
     private const string Fetches = "its IPFS daemon needs the setting Gateway.NoFetch";
 
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(9);
-
     private readonly ConcurrentDictionary<ByteString, (HttpMessageInvoker Http, ProbedLiveness Liveness)> _clients = new();
 
     // Each probe makes such a gateway search the network, so it is not repeated for every reader.
@@ -38,14 +36,25 @@ internal sealed class HolderConnections(
     /// <summary>Sends a request, and returns when the headers of the response have arrived.</summary>
     /// <remarks>Read the body as a <see cref="HolderBody"/>.</remarks>
     /// <exception cref="HttpRequestException">The connection failed.</exception>
-    public Task<HttpResponseMessage> SendAsync(ContentHolder holder, HttpRequestMessage request, CancellationToken cancellationToken)
+    /// <exception cref="TransferException">The holder is silent or stuck.</exception>
+    public async Task<HttpResponseMessage> SendAsync(ContentHolder holder, HttpRequestMessage request, CancellationToken cancellationToken)
     {
         var (http, liveness) = _clients.GetOrAdd(
             holder.Peer,
             static (_, state) => (state.Self.CreateClient(state.Holder), state.Self.CreateLiveness(state.Holder)),
             (Self: this, Holder: holder));
         request.Options.Set(HolderBody.LivenessKey, liveness);
-        return http.SendAsync(request, cancellationToken);
+        using var watch = new TransferWatch(liveness, timeProvider, cancellationToken);
+        try
+        {
+            var response = await http.SendAsync(request, watch.Token);
+            liveness.MarkHeard();
+            return response;
+        }
+        catch (Exception error) when (error is OperationCanceledException or HttpRequestException && watch.HasFailed)
+        {
+            throw watch.ToException();
+        }
     }
 
     public void Dispose()
@@ -112,12 +121,15 @@ internal sealed class HolderConnections(
     {
         if (_fetching.TryGet(holder.Peer, out _))
             throw new IOException(Fetches);
-        using var deadline = new Deadline(ConnectTimeout, timeProvider, cancellationToken);
+        using var deadline = new Deadline(TransferWatch.DefaultStuckTimeout, timeProvider, cancellationToken);
         Stream? connection = null;
         try
         {
             connection = await OpenAsync(holder, deadline.Token);
-            if (!await KuboGateway.IsNoFetchAsync(connection, token => OpenAsync(holder, token), timeProvider, deadline.Token))
+
+            // The watch of the request judges a gateway that answers nothing.
+            if (!await KuboGateway.IsNoFetchAsync(
+                connection, token => OpenAsync(holder, token), Timeout.InfiniteTimeSpan, timeProvider, deadline.Token))
             {
                 _fetching.Set(holder.Peer, true, timeProvider.GetTimestamp());
                 ContentLog.GatewayFetches(logger, holder.Peer.ToPeerId());

@@ -18,6 +18,9 @@ internal sealed class HolderFinder
     private static readonly TimeSpan AnswerTtl = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(9);
 
+    /// <summary>The consensus service ends the check of a silent holder long before, so this only guards against its own freeze.</summary>
+    private static readonly TimeSpan CheckTimeout = TimeSpan.FromMinutes(1);
+
     private readonly ServingService.ServingServiceClient _serving;
     private readonly ClusterScrubService.ClusterScrubServiceClient _scrubs;
     private readonly ExpiringCache<(ByteString Peer, ByteString Root), CheckHolderResponse> _wholeCopies;
@@ -101,7 +104,7 @@ internal sealed class HolderFinder
         try
         {
             var request = new CheckHolderRequest { Peer = holder.Peer, Cid = root, AcceptStatus = acceptsStatus, DescribeStore = true };
-            response = await _serving.CheckHolderAsync(request, Limit(cancellationToken));
+            response = await _serving.CheckHolderAsync(request, null, DateTime.UtcNow + CheckTimeout, cancellationToken);
         }
         catch (RpcException error)
         {
@@ -129,6 +132,23 @@ internal sealed class HolderFinder
     /// <exception cref="RpcException">The consensus service, or a peer that may have the block, is unavailable.</exception>
     public Task<SearchBlockResponse> SearchBlockAsync(SearchBlockRequest request, CancellationToken cancellationToken) =>
         Blocks.Liveness.CallAsync(options => Files.SearchBlockAsync(request, options), _timeProvider, cancellationToken);
+
+    /// <summary>Carries out what a rule decides about a response that has ended too early. Returns whether the read goes on.</summary>
+    public bool HandleBreak(ResumeRule rule, ContentHolder holder, ByteString root, BrokenRead read, string reason)
+    {
+        var decision = rule.Judge(read);
+        if (decision.Demotes)
+        {
+            ContentLog.BrokeOff(_logger, root.ToCid(), holder.Peer.ToPeerId(), read.Bytes, reason);
+            Order.MarkFailed(holder);
+            if (decision.Resumes)
+                ContentMetrics.Failovers.Add(1);
+        }
+
+        if (decision.Scrubs)
+            RequestScrub(holder, root);
+        return decision.Resumes;
+    }
 
     /// <summary>Has a peer scrub a copy from which a read has failed, at most once an hour. It does not wait for that.</summary>
     public void RequestScrub(ContentHolder holder, ByteString root)

@@ -6,43 +6,31 @@ namespace Cluster.Gateway.Content.Holders;
 internal sealed record RaceResult<T>(ContentHolder? Holder, T? Value, IReadOnlyList<HolderException> Failures)
     where T : class;
 
-/// <summary>Asks holders in turn. The next one starts when one fails, or has been silent for a second. Thread-safe.</summary>
+/// <summary>
+/// Asks holders in turn. The next one starts when one fails, or has not delivered within a second. The race has no time limit, because a
+/// slow holder may be the only one: each attempt must have a watch that ends it when its holder is silent. Thread-safe.
+/// </summary>
 internal sealed class HolderRace(HolderOrder order, TimeProvider timeProvider)
 {
     public static readonly TimeSpan NextHolderDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>Returns as soon as one attempt succeeds. The others are cancelled, and whatever they still open is disposed.</summary>
     /// <param name="holders">The peers in the order of preference.</param>
-    /// <param name="timeout">The time after which the running attempts count as failed.</param>
     /// <param name="openAsync">Makes an attempt, which may throw a <see cref="HolderException"/>. Only losers are cancelled.</param>
     /// <param name="cancellationToken">Cancels the race.</param>
-    public Task<RaceResult<T>> RunAsync<T>(
-        IReadOnlyList<ContentHolder> holders,
-        TimeSpan timeout,
-        Func<ContentHolder, CancellationToken, Task<T>> openAsync,
-        CancellationToken cancellationToken)
-        where T : class, IDisposable => RunAsync(holders, timeout, openAsync, null, cancellationToken);
-
-    /// <summary>
-    /// Does the same for attempts that also read a body. The time limit restarts while <paramref name="isReceiving"/> says that one of
-    /// them does, because that has a watch of its own.
-    /// </summary>
     public async Task<RaceResult<T>> RunAsync<T>(
         IReadOnlyList<ContentHolder> holders,
-        TimeSpan timeout,
         Func<ContentHolder, CancellationToken, Task<T>> openAsync,
-        Func<bool>? isReceiving,
         CancellationToken cancellationToken)
         where T : class, IDisposable
     {
-        var started = timeProvider.GetTimestamp();
         var waiting = new Queue<ContentHolder>(order.Sort(holders.Where(static holder => !holder.Offline)));
         var running = new List<(ContentHolder Holder, Task<T> Task, CancellationTokenSource Ended)>();
         List<HolderException> failures =
             [.. holders.Where(static holder => holder.Offline).Select(holder => new HolderException(holder, default, "is offline"))];
         try
         {
-            while (waiting.Count + running.Count > 0 && timeout - timeProvider.GetElapsedTime(started) is { Ticks: > 0 } left)
+            while (waiting.Count + running.Count > 0)
             {
                 if (waiting.TryDequeue(out var next))
                 {
@@ -51,11 +39,9 @@ internal sealed class HolderRace(HolderOrder order, TimeProvider timeProvider)
                 }
 
                 Task any = Task.WhenAny(running.Select(static attempt => attempt.Task));
-                var delay = (waiting.Count > 0 || isReceiving is not null) && left > NextHolderDelay ? NextHolderDelay : left;
+                var delay = waiting.Count > 0 ? NextHolderDelay : Timeout.InfiniteTimeSpan;
                 await any.WaitAsync(delay, timeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 cancellationToken.ThrowIfCancellationRequested();
-                if (isReceiving?.Invoke() == true)
-                    started = timeProvider.GetTimestamp();
                 var index = running.FindIndex(static attempt => attempt.Task.IsCompleted);
                 if (index < 0)
                     continue;
@@ -71,24 +57,18 @@ internal sealed class HolderRace(HolderOrder order, TimeProvider timeProvider)
                 }
                 catch (HolderException failure)
                 {
-                    Record(failure);
+                    failures.Add(failure);
+                    if (failure.Fault == HolderFault.Unavailable)
+                        order.MarkFailed(failure.Holder);
                 }
             }
 
-            running.ForEach(attempt => Record(new(attempt.Holder, HolderFault.Unavailable, "does not respond")));
             return new(null, null, failures);
         }
         finally
         {
             foreach (var (_, task, ended) in running)
                 _ = AbandonAsync(task, ended);
-        }
-
-        void Record(HolderException failure)
-        {
-            failures.Add(failure);
-            if (failure.Fault == HolderFault.Unavailable)
-                order.MarkFailed(failure.Holder);
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Content.Caching;
@@ -63,7 +62,7 @@ internal sealed class BlockReader(HolderFinder holders, HolderClient client, Kub
         if (await HashesAsync(holder, download, cancellationToken))
             return;
         foreach (var cid in cids)
-            (await ReadAtAsync(holder, download, cid, maySkip: false, new(), cancellationToken)).Dispose();
+            (await ReadAtAsync(holder, download, cid, maySkip: false, cancellationToken)).Dispose();
     }
 
     public static bool HasPin(Download download) => download.Location.Verdict is ServingVerdict.Pinned or ServingVerdict.Sharded;
@@ -80,12 +79,8 @@ internal sealed class BlockReader(HolderFinder holders, HolderClient client, Kub
         if (!download.HasHolders)
             return await SearchAsync(download, cid, cancellationToken);
         maySkip &= cid.Codec == Multicodec.Raw;
-        var bodies = new StrongBox<int>();
         var (_, block) = await client.AskAsync(
-            download,
-            (holder, token) => ReadAtAsync(holder, download, cid, maySkip, bodies, token),
-            () => Volatile.Read(ref bodies.Value) > 0,
-            cancellationToken);
+            download, (holder, token) => ReadAtAsync(holder, download, cid, maySkip, token), cancellationToken);
         denylist.MarkAllowed(cid);
         return block;
     }
@@ -108,9 +103,8 @@ internal sealed class BlockReader(HolderFinder holders, HolderClient client, Kub
         return new(found.Data.ToByteArray(), found.Data.Length, null);
     }
 
-    /// <summary>Reads a block from one holder. While its bytes arrive, it counts as one of <paramref name="bodies"/>.</summary>
     private async Task<HashedBlock> ReadAtAsync(
-        ContentHolder holder, Download download, Cid cid, bool maySkip, StrongBox<int> bodies, CancellationToken cancellationToken)
+        ContentHolder holder, Download download, Cid cid, bool maySkip, CancellationToken cancellationToken)
     {
         try
         {
@@ -118,18 +112,10 @@ internal sealed class BlockReader(HolderFinder holders, HolderClient client, Kub
                 holder, HolderClient.CreateRequest(HttpMethod.Get, cid, "?format=raw"), cancellationToken);
             if ((int)response.StatusCode == 410)
                 throw ContentException.CreateDenied();
-            Interlocked.Increment(ref bodies.Value);
-            try
+            if ((int)response.StatusCode == 200
+                && await ReadBodyAsync(holder, download, response, cid, maySkip, cancellationToken) is { } block)
             {
-                if ((int)response.StatusCode == 200
-                    && await ReadBodyAsync(holder, download, response, cid, maySkip, cancellationToken) is { } block)
-                {
-                    return block;
-                }
-            }
-            finally
-            {
-                Interlocked.Decrement(ref bodies.Value);
+                return block;
             }
         }
         catch (HolderException)

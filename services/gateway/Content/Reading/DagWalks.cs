@@ -105,7 +105,6 @@ internal sealed class DagWalks(HolderFinder holders, HolderClient client, BlockR
         var query = $"?format=car&car-order=dfs&car-dups=y&dag-scope={scope}";
         var (holder, response, _) = await holders.Race.RunAsync(
             download.Location.Holders,
-            HolderClient.HeadersTimeout,
             (next, token) => client.OpenAtAsync(next, download, HolderClient.CreateRequest(HttpMethod.Get, top, query), false, token),
             cancellationToken);
         download.WasRelayed |= holder is { Local: false };

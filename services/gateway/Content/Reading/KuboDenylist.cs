@@ -122,8 +122,7 @@ internal sealed class KuboDenylist(HolderFinder holders, HolderClient client, Co
     private async Task AskAsync(Download download, CacheKey key, Answer answer)
     {
         var started = timeProvider.GetTimestamp();
-        var (_, response, failures) = await holders.Race.RunAsync(
-            download.Location.Holders, HolderClient.HeadersTimeout, AskAtAsync, CancellationToken.None);
+        var (_, response, failures) = await holders.Race.RunAsync(download.Location.Holders, AskAtAsync, CancellationToken.None);
         using (response)
         {
             // Kubo looks at its list before it looks for blocks, so a holder that lacks one has also answered. It cannot lift a listing.

@@ -27,7 +27,7 @@ internal sealed class ContentResponder
         _takedowns = new(holders, denylist);
         var reader = new BlockReader(holders, client, denylist, cache);
         var walks = new DagWalks(holders, client, reader, timeProvider, logger);
-        var relay = new ContentRelay(holders, client, walks, timeProvider, logger);
+        var relay = new ContentRelay(holders, client, walks, timeProvider);
         var bodies = new FileBodies(cache, walks, timeProvider);
         _routes = new(holders, reader, new(holders, denylist, cache, timeProvider, logger), bodies, denylist, cache, timeProvider);
         _files = new(new(client, bodies, cache, timeProvider), bodies, relay);

@@ -13,8 +13,10 @@ namespace Cluster.Gateway.PublicApi.Content;
 /// <summary>Reads pinned content from a peer that holds it, or else through the local IPFS daemon.</summary>
 internal sealed class ContentReader(ServiceClients peer)
 {
-    // Together with one count of the copies, this stays below the ten seconds that the API promises.
     private const int FirstCopyTimeoutSeconds = 6;
+
+    // A holder that has not reported its copy may be behind a full link, so the wait is repeated for it.
+    private const int MaxFirstCopyWaits = 5;
 
     private readonly PinStatusReader _statuses = new(peer);
 
@@ -48,7 +50,11 @@ internal sealed class ContentReader(ServiceClients peer)
         if (CurrentCaller.Owner is not null)
         {
             var wait = new PinWait { Copies = 1, Timeout = new() { Seconds = FirstCopyTimeoutSeconds } };
-            var status = (await _statuses.ReadAsync([root.ToString()], wait, cancellationToken)).Values.Single();
+            PinStatus status;
+            var waits = 0;
+            do
+                status = (await _statuses.ReadAsync([root.ToString()], wait, cancellationToken)).Values.Single();
+            while (status.GoodCopies == 0 && StallWatcher.MayHaveCopy(status) && ++waits < MaxFirstCopyWaits);
             if (PinStatusReader.GetError(status, wait) is { } error)
                 throw error.StatusCode == StatusCode.DeadlineExceeded ? StallWatcher.CreateNoCopyError(status) : error;
         }
@@ -125,9 +131,10 @@ internal sealed class ContentReader(ServiceClients peer)
             _ => StatAsync(read.Stat, target, token),
         };
 
-        async Task RequireCopyAsync(CancellationToken token)
+        async Task RequireCopyAsync(IEnumerable<V1.ContentHolder> away, CancellationToken token)
         {
-            if (await _statuses.ReadAsync(target.Root.ToString(), null, token) is { GoodCopies: 0 } status)
+            var status = await _statuses.ReadAsync(target.Root.ToString(), null, token);
+            if (!StallWatcher.MayHaveCopy(status, away.Select(static holder => ApiFields.FormatPeer(holder.Peer))))
                 throw StallWatcher.CreateNoCopyError(status);
         }
     }

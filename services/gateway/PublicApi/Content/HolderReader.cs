@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
-using Cluster.Gateway.Content;
 using Cluster.Gateway.Content.Holders;
 using Cluster.Hosting.Clients;
 using Cluster.Hosting.Workers;
@@ -19,54 +18,52 @@ namespace Cluster.Gateway.PublicApi.Content;
 /// <param name="holders">The way to the holders.</param>
 /// <param name="root">The pinned CID.</param>
 /// <param name="readLocally">Reads through the local connector.</param>
-/// <param name="requireCopyAsync">Counts the copies, and throws if there is none.</param>
+/// <param name="requireCopyAsync">Counts the copies, and throws if there is none. It gets the holders that were found to be away.</param>
 /// <param name="timeProvider">The clock.</param>
 internal sealed class HolderReader(
     HolderFinder holders,
     Cid root,
     Func<HolderRead, CancellationToken, IAsyncEnumerable<HolderPart>> readLocally,
-    Func<CancellationToken, Task> requireCopyAsync,
+    Func<IEnumerable<ContentHolder>, CancellationToken, Task> requireCopyAsync,
     TimeProvider timeProvider)
 {
-    // Together with one count of the copies, this stays below the ten seconds that the API promises.
-    private static readonly TimeSpan OpenTimeout = TimeSpan.FromSeconds(5);
-
-    // After a longer search, there is no time left to wait for the local IPFS daemon before counting.
+    // After a longer search, the reader should not wait for the local IPFS daemon as well before it hears that no copy is left.
     private static readonly TimeSpan QuickFailure = TimeSpan.FromSeconds(2);
 
-    private int _alternatives;
-
-    /// <summary>Streams the parts. If the holder fails or is slow within a file, another one sends the rest.</summary>
+    /// <summary>Streams the parts. If the holder fails or is slow within a file, the <see cref="ResumeRule"/> says how to go on.</summary>
     public async IAsyncEnumerable<HolderPart> ReadAsync(HolderRead request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var isFile = request.Read is { Car: false, Tar: false };
-        var (resumes, switches) = (0, 0);
+        var isResumable = request.Read is { Car: false, Tar: false };
+        ResumeRule? rule = null;
         while (true)
         {
-            await using var read = await OpenAsync(request, cancellationToken);
+            var candidates = await LocateAsync(cancellationToken);
+            rule ??= new(candidates, isResumable);
+            await using var read = await OpenAsync(candidates, request, cancellationToken);
             var sent = 0L;
             while (read.HasPart)
             {
                 sent += read.Part.Read?.Data.Length ?? 0;
                 yield return read.Part;
+                var waitingSince = timeProvider.GetTimestamp();
                 try
                 {
-                    await read.MoveNextAsync(isFile && read.Holder is { Local: false } && switches < _alternatives, cancellationToken);
+                    await read.MoveNextAsync(read.Holder is not null && rule.LeavesSlowHolder, cancellationToken);
                 }
-                catch (RpcException error) when (read.Holder is not null)
+                catch (Exception error) when (error is RpcException or OperationCanceledException && read.Holder is not null)
                 {
                     cancellationToken.ThrowIfCancellationRequested();
-                    holders.Order.MarkFailed(read.Holder);
-                    ReportDamage(read.Holder, error);
-                    if (read.WasLeft)
-                        switches++;
-                    else if (!isFile || ++resumes > ContentRelay.MaxResumes)
+
+                    // A list has no bytes of content, but its first entry was progress too.
+                    var bytes = request.CallCase == HolderRead.CallOneofCase.Read ? sent : 1;
+                    var broken = new BrokenRead(bytes, timeProvider.GetElapsedTime(waitingSince), NamesDamage(error));
+                    if (!holders.HandleBreak(rule, read.Holder, root.ToByteString(), broken, error.Message))
                         throw;
                     break;
                 }
             }
 
-            if (!read.HasPart || (sent > 0 && sent == request.Read.Length))
+            if (!read.HasPart || (sent > 0 && sent == request.Read!.Length))
                 yield break;
             request = request.Clone();
             request.Read.Offset += sent;
@@ -81,24 +78,22 @@ internal sealed class HolderReader(
         _ => new() { Stat = new(request.Stat) { Sharded = true } },
     };
 
-    /// <summary>Has a holder scrub its copy if its Kubo has ended a read with an error, as it does at a corrupt block.</summary>
-    private void ReportDamage(ContentHolder holder, RpcException error)
-    {
-        if (error.StatusCode == StatusCode.Unknown)
-            holders.RequestScrub(holder, root.ToByteString());
-    }
+    /// <summary>Returns whether the holder's Kubo has ended a read with an error, as it does at a corrupt block.</summary>
+    private static bool NamesDamage(Exception error) => error is RpcException { StatusCode: StatusCode.Unknown };
 
-    private async Task<OpenRead> OpenAsync(HolderRead request, CancellationToken cancellationToken)
+    private async Task<OpenRead> OpenAsync(IReadOnlyList<ContentHolder> candidates, HolderRead request, CancellationToken cancellationToken)
     {
         var started = timeProvider.GetTimestamp();
-        var candidates = await LocateAsync(cancellationToken);
-        _alternatives = ContentRelay.CountAlternatives(candidates);
-        var result = await holders.Race.RunAsync(
-            candidates, OpenTimeout, (holder, token) => OpenAtAsync(holder, request, token), cancellationToken);
-        if (result.Value is { } read)
+        var (_, read, failures) =
+            await holders.Race.RunAsync(candidates, (holder, token) => OpenAtAsync(holder, request, token), cancellationToken);
+        if (read is not null)
             return read;
         if (timeProvider.GetElapsedTime(started) > QuickFailure)
-            await requireCopyAsync(cancellationToken);
+        {
+            var away = failures.Where(static failure => failure.Fault == HolderFault.Unavailable);
+            await requireCopyAsync(away.Select(static failure => failure.Holder), cancellationToken);
+        }
+
         return await OpenRead.StartAsync(null, token => readLocally(FromAnyPeer(request), token), timeProvider, cancellationToken);
     }
 
@@ -129,7 +124,8 @@ internal sealed class HolderReader(
         }
         catch (RpcException error) when (error.StatusCode is not (StatusCode.NotFound or StatusCode.FailedPrecondition))
         {
-            ReportDamage(holder, error);
+            if (NamesDamage(error))
+                holders.RequestScrub(holder, root.ToByteString());
             throw HolderException.CreateUnavailable(holder, error.Status.Detail);
         }
     }
@@ -162,9 +158,6 @@ internal sealed class HolderReader(
         public ContentHolder? Holder { get; }
 
         public bool HasPart { get; private set; }
-
-        /// <summary>Whether the stream was ended here, and not by its source.</summary>
-        public bool WasLeft => _ended.HasExpired;
 
         public HolderPart Part => _parts.Current;
 

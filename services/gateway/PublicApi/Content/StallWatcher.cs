@@ -9,8 +9,8 @@ namespace Cluster.Gateway.PublicApi.Content;
 
 /// <summary>
 /// Ends a read that gets no data. An IPFS daemon searches for minutes for a block that no node has, so while it is silent this class
-/// counts the copies of the pin. A read that makes progress costs no count. While a copy exists, only the silence of the connector ends
-/// the read here, because the connector ends a read whose own source is stuck. Not thread-safe.
+/// counts the copies of the pin. A read that makes progress costs no count. While a copy may exist, only the silence of the connector
+/// ends the read here, because the connector ends a read whose own source is stuck. Not thread-safe.
 /// </summary>
 internal sealed class StallWatcher(
     Func<CancellationToken, Task<PinStatus>> countCopiesAsync, ILiveness connector, TimeProvider timeProvider,
@@ -19,12 +19,19 @@ internal sealed class StallWatcher(
     // A busy peer can miss one count.
     private const int MaxCountsWithoutCopy = 2;
 
+    // The count of a sharded file lists no copies, so it does not show whether a holder is only slow. Later counts wait for such a one.
+    private const int MaxCountsWithoutHolders = 6;
+
     private static readonly TimeSpan CountInterval = TimeSpan.FromSeconds(2);
 
     private readonly CancellationTokenSource _ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
 
     /// <summary>The token for the calls of the read. It is cancelled on disposal, which stops the search of the IPFS daemon.</summary>
     public CancellationToken Token => _ended.Token;
+
+    /// <summary>Returns whether a copy is good, or is on a peer that is too slow to say and has not been found to be away.</summary>
+    public static bool MayHaveCopy(PinStatus status, params IEnumerable<string> awayPeers) =>
+        status.GoodCopies > 0 || status.Copies.Any(copy => copy.State == PinCopyState.Unknown && !awayPeers.Contains(copy.Peer));
 
     public static RpcException CreateNoCopyError(PinStatus status)
     {
@@ -54,8 +61,8 @@ internal sealed class StallWatcher(
             if (await Task.WhenAny(step, counting) == step)
                 break;
             var status = await counting;
-            countsWithoutCopy = status.GoodCopies > 0 ? 0 : countsWithoutCopy + 1;
-            if (countsWithoutCopy == MaxCountsWithoutCopy)
+            countsWithoutCopy = MayHaveCopy(status) ? 0 : countsWithoutCopy + 1;
+            if (countsWithoutCopy >= (status.Copies.Count > 0 ? MaxCountsWithoutCopy : MaxCountsWithoutHolders))
                 throw CreateNoCopyError(status);
         }
 
