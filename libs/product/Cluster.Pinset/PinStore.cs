@@ -81,6 +81,9 @@ public sealed class PinStore
     /// <summary>The web sites, their versions and the denied CIDs.</summary>
     public SiteState Sites { get; }
 
+    /// <summary>The records of the folders.</summary>
+    public FolderState Folders { get; } = new();
+
     /// <summary>The signed records of the sites' names.</summary>
     public NameState Names { get; } = new();
 
@@ -177,6 +180,13 @@ public sealed class PinStore
 
     /// <summary>The state as it is now, for as long as the snapshot is kept.</summary>
     public StateSnapshot CreateSnapshot() => new(this);
+
+    /// <summary>Waits for a running commit, and takes a snapshot whose <see cref="StateSnapshot.Folders"/> agree with its pins.</summary>
+    public StateSnapshot CreateSnapshotBetweenCommits()
+    {
+        lock (WriteLock)
+            return new(this);
+    }
 
     /// <summary>
     /// What happened after a number, in order; from memory when it is recent, else from the log. False when the log does not reach

@@ -44,6 +44,7 @@ public sealed partial class StateSnapshot : IDisposable
     internal StateSnapshot(PinStore store)
     {
         _store = store;
+        Folders = store.Folders.Current;
         Native = store.Database.CreateSnapshot();
         try
         {
@@ -56,6 +57,12 @@ public sealed partial class StateSnapshot : IDisposable
             throw;
         }
     }
+
+    /// <summary>The records of the folders. They may lag behind the pins by the commit that was just being written.</summary>
+    public FolderCatalog Folders { get; }
+
+    /// <inheritdoc cref="PinStore.CreateSnapshotBetweenCommits"/>
+    public StateSnapshot RetakeBetweenCommits() => _store.CreateSnapshotBetweenCommits();
 
     /// <summary>Number of pins, of the last change, and so on, at that moment.</summary>
     public StateMetadata Totals { get; }

@@ -62,6 +62,13 @@ internal static class GrpcErrors
             : new OperationCanceledException(text, failure);
     }
 
+    /// <summary>Returns the exception that another peer has reported with <see cref="ItemOf"/>.</summary>
+    internal static ClusterException ToCluster(V1.ItemError error)
+    {
+        var kinds = Enum.GetValues<ClusterErrorKind>().Where(kind => kind != ClusterErrorKind.NotTrusted && (int)CodeOf(kind) == error.Code);
+        return new(kinds.FirstOrDefault(ClusterErrorKind.Internal), error.GetCause(), error.Message);
+    }
+
     internal static V1.ItemError ItemOf(Exception failure, ILogger logger)
     {
         var status = StatusOf(failure, logger);

@@ -3,6 +3,7 @@ using Cluster.Consensus.Copies;
 using Cluster.Consensus.Deltas;
 using Cluster.Consensus.Events;
 using Cluster.Consensus.Figures;
+using Cluster.Consensus.Folders;
 using Cluster.Consensus.Jobs;
 using Cluster.Consensus.Links;
 using Cluster.Consensus.Names;
@@ -73,6 +74,7 @@ public static class FeatureRegistration
         services.AddBackup();
         services.AddReach();
         services.AddDeltas(options);
+        services.AddFolders(options);
         services.AddLinks(identity, options);
     }
 }

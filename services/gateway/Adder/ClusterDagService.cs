@@ -133,15 +133,30 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
     /// <param name="cancellationToken">Cancels the wait.</param>
     protected Task CommitAsync(BlockStreamer upload, CommitDeltaRequest request, bool isAnchored, CancellationToken cancellationToken)
     {
+        var sources = new ConfirmUploadRequest { Upload = request.Upload, Base = request.Base, Run = request.Run };
+        return CommitAsync(upload, request.Pin, sources, (_, token) => Sources.CommitAsync(request, token), isAnchored, cancellationToken);
+    }
+
+    /// <summary>Does the same with another way to write the pin.</summary>
+    protected Task CommitAsync(
+        BlockStreamer upload, Pin pin, ConfirmUploadRequest sources, Func<Pin, CancellationToken, Task> write, bool isAnchored,
+        CancellationToken cancellationToken)
+    {
         CopyGoal goal = CreateGoal(isLocal: false, isWhole: true);
         var committer = new UploadCommitter(peer, upload, goal with { CanWait = goal.CanWait || isAnchored }, [])
         {
             IsAnchored = isAnchored,
-            Sources = new() { Upload = request.Upload, Base = request.Base, Run = request.Run },
-            Write = (_, token) => Sources.CommitAsync(request, token),
+            Sources = sources,
+            Write = write,
         };
-        return committer.CommitAsync([request.Pin], cancellationToken);
+        return committer.CommitAsync([pin], cancellationToken);
     }
+
+    /// <summary>Makes a root that has its copies the newest version of the caller's folder, if it is a directory with that name.</summary>
+    protected Task RecordVersionAsync(Cid root, CancellationToken cancellationToken) =>
+        _allocation.IsNameUsed && root.Codec == Multicodec.DagPb
+            ? new Folders.FolderCalls(peer).RecordAddAsync(new() { Name = parameters.Options.Name, Root = root.ToByteString() }, cancellationToken)
+            : Task.CompletedTask;
 
     private CopyGoal CreateGoal(bool isLocal, bool isWhole) => CopyGoal.Create(_minCopies, isLocal, isWhole, peer.AddRequiresMinimum);
 
@@ -230,6 +245,8 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
         await (delta is null
             ? CommitAsync(_destinations, pins, IsLocal, isWhole, cancellationToken)
             : CommitAsync(_destinations, delta, isAnchored: false, cancellationToken)).ConfigureAwait(false);
+        if (isWhole && roots is [var only])
+            await RecordVersionAsync(only, cancellationToken).ConfigureAwait(false);
     }
 
     public override ValueTask DisposeAsync()

@@ -42,6 +42,7 @@ internal static class PublicApiRegistration
             new Content.ContentApi(peer, links, provider.GetRequiredService<ServiceContext>().Logger("adder")).Service,
             new Backup.BackupApi(peer, provider.GetRequiredService<ServiceContext>().Logger("adder")).Service,
             new Events.EventApi(peer).Service,
+            new Folders.FolderApi(peer, provider.GetRequiredService<ServiceContext>().Logger("adder")).Service,
             new Uploads.UploadApi(peer, provider.GetRequiredService<KeyRing>()).Service,
             new Waits.PinWaitApi(peer).Service,
         ];

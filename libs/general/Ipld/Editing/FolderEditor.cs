@@ -20,14 +20,17 @@ public sealed class FolderEditor
     private FolderEditor(Cid root, FileNode node, StoredNodes nodes, ImportOptions options, IBlockSink sink)
     {
         (_base, _nodes, _sink) = (root, nodes, sink);
-        _root = new(nodes, new(root.Version, root.Multihash.Code), options.Shape, node);
+
+        // An inline root says nothing about the hash function, and a larger block must not be inline.
+        var hash = root.Multihash.Code == MultihashCode.Identity ? MultihashCode.Sha2_256 : root.Multihash.Code;
+        _root = new(nodes, new(root.Version, hash), options.Shape, node);
         _options = new()
         {
             Trickle = options.Trickle,
             Chunker = options.Chunker,
             Shape = options.Shape,
             CidVersion = root.Version,
-            HashFunction = MultihashCode.NameOf(root.Multihash.Code),
+            HashFunction = MultihashCode.NameOf(hash),
             OmitsUnlinkedDirectory = true,
         };
         _hasRawLeaves = options.RawLeaves ? true : null;
@@ -80,24 +83,51 @@ public sealed class FolderEditor
             return;
         }
 
-        _hasRawLeaves ??= await _nodes.HasRawLeavesAsync(_base, _options.Trickle, cancellationToken) ?? _base.Version > 0;
         var added = new LastOutput();
         ImportPart[] parts = [new("/file", kind, content)];
-        await new Importer(_options with { RawLeaves = _hasRawLeaves.Value }, _sink, added)
+        await new Importer(await GetImportOptionsAsync(cancellationToken), _sink, added)
             .RunAsync(parts.ToAsyncEnumerable(), cancellationToken);
         parent.SetFile(path[^1], added.Value.Cid, added.Value.Size);
+    }
+
+    /// <summary>Returns the options with which a new file gets the same kind of blocks as the others.</summary>
+    public async Task<ImportOptions> GetImportOptionsAsync(CancellationToken cancellationToken)
+    {
+        _hasRawLeaves ??= await _nodes.HasRawLeavesAsync(_base, _options.Trickle, cancellationToken) ?? _base.Version > 0;
+        return _options with { RawLeaves = _hasRawLeaves.Value };
+    }
+
+    /// <summary>
+    /// Returns the entry at a path without reading it; null if there is none, and for the root. The blocks of a changed directory go to
+    /// the sink, and the source must return them if the entry is put somewhere and entered again.
+    /// </summary>
+    public async Task<FolderEntry?> FindAsync(IReadOnlyList<string> path, CancellationToken cancellationToken) =>
+        path is [.., var name] && await FindParentAsync(path, creates: false, cancellationToken) is { } parent
+            ? await parent.FindEntryAsync(name, _sink, cancellationToken)
+            : null;
+
+    /// <summary>Puts stored content at a path below the root, in place of whatever is there, and creates the directories above it.</summary>
+    public async Task SetAsync(IReadOnlyList<string> path, FolderEntry entry, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(path);
+        ArgumentOutOfRangeException.ThrowIfZero(path.Count);
+        var parent = (await FindParentAsync(path, creates: true, cancellationToken))!;
+        await parent.FindEntryAsync(path[^1], _sink, cancellationToken);
+        parent.SetEntry(path[^1], entry);
     }
 
     /// <summary>Removes a file, or a directory with all that is in it. The directory above it stays, even if it becomes empty.</summary>
     public async Task RemoveAsync(IReadOnlyList<string> path, CancellationToken cancellationToken)
     {
-        if (await IsDirectoryAsync(path, cancellationToken) is null || path.Count == 0)
+        ArgumentNullException.ThrowIfNull(path);
+        if (await FindAsync(path, cancellationToken) is null)
             throw new ImportException($"the folder has no entry \"{string.Join('/', path)}\"");
         (await FindParentAsync(path, creates: false, cancellationToken))!.Remove(path[^1]);
     }
 
     /// <summary>Writes the blocks of the changed directories, and returns the new root.</summary>
-    public async Task<Cid> FinishAsync(CancellationToken cancellationToken) => (await _root.WriteAsync(_sink, cancellationToken)).Cid;
+    public async Task<Cid> FinishAsync(CancellationToken cancellationToken) =>
+        _root.IsChanged ? (await _root.WriteAsync(_sink, cancellationToken)).Cid : _base;
 
     private static ImportException CreateKindError(IEnumerable<string> path, bool isFile) =>
         new($"\"{string.Join('/', path)}\" is a {(isFile ? "file" : "directory")} in the folder. Remove it first, or choose another name");

@@ -28,7 +28,7 @@ internal sealed class StoredNodes(BlockBatchSource source)
         var open = new Stack<Cid>([root]);
         for (var reads = 0; reads < MaxProbedBlocks && open.TryPop(out var cid); reads++)
         {
-            if (await ReadAsync(cid, cancellationToken) is not { } node)
+            if (await ProbeAsync(cid, cancellationToken) is not { } node)
                 continue;
             if (node.Links.Any(static link => link.Cid.Codec == Multicodec.Raw))
                 return true;
@@ -43,6 +43,19 @@ internal sealed class StoredNodes(BlockBatchSource source)
         }
 
         return null;
+    }
+
+    /// <summary>A damaged file must not keep the others from being changed, and any other one shows the kind of leaves as well.</summary>
+    private async Task<FileNode?> ProbeAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await ReadAsync(cid, cancellationToken);
+        }
+        catch (MissingBlockException)
+        {
+            return null;
+        }
     }
 
     private FileNode? Parse(Cid cid, byte[] block)

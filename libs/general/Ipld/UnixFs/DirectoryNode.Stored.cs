@@ -83,8 +83,8 @@ internal sealed partial class DirectoryNode
         }
     }
 
-    /// <summary>Returns the CID of an entry, which is undefined if the name is absent.</summary>
-    public Cid Find(string name) => _entries.GetValueOrDefault(name).Cid;
+    /// <summary>Returns the link of an entry, whose CID is undefined if the name is absent.</summary>
+    public DagPbLink Find(string name) => _entries.GetValueOrDefault(name);
 
     public void Remove(string name)
     {

@@ -40,4 +40,10 @@ public static class ApiLimits
         if (options?.ReplicationFactorMax > 0 && wait?.Copies > options.ReplicationFactorMax)
             throw ApiStatus.InvalidArgument("wait.copies", "it is more than max_copies");
     }
+
+    /// <summary>Returns the message of a folder's version, which every peer stores.</summary>
+    /// <exception cref="Grpc.Core.RpcException">It is too long, or is not one line.</exception>
+    public static string CheckFolderMessage(string message) => message.Length <= 1000 && !message.Any(char.IsControl)
+        ? message
+        : throw ApiStatus.InvalidArgument("message", "expected one line of at most 1000 characters");
 }

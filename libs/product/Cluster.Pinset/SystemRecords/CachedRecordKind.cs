@@ -14,6 +14,9 @@ internal sealed class CachedRecordKind(byte rows, byte[] cidPrefix, Action<PinSt
 {
     public byte Rows => rows;
 
+    /// <summary>If set, it receives the changed records of each commit, with null for a removal, and nothing is loaded again.</summary>
+    public Action<PinStore, IReadOnlyDictionary<Cid, Pin?>>? Apply { get; init; }
+
     public bool IsRecord(ReadOnlySpan<byte> cid) => cid.StartsWith(cidPrefix);
 
     public void Open(PinStore store)
@@ -40,7 +43,7 @@ internal sealed class CachedRecordKind(byte rows, byte[] cidPrefix, Action<PinSt
 
     private sealed class Writer(CachedRecordKind kind, PinStore store, PinTransaction transaction) : ISystemRecordWriter
     {
-        private bool _changed;
+        private Dictionary<Cid, Pin?>? _changes;
 
         public bool TryPut(Pin entry)
         {
@@ -50,7 +53,8 @@ internal sealed class CachedRecordKind(byte rows, byte[] cidPrefix, Action<PinSt
             // A version that did not know the kind may have stored this one as a pin.
             transaction.RemovePin(entry.Cid);
             transaction.Batch.Put(kind.GetKey(store.Totals.Generation, entry.Cid), PinRecord.ToBytes(entry));
-            return _changed = true;
+            (_changes ??= [])[entry.Cid] = entry;
+            return true;
         }
 
         public bool TryRemove(Cid entry)
@@ -58,10 +62,15 @@ internal sealed class CachedRecordKind(byte rows, byte[] cidPrefix, Action<PinSt
             if (!kind.IsRecord(entry.Bytes))
                 return false;
             transaction.Batch.Delete(kind.GetKey(store.Totals.Generation, entry));
-            return _changed = true;
+            (_changes ??= [])[entry] = null;
+            return true;
         }
 
-        public void OnPinChanged(Cid content, bool wasData, Pin? pin) => _changed |= pin is null && kind.IsRecord(content.Bytes);
+        public void OnPinChanged(Cid content, bool wasData, Pin? pin)
+        {
+            if (pin is null && kind.IsRecord(content.Bytes))
+                (_changes ??= [])[content] = null;
+        }
 
         public void Prepare()
         {
@@ -69,7 +78,11 @@ internal sealed class CachedRecordKind(byte rows, byte[] cidPrefix, Action<PinSt
 
         public void Publish()
         {
-            if (_changed)
+            if (_changes is null)
+                return;
+            if (kind.Apply is { } apply)
+                apply(store, _changes);
+            else
                 kind.Open(store);
         }
     }

@@ -14,6 +14,10 @@ public static class SystemRecordKinds
         new CachedRecordKind((byte)'y', AccessRecordCodec.CidPrefix, static (store, records) => store.Access.Load(records)),
         new SiteKind(),
         new CachedRecordKind((byte)'N', NameEntryCodec.CidPrefix, static (store, records) => store.Names.Load(records)),
+        new CachedRecordKind((byte)'F', FolderRecordCodec.CidPrefix, static (store, records) => store.Folders.Load(records))
+        {
+            Apply = static (store, changes) => store.Folders.Apply(changes),
+        },
     ];
 
     /// <summary>Returns whether a CID is that of a system record.</summary>

@@ -118,7 +118,8 @@ public static class BackupLines
 
         bool IsPinned(PinningRequest? request) => request is not null && snapshot.Find(request.HeldCid) is not null;
 
-        static bool IsReferredTo(Pin record) => SiteRecordCodec.IsSite(record.Cid) || AccessRecordCodec.ReadUser(record) is not null;
+        static bool IsReferredTo(Pin record) => SiteRecordCodec.IsSite(record.Cid) || AccessRecordCodec.ReadUser(record) is not null
+            || FolderRecordCodec.ReadLimits(record) is not null;
     }
 
     /// <summary>Lists the pins. A replaced version comes after its successor, because its request ends as soon as it has none.</summary>

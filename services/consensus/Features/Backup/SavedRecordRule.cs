@@ -49,6 +49,19 @@ internal sealed class SavedRecordRule(PinStore state, StateSnapshot snapshot, Ap
             return ("version", version.Cid.ToString(), DecideOfSite(each => each.Id == version.SiteId, exists, record));
         }
 
+        if (FolderRecordCodec.ReadVersion(record) is { } saved)
+        {
+            var exists = snapshot.Folders.Find(saved.Folder)?.FindById(saved.Id) is not null;
+            return ("folder version", $"{saved.Folder.Name}@{saved.Number}", Select(saved.Folder.Owner, exists) ?? Write(record));
+        }
+
+        if (FolderRecordCodec.ReadLimits(record) is { Folder: var folder })
+        {
+            // The owner may have removed the limit since, and it would unpin the versions that the folder has now.
+            var exists = snapshot.Folders.Find(folder) is not null || snapshot.Folders.Limits.ContainsKey(folder);
+            return ("folder limits", folder.Name, Select(folder.Owner, exists) ?? Write(record));
+        }
+
         if (NameEntryCodec.Read(record) is { } entry)
         {
             var exists = state.Names.All.Any(each => each.RecordCid == entry.RecordCid);

@@ -1,7 +1,5 @@
 using Cluster.Model;
 using Cluster.Pinset;
-using Cluster.Pinset.Claims;
-using Cluster.Pinset.Search;
 using Ipld;
 
 namespace Cluster.Consensus.Pinning;
@@ -16,7 +14,10 @@ internal static class BaseRule
     public static Pin? FindNamed(StateSnapshot snapshot, string? owner, PinOptions options) => options switch
     {
         { Base.IsDefined: true } => FindEitherVersion(snapshot, owner, options.Base),
-        { BaseName.Length: > 0 } => FindByName(snapshot, owner, options.BaseName),
+
+        // If the newest version is unpinned, an older one still has the placement rule that the upload must inherit.
+        { BaseName: { Length: > 0 } name } => FindByName(snapshot, owner, name)
+            ?? Find(snapshot, owner, FolderNames.FindNewestPin(snapshot, new(owner ?? "", name))?.Cid ?? default),
         _ => null,
     };
 
@@ -25,16 +26,9 @@ internal static class BaseRule
     public static Pin Get(StateSnapshot snapshot, PinScope scope, Cid cid) =>
         FindEitherVersion(snapshot, scope.Owner, cid) ?? throw ClusterException.NotPinned();
 
-    /// <summary>Returns the caller's newest pin with a name; null if there is none.</summary>
-    public static Pin? FindByName(StateSnapshot snapshot, string? owner, string name)
-    {
-        var range = PinIndex.GetNameRange(name, isPrefix: false);
-        var claims = owner is not null
-            ? PinIndex.ByName.ScanOwned(snapshot, range, owner)
-            : PinIndex.ByName.Scan(snapshot, range).Select(ClaimRule.GetOwn).OfType<Pin>();
-        var newest = claims.Where(claim => claim.Options.Name == name).MaxBy(static claim => claim.Timestamp.UnixSeconds);
-        return newest is null ? null : Find(snapshot, owner, newest.Cid);
-    }
+    /// <summary>Returns the pin that a name selects, with or without a version; null if there is none.</summary>
+    public static Pin? FindByName(StateSnapshot snapshot, string? owner, string name) =>
+        Find(snapshot, owner, FolderNames.FindBase(snapshot, owner, name));
 
     /// <summary>Returns whether the holders of a pin keep all of its blocks, as those of a direct or a sharded one do not.</summary>
     public static bool IsWhole(Pin? pin) => pin is { Type: PinType.Data, MaxDepth: PinDepth.Recursive };

@@ -3,6 +3,7 @@ using Cluster.Consensus.Replication;
 using Cluster.Hosting.Telemetry;
 using Cluster.Model;
 using Cluster.Pinset.Claims;
+using Cluster.Pinset.SystemRecords;
 using Ipld;
 using Libp2p;
 
@@ -69,6 +70,37 @@ public sealed class PinOperations
     /// <param name="uploadedBytes">Null for a pin by CID. For the root of an upload its bytes, or 0 if they were not counted.</param>
     /// <param name="cancellationToken">Cancels the requests to the holders.</param>
     public ValueTask<PlannedWrite> PlanPinAsync(PinScope scope, Pin requested, long? uploadedBytes, CancellationToken cancellationToken)
+    {
+        var planning = PlanOwnPinAsync(scope, requested, uploadedBytes, cancellationToken);
+        return requested.Options.PinUpdate is { IsDefined: true } source ? AddVersionAsync(scope, source, planning) : planning;
+    }
+
+    /// <summary>Returns whether an upload with a name may become a version, because the caller has a folder or a pin of that name.</summary>
+    public bool IsNameUsed(PinScope scope, string name)
+    {
+        using var snapshot = _consensus.State.CreateSnapshot();
+        var folder = new FolderKey(scope.Owner ?? "", name);
+        return snapshot.Folders.Find(folder) is not null || FolderNames.ListPins(snapshot, folder).Any();
+    }
+
+    /// <summary>Makes the target of an update the newest version, if its source is the head of a folder and it keeps that name.</summary>
+    private async ValueTask<PlannedWrite> AddVersionAsync(PinScope scope, Cid source, ValueTask<PlannedWrite> planning)
+    {
+        var write = await planning;
+        var folder = new FolderKey(scope.Owner ?? "", write.Pin.Options.Name);
+        if (source == write.Pin.Cid || _consensus.State.Folders.Current.Find(folder)?.Heads.FirstOrDefault(IsSource) is not { } head)
+            return write;
+        var version = new FolderVersion(folder, FolderRecordCodec.CreateId(head.Id, $"{write.Pin.Cid}"), write.Pin.Cid, FolderVersionKind.Update)
+        {
+            Author = scope.Author ?? "",
+            Created = _pins.TimeProvider.GetUtcNow(),
+        };
+        return write with { Operations = [.. write.Operations, StateOperation.Put(version.After([head]).ToPin())] };
+
+        bool IsSource(FolderVersion version) => version.Cid == source;
+    }
+
+    private ValueTask<PlannedWrite> PlanOwnPinAsync(PinScope scope, Pin requested, long? uploadedBytes, CancellationToken cancellationToken)
     {
         var receivers = uploadedBytes is null ? null : requested.Allocations;
         if (scope.Owner is { } owner)

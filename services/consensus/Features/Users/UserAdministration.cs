@@ -71,6 +71,8 @@ public sealed class UserAdministration(
 
         // Outside the lock: a revocation must not wait for a million unpins.
         await DiscardUploadsAsync(caller, request.Name, cancellationToken);
+        if (request.Unpin || owned == 0)
+            await ForgetFoldersAsync(caller, request.Name, cancellationToken);
         return request.Unpin
             ? new() { RemovedPins = await UnpinAsync(caller, request.Name, cancellationToken) }
             : new() { KeptPins = owned };
@@ -275,6 +277,13 @@ public sealed class UserAdministration(
         using var snapshot = consensus.State.CreateSnapshot();
         foreach (var page in snapshot.Uploads.ListOfUser(user).SelectMany(static upload => upload.Parts).Chunk(MaxRemovalsPerCommit))
             await pins.WriteAsync(PinScope.FromCaller(caller), page[0].Cid, RequestPlanner.PlanRemoval(page), cancellationToken);
+    }
+
+    /// <summary>A later user of the same name must not see the paths in the records.</summary>
+    private async Task ForgetFoldersAsync(Caller? caller, string owner, CancellationToken cancellationToken)
+    {
+        foreach (var page in consensus.State.Folders.Current.ListRecords(owner).Chunk(MaxRemovalsPerCommit))
+            await pins.WriteAsync(PinScope.FromCaller(caller), page[0], Array.ConvertAll(page, StateOperation.Remove), cancellationToken);
     }
 
     private async Task<long> UnpinAsync(Caller? caller, string owner, CancellationToken cancellationToken)

@@ -25,6 +25,7 @@ internal sealed class BlockAllocator(
         var response = new V1.BlockAllocateResponse { ReplicationFactorMin = planner.GetMinCopies(ruled) };
         response.Draining = draining.Contains(local);
         response.BaseRule = planner.FindBaseRule(pin.Options)?.ToMessage();
+        response.IsNameUsed = pin.Options is { Name.Length: > 0, HasDefaultName: false } && operations.IsNameUsed(scope, pin.Options.Name);
         response.Pinset = consensus.State.CreateMark();
         if (remainingBytes is { } bytes)
             response.RemainingBytes = bytes;

@@ -42,6 +42,7 @@ internal sealed class DeltaDagService(ServiceClients peer, AddParameters paramet
         await Destinations.FinishAsync(Roots, hasAllBlocks ? UploadPinning.Roots : UploadPinning.Blocks, cancellationToken);
         Meter?.Release();
         await CommitAsync(Destinations, request, isAnchored: !hasAllBlocks, cancellationToken);
+        await RecordVersionAsync(Roots[0], cancellationToken);
     }
 
     /// <summary>Reads the lists until every omitted block is found, and names in the request the sources that had one.</summary>

@@ -15,7 +15,8 @@ namespace Cluster.Consensus.Figures;
 /// </summary>
 internal sealed class OverviewBuilder(
     PeerDirectory directory, ClusterFigures cluster, CopyQueries copies, JobRequests requests, ClusterOptions settings, ApiSteps steps,
-    PeerDescriber describer, MoveSurvey survey, TimeProvider timeProvider, IHostApplicationLifetime lifetime)
+    PeerDescriber describer, MoveSurvey survey, Replication.IConsensus consensus, TimeProvider timeProvider,
+    IHostApplicationLifetime lifetime)
 {
     /// <summary>A regular pass of the scrub is shown as a job only while it has this much left, because most take a moment.</summary>
     private const ulong MinShownPassBytes = 1_000_000_000;
@@ -83,6 +84,10 @@ internal sealed class OverviewBuilder(
         overview.Notes.Add(CollectionNotes.Find(figures.Peers));
         overview.Notes.Add(DetourNotes.Find(figures.Peers));
         overview.Problems.Add(figures.UnservedSites.Select(site => ProblemFinder.DescribeUnserved(site.Name, site.Reason)));
+
+        // Changes arrive newest first, so a folder seems to have two heads while some are on their way.
+        if (!consensus.IsFetching)
+            overview.Problems.Add(ProblemFinder.FindDivergedFolders(consensus.State));
         ProblemFinder.Judge(overview, count?.Peers ?? [], plan, census is { Value: null } ? [census.Status.Detail, .. errors] : errors);
         return overview;
     }

@@ -113,6 +113,20 @@ internal static class ProblemFinder
         Message = $"The site {site} cannot be served. {reason}",
     };
 
+    /// <summary>Returns a problem for each folder that has several heads, of which one at least is pinned.</summary>
+    public static List<Problem> FindDivergedFolders(Pinset.PinStore state)
+    {
+        const int MaxProblems = 20;
+        const string Advice = "Join them with \"ipfs-cluster-ctl folder merge\", or choose one with \"ipfs-cluster-ctl folder rollback\".";
+        using var snapshot = state.CreateSnapshot();
+        var problems = from history in snapshot.Folders.Histories.Values
+                       where history.Heads.Count > 1 && history.Heads.Any(head => Pinning.FolderNames.FindClaim(snapshot, head) is not null)
+                       let owner = history.Key.Owner.Length > 0 ? $" of {history.Key.Owner}" : ""
+                       let count = history.Heads.Count
+                       select Create(ProblemType.FolderDiverged, null, count, $"The folder \"{history.Key.Name}\"{owner} has {count} heads. {Advice}");
+        return [.. problems.Take(MaxProblems)];
+    }
+
     private static IEnumerable<Problem> FindInCluster(Overview overview, PlanPinResponse? plan)
     {
         if (overview.Pins is { Unavailable: > 0 and var unavailable })

@@ -1,0 +1,133 @@
+using System.Buffers.Text;
+using System.Text;
+using Cluster.Consensus.Pinning;
+using Cluster.Hosting.PublicApi;
+using Cluster.Pinset;
+using Cluster.Pinset.SystemRecords;
+using Grpc.Core;
+using Api = Cluster.Contracts.Api.V1;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Folders;
+
+/// <summary>The methods of the public <c>FolderService</c> that read no blocks.</summary>
+internal sealed class FolderApiService(FolderFinder finder, FolderCoordinator coordinator, Random random) : Api.FolderService.FolderServiceBase
+{
+    private const int DefaultPageSize = 100;
+    private const int MaxPageBytes = 2 << 20;
+    private const long MaxAgeSeconds = 100L * 365 * 24 * 3600;
+
+    public override Task<Api.ResolvedName> ResolveName(Api.ResolveNameRequest request, ServerCallContext context) => finder.ReadAsync(
+        snapshot =>
+        {
+            var found = FolderNames.Resolve(snapshot, context.GetScope().Owner, request.Name);
+            var history = found.Version is { } version ? snapshot.Folders.Find(version.Folder) : null;
+            var resolved = new Api.ResolvedName { Cid = $"{found.Cid}", Path = found.Path, Name = found.Version?.Folder.Name ?? "" };
+            resolved.Version = history?.FindById(found.Version!.Id)?.ToMessage(isPinned: true);
+            if (history is { Heads.Count: > 1 } && resolved.Version is not null)
+                resolved.Warnings.Add($"{FolderErrors.DescribeHeads(history)}. This is the version {resolved.Version.Id}");
+            return resolved;
+        },
+        context.CancellationToken);
+
+    public override Task<Api.ListFoldersResponse> ListFolders(Api.ListFoldersRequest request, ServerCallContext context) => finder.ReadAsync(
+        snapshot =>
+        {
+            var (owner, after) = (context.GetScope().Owner, ReadToken(request.PageToken));
+            var folders = snapshot.Folders.Histories.Values
+                .Where(history => (owner is null || history.Key.Owner == owner) && FolderKey.Order.Compare(history.Key, after) > 0)
+                .Where(history => history.Versions.Any(each => !each.IsDropped && FolderNames.FindClaim(snapshot, each) is not null));
+            var (page, hasMore) = TakePage(folders.Select(history => history.ToMessage(snapshot)), request.PageSize);
+            var token = hasMore ? Base64Url.EncodeToString(Encoding.UTF8.GetBytes($"{page[^1].Owner}\n{page[^1].Name}")) : "";
+            return new Api.ListFoldersResponse { Folders = { page }, NextPageToken = token };
+        },
+        context.CancellationToken);
+
+    public override Task<Api.ListFolderVersionsResponse> ListFolderVersions(Api.ListFolderVersionsRequest request, ServerCallContext context)
+    {
+        var folder = GetKey(request.Folder, request.Owner, context);
+        return finder.ReadAsync(snapshot => ListVersions(snapshot, FolderNames.GetHistory(snapshot, folder), request), context.CancellationToken);
+    }
+
+    public override async Task<Api.ChangeFolderResponse> RollBackFolder(Api.RollBackFolderRequest request, ServerCallContext context)
+    {
+        var folder = GetKey(request.Folder, request.Owner, context);
+        var rollback = new V1.FolderRollback
+        {
+            Id = FolderRecordCodec.CreateId($"{random.NextInt64()}"),
+            Version = request.Version,
+            Message = ApiLimits.CheckFolderMessage(request.Message),
+        };
+        return (await coordinator.CallAsync(folder, context.GetScope().Author, new() { Rollback = rollback }, context.CancellationToken)).Result;
+    }
+
+    public override async Task<Api.UpdateFolderResponse> UpdateFolder(Api.UpdateFolderRequest request, ServerCallContext context)
+    {
+        var folder = GetKey(request.Folder, request.Owner, context);
+        if (request.KeepVersions < 0)
+            throw ApiStatus.InvalidArgument("keep_versions", "expected a number of versions, or 0 for no limit");
+        if (request.KeepAge is { } age && (age.Seconds is < 0 or > MaxAgeSeconds || age.Nanos != 0))
+            throw ApiStatus.InvalidArgument("keep_age", "expected whole seconds of up to 100 years, or 0 for no limit");
+        var response = new Api.UpdateFolderResponse();
+        for (var again = true; again;)
+        {
+            var answer = await coordinator.CallAsync(folder, context.GetScope().Author, new() { Limits = request }, context.CancellationToken);
+            (again, response.DroppedCount) = (answer.Again, response.DroppedCount + answer.DroppedCount);
+        }
+
+        response.Folder =
+            await finder.ReadAsync(snapshot => FolderNames.GetHistory(snapshot, folder).ToMessage(snapshot), context.CancellationToken);
+        return response;
+    }
+
+    private static FolderKey GetKey(string name, string owner, ServerCallContext context)
+    {
+        if (name.Length == 0)
+            throw ApiStatus.InvalidArgument("folder", "give the name of a folder");
+        return context.GetScope().Owner is not { } caller ? new(owner, name)
+            : owner.Length == 0 || owner == caller ? new(caller, name)
+            : throw new ClusterException(ClusterErrorKind.Denied, $"{Contracts.Denials.Forbidden}the role pin reaches only its own folders");
+    }
+
+    private static FolderKey ReadToken(string token) => token.Length == 0 ? new("", "")
+        : Base64Url.IsValid(token) && Encoding.UTF8.GetString(Base64Url.DecodeFromChars(token)).Split('\n', 2) is [var owner, var name]
+            ? new(owner, name)
+            : throw ApiStatus.InvalidPageToken();
+
+    private static Api.ListFolderVersionsResponse ListVersions(
+        StateSnapshot snapshot, FolderHistory history, Api.ListFolderVersionsRequest request)
+    {
+        var start = request.PageToken.Length == 0
+            ? 0
+            : history.Versions.IndexOf(history.FindById(request.PageToken) ?? throw ApiStatus.InvalidPageToken()) + 1;
+        var versions = Enumerable.Range(start, history.Versions.Count - start).Select(index => history.Versions[index]);
+        var (page, hasMore) =
+            TakePage(versions.Select(each => new Api.FolderVersion(each.ToMessage(snapshot)) { Paths = { each.Paths } }), request.PageSize);
+        var roots = start == 0 ? history.Versions.Select(static version => version.Cid).ToHashSet() : null;
+        var others = roots is null ? [] : FolderNames.ListPins(snapshot, history.Key).Where(pin => !roots.Contains(pin.Cid));
+        return new()
+        {
+            Folder = history.ToMessage(snapshot),
+            Versions = { page },
+            OtherPins = { others.OrderByDescending(pin => pin.Timestamp.UnixSeconds).Take(ApiLimits.MaxBatchSize).Select(pin => $"{pin.Cid}") },
+            NextPageToken = hasMore ? page[^1].Id : "",
+        };
+    }
+
+    private static (List<T> Page, bool HasMore) TakePage<T>(IEnumerable<T> items, int pageSize)
+        where T : Google.Protobuf.IMessage
+    {
+        if (pageSize is < 0 or > ApiLimits.MaxBatchSize)
+            throw ApiStatus.InvalidArgument("page_size", $"expected a number from 1 to {ApiLimits.MaxBatchSize}");
+        var (page, bytes) = (new List<T>(), 0);
+        foreach (var item in items)
+        {
+            if (page.Count == (pageSize > 0 ? pageSize : DefaultPageSize) || bytes >= MaxPageBytes)
+                return (page, true);
+            page.Add(item);
+            bytes += item.CalculateSize();
+        }
+
+        return (page, false);
+    }
+}

@@ -1,0 +1,43 @@
+using Cluster.Consensus.Pinning;
+using Cluster.Pinset;
+using Cluster.Pinset.SystemRecords;
+using Google.Protobuf.WellKnownTypes;
+using Api = Cluster.Contracts.Api.V1;
+
+namespace Cluster.Consensus.Folders;
+
+/// <summary>Converts the records of folders to the messages of the public API.</summary>
+internal static class FolderMapper
+{
+    /// <summary>Returns a version without its paths.</summary>
+    public static Api.FolderVersion ToMessage(this FolderVersion version, bool isPinned) => new()
+    {
+        Number = version.Number,
+        Id = version.Id,
+        Cid = version.Cid.ToString(),
+        Parents = { version.Parents },
+        Kind = (Api.FolderVersionKind)version.Kind,
+        Author = version.Author,
+        CreateTime = version.Created.ToTimestamp(),
+        Message = version.Message,
+        Pinned = isPinned,
+    };
+
+    /// <inheritdoc cref="ToMessage(FolderVersion, bool)"/>
+    public static Api.FolderVersion ToMessage(this FolderVersion version, StateSnapshot snapshot) =>
+        version.ToMessage(FolderNames.FindClaim(snapshot, version) is not null);
+
+    public static Api.Folder ToMessage(this FolderHistory history, StateSnapshot snapshot)
+    {
+        var limits = snapshot.Folders.Limits.GetValueOrDefault(history.Key, new(history.Key));
+        return new()
+        {
+            Name = history.Key.Name,
+            Owner = history.Key.Owner,
+            Heads = { history.Heads.Select(head => head.ToMessage(snapshot)) },
+            VersionCount = history.Versions.Count,
+            KeepVersions = limits.Versions,
+            KeepAge = limits.Age > TimeSpan.Zero ? limits.Age.ToDuration() : null,
+        };
+    }
+}

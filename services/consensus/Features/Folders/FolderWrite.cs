@@ -1,0 +1,83 @@
+using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Replication;
+using Cluster.Model;
+using Cluster.Pinset;
+using Cluster.Pinset.Claims;
+using Cluster.Pinset.SystemRecords;
+using Ipld;
+
+namespace Cluster.Consensus.Folders;
+
+/// <summary>
+/// Collects the records and the unpins of one commit. Every unpin that folders make is planned here, so that none takes a CID from another
+/// version, folder or party. It only reads the snapshot. For one use.
+/// </summary>
+internal sealed class FolderWrite(StateSnapshot snapshot, FolderKey folder)
+{
+    private readonly OrderedDictionary<string, FolderVersion> _records = [];
+    private readonly OrderedDictionary<Cid, string?> _released = [];
+
+    /// <summary>The reasons why content stays pinned, once <see cref="Plan"/> has run.</summary>
+    public List<string> Warnings { get; } = [];
+
+    /// <summary>Adds or replaces the record of a version.</summary>
+    public void Put(FolderVersion version) => _records[version.Id] = version;
+
+    /// <summary>Returns a version as this commit leaves it.</summary>
+    public FolderVersion GetCurrent(FolderVersion version) => _records.GetValueOrDefault(version.Id, version);
+
+    /// <summary>Ends a version that is no head after this commit.</summary>
+    public void Drop(FolderVersion version)
+    {
+        if (!version.IsDropped)
+            Put(GetCurrent(version) with { IsDropped = true });
+        Release(version.Cid);
+    }
+
+    /// <summary>Unpins a CID, if its pin has the name of the folder and no version keeps it.</summary>
+    public void Release(Cid cid) => _released.TryAdd(cid, folder.Name);
+
+    /// <summary>Unpins a CID of any name that the owner has given up, if no version keeps it.</summary>
+    public void ReleaseSource(Cid cid) => _released[cid] = null;
+
+    /// <summary>Returns whether a CID would lose its owner's pin if these versions ended.</summary>
+    public bool WouldUnpin(Cid cid, IEnumerable<string> ended) =>
+        FindKeeper(cid, ended.ToHashSet()) is null && FolderNames.FindClaim(snapshot, folder.Owner, cid) is not null;
+
+    /// <summary>Returns the operations, the records first.</summary>
+    public StateOperation[] Plan() =>
+    [
+        .. _records.Values.Select(static version => StateOperation.Put(version.ToPin())),
+        .. _released.SelectMany(each => PlanUnpin(each.Key, each.Value)),
+    ];
+
+    private FolderVersion? FindKeeper(Cid cid, HashSet<string> ended) => snapshot.Folders.ListKeepers(folder.Owner, cid)
+        .Where(version => version.Folder != folder || !(_records.ContainsKey(version.Id) || ended.Contains(version.Id)))
+        .Concat(_records.Values.Where(version => version.Cid == cid && !version.IsDropped))
+        .MaxBy(static version => (version.Number, version.Created));
+
+    private StateOperation[] PlanUnpin(Cid cid, string? name)
+    {
+        if (FolderNames.FindClaim(snapshot, folder.Owner, cid) is not { Type: PinType.Data } claim)
+            return [];
+        if (FindKeeper(cid, []) is { } keeper)
+            return Keep(cid, $"version {keeper.Number} of \"{keeper.Folder.Name}\" has it too");
+        if (name is not null && claim.Options.Name != name)
+            return Keep(cid, $"its pin has the name \"{claim.Options.Name}\"");
+        if (folder.Owner.Length > 0)
+            return RequestPlanner.PlanRemoval([.. snapshot.Owned.ListRequests(folder.Owner, cid).Where(each => each.Name == claim.Options.Name)]);
+        if (snapshot.Requests.CountFor(cid.Bytes) == 0)
+            return [StateOperation.Remove(cid)];
+
+        // An administrator's unpin would override the requests, so only the administrator's own claim ends.
+        var user = snapshot.Owned.GetOwners(cid).Order(StringComparer.Ordinal).FirstOrDefault();
+        Keep(cid, $"{(user is null ? "a site or a request" : $"the user {user}")} keeps it too. 'pin rm {cid}' removes it for everybody");
+        return [StateOperation.Put(ClaimRule.MarkAsRequested(claim)), StateOperation.Settle(cid)];
+    }
+
+    private StateOperation[] Keep(Cid cid, string reason)
+    {
+        Warnings.Add($"{cid} stays pinned, because {reason}");
+        return [];
+    }
+}

@@ -1,0 +1,53 @@
+using Cluster.Consensus.Pinning;
+using Cluster.Hosting.Workers;
+using Cluster.Pinset;
+using Cluster.Pinset.SystemRecords;
+
+namespace Cluster.Consensus.Folders;
+
+/// <summary>
+/// Has the coordinator end the versions beyond the limits of their folders. It passes the <see cref="RemovalGate"/>, because a peer that is
+/// cut off may not know that a limit was raised. Not thread-safe.
+/// </summary>
+internal sealed class LimitWorker(
+    PinStore state, FolderCoordinator coordinator, VersionCommitter committer, RemovalGate gate, TimeProvider timeProvider) : IWorker
+{
+    /// <summary>The ratio of a pause to the search before it, so that long histories leave the processor to the changes.</summary>
+    private const int DelayFactor = 20;
+
+    private static readonly TimeSpan MinDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxAgeInterval = TimeSpan.FromMinutes(10);
+
+    private Task _changed = Task.CompletedTask;
+
+    public string Name => "folder-limits";
+
+    public async Task<Pace> StepAsync(CancellationToken cancellationToken)
+    {
+        var (catalog, startedAt) = (state.Folders.Current, timeProvider.GetTimestamp());
+        _changed = catalog.WhenReplaced;
+        var due = catalog.Limits.IsEmpty ? [] : ListDue();
+        var pause = timeProvider.GetElapsedTime(startedAt) * DelayFactor + MinDelay;
+        if (due.Count == 0)
+        {
+            var ages = catalog.Limits.Values.Select(static limits => limits.Age).Where(static age => age > TimeSpan.Zero).ToList();
+            return (ages.Count > 0 ? Pace.IdleFor(ages.Select(static age => age / 10).Append(MaxAgeInterval).Min()) : Pace.Idle).NotBefore(pause);
+        }
+
+        if (!await coordinator.IsLocalAsync(cancellationToken) || await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
+            return Pace.After(RetryDelay).NotBefore(pause);
+        foreach (var folder in due)
+            await committer.DropSurplusAsync(folder, permit, cancellationToken);
+        return Pace.After(pause);
+    }
+
+    public Task WaitAsync(CancellationToken cancellationToken) => _changed.WaitAsync(cancellationToken);
+
+    private List<FolderKey> ListDue()
+    {
+        using var snapshot = state.CreateSnapshot();
+        var now = timeProvider.GetUtcNow();
+        return [.. snapshot.Folders.Limits.Where(each => VersionCommitter.ListSurplus(snapshot, each.Value, now).Any()).Select(each => each.Key)];
+    }
+}

@@ -1,0 +1,257 @@
+using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Replication;
+using Cluster.Contracts;
+using Cluster.Hosting.Telemetry;
+using Cluster.Model;
+using Cluster.Pinset;
+using Cluster.Pinset.SystemRecords;
+using Ipld;
+using Api = Cluster.Contracts.Api.V1;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Folders;
+
+/// <summary>
+/// Decides and commits on the coordinator. It acts for one owner at a time, because the folders of an owner can share pins. Thread-safe.
+/// </summary>
+internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins, TimeProvider timeProvider)
+{
+    /// <summary>The most versions that one commit rewrites or ends.</summary>
+    private const int PageSize = 128;
+
+    private readonly SemaphoreSlim[] _locks = [.. Enumerable.Range(0, 64).Select(static _ => new SemaphoreSlim(1))];
+
+    /// <exception cref="ClusterException">The folder does not allow the call.</exception>
+    public Task<V1.FolderAnswer> ActAsync(FolderKey folder, V1.FolderCall call, CancellationToken cancellationToken) => LockAsync(
+        folder,
+        async snapshot =>
+        {
+            var step = new Step(snapshot, folder, call.Author, new(snapshot, folder));
+            var answer = call switch
+            {
+                { Commit: { } version } => await CommitChangeAsync(step, version, cancellationToken),
+                { Add: { } added } => RecordAdd(step, added),
+                { Rollback: { } rollback } => await RollBackAsync(step, rollback, cancellationToken),
+                { End: { } end } => Abandon(step, end),
+                { Limits: { } limits } => SetLimits(step, limits),
+                { Purge: { } purge } => Purge(step, purge),
+                _ => throw PeerCalls.PeerError.Unsupported.ToException(),
+            };
+            await WriteAsync(step);
+            (answer.Result ??= new()).Warnings.Add(step.Write.Warnings);
+            return answer;
+        },
+        cancellationToken);
+
+    /// <summary>Ends some versions beyond the limits of a folder, which no caller has asked for.</summary>
+    public Task DropSurplusAsync(FolderKey folder, IRemovalPermit permit, CancellationToken cancellationToken) => LockAsync(
+        folder,
+        async snapshot =>
+        {
+            var write = new FolderWrite(snapshot, folder);
+            var limits = snapshot.Folders.Limits.GetValueOrDefault(folder, new(folder));
+            return DropSurplus(snapshot, write, limits, permit.Time.ToDateTimeOffset()) > 0
+                && await permit.TryCommitAsync(write.Plan(), CancellationToken.None);
+        },
+        cancellationToken);
+
+    /// <summary>Lists the versions that some limits end at a time.</summary>
+    public static IEnumerable<FolderVersion> ListSurplus(StateSnapshot snapshot, FolderLimits limits, DateTimeOffset now) =>
+        snapshot.Folders.Find(limits.Folder) is { } history
+            ? HistoryRule.ListSurplus(history, limits, now, version => FolderNames.FindClaim(snapshot, version) is not null)
+            : [];
+
+    private static int DropSurplus(StateSnapshot snapshot, FolderWrite write, FolderLimits limits, DateTimeOffset now)
+    {
+        var surplus = ListSurplus(snapshot, limits, now).TakeLast(PageSize).ToList();
+        surplus.ForEach(write.Drop);
+        return surplus.Count;
+    }
+
+    private static V1.FolderAnswer Answer(Cid earlier, FolderVersion version) =>
+        new() { Result = new() { Cid = $"{version.Cid}", Base = $"{earlier}", Version = version.ToMessage(isPinned: true) } };
+
+    private static V1.FolderAnswer Abandon(Step step, V1.EndChangeRequest end)
+    {
+        step.Write.Release(end.StagedRoot.ToCid());
+        return new();
+    }
+
+    /// <summary>Ends the versions with some roots, and erases paths. A head is spared, because a change may have added a path again.</summary>
+    private static V1.FolderAnswer Purge(Step step, V1.PurgeVersionsRequest request)
+    {
+        var history = FolderNames.GetHistory(step.Snapshot, step.Folder);
+        if (history.Heads.Count > 1)
+            throw FolderErrors.Diverged(history);
+        var roots = request.Roots.Select(static root => root.ToCid()).Where(root => root != history.Heads[0].Cid).ToHashSet();
+        var erased = history.Versions.Select(version => HistoryRule.Erase(version, request.Paths)).OfType<FolderVersion>();
+        var ended = history.Versions.Where(version => !version.IsDropped && roots.Contains(version.Cid));
+        var (erasing, ending) = (erased.Take(PageSize).ToList(), ended.Take(PageSize).ToList());
+        erasing.ForEach(step.Write.Put);
+        ending.ForEach(version => step.Write.Put(step.Write.GetCurrent(version) with { IsDropped = true }));
+        if (erasing.Count == PageSize || ending.Count == PageSize)
+            return new() { Again = true };
+        foreach (var root in roots)
+            step.Write.Release(root);
+        return new();
+    }
+
+    private async Task<T> LockAsync<T>(FolderKey folder, Func<StateSnapshot, Task<T>> act, CancellationToken cancellationToken)
+    {
+        var gate = _locks[folder.Owner.Sum(static letter => letter % 64) % _locks.Length];
+        await gate.WaitAsync(cancellationToken);
+        try
+        {
+            await consensus.SynchronizeAsync(cancellationToken);
+            using var snapshot = consensus.State.CreateSnapshotBetweenCommits();
+            return await act(snapshot);
+        }
+        finally
+        {
+            gate.Release();
+        }
+    }
+
+    private async Task<V1.FolderAnswer> CommitChangeAsync(Step step, V1.NewVersion request, CancellationToken cancellationToken)
+    {
+        var (snapshot, folder, _, write) = step;
+        var (root, earlier, history) = (request.Root.ToCid(), request.Base.ToCid(), snapshot.Folders.Find(folder));
+        if (history?.FindById(request.Id) is { } repeated)
+            return Answer(earlier, repeated);
+        foreach (var source in request.UnpinnedSources.Select(static source => source.ToCid()).Except([root, earlier]))
+            write.ReleaseSource(source);
+        var unordered = new V1.FolderAnswer { Result = new() { Cid = $"{root}", Base = $"{earlier}" } };
+        if (root == earlier && request.Parents.Count < 2)
+            return unordered;
+
+        FolderVersion[] parents =
+            [.. request.Parents.Select(id => history?.Heads.FirstOrDefault(head => head.Id == id) ?? throw FolderErrors.Conflict(folder.Name))];
+        if (request.ByName && parents.Length == 1 && history!.Heads.Count > 1)
+            throw FolderErrors.Conflict(folder.Name);
+        var model = VersionPins.FindModel(snapshot, folder.Owner, earlier)
+            ?? throw (parents is [var unpinned, ..] ? FolderNames.CreateUnpinnedError(unpinned) : ClusterException.NotPinned());
+
+        // The end of another version or change may have taken a pin that this change had found.
+        var claim = FolderNames.FindClaim(snapshot, folder.Owner, root) ?? throw FolderErrors.Conflict(folder.Name);
+        if (!request.IsStaged)
+            await RenewPinAsync(step, claim, model, cancellationToken);
+        if (parents.Length == 0)
+        {
+            if (request.Unpin)
+                write.Release(earlier);
+            if (history is not null)
+                unordered.Result.Warnings.Add($"{earlier} is not the newest version of \"{folder.Name}\", so the name does not select {root}");
+            return unordered;
+        }
+
+        var keepers = snapshot.Folders.ListKeepers(folder.Owner, root).Where(each => each.Folder == folder).ToList();
+        var version = Create(step, request.Id, root, parents.Length > 1 ? FolderVersionKind.Merge : FolderVersionKind.Change, parents) with
+        {
+            Paths = [.. request.Paths],
+            Message = request.Message,
+            WasPinned = !request.IsStaged && keepers.Count == 0,
+        };
+        write.Put(version);
+
+        // These versions had been unpinned. They must not keep the CID now that it is back.
+        foreach (var stale in keepers.Where(each => request.IsStaged && !history!.Heads.Contains(each)).Take(PageSize))
+            write.Put(stale with { IsDropped = true });
+        if (request.Unpin)
+            write.Drop(parents[0]);
+        return Answer(earlier, version);
+    }
+
+    private V1.FolderAnswer RecordAdd(Step step, V1.NewVersion request)
+    {
+        var root = request.Root.ToCid();
+        if (step.Snapshot.Folders.Find(step.Folder) is { Heads: [var head, ..] } history && head.Cid != root
+            && history.FindById(request.Id) is null
+            && FolderNames.FindClaim(step.Snapshot, step.Folder.Owner, root)?.Options.Name == step.Folder.Name)
+        {
+            step.Write.Put(Create(step, request.Id, root, FolderVersionKind.Add, [head]));
+        }
+
+        return new();
+    }
+
+    private async Task<V1.FolderAnswer> RollBackAsync(Step step, V1.FolderRollback request, CancellationToken cancellationToken)
+    {
+        var (snapshot, history) = (step.Snapshot, FolderNames.GetHistory(step.Snapshot, step.Folder));
+        var head = history.Heads[0];
+        if (history.FindById(request.Id) is { } repeated)
+            return Answer(history.FindById(repeated.Parents[0])?.Cid ?? head.Cid, repeated);
+        var target = request.Version.Length > 0 ? FolderNames.GetVersion(history, request.Version)
+            : history.Heads.Count > 1 ? throw FolderErrors.Diverged(history)
+            : HistoryRule.FindPrevious(history, version => FolderNames.FindClaim(snapshot, version) is not null)
+                ?? throw new ClusterException(
+                    ClusterErrorKind.FailedPrecondition, $"\"{step.Folder.Name}\" has no earlier version that is pinned");
+        var claim = FolderNames.FindClaim(snapshot, target) ?? throw FolderNames.CreateUnpinnedError(target);
+        if (history.Heads.Count == 1 && target.Cid == head.Cid)
+            return Answer(head.Cid, head);
+
+        var model = history.Heads.Contains(target) ? claim : FolderNames.FindClaim(snapshot, head) ?? claim;
+        await RenewPinAsync(step, claim, model, cancellationToken);
+        var version = Create(step, request.Id, target.Cid, FolderVersionKind.Rollback, history.Heads) with { Message = request.Message };
+        step.Write.Put(version);
+        return Answer(head.Cid, version);
+    }
+
+    private V1.FolderAnswer SetLimits(Step step, Api.UpdateFolderRequest request)
+    {
+        var history = FolderNames.GetHistory(step.Snapshot, step.Folder);
+        if (VersionPins.FindUnrecorded(step.Snapshot, history) is { } first)
+            step.Write.Put(first);
+        var before = step.Snapshot.Folders.Limits.GetValueOrDefault(step.Folder, new(step.Folder));
+        var limits = new FolderLimits(
+            step.Folder, request.HasKeepVersions ? request.KeepVersions : before.Versions, request.KeepAge?.ToTimeSpan() ?? before.Age);
+        step.Limits = limits.IsSet ? StateOperation.Put(limits.ToPin(GoTime.Now(timeProvider))) : StateOperation.Remove(limits.RecordCid);
+        var dropped = DropSurplus(step.Snapshot, step.Write, limits, timeProvider.GetUtcNow());
+        return new() { DroppedCount = dropped, Again = dropped == PageSize };
+    }
+
+    private FolderVersion Create(Step step, string id, Cid root, FolderVersionKind kind, IReadOnlyList<FolderVersion> parents) =>
+        new FolderVersion(step.Folder, id, root, kind) { Author = step.Author, Created = timeProvider.GetUtcNow() }.After(parents);
+
+    /// <summary>
+    /// Writes an existing pin again with the options of the newest version. The write also outlasts an unpin of it that a peer on the
+    /// other side of a partition makes.
+    /// </summary>
+    private async Task RenewPinAsync(Step step, Pin claim, Pin model, CancellationToken cancellationToken)
+    {
+        var options = VersionPins.Inherit(model, step.Folder.Name);
+        VersionPins.ThrowIfUnrelated(claim, options);
+        step.Pin = await pins.PlanPinAsync(step.Scope, Pin.WithOptions(claim.Cid, options), uploadedBytes: null, cancellationToken);
+    }
+
+    /// <summary>It cannot be cancelled, because the next call must see its result.</summary>
+    private async Task WriteAsync(Step step)
+    {
+        StateOperation[] operations = step.Limits is { } limits ? [limits, .. step.Write.Plan()] : step.Write.Plan();
+        var batch = pins.BeginBatch();
+        try
+        {
+            if (step.Pin is { } pin)
+                batch.Add(step.Scope, pin, Tracing.CurrentContext);
+            if (operations is [var first, ..])
+                batch.Add(PinScope.FromCaller(step.Author.Length > 0 ? new() { User = step.Author } : null), first.Cid, null, operations);
+            if (step.Pin is null && operations.Length == 0)
+                return;
+            await batch.CommitAsync(CancellationToken.None);
+            await consensus.SynchronizeAsync(CancellationToken.None);
+        }
+        finally
+        {
+            batch.Discard();
+        }
+    }
+
+    private sealed record Step(StateSnapshot Snapshot, FolderKey Folder, string Author, FolderWrite Write)
+    {
+        public PlannedWrite? Pin { get; set; }
+
+        public StateOperation? Limits { get; set; }
+
+        public PinScope Scope => PinScope.FromCaller(
+            Folder.Owner.Length > 0 ? new() { User = Folder.Owner, Role = V1.Role.Pin } : Author.Length > 0 ? new() { User = Author } : null);
+    }
+}

@@ -1,0 +1,108 @@
+using Cluster.Contracts;
+using Cluster.Contracts.Api.V1;
+using Cluster.Gateway.Clients;
+using Cluster.Gateway.PublicApi;
+using Cluster.Hosting.PublicApi;
+using Grpc.Core;
+using Ipld;
+using Microsoft.Extensions.Logging;
+
+namespace Cluster.Gateway.Folders;
+
+/// <summary>The handlers of <see cref="FolderService"/> that read or make blocks.</summary>
+internal sealed class FolderApi(ServiceClients peer, ILogger logger) : FolderService.FolderServiceBase
+{
+    private readonly FolderCalls _calls = new(peer);
+    private readonly FolderChanger _changer = new(peer, logger);
+
+    public ApiService Service => new(FolderService.Descriptor, binder => FolderService.BindService(binder, this));
+
+    public override async Task<ChangeFolderResponse> ChangeFolder(ChangeFolderRequest request, ServerCallContext context)
+    {
+        await context.GetRequest().BeginReadAsync();
+        return await _changer.ChangeAsync(request, context.CancellationToken);
+    }
+
+    public override async Task<MergeFolderResponse> MergeFolder(MergeFolderRequest request, ServerCallContext context)
+    {
+        await context.GetRequest().BeginListAsync();
+        return await FolderInput.RunAsync(() => new FolderMerger(peer, request, logger).MergeAsync(context.CancellationToken));
+    }
+
+    public override async Task<PurgeFolderPathsResponse> PurgeFolderPaths(PurgeFolderPathsRequest request, ServerCallContext context)
+    {
+        await context.GetRequest().BeginListAsync();
+        return await FolderInput.RunAsync(() => new PathPurger(peer, _changer, request).PurgeAsync(context.CancellationToken));
+    }
+
+    public override Task<FolderUpload> PlanFolderUpload(PlanFolderUploadRequest request, ServerCallContext context) =>
+        FolderInput.RunAsync(async () =>
+        {
+            await context.GetRequest().BeginReadAsync();
+            var start = await _calls.BeginAsync(new() { Folder = request.Folder, OnlyReads = true }, context.CancellationToken);
+            var draft = await FolderDraft.OpenAsync(_calls, new(peer), start, request.Format, context.CancellationToken);
+            var options = await draft.Editor.GetImportOptionsAsync(context.CancellationToken);
+            return new FolderUpload
+            {
+                Base = ApiFields.FormatCid(start.Cid),
+                CidVersion = options.CidVersion,
+                Hash = options.HashFunction,
+                RawLeaves = options.RawLeaves,
+                ReplicationMin = start.Options.ReplicationFactorMin,
+                ReplicationMax = start.Options.ReplicationFactorMax,
+            };
+        });
+
+    public override Task DiffFolder(DiffFolderRequest request, IServerStreamWriter<FolderDifference> responseStream, ServerCallContext context) =>
+        FolderInput.RunAsync(async () =>
+        {
+            await context.GetRequest().BeginListAsync();
+            var (blocks, token) = (new FolderBlocks(peer), context.CancellationToken);
+            var current = await FindDirectoryAsync(blocks, request.To, isParent: false, token);
+            var old = await FindDirectoryAsync(blocks, request.From.Length > 0 ? request.From : request.To, request.From.Length == 0, token);
+            if (!old.IsDefined && !current.IsDefined)
+                throw ApiStatus.Create(StatusCode.NotFound, ErrorCause.PathNotFound, "neither version has that directory");
+            await WriteDifferencesAsync(blocks.Reader, [], old, current, responseStream, token);
+            return true;
+        });
+
+    private static async Task WriteDifferencesAsync(
+        FolderReader reader, string[] directory, Cid old, Cid current, IServerStreamWriter<FolderDifference> output, CancellationToken token)
+    {
+        foreach (var (name, before, after) in await reader.CompareAsync(old, current, token))
+        {
+            string[] path = [.. directory, name];
+            var type = await GetTypeAsync(reader, (after ?? before)!.Value.Cid, token);
+            if (type == EntryType.Directory && after is not null && path.Length < ImportPath.MaxDepth
+                && await reader.IsDirectoryAsync(before, token))
+            {
+                await WriteDifferencesAsync(reader, path, before!.Value.Cid, after.Value.Cid, output, token);
+                continue;
+            }
+
+            var kind = before is null ? DifferenceKind.Added : after is null ? DifferenceKind.Removed : DifferenceKind.Changed;
+            var difference = new FolderDifference { Path = string.Join('/', path), Kind = kind, Type = type };
+            (difference.OldCid, difference.NewCid) = ($"{before?.Cid}", $"{after?.Cid}");
+            await output.WriteAsync(difference, token);
+        }
+    }
+
+    private static async Task<EntryType> GetTypeAsync(FolderReader reader, Cid cid, CancellationToken cancellationToken) =>
+        await reader.GetTypeAsync(cid, cancellationToken) switch
+        {
+            UnixFsType.Directory => EntryType.Directory,
+            UnixFsType.Symlink => EntryType.Symlink,
+            _ => EntryType.File,
+        };
+
+    /// <summary>Returns an undefined CID if the version lacks the path, which then counts as an empty directory.</summary>
+    private async Task<Cid> FindDirectoryAsync(FolderBlocks blocks, string name, bool isParent, CancellationToken cancellationToken)
+    {
+        var found = await _calls.FindAsync(new() { Name = name, Parent = isParent }, cancellationToken);
+        var path = FolderInput.ParsePath(found.Path, "path", mayBeRoot: true);
+        var entry = await blocks.Reader.FindAsync(blocks.Open(found.Cid), path, cancellationToken);
+        return entry is null || await blocks.Reader.IsDirectoryAsync(entry, cancellationToken)
+            ? entry?.Cid ?? default
+            : throw ApiStatus.Create(StatusCode.FailedPrecondition, ErrorCause.Unspecified, $"\"{name}\" is not a directory");
+    }
+}

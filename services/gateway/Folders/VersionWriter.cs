@@ -1,0 +1,141 @@
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Gateway.Adder;
+using Cluster.Gateway.Clients;
+using Cluster.Hosting.PublicApi;
+using Google.Protobuf;
+using Grpc.Core;
+using Ipld;
+using Microsoft.Extensions.Logging;
+using Api = Cluster.Contracts.Api.V1;
+
+namespace Cluster.Gateway.Folders;
+
+/// <summary>Takes one version from its turn to its commit, and begins again if another version has come first. Thread-safe.</summary>
+internal sealed partial class VersionWriter(ServiceClients peer, ILogger logger)
+{
+    private const int MaxConflicts = 16;
+
+    /// <summary>The characters of the paths and of the messages in one record.</summary>
+    private const int MaxPathsLength = 16 << 10;
+    private const int MaxMessagesLength = 4 << 10;
+
+    private readonly FolderCalls _calls = new(peer);
+
+    /// <summary>Makes a version, and returns when it has its copies and its record.</summary>
+    /// <param name="request">The folder.</param>
+    /// <param name="unpin">Whether the base is to be unpinned.</param>
+    /// <param name="draftAsync">Applies the change to a base. It returns null if nothing is left to apply.</param>
+    /// <param name="cancellationToken">Gives the change up, unless its commit has begun.</param>
+    /// <returns>Null if there was no draft.</returns>
+    public async Task<Api.ChangeFolderResponse?> WriteAsync(
+        BeginChangeRequest request, bool unpin, Func<FolderBase, Task<FolderDraft?>> draftAsync, CancellationToken cancellationToken)
+    {
+        for (var conflicts = 0; ; conflicts++)
+        {
+            var start = await _calls.BeginAsync(new(request) { Conflicts = conflicts }, cancellationToken);
+            try
+            {
+                return await AttemptAsync(start, unpin, draftAsync, cancellationToken);
+            }
+            catch (RpcException error) when (error.GetCause() == ErrorCause.VersionConflict && start.ByName && conflicts < MaxConflicts)
+            {
+                // The next beginning fails if the caller has expected the version that is gone.
+            }
+        }
+    }
+
+    [LoggerMessage(9700, LogLevel.Warning, "a change of the folder {Name} has failed, and its pin may be left: {Reason}")]
+    private static partial void NotEnded(ILogger logger, string name, string reason);
+
+    private static bool IsRefusal(RpcException error) => error.StatusCode is StatusCode.FailedPrecondition or StatusCode.NotFound
+        or StatusCode.AlreadyExists or StatusCode.PermissionDenied or StatusCode.InvalidArgument or StatusCode.ResourceExhausted;
+
+    private static void Describe(NewVersion version, FolderBase start, FolderDraft draft)
+    {
+        version.Parents.Add(new[] { start.Head?.Id, start.Merged?.Id }.OfType<string>());
+        version.Paths.Add(FolderPaths.Shorten(draft.Paths, MaxPathsLength));
+        version.UnpinnedSources.Add(draft.UnpinnedSources.Select(static source => source.ToByteString()));
+        var length = 0;
+        var messages = draft.Messages.Where(static message => message.Length > 0).Distinct();
+        version.Message = string.Join('\n', messages.TakeWhile(message => (length += message.Length) <= MaxMessagesLength));
+    }
+
+    private async Task<Api.ChangeFolderResponse?> AttemptAsync(
+        FolderBase start, bool unpin, Func<FolderBase, Task<FolderDraft?>> draftAsync, CancellationToken cancellationToken)
+    {
+        var version = new NewVersion { Id = start.Id, Name = start.Name, Base = start.Cid, ByName = start.ByName, Unpin = unpin };
+        var mayBeCommitted = false;
+        try
+        {
+            if (await draftAsync(start) is not { } draft)
+                return null;
+            version.Root = (await draft.Editor.FinishAsync(cancellationToken)).ToByteString();
+            Describe(version, start, draft);
+            await UploadAsync(start, version, draft, cancellationToken);
+            cancellationToken.ThrowIfCancellationRequested();
+            mayBeCommitted = true;
+            var response = await _calls.CommitAsync(version, CancellationToken.None);
+            response.Version ??= version.Root == version.Base ? start.Head : null;
+            return response;
+        }
+        catch (RpcException error) when (IsRefusal(error))
+        {
+            mayBeCommitted = false;
+            throw;
+        }
+        catch (AddException error) when (error.Cause is ErrorCause.CopyNotHealed or ErrorCause.TooFewCopies)
+        {
+            var text = error.Cause == ErrorCause.CopyNotHealed
+                ? "the folder is damaged, and the new version would be too. Remove or replace all damaged files in one change, or add the "
+                    + $"whole folder again. 'scrub {start.Cid.ToCid()}' shows the damage"
+                : $"too few holders could complete the new version. 'status {start.Cid.ToCid()}' shows them";
+            throw ApiStatus.Create(StatusCode.Aborted, error.Cause, $"{text}. Nothing was changed");
+        }
+        finally
+        {
+            if (!mayBeCommitted)
+                await EndAsync(version);
+        }
+    }
+
+    private async Task UploadAsync(FolderBase start, NewVersion version, FolderDraft draft, CancellationToken cancellationToken)
+    {
+        // A file that is put again unchanged heals its damaged copy.
+        var root = version.Root.ToCid();
+        var isSame = version.Root == version.Base;
+        if (isSame && (draft.Paths.Count == 0 || !await _calls.IsDamagedAsync(root, cancellationToken)))
+            return;
+        var blocks = isSame ? draft.Blocks.ListAllNew() : draft.Blocks.ListNew(root);
+        if (blocks.Count == 0)
+            blocks.Add(new(root, await draft.Blocks.Fetch([root], cancellationToken)[0], 0));
+
+        var request = new StageVersionRequest
+        {
+            Version = version,
+            Sources = { draft.Sources.Select(static source => source.ToByteString()) },
+            OnlyRemoves = draft.OnlyRemoves,
+            Run = new() { Id = start.Id, TrustsBase = true },
+        };
+        using var open = peer.OpenUploads.BeginRequest(peer.Time);
+        await using var upload = new VersionUpload(peer, start, request, logger) { Roots = [root] };
+        foreach (var block in blocks)
+            await upload.WriteAsync(block, cancellationToken);
+        await upload.FinishAsync(cancellationToken);
+    }
+
+    private async Task EndAsync(NewVersion version)
+    {
+        var request = new EndChangeRequest { Id = version.Id, Name = version.Name };
+        request.StagedRoot = version.IsStaged ? version.Root : ByteString.Empty;
+        try
+        {
+            await _calls.EndAsync(request, CancellationToken.None);
+        }
+        catch (RpcException error)
+        {
+            // The caller must get the first error. The turn ends by itself, and the pin is listed as outside the history.
+            NotEnded(logger, version.Name, error.Status.Detail);
+        }
+    }
+}
