@@ -65,7 +65,7 @@ internal static class GrpcErrors
     /// <summary>Returns the exception that another peer has reported with <see cref="ItemOf"/>.</summary>
     internal static ClusterException ToCluster(V1.ItemError error)
     {
-        var kinds = Enum.GetValues<ClusterErrorKind>().Where(kind => kind != ClusterErrorKind.NotTrusted && (int)CodeOf(kind) == error.Code);
+        var kinds = Enum.GetValues<ClusterErrorKind>().Except([ClusterErrorKind.NotTrusted]).Where(kind => (int)CodeOf(kind) == error.Code);
         return new(kinds.FirstOrDefault(ClusterErrorKind.Internal), error.GetCause(), error.Message);
     }
 

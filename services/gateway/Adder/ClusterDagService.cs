@@ -155,7 +155,8 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
     /// <summary>Makes a root that has its copies the newest version of the caller's folder, if it is a directory with that name.</summary>
     protected Task RecordVersionAsync(Cid root, CancellationToken cancellationToken) =>
         _allocation.IsNameUsed && root.Codec == Multicodec.DagPb
-            ? new Folders.FolderCalls(peer).RecordAddAsync(new() { Name = parameters.Options.Name, Root = root.ToByteString() }, cancellationToken)
+            ? new Folders.FolderCalls(peer)
+                .RecordAddAsync(new() { Name = parameters.Options.Name, Root = root.ToByteString() }, cancellationToken)
             : Task.CompletedTask;
 
     private CopyGoal CreateGoal(bool isLocal, bool isWhole) => CopyGoal.Create(_minCopies, isLocal, isWhole, peer.AddRequiresMinimum);

@@ -53,13 +53,15 @@ internal sealed class FolderApi(ServiceClients peer, ILogger logger) : FolderSer
             };
         });
 
-    public override Task DiffFolder(DiffFolderRequest request, IServerStreamWriter<FolderDifference> responseStream, ServerCallContext context) =>
+    public override Task DiffFolder(
+        DiffFolderRequest request, IServerStreamWriter<FolderDifference> responseStream, ServerCallContext context) =>
         FolderInput.RunAsync(async () =>
         {
             await context.GetRequest().BeginListAsync();
             var (blocks, token) = (new FolderBlocks(peer), context.CancellationToken);
             var current = await FindDirectoryAsync(blocks, request.To, isParent: false, token);
-            var old = await FindDirectoryAsync(blocks, request.From.Length > 0 ? request.From : request.To, request.From.Length == 0, token);
+            var isParent = request.From.Length == 0;
+            var old = await FindDirectoryAsync(blocks, isParent ? request.To : request.From, isParent, token);
             if (!old.IsDefined && !current.IsDefined)
                 throw ApiStatus.Create(StatusCode.NotFound, ErrorCause.PathNotFound, "neither version has that directory");
             await WriteDifferencesAsync(blocks.Reader, [], old, current, responseStream, token);
@@ -67,7 +69,8 @@ internal sealed class FolderApi(ServiceClients peer, ILogger logger) : FolderSer
         });
 
     private static async Task WriteDifferencesAsync(
-        FolderReader reader, string[] directory, Cid old, Cid current, IServerStreamWriter<FolderDifference> output, CancellationToken token)
+        FolderReader reader, string[] directory, Cid old, Cid current, IServerStreamWriter<FolderDifference> output,
+        CancellationToken token)
     {
         foreach (var (name, before, after) in await reader.CompareAsync(old, current, token))
         {

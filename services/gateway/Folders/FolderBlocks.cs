@@ -47,9 +47,8 @@ internal sealed class FolderBlocks(ServiceClients peer) : IBlockSink
 
     public ValueTask WriteAsync(IpldBlock block, CancellationToken cancellationToken)
     {
-        if (_made.TryAdd(block.Cid, block.Data.ToArray()) && ((_madeBytes += block.Data.Length) > MaxNewBytes || _made.Count > MaxNewBlocks))
-            throw CreateSizeError();
-        return ValueTask.CompletedTask;
+        _madeBytes += _made.TryAdd(block.Cid, block.Data.ToArray()) ? block.Data.Length : 0;
+        return _madeBytes <= MaxNewBytes && _made.Count <= MaxNewBlocks ? ValueTask.CompletedTask : throw CreateSizeError();
     }
 
     /// <summary>Lists the new blocks that a root links, each after those that it links. Blocks of a replaced step are left out.</summary>

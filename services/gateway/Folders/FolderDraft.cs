@@ -8,7 +8,7 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Gateway.Folders;
 
-/// <summary>A version that is being made: its base with the steps that have been applied. After an error it is useless. For one use.</summary>
+/// <summary>A version that is being made: its base with the steps so far. After an error it is useless. For one use.</summary>
 internal sealed class FolderDraft(FolderCalls calls, FolderBlocks blocks, FolderEditor editor, Cid earlier)
 {
     /// <summary>The directories that one link may merge. A small DAG can have any number of paths.</summary>
@@ -70,7 +70,7 @@ internal sealed class FolderDraft(FolderCalls calls, FolderBlocks blocks, Folder
 
     private async Task PutAsync(PutStep step, CancellationToken cancellationToken)
     {
-        var path = FolderInput.ParsePath(step.Path, "put.path");
+        var path = FolderInput.ParsePath(step.Path, "put.path", mayBeRoot: true);
         switch (await IsDirectoryAsync(path, cancellationToken))
         {
             case true:
@@ -106,7 +106,7 @@ internal sealed class FolderDraft(FolderCalls calls, FolderBlocks blocks, Folder
 
     private async Task TransferAsync(TransferStep step, bool removes, CancellationToken cancellationToken)
     {
-        var (from, to) = (FolderInput.ParsePath(step.From, "from"), FolderInput.ParsePath(step.To, "to"));
+        var (from, to) = (FolderInput.ParsePath(step.From, "from"), FolderInput.ParsePath(step.To, "to", mayBeRoot: true));
         var entry = await editor.FindAsync(from, cancellationToken) ?? throw FolderInput.CreateMissingError(from);
         if (from.SequenceEqual(to))
             return;
@@ -173,7 +173,8 @@ internal sealed class FolderDraft(FolderCalls calls, FolderBlocks blocks, Folder
         catch (MissingBlockException error)
         {
             // A holder that is only offline may have a whole directory there.
-            if ((await editor.FindAsync(path, cancellationToken))?.Cid == error.Block && await calls.IsDamagedAsync(earlier, cancellationToken))
+            var entry = await editor.FindAsync(path, cancellationToken);
+            if (entry?.Cid == error.Block && await calls.IsDamagedAsync(earlier, cancellationToken))
                 return true;
             throw;
         }

@@ -24,7 +24,8 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
     public async Task<PurgeFolderPathsResponse> PurgeAsync(CancellationToken cancellationToken)
     {
         ApiLimits.ThrowIfTooMany(request.Paths.Count, "paths", MaxPaths);
-        var paths = FolderPaths.Shorten(request.Paths.Select(static path => string.Join('/', FolderInput.ParsePath(path, "paths"))), int.MaxValue);
+        var given = request.Paths.Select(static path => string.Join('/', FolderInput.ParsePath(path, "paths")));
+        var paths = FolderPaths.Shorten(given, int.MaxValue);
         if (paths.Count == 0)
             throw ApiStatus.InvalidArgument("paths", "give at least one path");
         var begin = new V1.BeginChangeRequest { Folder = request.Folder, ExpectedVersion = request.ExpectedVersion, OnlyReads = true };
@@ -80,7 +81,8 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
             _warnings.Add($"only the newest {ApiLimits.MaxBatchSize} pins outside the history were searched");
 
         // Only the records tell of a path that no pinned version has any more.
-        found.Paths.UnionWith(paths.Where(path => versions.SelectMany(each => each.Paths).Any(changed => FolderPaths.Covers(path, changed))));
+        var recorded = versions.SelectMany(static version => version.Paths);
+        found.Paths.UnionWith(paths.Where(path => recorded.Any(changed => FolderPaths.Covers(path, changed))));
         List<Cid> roots = [.. versions.Where(static each => each.Pinned).Select(static each => Cid.Parse(each.Cid)).Union(found.OtherPins)];
         HashSet<Cid> contents = [];
         foreach (var (root, path) in roots.SelectMany(_ => paths, static (root, path) => (root, path)))
@@ -120,7 +122,8 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
 
                 foreach (var root in roots)
                 {
-                    if (await FindAsync(root, path, cancellationToken) is { } entry && contents.Contains(entry.Cid) && found.Add(root, path))
+                    var entry = await FindAsync(root, path, cancellationToken);
+                    if (entry is not null && contents.Contains(entry.Value.Cid) && found.Add(root, path))
                         open.Enqueue(path);
                 }
             }
@@ -148,7 +151,8 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
         try
         {
             _blocks.ForgetLinks();
-            return _entries[(root, path)] = await _blocks.Reader.FindAsync(_blocks.Open(root.ToByteString()), path.Split('/'), cancellationToken);
+            return _entries[(root, path)] =
+                await _blocks.Reader.FindAsync(_blocks.Open(root.ToByteString()), path.Split('/'), cancellationToken);
         }
         catch (Exception error) when (error is MissingBlockException or InvalidDataException or IpldDecodeException
             or RpcException { StatusCode: StatusCode.NotFound })

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Cluster.Consensus.Copies;
 using Cluster.Consensus.Figures;
+using Cluster.Consensus.Folders;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Reach;
@@ -51,6 +52,18 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         var (request, accepted, untrusted) = Exchanges[name];
         Assert.Equal(Parse(accepted), await server.ExchangeAsync(server.Trusted, name, Parse(request)));
         Assert.Equal(Parse(untrusted), await server.ExchangeAsync(server.Untrusted, name, Parse(request)));
+    }
+
+    [Fact]
+    public void The_calls_about_folders_keep_their_bytes()
+    {
+        var (turns, commits) = (FolderCoordinator.TurnMethod, FolderCoordinator.Method);
+        var turn = new V1.FolderCall { Owner = "o", Name = "n", Author = "a", Turn = new() { Id = "i", Seconds = 5 } };
+        var commit = new V1.FolderCall { Commit = new() { Root = ByteString.CopyFrom(Parse(Cid)), Parents = { "p" }, Unpin = true } };
+        Assert.Equal(("/cluster-micro/folder-turns/1.0.0", "/cluster-micro/folders/1.0.0"), (turns.Protocol, commits.Protocol));
+        Assert.Equal(Parse("0a01'o' 1201'n' 1a01'a' 2a05 0a01'i' 1005"), turns.Request.Encode(turn));
+        Assert.Equal(Parse($"320f 2a01'p' 3208{Cid} 4801"), commits.Request.Encode(commit));
+        Assert.Equal(Parse("0801 2001 3002"), commits.Response.Encode(new() { Declined = true, Again = true, DroppedCount = 2 }));
     }
 
     [Fact]

@@ -39,12 +39,19 @@ internal static class SimulationProgram
             return 0;
         }
 
+        if (args is ["folders", var first, .. var more] && int.TryParse(first, out var firstSeed)
+            && int.TryParse(more is [] ? "1" : string.Join(' ', more), out var count))
+        {
+            Scheduler.UseOneThread();
+            return Task.Run(() => ChangeFoldersAsync(firstSeed, count, more is [] ? Console.Out : null)).GetAwaiter().GetResult();
+        }
+
         var runs = SeedOptions.ParseAll(args);
         if (runs is null)
         {
             Console.Error.WriteLine(
                 $"usage: dotnet Cluster.Simulation.Tests.dll {SeedOptions.Usage} | traffic PEERS [mesh] | scripts [trace|FEATURE]"
-                + " | script NAME[,NAME] [trace|FEATURE]");
+                + " | script NAME[,NAME] [trace|FEATURE] | folders SEED [COUNT]");
             return 2;
         }
 
@@ -129,6 +136,26 @@ internal static class SimulationProgram
                 cluster => new ScriptedScenario(cluster).RunAsync(script));
         }
 
+        return exitCode;
+    }
+
+    private static async Task<int> ChangeFoldersAsync(int first, int count, TextWriter? trace)
+    {
+        var (tally, exitCode) = (new SortedDictionary<string, int>(StringComparer.Ordinal), 0);
+        foreach (var seed in Enumerable.Range(first, count))
+        {
+            RunFeature[] features = seed % 2 == 0 ? [RunFeature.Rules, RunFeature.OwnKubo] : [RunFeature.Rules];
+            var played = await RunAsync(
+                folder => new SimCluster(seed, folder, trace, FolderScenario.CreateSettings(seed), features) { ChangesFolders = true },
+                cluster => new FolderScenario(cluster).RunAsync());
+            foreach (var (kind, times) in played.Tally)
+                tally[kind] = tally.GetValueOrDefault(kind) + times;
+            Console.WriteLine($"seed {seed}: {played.Failure ?? "passed"}");
+            exitCode = played.Failure is null ? exitCode : 1;
+        }
+
+        foreach (var (kind, times) in tally)
+            Console.WriteLine($"counted {kind}: {times}");
         return exitCode;
     }
 

@@ -54,6 +54,56 @@ public sealed class FolderEditorTests
     }
 
     [Fact]
+    public async Task A_directory_that_is_changed_and_then_moved_gives_the_cid_of_a_full_import()
+    {
+        var store = new Store();
+        var (directory, file) = ((ImportPartKind.Directory, Array.Empty<byte>()), (ImportPartKind.File, new byte[3]));
+        var root = await store.ImportAsync(new() { ["a"] = directory, ["a/one"] = file }, new());
+        var editor = await FolderEditor.OpenAsync(root, store.Fetch, new(), store, default);
+        await editor.PutAsync(["a", "two"], ImportPartKind.File, new MemoryStream(new byte[3]), default);
+        await editor.SetAsync(["b", "c"], (await editor.FindAsync(["a"], default))!.Value, default);
+        await editor.RemoveAsync(["a"], default);
+        await editor.RemoveAsync(["b", "c", "one"], default);
+
+        Tree expected = new() { ["b"] = directory, ["b/c"] = directory, ["b/c/two"] = file };
+        Assert.Equal(await new Store().ImportAsync(expected, new()), await editor.FinishAsync(default));
+    }
+
+    [Fact]
+    public async Task A_comparison_of_large_directories_reads_only_the_tables_that_differ()
+    {
+        var (store, tree) = (new Store(), CreateWideTree(20_000));
+        var (old, removed) = (await store.ImportAsync(tree, new()), tree.Keys.First());
+        tree.Remove(removed);
+        tree["~new"] = (ImportPartKind.File, new byte[3]);
+        var (current, reader) = (await store.ImportAsync(tree, new()), new FolderReader(store.Fetch));
+
+        var differences = await reader.CompareAsync(old, current, default);
+
+        Assert.Equal(
+            [(removed, true, false), ("~new", false, true)], differences.Select(each => (each.Name, each.Old.HasValue, each.New.HasValue)));
+        Assert.InRange(store.Reads, 2, 14);
+        Assert.Equal(differences[1].New, await reader.FindAsync(current, ["~new"], default));
+        Assert.Null(await reader.FindAsync(current, [removed], default));
+        Assert.Null(await reader.FindAsync(current, ["~new", "below"], default));
+    }
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void Shortened_paths_fit_their_limit_and_cover_the_given_ones(int seed)
+    {
+        var random = new Random(seed);
+        string[] paths = [.. Enumerable.Range(0, 200).Select(_ => Directories[random.Next(Directories.Length)] + random.Next(1000))];
+        var limit = random.Next(2, 2000);
+
+        var shortened = FolderPaths.Shorten(paths, limit);
+
+        Assert.InRange(shortened.Sum(static path => path.Length + 2), 1, limit);
+        Assert.All(paths, path => Assert.Single(shortened, entry => FolderPaths.Covers(entry, path)));
+        Assert.Equal(paths.Distinct().Order(StringComparer.Ordinal), FolderPaths.Shorten(paths, int.MaxValue));
+    }
+
+    [Fact]
     public async Task A_change_of_a_large_directory_reads_and_writes_few_of_its_tables()
     {
         var store = new Store();
@@ -169,6 +219,13 @@ public sealed class FolderEditorTests
             var parts = tree.OrderBy(static entry => entry.Key + "/", StringComparer.Ordinal)
                 .Select(static entry => new ImportPart("/" + entry.Key, entry.Value.Kind, new MemoryStream(entry.Value.Data)));
             return new Importer(options with { WrapWithDirectory = true }, this, this).RunAsync(parts.ToAsyncEnumerable(), default);
+        }
+
+        public IReadOnlyList<Task<byte[]>> Fetch(IReadOnlyList<Cid> cids, CancellationToken cancellationToken)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            Reads += cids.Count;
+            return [.. cids.Select(cid => Task.FromResult(_blocks[cid]))];
         }
 
         /// <summary>Opens an editor that, as with a peer, can read only blocks to which it has seen a link.</summary>

@@ -14,6 +14,7 @@ export async function callAll(call) {
   await callRest(call, each, peer);
   await callCopies(call, each, cid, peer);
   await callSites(call, each);
+  await callFolders(call, each);
   await callBackups(call);
   await call('DeletePin', { cid, 'wait.timeout': '50s' });
   await call('StartMaintenance', { peer, duration: '60s' });
@@ -75,6 +76,18 @@ async function callRest(call, each, peer) {
   await call('RestListMetrics', { name: 'ping' });
   await each('RestGetVersion RestListPeers RestCheckHealth RestGetGraph RestListAlerts RestGetBandwidth RestListMetricNames');
   await each('RestCreateToken RestCollectGarbage');
+}
+
+async function callFolders(call, each) {
+  const folder = 'letters';
+  await call('Add', { options: { pin: { name: folder } }, path: 'letters/a.txt', data: btoa('first') });
+  await call('ChangeFolder', { folder, steps: [{ put: { path: 'new/b.txt', data: btoa('second') } }], message: 'one more' });
+  await call('ResolveName', { name: 'letters@1/a.txt' });
+  await call('DiffFolder', { to: folder });
+  await call('ListFolders');
+  await each('PlanFolderUpload MergeFolder RollBackFolder ListFolderVersions', { folder });
+  await call('UpdateFolder', { folder, keepVersions: 5, keepAge: '3600s' });
+  await call('PurgeFolderPaths', { folder, paths: ['new/b.txt'] });
 }
 
 async function callSites(call, each) {

@@ -106,7 +106,7 @@ public sealed class FolderEditor
             ? await parent.FindEntryAsync(name, _sink, cancellationToken)
             : null;
 
-    /// <summary>Puts stored content at a path below the root, in place of whatever is there, and creates the directories above it.</summary>
+    /// <summary>Puts stored content at a path below the root, in place of what is there, and creates the directories above it.</summary>
     public async Task SetAsync(IReadOnlyList<string> path, FolderEntry entry, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(path);

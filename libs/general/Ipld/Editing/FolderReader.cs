@@ -11,7 +11,7 @@ public sealed class FolderReader(BlockBatchSource source)
     private const int TablesPerRead = 32;
 
     /// <summary>Returns the kind of an entry. A raw block is a file, and other data than UnixFS counts as one.</summary>
-    public async Task<UnixFsType> GetTypeAsync(Cid cid, CancellationToken cancellationToken) => await ReadAsync(cid, cancellationToken) switch
+    public async Task<UnixFsType> GetTypeAsync(Cid cid, CancellationToken token) => await ReadAsync(cid, token) switch
     {
         { IsDirectory: true } => UnixFsType.Directory,
         { IsSymbolicLink: true } => UnixFsType.Symlink,

@@ -59,6 +59,9 @@ public sealed record Pin
     /// <summary>Time since which the pin has existed without a break, as far as that is known.</summary>
     public GoTime KeptSince => FirstTimestamp.IsZero ? Timestamp : FirstTimestamp;
 
+    /// <summary>The Unix time that orders the pins of one name. It undoes the second by which a restore dates a pin back.</summary>
+    public long OrderTime => Timestamp.UnixSeconds + (KeptSince.UnixSeconds > Timestamp.UnixSeconds ? 1 : 0);
+
     /// <summary>Creates a data pin of <paramref name="cid"/> without allocations. Its depth follows from the mode of the options.</summary>
     public static Pin WithOptions(Cid cid, PinOptions options)
     {

@@ -187,7 +187,7 @@ internal sealed class ContentRestorer(
         if ((await census.CountAsync([existing.Cid], cancellationToken)).GetValueOrDefault(existing.Cid) is { Count.Good: > 0 })
             return null;
         var claim = ClaimRule.GetOwn(existing) ?? ClaimRule.MarkAsRequested(existing);
-        return claim with { Timestamp = GoTime.Now(timeProvider), FirstTimestamp = claim.KeptSince, Basis = null };
+        return Undo.RestoreRule.Redate(claim, GoTime.Now(timeProvider), claim.KeptSince) with { Basis = null };
     }
 
     private async Task ThrowIfPartsMissingAsync(Pin root, CancellationToken cancellationToken)

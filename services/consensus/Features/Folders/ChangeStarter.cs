@@ -12,7 +12,8 @@ namespace Cluster.Consensus.Folders;
 
 /// <summary>Gets a change its turn, and finds the version on which it builds. Thread-safe.</summary>
 internal sealed class ChangeStarter(
-    IConsensus consensus, FolderFinder finder, FolderCoordinator coordinator, ICopyCensus census, IPeerCalls calls, TimeProvider timeProvider)
+    IConsensus consensus, FolderFinder finder, FolderCoordinator coordinator, ICopyCensus census, IPeerCalls calls,
+    TimeProvider timeProvider)
 {
     private const int TurnSeconds = 5;
     private const int MaxTurnSeconds = 80;
@@ -72,7 +73,8 @@ internal sealed class ChangeStarter(
                 ?? throw FolderErrors.Conflict(history.Key.Name);
     }
 
-    private static V1.MergedHead DescribeMerge(StateSnapshot snapshot, FolderHistory history, FolderVersion head, FolderVersion other) => new()
+    private static V1.MergedHead DescribeMerge(
+        StateSnapshot snapshot, FolderHistory history, FolderVersion head, FolderVersion other) => new()
     {
         Id = other.Id,
         Cid = (FolderNames.FindClaim(snapshot, other) ?? throw FolderNames.CreateUnpinnedError(other)).Cid.ToByteString(),
@@ -98,7 +100,7 @@ internal sealed class ChangeStarter(
             ? VersionPins.FindModel(snapshot, owner, cid)!
             : FolderNames.FindClaim(snapshot, head) ?? throw FolderNames.CreateUnpinnedError(head);
         var pin = VersionPins.GetWhole(consensus.State, snapshot, scope, model.Cid);
-        var other = request.MergedHead > 0 && head is not null ? history!.Heads.Remove(head).ElementAtOrDefault(request.MergedHead - 1) : null;
+        var other = head is null ? null : history!.Heads.Remove(head).ElementAtOrDefault(request.MergedHead - 1);
         var holders = (pin.Allocations ?? []).Except(pin.LeavingPeers).Where(peer => peer == calls.LocalPeer || calls.IsConnected(peer));
         return new()
         {

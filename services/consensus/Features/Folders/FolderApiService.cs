@@ -11,7 +11,8 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Folders;
 
 /// <summary>The methods of the public <c>FolderService</c> that read no blocks.</summary>
-internal sealed class FolderApiService(FolderFinder finder, FolderCoordinator coordinator, Random random) : Api.FolderService.FolderServiceBase
+internal sealed class FolderApiService(FolderFinder finder, FolderCoordinator coordinator, Random random)
+    : Api.FolderService.FolderServiceBase
 {
     private const int DefaultPageSize = 100;
     private const int MaxPageBytes = 2 << 20;
@@ -30,7 +31,8 @@ internal sealed class FolderApiService(FolderFinder finder, FolderCoordinator co
         },
         context.CancellationToken);
 
-    public override Task<Api.ListFoldersResponse> ListFolders(Api.ListFoldersRequest request, ServerCallContext context) => finder.ReadAsync(
+    public override Task<Api.ListFoldersResponse> ListFolders(
+        Api.ListFoldersRequest request, ServerCallContext context) => finder.ReadAsync(
         snapshot =>
         {
             var (owner, after) = (context.GetScope().Owner, ReadToken(request.PageToken));
@@ -43,10 +45,12 @@ internal sealed class FolderApiService(FolderFinder finder, FolderCoordinator co
         },
         context.CancellationToken);
 
-    public override Task<Api.ListFolderVersionsResponse> ListFolderVersions(Api.ListFolderVersionsRequest request, ServerCallContext context)
+    public override Task<Api.ListFolderVersionsResponse> ListFolderVersions(
+        Api.ListFolderVersionsRequest request, ServerCallContext context)
     {
         var folder = GetKey(request.Folder, request.Owner, context);
-        return finder.ReadAsync(snapshot => ListVersions(snapshot, FolderNames.GetHistory(snapshot, folder), request), context.CancellationToken);
+        return finder.ReadAsync(
+            snapshot => ListVersions(snapshot, FolderNames.GetHistory(snapshot, folder), request), context.CancellationToken);
     }
 
     public override async Task<Api.ChangeFolderResponse> RollBackFolder(Api.RollBackFolderRequest request, ServerCallContext context)
@@ -58,7 +62,8 @@ internal sealed class FolderApiService(FolderFinder finder, FolderCoordinator co
             Version = request.Version,
             Message = ApiLimits.CheckFolderMessage(request.Message),
         };
-        return (await coordinator.CallAsync(folder, context.GetScope().Author, new() { Rollback = rollback }, context.CancellationToken)).Result;
+        var author = context.GetScope().Author;
+        return (await coordinator.CallAsync(folder, author, new() { Rollback = rollback }, context.CancellationToken)).Result;
     }
 
     public override async Task<Api.UpdateFolderResponse> UpdateFolder(Api.UpdateFolderRequest request, ServerCallContext context)
@@ -71,7 +76,8 @@ internal sealed class FolderApiService(FolderFinder finder, FolderCoordinator co
         var response = new Api.UpdateFolderResponse();
         for (var again = true; again;)
         {
-            var answer = await coordinator.CallAsync(folder, context.GetScope().Author, new() { Limits = request }, context.CancellationToken);
+            var answer =
+                await coordinator.CallAsync(folder, context.GetScope().Author, new() { Limits = request }, context.CancellationToken);
             (again, response.DroppedCount) = (answer.Again, response.DroppedCount + answer.DroppedCount);
         }
 
@@ -86,7 +92,7 @@ internal sealed class FolderApiService(FolderFinder finder, FolderCoordinator co
             throw ApiStatus.InvalidArgument("folder", "give the name of a folder");
         return context.GetScope().Owner is not { } caller ? new(owner, name)
             : owner.Length == 0 || owner == caller ? new(caller, name)
-            : throw new ClusterException(ClusterErrorKind.Denied, $"{Contracts.Denials.Forbidden}the role pin reaches only its own folders");
+            : throw new ClusterException(ClusterErrorKind.Denied, $"{Contracts.Denials.Forbidden}the role pin has only its own folders");
     }
 
     private static FolderKey ReadToken(string token) => token.Length == 0 ? new("", "")
@@ -109,7 +115,7 @@ internal sealed class FolderApiService(FolderFinder finder, FolderCoordinator co
         {
             Folder = history.ToMessage(snapshot),
             Versions = { page },
-            OtherPins = { others.OrderByDescending(pin => pin.Timestamp.UnixSeconds).Take(ApiLimits.MaxBatchSize).Select(pin => $"{pin.Cid}") },
+            OtherPins = { others.OrderByDescending(pin => pin.OrderTime).Take(ApiLimits.MaxBatchSize).Select(pin => $"{pin.Cid}") },
             NextPageToken = hasMore ? page[^1].Id : "",
         };
     }

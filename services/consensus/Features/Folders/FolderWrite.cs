@@ -65,7 +65,11 @@ internal sealed class FolderWrite(StateSnapshot snapshot, FolderKey folder)
         if (name is not null && claim.Options.Name != name)
             return Keep(cid, $"its pin has the name \"{claim.Options.Name}\"");
         if (folder.Owner.Length > 0)
-            return RequestPlanner.PlanRemoval([.. snapshot.Owned.ListRequests(folder.Owner, cid).Where(each => each.Name == claim.Options.Name)]);
+        {
+            var requests = snapshot.Owned.ListRequests(folder.Owner, cid);
+            return RequestPlanner.PlanRemoval([.. requests.Where(request => request.Name == claim.Options.Name)]);
+        }
+
         if (snapshot.Requests.CountFor(cid.Bytes) == 0)
             return [StateOperation.Remove(cid)];
 

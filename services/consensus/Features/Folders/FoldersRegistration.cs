@@ -13,8 +13,8 @@ internal static class FoldersRegistration
         services.AddSingleton<FolderTurns>();
         services.AddSingleton<VersionCommitter>();
         services.AddSingleton<FolderCoordinator>();
-        services.AddPeerHandler(FolderCoordinator.Method, static provider => provider.GetRequiredService<FolderCoordinator>().HandleAsync);
-        services.AddPeerHandler(FolderCoordinator.TurnMethod, static provider => provider.GetRequiredService<FolderCoordinator>().HandleAsync);
+        foreach (var method in new[] { FolderCoordinator.Method, FolderCoordinator.TurnMethod })
+            services.AddPeerHandler(method, static provider => provider.GetRequiredService<FolderCoordinator>().HandleAsync);
         services.AddSingleton<ChangeStarter>();
         services.AddSingleton<VersionStager>();
         services.AddSingleton<VersionPurger>();

@@ -32,7 +32,8 @@ internal sealed class LimitWorker(
         if (due.Count == 0)
         {
             var ages = catalog.Limits.Values.Select(static limits => limits.Age).Where(static age => age > TimeSpan.Zero).ToList();
-            return (ages.Count > 0 ? Pace.IdleFor(ages.Select(static age => age / 10).Append(MaxAgeInterval).Min()) : Pace.Idle).NotBefore(pause);
+            var interval = ages.Select(static age => age / 10).Append(MaxAgeInterval).Min();
+            return (ages.Count > 0 ? Pace.IdleFor(interval) : Pace.Idle).NotBefore(pause);
         }
 
         if (!await coordinator.IsLocalAsync(cancellationToken) || await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
@@ -48,6 +49,7 @@ internal sealed class LimitWorker(
     {
         using var snapshot = state.CreateSnapshot();
         var now = timeProvider.GetUtcNow();
-        return [.. snapshot.Folders.Limits.Where(each => VersionCommitter.ListSurplus(snapshot, each.Value, now).Any()).Select(each => each.Key)];
+        var due = snapshot.Folders.Limits.Values.Where(limits => VersionCommitter.ListSurplus(snapshot, limits, now).Any());
+        return [.. due.Select(static limits => limits.Folder)];
     }
 }

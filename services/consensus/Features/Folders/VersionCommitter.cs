@@ -77,7 +77,7 @@ internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins,
         return new();
     }
 
-    /// <summary>Ends the versions with some roots, and erases paths. A head is spared, because a change may have added a path again.</summary>
+    /// <summary>Ends the versions with some roots, and erases paths. A head is spared, because it may have a path again.</summary>
     private static V1.FolderAnswer Purge(Step step, V1.PurgeVersionsRequest request)
     {
         var history = FolderNames.GetHistory(step.Snapshot, step.Folder);
@@ -124,9 +124,8 @@ internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins,
         if (root == earlier && request.Parents.Count < 2)
             return unordered;
 
-        FolderVersion[] parents =
-            [.. request.Parents.Select(id => history?.Heads.FirstOrDefault(head => head.Id == id) ?? throw FolderErrors.Conflict(folder.Name))];
-        if (request.ByName && parents.Length == 1 && history!.Heads.Count > 1)
+        FolderVersion[] parents = [.. request.Parents.SelectMany(id => history?.Heads.Where(head => head.Id == id) ?? [])];
+        if (parents.Length < request.Parents.Count || (request.ByName && parents.Length == 1 && history!.Heads.Count > 1))
             throw FolderErrors.Conflict(folder.Name);
         var model = VersionPins.FindModel(snapshot, folder.Owner, earlier)
             ?? throw (parents is [var unpinned, ..] ? FolderNames.CreateUnpinnedError(unpinned) : ClusterException.NotPinned());
@@ -140,7 +139,8 @@ internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins,
             if (request.Unpin)
                 write.Release(earlier);
             if (history is not null)
-                unordered.Result.Warnings.Add($"{earlier} is not the newest version of \"{folder.Name}\", so the name does not select {root}");
+                unordered.Result.Warnings.Add(
+                    $"{earlier} is not the newest version of \"{folder.Name}\", so that name does not mean the result");
             return unordered;
         }
 
@@ -233,7 +233,7 @@ internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins,
             if (step.Pin is { } pin)
                 batch.Add(step.Scope, pin, Tracing.CurrentContext);
             if (operations is [var first, ..])
-                batch.Add(PinScope.FromCaller(step.Author.Length > 0 ? new() { User = step.Author } : null), first.Cid, null, operations);
+                batch.Add(step.RecordScope, first.Cid, null, operations);
             if (step.Pin is null && operations.Length == 0)
                 return;
             await batch.CommitAsync(CancellationToken.None);
@@ -251,7 +251,10 @@ internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins,
 
         public StateOperation? Limits { get; set; }
 
-        public PinScope Scope => PinScope.FromCaller(
-            Folder.Owner.Length > 0 ? new() { User = Folder.Owner, Role = V1.Role.Pin } : Author.Length > 0 ? new() { User = Author } : null);
+        /// <summary>The scope for records and checked unpins, which a user could not write directly.</summary>
+        public PinScope RecordScope => PinScope.FromCaller(Author.Length > 0 ? new() { User = Author } : null);
+
+        public PinScope Scope =>
+            Folder.Owner.Length > 0 ? PinScope.FromCaller(new() { User = Folder.Owner, Role = V1.Role.Pin }) : RecordScope;
     }
 }

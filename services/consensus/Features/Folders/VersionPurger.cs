@@ -46,7 +46,7 @@ internal sealed class VersionPurger(PinStore state, FolderCoordinator coordinato
         if (scope.Owner is not null)
             warnings.Insert(0, "the unpinned versions stay stored until their grace ends, because only an administrator can purge them");
         foreach (var batch in scope.Owner is null ? roots.Chunk(ConcurrentPurges) : [])
-            warnings.AddRange((await Task.WhenAll(batch.Select(root => PurgeAsync(root, cancellationToken)))).SelectMany(static each => each));
+            Array.ForEach(await Task.WhenAll(batch.Select(root => PurgeAsync(root, cancellationToken))), warnings.AddRange);
         result.Warnings.Add(warnings.Distinct().Take(MaxWarnings));
         return result;
     }

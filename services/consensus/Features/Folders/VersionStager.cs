@@ -99,7 +99,8 @@ internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHa
 
         // All that the root links is paid for, so no holder has to count the bytes while it pins. Its table of blocks gives the size.
         StateOperation AsUpdate(StateOperation operation) => operation is { Kind: StateOperationKind.Hold, Pin: { } hold }
-            ? StateOperation.Hold(RequestedContent.Mark(RequestedContent.Unmark(hold with { Options = hold.Options with { PinUpdate = earlier } })))
+            ? StateOperation.Hold(
+                RequestedContent.Mark(RequestedContent.Unmark(hold with { Options = hold.Options with { PinUpdate = earlier } })))
             : operation;
     }
 }

@@ -53,13 +53,13 @@ internal static class FolderNames
     public static FolderHistory? FindHistory(StateSnapshot snapshot, FolderKey key)
     {
         var recorded = snapshot.Folders.Find(key);
-        if (key.Name.Length == 0 || recorded?.Versions.Any(version => !version.IsDropped && FindClaim(snapshot, version) is not null) == true)
+        if (key.Name.Length == 0 || recorded?.Versions.Any(each => !each.IsDropped && FindClaim(snapshot, each) is not null) == true)
             return recorded;
 
         // After all versions were unpinned, the name is free for a later pin. An earlier one would set the folder back.
         var since = recorded?.Versions[0].Created.ToUnixTimeSeconds() ?? long.MinValue;
         if (FindNewestPin(snapshot, key) is not { } pin
-            || pin.Timestamp.UnixSeconds < since || recorded?.Versions.Any(version => version.Cid == pin.Cid) == true)
+            || pin.OrderTime < since || recorded?.Versions.Any(version => version.Cid == pin.Cid) == true)
         {
             return recorded;
         }
@@ -76,7 +76,7 @@ internal static class FolderNames
         FindHistory(snapshot, key) ?? throw CreateUnknownError(key.Name);
 
     /// <summary>Returns the version that has a text as its ID, number or CID.</summary>
-    /// <exception cref="ClusterException">There is none, or two sides of a partition have given that number to different content.</exception>
+    /// <exception cref="ClusterException">There is none, or both sides of a partition have given that number.</exception>
     public static FolderVersion GetVersion(FolderHistory history, string text) =>
         history.Select(text).DistinctBy(static version => version.Cid.ToV1()).Take(2).ToList() switch
         {
@@ -109,7 +109,7 @@ internal static class FolderNames
 
     /// <summary>Returns the pin that a name means as long as it has no history; null if there is none.</summary>
     public static Pin? FindNewestPin(StateSnapshot snapshot, FolderKey key) =>
-        ListPins(snapshot, key).MaxBy(static claim => claim.Timestamp.UnixSeconds);
+        ListPins(snapshot, key).MaxBy(static claim => claim.OrderTime);
 
     public static ClusterException CreateUnpinnedError(FolderVersion version) => new(
         ClusterErrorKind.FailedPrecondition,

@@ -75,7 +75,7 @@ public sealed class PinOperations
         return requested.Options.PinUpdate is { IsDefined: true } source ? AddVersionAsync(scope, source, planning) : planning;
     }
 
-    /// <summary>Returns whether an upload with a name may become a version, because the caller has a folder or a pin of that name.</summary>
+    /// <summary>Returns whether an upload with a name may become a version, because the caller has used that name.</summary>
     public bool IsNameUsed(PinScope scope, string name)
     {
         using var snapshot = _consensus.State.CreateSnapshot();
@@ -90,7 +90,8 @@ public sealed class PinOperations
         var folder = new FolderKey(scope.Owner ?? "", write.Pin.Options.Name);
         if (source == write.Pin.Cid || _consensus.State.Folders.Current.Find(folder)?.Heads.FirstOrDefault(IsSource) is not { } head)
             return write;
-        var version = new FolderVersion(folder, FolderRecordCodec.CreateId(head.Id, $"{write.Pin.Cid}"), write.Pin.Cid, FolderVersionKind.Update)
+        var id = FolderRecordCodec.CreateId(head.Id, $"{write.Pin.Cid}");
+        var version = new FolderVersion(folder, id, write.Pin.Cid, FolderVersionKind.Update)
         {
             Author = scope.Author ?? "",
             Created = _pins.TimeProvider.GetUtcNow(),

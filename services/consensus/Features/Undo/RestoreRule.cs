@@ -25,8 +25,7 @@ public static class RestoreRule
     /// <param name="now">The current time.</param>
     public static RestorePlan Plan(Pin removed, IReadOnlyList<PinningRequest> requests, bool isRequested, bool isNamed, GoTime now)
     {
-        // By the timestamp a tracker tells this pin from the one that a repeated removal names.
-        var own = ClaimRule.GetOwn(removed) is { } claim ? claim with { Timestamp = now, FirstTimestamp = default } : null;
+        var own = ClaimRule.GetOwn(removed) is { } claim ? Redate(claim, now, keptSince: now) : null;
         var live = Select(requests, now);
         var isKept = isRequested || live.Length > 0;
         if (own is not null && (isNamed || !HasExpired(own.Options.ExpireAt, now)))
@@ -40,6 +39,19 @@ public static class RestoreRule
         }
 
         return new RestorePlan(removed, IsClaim: false, []) { Skipped = own is null && requests.Count == 0 ? Unclaimed : Expired };
+    }
+
+    /// <summary>
+    /// Returns a restored claim with another timestamp, by which a tracker tells it from the pin that a repeated removal names. A name
+    /// without a history selects its newest pin, so a pin that may be a folder moves by one second, which <see cref="Pin.OrderTime"/>
+    /// undoes.
+    /// </summary>
+    public static Pin Redate(Pin claim, GoTime now, GoTime keptSince)
+    {
+        var keepsOrder = claim is { Type: PinType.Data, MaxDepth: not 0, Options.Name.Length: > 0, Cid.Codec: Ipld.Multicodec.DagPb }
+            && claim.Timestamp.UnixSeconds > 1;
+        var timestamp = keepsOrder ? GoTime.FromUnix(claim.Timestamp.UnixSeconds - 1) : now;
+        return claim with { Timestamp = timestamp, FirstTimestamp = keptSince == timestamp ? default : keptSince };
     }
 
     /// <summary>Plans the restore of removed requests whose content other claims have kept in the pinset.</summary>

@@ -169,6 +169,9 @@ internal sealed class SimCluster : IDisposable
 
     public BrokenFeature BrokenFeature { get; init; }
 
+    /// <summary>Whether the new roots that gateways make are versions of folders, and not pieces.</summary>
+    public bool ChangesFolders { get; init; }
+
     /// <summary>Whether all faults have ended.</summary>
     public bool IsRecovering { get; set; }
 
@@ -204,6 +207,8 @@ internal sealed class SimCluster : IDisposable
     {
         if (_allContents.Find(content => content.Cid == root) is { } known)
             return known;
+        if (ChangesFolders)
+            return AddVersion(root, blocks);
         var node = new SimBlock(root.ToCid(), blocks[1].Data) { Size = blocks[1].Data.Length };
         var piece = new Content($"piece{Pieces.Count}", node, FindBlock(blocks[0].Cid.ToCid()));
         Pieces.Add(piece);
@@ -269,6 +274,19 @@ internal sealed class SimCluster : IDisposable
 
     private static Identity[] CreateIdentities(int count) =>
         [.. Enumerable.Range(1, count).Select(number => new Identity(PrivateKey.FromEd25519Seed([.. new byte[31], (byte)number])))];
+
+    /// <summary>Adds a directory of raw leaves. The leaves that were not sent are those of earlier contents.</summary>
+    private Content AddVersion(ByteString root, IReadOnlyList<Contracts.V1.Block> blocks)
+    {
+        var known = AllContents.SelectMany(content => content.Blocks).Distinct().ToDictionary(block => block.Cid);
+        foreach (var block in blocks)
+            known.TryAdd(block.Cid.ToCid(), new(block.Cid.ToCid(), ByteString.CopyFrom(block.Data.Span)) { Size = block.Data.Length });
+        var node = known[root.ToCid()];
+        SimBlock[] leaves = [.. DagPbNode.Decode(node.Bytes.ToByteArray()).Links.Select(link => known[link.Cid]).Distinct()];
+        var version = new Content($"version{_allContents.Count}", node, leaves[0], leaves[1..]);
+        AddContent(version);
+        return version;
+    }
 
     private long ChooseLeafSize() => (HasSmallDisks ? Random.Pick([1L, 1, 2, 3, 4, 6, 9, 12]) : 1) * Content.BlockBytes;
 

@@ -2,6 +2,7 @@ using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Adder;
 using Cluster.Gateway.Clients;
+using Cluster.Gateway.Folders;
 using Cluster.Gateway.PublicApi.Backup;
 using Google.Protobuf;
 using Grpc.Core;
@@ -23,6 +24,7 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
     private readonly Caller? _caller;
     private readonly SimLogger _logger;
     private readonly ServiceClients _clients;
+    private readonly FolderChanger _folders;
     private bool _isCommitOpen;
 
     public SimGateway(PeerProcess process, Caller? caller)
@@ -34,6 +36,7 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
             CreateId = _cluster.Random.NextGuid,
             OpenUploads = process.Connector.OpenUploads,
         };
+        _folders = new(_clients, _logger);
     }
 
     /// <summary>The options of a restore with the factor -1.</summary>
@@ -84,6 +87,13 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
         var pages = await sources.ListAsync(plan, cancellationToken).ToListAsync(cancellationToken);
         return pages.SelectMany(page => page.Blocks, (page, cid) => (page.Source, cid)).ToLookup(each => each.cid, each => each.Source);
     });
+
+    /// <summary>Changes a folder. Concurrent calls of one instance may share a version.</summary>
+    public Task<Api.ChangeFolderResponse> ChangeFolderAsync(Api.ChangeFolderRequest request) =>
+        RunAsync(cancellationToken => _folders.ChangeAsync(request, cancellationToken));
+
+    public Task<Api.MergeFolderResponse> MergeFolderAsync(Api.MergeFolderRequest request) =>
+        RunAsync(token => FolderInput.RunAsync(() => new FolderMerger(_clients, request, _logger).MergeAsync(token)));
 
     /// <summary>Restores a saved pin with its blocks. A failure is thrown.</summary>
     public Task<Api.RestoreResult> RestoreAsync(Api.RestoreContentRequest request, Api.RestoreOptions? options = null) =>

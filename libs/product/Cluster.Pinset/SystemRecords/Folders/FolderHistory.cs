@@ -29,7 +29,8 @@ public sealed record FolderHistory(FolderKey Key)
     public static bool Matches(FolderVersion version, string text) => CreateMatcher(text)(version);
 
     /// <summary>Lists the versions that have a text as their ID, number or CID, the newest first.</summary>
-    public IEnumerable<FolderVersion> Select(string text) => FindById(text) is { } version ? [version] : Versions.Where(CreateMatcher(text));
+    public IEnumerable<FolderVersion> Select(string text) =>
+        FindById(text) is { } version ? [version] : Versions.Where(CreateMatcher(text));
 
     internal FolderHistory With(FolderVersion version) => (this with
     {

@@ -123,7 +123,8 @@ internal static class ProblemFinder
                        where history.Heads.Count > 1 && history.Heads.Any(head => Pinning.FolderNames.FindClaim(snapshot, head) is not null)
                        let owner = history.Key.Owner.Length > 0 ? $" of {history.Key.Owner}" : ""
                        let count = history.Heads.Count
-                       select Create(ProblemType.FolderDiverged, null, count, $"The folder \"{history.Key.Name}\"{owner} has {count} heads. {Advice}");
+                       select Create(
+                           ProblemType.FolderDiverged, null, count, $"The folder \"{history.Key.Name}\"{owner} has {count} heads. {Advice}");
         return [.. problems.Take(MaxProblems)];
     }
 

@@ -1,0 +1,196 @@
+using Cluster.Contracts;
+using Cluster.Gateway.Adder;
+using Cluster.Model;
+using Cluster.Pinset.SystemRecords;
+using Grpc.Core;
+using Api = Cluster.Contracts.Api.V1;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>
+/// Changes two folders through the real gateway of any peer, beside partitions, absent peers, drains and restores. The administrator's
+/// folder has a placement rule and an expiry, and that of a user has a quota and a limit of versions. Seeds that are divisible by four have
+/// no faults, and every change must then succeed.
+/// </summary>
+internal sealed class FolderScenario(SimCluster cluster)
+{
+    private const int KeptVersions = 3;
+
+    private static readonly V1.Caller Bob = new() { User = "bob", Role = V1.Role.Pin };
+    private static readonly TimeSpan ActiveTime = TimeSpan.FromSeconds(90);
+
+    private readonly Random _random = cluster.Random;
+    private readonly Dictionary<(PeerProcess, V1.Caller?), SimGateway> _gateways = [];
+    private readonly FolderOracle[] _folders = [new(cluster, new("", "docs")), new(cluster, new(Bob.User, "docs"))];
+    private TimeSpan _end;
+
+    private bool HasFaults => cluster.Seed % 4 != 0;
+
+    private bool IsActive => cluster.Scheduler.Now < _end;
+
+    private PeerProcess AnyPeer => _random.Pick([.. cluster.Machines.Select(machine => machine.Process).OfType<PeerProcess>()]);
+
+    public static ClusterSettings CreateSettings(int seed)
+    {
+        var chosen = ClusterSettings.Choose(new(seed));
+        return chosen with { Peers = 4, Regions = 1, Cluster = chosen.Cluster with { GcInterval = TimeSpan.FromSeconds(30) } };
+    }
+
+    /// <summary>Runs the scenario on the only thread of the pool. A violation is left in <see cref="SimCluster.Failure"/>.</summary>
+    public async Task RunAsync()
+    {
+        cluster.Scheduler.SeedSharedRandom();
+        var play = PlayAsync();
+        await cluster.Scheduler.RunUntilAsync(() => play.IsCompleted || cluster.Failure is not null);
+        if (!play.IsCompletedSuccessfully)
+            cluster.Fail($"the scenario has not ended: {play.Exception?.InnerException}");
+        cluster.Machines.ForEach(machine => machine.KillPeer());
+        await Scheduler.DrainAsync();
+    }
+
+    private async Task PlayAsync()
+    {
+        foreach (var machine in cluster.Machines)
+        {
+            machine.SetIpfs(true);
+            machine.StartPeer();
+        }
+
+        await PassAsync(10);
+        var expiry = GoTime.FromUnix(AnyPeer.Clock.GetUtcNow().AddHours(1).ToUnixTimeSeconds());
+        await CreateFoldersAsync(expiry);
+        _end = cluster.Scheduler.Now + ActiveTime;
+        var clients = _folders.SelectMany(folder => Enumerable.Range(0, 3).Select(client => RunClientAsync(folder, client)));
+        await Task.WhenAll([.. clients, RunFaultsAsync(), RunOperatorAsync()]);
+
+        await PassAsync(120);
+        foreach (var folder in _folders)
+        {
+            folder.CheckHeads(mayDiverge: HasFaults);
+            await MergeAsync(folder);
+        }
+
+        await PassAsync(120);
+        Array.ForEach(_folders, folder => folder.CheckHeads(mayDiverge: false));
+        _folders[0].CheckOptions(expiry, forbidden: cluster.Machines[0]);
+        _folders[1].CheckLimit(KeptVersions);
+    }
+
+    private async Task CreateFoldersAsync(GoTime expiry)
+    {
+        var peer = AnyPeer;
+        await new Api.UserService.UserServiceClient(peer.Channel).CreateUserAsync(new() { Name = Bob.User, MaxBytes = 1 << 30 });
+        var options = new PinOptions { Name = "docs", Replication = new(1, 2) };
+        var ruled = options with { ExpireAt = expiry, Metadata = Model.Metadata.From([new(PlacementKeys.Only, "zone=eu")]) };
+        foreach (var (folder, content, given) in _folders.Zip(cluster.Contents.Skip(1), [ruled, options]))
+        {
+            Array.ForEach(content.Blocks, block => block.Size = block.Bytes.Length);
+            await GetGateway(peer, folder).AddAsync(new AddParameters { Options = given }, content, content.Blocks);
+            folder.OnAdded(content);
+        }
+
+        await new Api.FolderService.FolderServiceClient(peer.Channel)
+            .UpdateFolderAsync(new() { Folder = "docs", Owner = Bob.User, KeepVersions = KeptVersions });
+        await PassAsync(5);
+    }
+
+    /// <summary>Puts, replaces and removes files of its own. It leaves a file alone once a change of it has failed.</summary>
+    private async Task RunClientAsync(FolderOracle folder, int client)
+    {
+        List<string> paths = [];
+        for (var number = 0; IsActive; number++)
+        {
+            await PassAsync(_random.NextDouble() * 8);
+            var path = paths.Count > 0 && _random.OneIn(2) ? _random.Pick(paths) : $"client{client}-{number}";
+            var text = paths.Remove(path) && !_random.OneIn(3) ? null : $"{folder} {client} {number}";
+            Api.FolderStep step = text is null
+                ? new() { Remove = new() { Path = path } }
+                : new() { Put = new() { Path = path, Data = Google.Protobuf.ByteString.CopyFromUtf8(text) } };
+            var (peer, request) = (AnyPeer, new Api.ChangeFolderRequest { Folder = "docs", Steps = { step }, Unpin = !_random.OneIn(3) });
+            folder.OnSent(path, text);
+            try
+            {
+                var response = await GetGateway(peer, folder).ChangeFolderAsync(request);
+                cluster.Note("folder changes", $"{peer.Machine} changes {path} in {folder}, in version {response.Version.Number}");
+                folder.OnAcknowledged(path, text, response);
+                paths.AddRange(text is null ? [] : [path]);
+            }
+            catch (RpcException error) when (HasFaults)
+            {
+                cluster.Note($"folder changes that fail with {error.GetCause()}", $"{peer.Machine} fails on {path}: {error.Status.Detail}");
+            }
+        }
+    }
+
+    private async Task RunFaultsAsync()
+    {
+        while (HasFaults && IsActive)
+        {
+            await PassAsync(_random.NextDouble() * 10);
+            var (struck, isPartition) = (_random.Sample(cluster.Machines, _random.Next(1, 3)), _random.OneIn(2));
+            cluster.Note(isPartition ? "partitions" : "absent peers", $"{string.Join<Machine>(" and ", struck)} go away");
+            Array.ForEach(struck, machine => machine.Side = isPartition ? 1 : 0);
+            Array.ForEach(isPartition ? [] : struck, machine => machine.KillPeer());
+            await PassAsync(_random.NextDouble() * 30);
+            Array.ForEach(struck, machine => machine.Side = 0);
+            Array.ForEach(isPartition ? [] : struck, machine => machine.StartPeer());
+            Array.ForEach(struck, cluster.Network.Greet);
+            cluster.Note("ends of faults", "they are back");
+        }
+    }
+
+    /// <summary>Merges, drains, and brings old versions back. None of that may set a folder back.</summary>
+    private async Task RunOperatorAsync()
+    {
+        while (IsActive)
+        {
+            await PassAsync(_random.NextDouble() * 12);
+            try
+            {
+                var folder = _random.Pick(_folders);
+                await (_random.Next(5) switch { 0 => DrainAsync(), 1 or 2 => RestoreAsync(folder), _ => MergeAsync(folder) });
+            }
+            catch (RpcException error)
+            {
+                cluster.Note("failures of the operator", $"the operator fails: {error.Status.Detail}");
+            }
+        }
+    }
+
+    private async Task MergeAsync(FolderOracle folder)
+    {
+        folder.BeginMerge();
+        var response = await GetGateway(AnyPeer, folder).MergeFolderAsync(new() { Folder = "docs" });
+        cluster.Note(response.HeadCount > 1 ? "merges" : "merges of one head", $"{response.HeadCount} heads of {folder} are merged");
+        folder.OnMerged(response);
+    }
+
+    private async Task RestoreAsync(FolderOracle folder)
+    {
+        var peer = AnyPeer;
+        var versions = peer.Consensus.State.Folders.Current.Find(folder.Key)?.Versions ?? Enumerable.Empty<FolderVersion>();
+        if (_random.PickOrNull(versions, version => peer.Consensus.State.History.Find(version.Cid) is not null) is not { } old)
+            return;
+        cluster.Note("restores of versions", $"version {old.Number} of {folder} is restored through {peer.Machine}");
+        await new Api.RemovedPinService.RemovedPinServiceClient(peer.Channel).RestorePinAsync(new() { Cid = $"{old.Cid}" });
+    }
+
+    private async Task DrainAsync()
+    {
+        var drained = $"{_random.Pick(cluster.Machines).Id}";
+        var jobs = new Api.JobService.JobServiceClient(AnyPeer.Channel);
+        await jobs.StartDrainAsync(new() { Peer = drained });
+        cluster.Note("drains", $"{drained} is drained");
+        await PassAsync(10);
+        await jobs.CancelDrainAsync(new() { Peer = drained });
+    }
+
+    private SimGateway GetGateway(PeerProcess peer, FolderOracle folder)
+    {
+        var caller = folder.Key.Owner.Length > 0 ? Bob : null;
+        return _gateways.GetValueOrDefault((peer, caller)) ?? (_gateways[(peer, caller)] = new(peer, caller));
+    }
+
+    private Task PassAsync(double seconds) => cluster.Scheduler.DelayAsync(TimeSpan.FromSeconds(seconds));
+}

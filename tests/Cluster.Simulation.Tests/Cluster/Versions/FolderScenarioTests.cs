@@ -1,0 +1,20 @@
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>Runs seeds of the <see cref="FolderScenario"/>.</summary>
+public sealed class FolderScenarioTests
+{
+    [Fact]
+    public Task Every_acknowledged_change_of_a_folder_is_in_a_head() => CheckAsync(first: 1, count: 8);
+
+    [Fact, Trait("Category", "Long")]
+    public Task Every_acknowledged_change_of_a_folder_is_in_a_head_in_many_runs() => CheckAsync(first: 9, count: 100);
+
+    private static async Task CheckAsync(int first, int count)
+    {
+        var (exitCode, lines) = await ClusterSimulationTests.RunProgramAsync("folders", $"{first}", $"{count}");
+        Assert.True(exitCode == 0, string.Join('\n', lines));
+        Assert.All(["folder changes", "merges", "partitions", "absent peers"], kind => Assert.Contains(lines, Counts(kind)));
+
+        static Predicate<string> Counts(string kind) => line => line.StartsWith($"counted {kind}: ", StringComparison.Ordinal);
+    }
+}
