@@ -18,6 +18,7 @@ public sealed class BenchmarkTests(ITestOutputHelper output)
         ["console"] = "bench/console 5000",
         ["copies"] = "PINS=1000 FILES=8 MIB=1 IDLE=1 CLUSTER_REPLICAS_RELEASEDELAY=0s bench/copies",
         ["deltas"] = "bench/deltas 100",
+        ["folders"] = "bench/folders 300 3 2",
         ["far-peers"] = "bench/far-peers 10 1",
         ["gateway"] = "bench/gateway 4 1 1 && bench/gateway links 1",
         ["growth"] = "bench/growth 1000",

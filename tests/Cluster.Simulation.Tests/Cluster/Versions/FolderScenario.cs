@@ -79,8 +79,8 @@ internal sealed class FolderScenario(SimCluster cluster)
 
     private async Task CreateFoldersAsync(GoTime expiry)
     {
-        var peer = AnyPeer;
-        await new Api.UserService.UserServiceClient(peer.Channel).CreateUserAsync(new() { Name = Bob.User, MaxBytes = 1 << 30 });
+        var (peer, quota) = (AnyPeer, new Api.UserLimits { MaxBytes = 1 << 30 });
+        await new Api.UserService.UserServiceClient(peer.Channel).CreateUserAsync(new() { Name = Bob.User, Limits = quota });
         var options = new PinOptions { Name = "docs", Replication = new(1, 2) };
         var ruled = options with { ExpireAt = expiry, Metadata = Model.Metadata.From([new(PlacementKeys.Only, "zone=eu")]) };
         foreach (var (folder, content, given) in _folders.Zip(cluster.Contents.Skip(1), [ruled, options]))
