@@ -55,7 +55,7 @@ async function race() {
   );
   const rate = acknowledged.length / ((performance.now() - start) / 1000);
   const { version } = await change('race', [put('last')]);
-  const present = new Set((await send('ContentService/ListDirectory', { cid: version.cid })).map((entry) => entry.name));
+  const present = new Set((await send('ContentService/ListDirectory', { cid: version.cid })).map((line) => line.result.name));
   const lost = acknowledged.filter((path) => !present.has(path));
   if (lost.length > 0) throw new Error(`the newest version lacks ${lost.length} acknowledged files`);
   console.log(`${CLIENTS} clients: ${rate.toFixed(1)} changes a second; all ${acknowledged.length} files are in version ${version.number}`);

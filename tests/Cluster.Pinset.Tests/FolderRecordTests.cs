@@ -52,8 +52,8 @@ public sealed class FolderRecordTests
         {
             new Random(seed).Shuffle(versions);
             var history = versions.Aggregate(FolderCatalog.Empty, static (catalog, version) => catalog.With(version)).Find(Photos)!;
-            Assert.Equal([merge, stray], history.Heads);
-            Assert.Equal([3, 2, 2, 2, 1], history.Versions.Select(static version => version.Number));
+            Assert.Equal([merge.Id, stray.Id], history.Heads.Select(static head => head.Id));
+            Assert.Equal([3L, 2L, 2L, 2L, 1L], history.Versions.Select(static version => version.Number));
         }
     }
 

@@ -82,7 +82,7 @@ internal sealed class FolderBlocks(ServiceClients peer) : IBlockSink
             _cachedBytes = 0;
         }
 
-        foreach (var ofPin in cids.Distinct().Where(cid => Find(cid) is null).GroupBy(cid => _pins[cid]).ToList())
+        foreach (var ofPin in cids.Distinct().Where(cid => Find(cid) is null).GroupBy(GetPin).ToList())
         {
             foreach (var batch in ofPin.Chunk(PinnedBlocks.BatchSize))
             {
@@ -97,6 +97,10 @@ internal sealed class FolderBlocks(ServiceClients peer) : IBlockSink
 
         return [.. cids.Select(Visit)];
     }
+
+    /// <summary>Only links to dag-pb are noted, because no other block can be a directory or a table of one.</summary>
+    private Cid GetPin(Cid block) =>
+        _pins.TryGetValue(block, out var pin) ? pin : throw new InvalidDataException("a table of a large directory is malformed");
 
     private byte[]? Find(Cid cid) => cid.Multihash.Code == MultihashCode.Identity
         ? cid.Multihash.Digest.ToArray()
