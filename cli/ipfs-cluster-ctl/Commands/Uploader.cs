@@ -80,7 +80,15 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
         }
 
         var isLarge = mayNeedPieces && sources.TotalBytes() >= MinBytesForPieces;
-        return IsDeltaWanted || isLarge ? await SendDeltaAsync(wantsPieces: Resumes || isLarge, cancellationToken) : null;
+        if (!IsDeltaWanted && !isLarge)
+            return null;
+
+        // Finding this out during the upload would waste the pieces.
+        if (EstimateBlocks() <= DeltaFormat.MaxBlocks)
+            return await SendDeltaAsync(wantsPieces: Resumes || isLarge, cancellationToken);
+        await NoteAsync("sending everything in one request, which cannot be continued, because the content has about twenty million blocks "
+            + "or more. Add its parts one by one, or use larger blocks with --chunker size-1048576");
+        return null;
     }
 
     /// <summary>Returns the reason why the content can only be sent whole; null if there is none.</summary>
@@ -90,13 +98,14 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
             return $"--{option} works only with a whole upload";
         if (sources.LocalPaths is null)
             return "standard input, pipes and URLs cannot be read twice";
-        if (parameters.Get("format") is not ("" or "unixfs" or "car"))
-            return "only the peer may know this --format";
+        return parameters.Get("format") is "" or "unixfs" or "car" ? null : "only the peer may know this --format";
+    }
 
-        // Finding this out during the upload would waste the pieces.
+    private long EstimateBlocks()
+    {
         var chunkBytes = parameters.Get("chunker").Split('-') is ["size", var text]
             && int.TryParse(text, CultureInfo.InvariantCulture, out var size) && size > 0 ? size : UsualChunkBytes;
-        return sources.EstimateBlocks(chunkBytes) > DeltaFormat.MaxBlocks ? "the content has about a million blocks or more" : null;
+        return sources.EstimateBlocks(chunkBytes);
     }
 
     private async Task<DeltaResult?> SendDeltaAsync(bool wantsPieces, CancellationToken cancellationToken)

@@ -8,7 +8,10 @@ namespace Cluster.Contracts;
 public static class DeltaFormat
 {
     /// <summary>The most blocks of such an upload, and the most that are listed of its base.</summary>
-    public const int MaxBlocks = 1_000_000;
+    public const int MaxBlocks = 20_000_000;
+
+    /// <summary>The most pieces of one sender. One upload ends at most 2,442 for their leaves, and 2,048 for their bytes.</summary>
+    public const int MaxPieces = 5000;
 
     /// <summary>The most leaves of a piece. The node that links them stays below 1 MiB.</summary>
     public const int MaxPieceLeaves = 8192;

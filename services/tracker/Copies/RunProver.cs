@@ -22,7 +22,7 @@ internal sealed class RunProver(
     /// <summary>The first attempt may only join a hash that began before the run.</summary>
     private const int MaxHashAttempts = 3;
 
-    private const int MaxSources = 2048;
+    private const int MaxSources = DeltaFormat.MaxPieces + 1;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 

@@ -168,11 +168,11 @@ public sealed class DeltaCommitTests : IAsyncLifetime
     [Fact]
     public async Task A_sender_has_a_limited_number_of_pieces()
     {
-        for (var piece = 1; piece <= UploadStore.MaxPieces; piece++)
+        for (var piece = 1; piece <= Contracts.DeltaFormat.MaxPieces; piece++)
             await AddPieceAsync(Bob.GetScope(), piece, 1);
 
-        await AssertFailsAsync(ClusterErrorKind.FailedPrecondition, "limit of 1000 pieces", AddPieceAsync(Bob.GetScope(), 0, 1));
-        Assert.Equal(UploadStore.MaxPieces, (await Pieces.DiscardAsync(Bob.GetScope(), "", default)).Count);
+        await AssertFailsAsync(ClusterErrorKind.FailedPrecondition, "limit of 5000 pieces", AddPieceAsync(Bob.GetScope(), 0, 1));
+        Assert.Equal(Contracts.DeltaFormat.MaxPieces, (await Pieces.DiscardAsync(Bob.GetScope(), "", default)).Count);
     }
 
     [Fact]

@@ -11,9 +11,9 @@ public sealed record DeltaOptions
 
     /// <summary>
     /// The bytes of new leaves that are sent as one piece. Small pieces fit into memory and keep the client and the holders busy at the
-    /// same time, but a sender may have only 1,000.
+    /// same time, but their number is limited.
     /// </summary>
-    public long PieceBytes => Math.Clamp(ContentBytes / 256, 32 << 20, 256 << 20);
+    public long PieceBytes => Math.Max(Math.Clamp(ContentBytes / 256, 32 << 20, 256 << 20), ContentBytes / 2048);
 
     /// <summary>The query that an ordinary add of the same content would have.</summary>
     public required GoQuery Parameters { get; init; }

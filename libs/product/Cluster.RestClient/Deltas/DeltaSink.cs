@@ -16,11 +16,11 @@ internal sealed class DeltaSink(KnownBlockSet known, Task listing, DeltaRequests
 
     private readonly Queue<IpldBlock> _undecided = new();
     private readonly CancellationTokenSource _stopping = new();
-    private readonly HashSet<Cid> _seen = [];
     private readonly CarSpool _nodes = new();
     private CarSpool _leaves = new();
     private CarSpool _piece = new();
     private Task _sending = Task.CompletedTask;
+    private int _blocks;
     private long _doneBytes;
     private long _undecidedBytes;
 
@@ -31,9 +31,9 @@ internal sealed class DeltaSink(KnownBlockSet known, Task listing, DeltaRequests
     {
         if (_sending.IsCompleted)
             await _sending;
-        if (_seen.Count >= DeltaFormat.MaxBlocks)
+        var isFirst = known.TryMeet(block.Cid);
+        if (isFirst && ++_blocks > DeltaFormat.MaxBlocks)
             throw new FullUploadException($"the content has more than {DeltaFormat.MaxBlocks} blocks");
-        var isFirst = _seen.Add(block.Cid);
         TotalBytes += isFirst ? block.Data.Length : 0;
         if (!isFirst || known.Contains(block.Cid))
         {

@@ -16,6 +16,9 @@ public sealed class ScrubHandler(V1.ScrubService.ScrubServiceClient tracker)
         Request = FrameCodec.Of(V1.ScrubRequest.Parser),
         Response = FrameCodec.Of(V1.ScrubResponse.Parser),
         MaxStreamsPerPeer = 4,
+
+        // The request for the proof of an upload names all its pieces.
+        MaxRequestBytes = 256 << 10,
         Refusal = new(NotTrusted, static _ => new() { Error = NotTrusted }, static response => response.Error == NotTrusted),
     };
 

@@ -1,5 +1,6 @@
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
+using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset;
@@ -11,8 +12,7 @@ namespace Cluster.Consensus.Deltas;
 /// <summary>Keeps unfinished uploads in the pinset, where any peer finds them for their sender. Thread-safe.</summary>
 internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinPlanner planner, PieceClock clock, TimeProvider timeProvider)
 {
-    public const int MaxPieces = 1000;
-
+    private const int MaxRemovalsPerWrite = 1024;
     private const int MaxKeyLength = 128;
     private const string PinName = "piece of an unfinished upload";
 
@@ -53,8 +53,8 @@ internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinP
         {
             if (snapshot.Uploads.HasPiece(sender, uploaded.Cid))
                 return;
-            if (snapshot.Uploads.CountPieces(sender) >= MaxPieces)
-                throw DeltaErrors.NeedsFullUpload($"unfinished uploads have reached their limit of {MaxPieces} pieces");
+            if (snapshot.Uploads.CountPieces(sender) >= DeltaFormat.MaxPieces)
+                throw DeltaErrors.NeedsFullUpload($"unfinished uploads have reached their limit of {DeltaFormat.MaxPieces} pieces");
         }
 
         if (uploaded.Allocations?.Any(consensus.IsTrusted) != true)
@@ -96,8 +96,10 @@ internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinP
     {
         planner.ThrowIfFollower();
         await UnmarkAdoptedAsync(upload.Pieces, cancellationToken);
-        if (upload.Parts.ToList() is [var first, ..] parts)
-            await pins.WriteAsync(scope, first.Cid, RequestPlanner.PlanRemoval(parts), cancellationToken);
+
+        // The oldest piece stands for all in the charge of the root, so it goes last.
+        foreach (var parts in upload.Parts.Chunk(MaxRemovalsPerWrite).Reverse())
+            await pins.WriteAsync(scope, parts[0].Cid, RequestPlanner.PlanRemoval(parts), cancellationToken);
     }
 
     /// <summary>

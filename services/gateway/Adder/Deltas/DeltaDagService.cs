@@ -1,6 +1,7 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
+using Google.Protobuf;
 using Ipld;
 using Microsoft.Extensions.Logging;
 
@@ -10,21 +11,25 @@ namespace Cluster.Gateway.Adder;
 /// Pins the root of a CAR file whose other blocks are in the caller's base or pieces. No IPFS daemon is asked whether it has any other
 /// block, so a refusal says nothing about the content of other users.
 /// </summary>
-internal sealed class DeltaDagService(ServiceClients peer, AddParameters parameters, ILogger logger)
-    : PartialDagService(peer, parameters, logger)
+internal sealed class DeltaDagService : PartialDagService
 {
-    private readonly DagCompleteness _completeness = new();
+    private readonly BlockNoteFile _overflow = new(Path.GetTempPath());
+    private readonly DagCompleteness _completeness;
+
+    public DeltaDagService(ServiceClients peer, AddParameters parameters, ILogger logger)
+        : base(peer, parameters, logger) => _completeness = new(_overflow);
 
     public override ValueTask WriteAsync(IpldBlock block, CancellationToken cancellationToken)
     {
         _completeness.Add(block);
-        return !_completeness.IsUnknown
-            ? SendAsync(block, cancellationToken)
-            : throw new AddException($"a delta has and links at most {DeltaFormat.MaxBlocks} blocks: only a whole upload is possible")
-            {
-                IsMistake = true,
-                Cause = ErrorCause.FullUploadNeeded,
-            };
+        ThrowIfUnknown();
+        return SendAsync(block, cancellationToken);
+    }
+
+    public override ValueTask DisposeAsync()
+    {
+        _overflow.Dispose();
+        return base.DisposeAsync();
     }
 
     public override async ValueTask FinishAsync(CancellationToken cancellationToken)
@@ -49,20 +54,47 @@ internal sealed class DeltaDagService(ServiceClients peer, AddParameters paramet
     private async Task FindOmittedBlocksAsync(CommitDeltaRequest request, CancellationToken cancellationToken)
     {
         // The holders walk a base that is not trusted anyway, so its whole list costs nothing extra.
-        Func<Cid, bool>? isKept = Parameters.Run is { TrustsBase: true } ? _completeness.Uses : null;
+        Func<Cid, bool>? isKept = Parameters.Run is { TrustsBase: true } ? _completeness.MayUse : null;
+        var numbers = new Dictionary<ByteString, int>();
         await foreach (var (source, blocks) in Sources.ListAsync(Plan, isKept, cancellationToken))
         {
-            var supplied = blocks.Count(_completeness.Supply);
-            if (supplied > 0 && source == Plan.Base)
-                request.Base = source;
-            else if (supplied > 0 && !request.Pieces.Contains(source))
-                request.Pieces.Add(source);
-            if (_completeness.IsWhole(Roots))
-                return;
+            numbers.TryAdd(source, numbers.Count);
+            var number = numbers[source];
+            Array.ForEach(blocks, block => _completeness.Supply(block, number));
+            if (_completeness.IsUnknown || (!_completeness.IsOnDisk && _completeness.IsWhole(Roots)))
+                break;
         }
 
-        const string Text = "the upload lacks blocks that are neither in its base nor in its pieces: list the known blocks again, "
-            + "or send everything";
-        throw new AddException(Text) { Cause = ErrorCause.BlocksMissing };
+        if (!_completeness.IsWhole(Roots))
+        {
+            ThrowIfUnknown();
+            const string Text = "the upload lacks blocks that are neither in its base nor in its pieces: list the known blocks again, "
+                + "or send everything";
+            throw new AddException(Text) { Cause = ErrorCause.BlocksMissing };
+        }
+
+        request.Pieces.Add(Plan.Pieces.Except([Plan.Base]).Where(IsUsed));
+        request.Base = IsUsed(Plan.Base) ? Plan.Base : ByteString.Empty;
+
+        bool IsUsed(ByteString source) => numbers.TryGetValue(source, out var number) && _completeness.HasSupplied(number);
+    }
+
+    private void ThrowIfUnknown()
+    {
+        if (!_completeness.IsUnknown)
+            return;
+
+        // A client that is told to send everything discards its pieces, which may have taken days.
+        throw _completeness.FileError is { } error
+            ? new AddException($"the peer needs up to 1.5 GB in its TMPDIR for so large an upload, and cannot use it: {error}")
+            {
+                IsMistake = Plan.Pieces.Count == 0,
+                Cause = Plan.Pieces.Count == 0 ? ErrorCause.FullUploadNeeded : ErrorCause.Unspecified,
+            }
+            : new AddException($"a delta has and links at most {DeltaFormat.MaxBlocks} blocks: only a whole upload is possible")
+            {
+                IsMistake = true,
+                Cause = ErrorCause.FullUploadNeeded,
+            };
     }
 }
