@@ -15,8 +15,9 @@ public sealed class VersionPinnerTests : IKuboRepository
     private readonly FakeTimeProvider _time = new();
     private readonly VersionPinner _pinner;
     private int _reads;
+    private DateTimeOffset _upSince;
 
-    public VersionPinnerTests() => _pinner = new(this, GetBlockAsync, PinTimeout, _time);
+    public VersionPinnerTests() => _pinner = new(this, GetBlockAsync, PinTimeout, _time) { GetUpSince = () => _upSince };
 
     [Fact]
     public async Task Versions_wait_for_the_first_and_are_pinned_from_it()
@@ -61,6 +62,7 @@ public sealed class VersionPinnerTests : IKuboRepository
     [InlineData("nothing", true)]
     [InlineData("damage", false)]
     [InlineData("age", false)]
+    [InlineData("restart", false)]
     [InlineData("unread", false)]
     [InlineData("quota", false)]
     [InlineData("direct", false)]
@@ -70,6 +72,8 @@ public sealed class VersionPinnerTests : IKuboRepository
         await PinAsync(new() { Cid = CreateVersion(0) }, obstacle == "unread" ? KuboPinOutcome.AlreadyPinned : KuboPinOutcome.Added);
         if (obstacle == "damage")
             _pinner.OnDamageFound();
+        if (obstacle == "restart")
+            _upSince = _time.GetUtcNow();
         _time.Advance(TimeSpan.FromDays(obstacle == "age" ? 7 : 6));
         var next = CreateVersion(1, obstacle == "unrelated" ? "other" : "folder");
 

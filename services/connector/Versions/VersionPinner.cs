@@ -37,6 +37,10 @@ public sealed class VersionPinner(
     private readonly Lock _lock = new();
     private readonly VersionFinder<VersionFetch> _versions = new(MinShare);
     private int _smallInARow;
+    private DateTimeOffset _upSince;
+
+    /// <summary>Returns the time since which the IPFS daemon has been running. While it was stopped, it may have lost any block.</summary>
+    public Func<DateTimeOffset> GetUpSince { get; init; } = static () => default;
 
     /// <summary>Forgets the finished pins, because any of them may contain a block that was found damaged.</summary>
     public void OnDamageFound() => Forget(static fetch => fetch.Ended.IsCompleted);
@@ -161,8 +165,12 @@ public sealed class VersionPinner(
     {
         if (outline is not { Bytes: >= VersionFetch.MinBytes })
             return null;
+        var upSince = GetUpSince();
         lock (_lock)
         {
+            if (upSince != _upSince)
+                _versions.Remove(static _ => true);
+            _upSince = upSince;
             _versions.Remove(other => other.Root == fetch.Root
                 || (other.Ended is { IsCompleted: true, Result: { } wholeAt } && timeProvider.GetElapsedTime(wholeAt) >= MaxSourceAge));
             var source = _versions.Find(outline);

@@ -1,4 +1,5 @@
 using Cluster.Connector.Healing;
+using Cluster.Connector.HostedServices;
 using Cluster.Connector.Stalls;
 using Cluster.Hosting;
 using KuboRpc;
@@ -11,7 +12,11 @@ internal static class VersionRegistration
     public static void AddVersionPinner(this ServiceBuilder service, TimeSpan pinTimeout) => service.Services.AddSingleton(parts =>
     {
         var (kubo, timeProvider) = (parts.GetRequiredService<KuboClient>(), parts.GetRequiredService<TimeProvider>());
-        var pinner = new VersionPinner(parts.GetRequiredService<StallGuard>(), kubo.GetBlockAsync, pinTimeout, timeProvider);
+        var health = parts.GetRequiredService<IpfsHealthWatcher>();
+        var pinner = new VersionPinner(parts.GetRequiredService<StallGuard>(), kubo.GetBlockAsync, pinTimeout, timeProvider)
+        {
+            GetUpSince = () => health.State.Since,
+        };
         parts.GetRequiredService<KnownDamage>().Found += pinner.OnDamageFound;
         return pinner;
     });
