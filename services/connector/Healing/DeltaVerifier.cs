@@ -16,6 +16,9 @@ internal sealed class DeltaVerifier(IKuboStore kubo, BlockIndex index)
     /// <summary>The blocks of the base that are opened on a level beyond the number of new ones. The rest was probably removed.</summary>
     private const int MaxExtraReads = 256;
 
+    /// <summary>The blocks of one level that are kept in memory. Further ones are hashed at once, with what is below them.</summary>
+    private const int MaxLevelBlocks = 100_000;
+
     private string _damage = string.Empty;
 
     /// <summary>Verifies a copy. The damage also covers blocks that cannot be decoded, so a whole check must follow.</summary>
@@ -23,46 +26,68 @@ internal sealed class DeltaVerifier(IKuboStore kubo, BlockIndex index)
     {
         var root = request.Cid.ToCid();
         using var known = new SeenBlocks(index.Table);
-        foreach (var piece in request.SoundPieces.TakeWhile(_ => _damage.Length == 0))
-            AddAll(await GetLinksAsync([piece.ToCid()], hashes: false, cancellationToken));
+        await AddLinksAsync(request.SoundPieces.Select(static piece => piece.ToCid()), known, cancellationToken);
         HashSet<Cid> oldLevel = request.SoundBase.IsEmpty ? [] : [request.SoundBase.ToCid()];
-        AddAll(oldLevel);
-        for (HashSet<Cid> level = [root]; level.Count > 0 && _damage.Length == 0;)
+        foreach (var earlier in oldLevel)
+            known.Add(earlier);
+        for (List<Cid> level = known.Add(root) ? [root] : []; level.Count > 0 && _damage.Length == 0;)
         {
-            var added = level.Where(known.Add).ToList();
-            oldLevel.ExceptWith(level);
-            level = await GetLinksAsync(added, hashes: true, cancellationToken);
-            if (level.All(known.Contains))
-                break;
-            oldLevel = await GetLinksAsync(oldLevel.Take(added.Count + MaxExtraReads), hashes: false, cancellationToken);
-            AddAll(oldLevel);
+            oldLevel = await AddLinksAsync(oldLevel.Take(level.Count + MaxExtraReads), known, cancellationToken);
+            List<Cid> next = [];
+            foreach (var cid in level)
+            {
+                foreach (var link in await GetLinksAsync(cid, hashes: true, cancellationToken))
+                {
+                    if (!known.Add(link))
+                        oldLevel.Remove(link);
+                    else if (next.Count < MaxLevelBlocks)
+                        next.Add(link);
+                    else
+                        await HashBelowAsync(link, known, cancellationToken);
+                }
+            }
+
+            level = next;
         }
 
         return new() { Damage = _damage, Unpinned = await kubo.FindPinAsync(root, -1, cancellationToken) != KuboPinStatus.Recursive };
-
-        void AddAll(HashSet<Cid> blocks)
-        {
-            foreach (var block in blocks)
-                known.Add(block);
-        }
     }
 
-    /// <summary>Returns the links of blocks, from their bytes or else from the table. It notes the first bad block and stops.</summary>
-    private async Task<HashSet<Cid>> GetLinksAsync(IEnumerable<Cid> blocks, bool hashes, CancellationToken cancellationToken)
+    /// <summary>Makes the links of sound blocks known, and returns the first of them that may have links themselves.</summary>
+    private async Task<HashSet<Cid>> AddLinksAsync(IEnumerable<Cid> sound, SeenBlocks known, CancellationToken cancellationToken)
     {
         var found = new HashSet<Cid>();
-        foreach (var cid in blocks.Where(cid => hashes || cid.Codec != Multicodec.Raw))
+        foreach (var cid in sound)
         {
-            if (await (hashes ? index.ReadAsync(cid, cancellationToken) : index.GetAsync(cid, cancellationToken))
-                is not { IsDecoded: true } facts)
+            foreach (var link in await GetLinksAsync(cid, hashes: false, cancellationToken))
             {
-                _damage = $"block {cid} could not be verified";
-                return [];
+                known.Add(link);
+                if (link.Codec != Multicodec.Raw && found.Count < MaxLevelBlocks)
+                    found.Add(link);
             }
-
-            found.UnionWith(facts.Links);
         }
 
         return found;
+    }
+
+    private async Task HashBelowAsync(Cid top, SeenBlocks known, CancellationToken cancellationToken)
+    {
+        var open = new Stack<Cid>([top]);
+        while (open.TryPop(out var cid))
+        {
+            foreach (var link in (await GetLinksAsync(cid, hashes: true, cancellationToken)).Where(known.Add))
+                open.Push(link);
+        }
+    }
+
+    /// <summary>Returns the links of a block, from its bytes or else from the table. After the first bad block it returns none.</summary>
+    private async ValueTask<IReadOnlyList<Cid>> GetLinksAsync(Cid cid, bool hashes, CancellationToken cancellationToken)
+    {
+        if (_damage.Length > 0)
+            return [];
+        if (await (hashes ? index.ReadAsync(cid, cancellationToken) : index.GetAsync(cid, cancellationToken)) is { IsDecoded: true } facts)
+            return facts.Links;
+        _damage = $"block {cid} could not be verified";
+        return [];
     }
 }
