@@ -15,7 +15,7 @@ public sealed class SeenBlocks(BlockTable table) : IDisposable
     private bool _hasSpilled;
 
     /// <summary>The number of CIDs that stay in memory.</summary>
-    public int MaxInMemory { get; init; } = 100_000;
+    public int MaxInMemory { get; init; } = 8192;
 
     /// <summary>The number of CIDs that were added.</summary>
     public long Count { get; private set; }
