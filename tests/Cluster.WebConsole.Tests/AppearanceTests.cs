@@ -113,12 +113,15 @@ public sealed class AppearanceTests(ClusterFixture fixture) : IClassFixture<Clus
             overview["countOutdated"] = true;
             overview["jobs"] = JsonNode.Parse($$"""
                 [{"type": "JOB_TYPE_DRAIN", "peer": "{{peer}}", "startTime": "2026-01-01T00:00:00Z", "progress": {"remainingPins": "30",
-                  "totalPins": "90", "remainingBytes": "5000000000", "blockedPins": "0", "settled": false, "timeLeft": "720s"} }]
+                  "totalPins": "90", "remainingBytes": "5000000000", "blockedPins": "0", "settled": false, "timeLeft": "720s"} },
+                 {"type": "JOB_TYPE_SCRUB", "peer": "", "progress": {"remainingPins": "1", "totalPins": "1", "remainingBytes": "1000000000",
+                  "totalBytes": "4000000000", "blockedPins": "0", "settled": false, "timeLeft": "300s"} }]
                 """);
             await route.FulfillAsync(new() { Response = response, Body = overview.ToJsonString() });
         });
         await Tab.ShowAsync("");
         await Tab.SeeAsync("about 12 min left");
+        await Expect(Tab.Row("about 5 min left").Locator(".bar > span")).ToHaveAttributeAsync("style", "inline-size: 75%;");
         await Tab.SeeAsync("Out of date: counted");
         await VisitAsync("moving", "");
         await Tab.Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.Wait });

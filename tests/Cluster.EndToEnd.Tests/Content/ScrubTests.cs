@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
@@ -72,6 +73,37 @@ public sealed class ScrubTests
             var result = await PublishedPrograms.RunAsync(PublishedPrograms.Ctl, ["--host", host, .. arguments]);
             Assert.True(result.ExitCode == exitCode, $"{result}\n{cluster.Logs()}");
             return result.Output;
+        }
+    }
+
+    [KuboFact]
+    public async Task The_metrics_and_the_overview_follow_a_scrub_within_one_pin()
+    {
+        const int Bytes = 20_000_000;
+        await using var cluster = await ClusterBuilder.DefaultPeers().CreateAsync();
+        var peer = cluster.Peer;
+        peer.Variables["CLUSTER_REPLICAS_SCRUBBYTESPERSECOND"] = "200000";
+        await peer.StartDaemonAsync("--stats");
+        var cid = await cluster.Members[0].Ipfs.AddFileAsync(IpfsContent.CreateFile(Bytes));
+        await peer.PinAsync(cid, "");
+        await Eventually.HoldsAsync(async () => (await peer.StatusAsync(cid)).Values.Single() == "pinned");
+        Assert.Equal((0, 0), await ReadMetricsAsync());
+
+        using var response = await peer.Http.PostAsync(new Uri(peer.Rest, "api/v1/scrub"), null);
+
+        await Eventually.HoldsAsync(async () => await ReadMetricsAsync() is ( > Bytes / 4 and < Bytes - 500_000, > 10));
+        await Eventually.HoldsAsync(async () => (await peer.JsonAsync("api/v1/overview"))!["jobs"]!.AsArray() is [{ } job]
+            && (string?)job["type"] == "JOB_TYPE_SCRUB" && job["progress"] is { } progress && progress["timeLeft"] is not null
+            && Parse((string)progress["remainingBytes"]!) is > 0 and var left && left < Parse((string)progress["totalBytes"]!));
+
+        static long Parse(string number) => long.Parse(number, CultureInfo.InvariantCulture);
+
+        async Task<(long Bytes, long Seconds)> ReadMetricsAsync()
+        {
+            var lines = (await peer.Http.GetStringAsync(new Uri($"http://127.0.0.1:{peer.RestPort + 4}/metrics"))).Split('\n');
+            return (Read("ipfscluster_scrub_remaining_bytes"), Read("ipfscluster_scrub_remaining_seconds"));
+
+            long Read(string name) => Parse(lines.Single(line => line.StartsWith(name, StringComparison.Ordinal)).Split(' ')[^1]);
         }
     }
 }
