@@ -114,6 +114,32 @@ public sealed class BlockTableTests : IBlockHasher, IDisposable
         Assert.Equal([_leaves[1]], _reads);
     }
 
+    [Theory]
+    [InlineData(true, 3)]
+    [InlineData(false, 1)]
+    public async Task A_table_from_before_some_damage_vouches_for_no_block_and_is_voided_only_once(bool isFromBackup, int reads)
+    {
+        await CheckAsync(_first, Terms(1));
+        var backup = Directory.GetFiles(Folder).Except([Path.Combine(Folder, "LOCK")]).ToDictionary(file => file, File.ReadAllBytes);
+        _blocks[_leaves[0]] = new(LocalBlockState.Corrupt);
+        var damage = await CheckAsync(_first, Terms(1, maxAge: TimeSpan.Zero));
+        Restart(isClean: true);
+        if (isFromBackup)
+        {
+            Array.ForEach(Directory.GetFiles(Folder), File.Delete);
+            backup.ToList().ForEach(file => File.WriteAllBytes(file.Key, file.Value));
+        }
+
+        Assert.Contains($"{_leaves[0]} does not match", (await CheckKnowingDamageAsync()).Damage);
+        Assert.Equal(reads, _reads.Count);
+        Restart(isClean: false);
+        await CheckKnowingDamageAsync();
+        Assert.Equal([_leaves[0]], _reads);
+
+        Task<VerifyContentResponse> CheckKnowingDamageAsync() =>
+            CheckAsync(_first, new HashTerms(Terms(1)) { DamageNumber = damage.DamageNumber });
+    }
+
     [Fact]
     public async Task An_interrupted_check_continues_after_a_crash()
     {

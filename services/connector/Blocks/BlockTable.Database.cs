@@ -1,3 +1,4 @@
+using Cluster.Contracts.V1;
 using Cluster.Storage;
 
 namespace Cluster.Connector.Blocks;
@@ -70,18 +71,29 @@ public sealed partial class BlockTable
     }
 
     /// <summary>Begins a check in the store and the life that the tracker names, if it names any.</summary>
-    internal (long Generation, long Now) BeginCheck(string? store, string? life)
+    internal (long Generation, long Now) BeginCheck(HashTerms? terms)
     {
         lock (_lock)
         {
             var now = ReadClock();
-            if (store is not null && life is not null && History.Enter(store, life, now) is var entered && entered != History)
+            if (terms is not null && History.Enter(terms.Store, terms.Life, now).CatchUp(terms.DamageNumber, now) is var entered
+                && entered != History)
             {
-                (_history, _historyStoredAt) = (entered, long.MinValue);
-                TryWrite(static (_, _) => { }, Durability.Synced);
+                StoreHistory(entered);
             }
 
             return (Generation, ReadClock());
+        }
+    }
+
+    /// <summary>Numbers a check that reports damage to the tracker, which can then tell this table from any earlier copy of it.</summary>
+    internal long CountDamage(HashTerms terms)
+    {
+        lock (_lock)
+        {
+            var number = Math.Max(History.DamageNumber, terms.DamageNumber) + 1;
+            StoreHistory(History with { DamageNumber = number });
+            return number;
         }
     }
 
@@ -171,6 +183,12 @@ public sealed partial class BlockTable
         }
 
         return _database;
+    }
+
+    private void StoreHistory(HashHistory history)
+    {
+        (_history, _historyStoredAt) = (history, long.MinValue);
+        TryWrite(static (_, _) => { }, Durability.Synced);
     }
 
     private byte[] EncodeHistory(long now, bool isClean)

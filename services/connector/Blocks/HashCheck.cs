@@ -50,7 +50,7 @@ public sealed partial class HashCheck
     public HashCheck(BlockIndex index, HashTerms? terms = null)
     {
         (_index, _table, _terms) = (index, index.Table, terms);
-        (_generation, _began) = _table.BeginCheck(terms?.Store, terms?.Life);
+        (_generation, _began) = _table.BeginCheck(terms);
         _walkBegan = _began;
         _rule = new(
             _began - (terms?.MaxAgeTicks ?? 0), _began - (terms?.MaxAgeBeforeRestartTicks ?? 0), terms is { ComparesFiles: true });
@@ -96,7 +96,11 @@ public sealed partial class HashCheck
         VerifyContentRequest request, BlockDamage? damage, CancellationToken cancellationToken)
     {
         if (damage is not null || _result is null)
-            return new() { Damage = damage.ToString(), Bytes = (ulong)ReadBytes, ReadBytes = ReadBytes };
+        {
+            var number = _terms is null ? 0 : _table.CountDamage(_terms);
+            return new() { Damage = damage.ToString(), Bytes = (ulong)ReadBytes, ReadBytes = ReadBytes, DamageNumber = number };
+        }
+
         var size = request.OmitsSize ? 0 : await _index.MeasureAsync(request.Cid.ToCid(), request.Direct, cancellationToken);
         return new()
         {

@@ -28,6 +28,9 @@ internal sealed record HashHistory
     /// <summary>Earlier marks of subtrees are void, because a block in them may have been found damaged.</summary>
     public long TreesSince { get; init; }
 
+    /// <summary>The number of the last check that has reported damage. The tracker stores it too.</summary>
+    public long DamageNumber { get; init; }
+
     public long LifeBegan { get; init; }
 
     /// <summary>Since this time, every life has ended with a clean stop.</summary>
@@ -45,6 +48,7 @@ internal sealed record HashHistory
         Store = reader.ReadString(),
         ValidSince = reader.ReadInt64(),
         TreesSince = reader.ReadInt64(),
+        DamageNumber = reader.ReadInt64(),
         LifeBegan = reader.ReadInt64(),
         CleanSince = reader.ReadInt64(),
         AliveAt = reader.ReadInt64(),
@@ -55,8 +59,8 @@ internal sealed record HashHistory
     {
         writer.Write(TableId);
         writer.Write(Store);
-        foreach (var time in (ReadOnlySpan<long>)[ValidSince, TreesSince, LifeBegan, CleanSince, AliveAt])
-            writer.Write(time);
+        foreach (var number in (ReadOnlySpan<long>)[ValidSince, TreesSince, DamageNumber, LifeBegan, CleanSince, AliveAt])
+            writer.Write(number);
         writer.Write((byte)Doubts.Count);
         foreach (var (from, to) in Doubts)
         {
@@ -83,6 +87,10 @@ internal sealed record HashHistory
     public HashHistory Enter(string store, string life, long now) => store == Store && life == Life
         ? this
         : Restart(now, wasClean: Life is null) with { Store = store, Life = life, ValidSince = store == Store ? ValidSince : now };
+
+    /// <summary>Voids all hashes if the tracker knows of later damage, because this table may take that block for whole.</summary>
+    public HashHistory CatchUp(long damageNumber, long now) =>
+        damageNumber > DamageNumber ? this with { DamageNumber = damageNumber, ValidSince = now } : this;
 
     /// <summary>Returns whether a mark may rest on a block that was read from memory and never reached the disk.</summary>
     /// <remarks>The walk that has made the mark of a subtree has taken account of the restarts before its start.</remarks>

@@ -185,6 +185,8 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
                 OmitsSize = row.Size > 0,
             };
             var response = await FollowAsync(pin.Cid, _content.VerifyContentAsync(request, options).ResponseAsync, cancellationToken);
+            if (response.DamageNumber > 0)
+                tracker.Apply((core, _) => core.Checks.Shared.OnDamaged(response.DamageNumber));
             if (response.HasOnlyRows)
                 tracker.Apply((core, _) => core.Checks.Shared.OnFilled(pin.Cid, response.TableId));
             else

@@ -29,7 +29,8 @@ public sealed record HeldCopy(Cid Cid, ulong Number, DateTimeOffset CopySince, b
 /// <param name="HashesSince">The start of the last scrub of all copies that a user has asked for. No earlier hash counts.</param>
 /// <param name="TableId">The connector's table of blocks that is being filled.</param>
 /// <param name="FilledUpTo">The order in the routine queue before which all copies have their rows in that table.</param>
-public sealed record ScrubState(DateTimeOffset HashesSince = default, long TableId = 0, long FilledUpTo = 0);
+/// <param name="DamageNumber">The connector's number for the last check that has found damage.</param>
+public sealed record ScrubState(DateTimeOffset HashesSince = default, long TableId = 0, long FilledUpTo = 0, long DamageNumber = 0);
 
 /// <summary>What the one who waits for a check needs beyond what a scrub does.</summary>
 /// <param name="Since">The oldest hash that counts.</param>

@@ -62,6 +62,7 @@ public sealed class SharedHashes(IPinIndex index, StoreLife life, TrackerOptions
             MaxAgeTicks = Math.Max(0, (now - since).Ticks),
             MaxAgeBeforeRestartTicks = Math.Max(0, (now - (need is null ? since : need.SinceBeforeRestart ?? now)).Ticks),
             ComparesFiles = need is not null,
+            DamageNumber = index.Scrubs.DamageNumber,
 
             // Healing writes blocks at any time.
             YoungTicks = pin.IsDamaged ? long.MaxValue : Math.Max(0, (settings.RecentPinAge - (now - pin.Since)).Ticks),
@@ -89,6 +90,9 @@ public sealed class SharedHashes(IPinIndex index, StoreLife life, TrackerOptions
             ? held with { HashesSince = new[] { held.HashesSince, Earlier(plan.Since, now) }.Max() }
             : held with { TableId = tableId, AskedSince = now - held.AskedSince < MaxQuickCheck ? default : held.AskedSince });
     }
+
+    /// <summary>Notes the connector's number for a check that has found damage. No table from before it may vouch for a block.</summary>
+    public void OnDamaged(long number) => index.Scrubs = index.Scrubs with { DamageNumber = Math.Max(number, index.Scrubs.DamageNumber) };
 
     /// <summary>Notes a check that has completed the rows of a copy, but says nothing about its hashes.</summary>
     public void OnFilled(Cid cid, long tableId)

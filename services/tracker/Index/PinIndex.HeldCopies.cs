@@ -14,11 +14,11 @@ public sealed partial class PinIndex
     public ScrubState Scrubs
     {
         get => field ??= _database.GetBytes(ScrubsKey) is { } bytes
-            ? new(GetTime(bytes, 0), GetNumber(bytes, 1), GetNumber(bytes, 2))
+            ? new(GetTime(bytes, 0), GetNumber(bytes, 1), GetNumber(bytes, 2), GetNumber(bytes, 3))
             : new();
         set
         {
-            _batch.Put(ScrubsKey, EncodeNumbers(value.HashesSince.UtcTicks, value.TableId, value.FilledUpTo));
+            _batch.Put(ScrubsKey, EncodeNumbers(value.HashesSince.UtcTicks, value.TableId, value.FilledUpTo, value.DamageNumber));
             (field, _dirty) = (value, true);
         }
     }

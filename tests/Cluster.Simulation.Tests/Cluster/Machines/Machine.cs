@@ -91,6 +91,12 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
     /// <summary>Whether a fault or an operator is stopping and starting the machine, so that no other one may.</summary>
     public bool IsClaimed { get; set; }
 
+    /// <summary>The additional time that a check needs for each block.</summary>
+    public TimeSpan ExtraReadTime { get; set; }
+
+    /// <summary>Whether a script decides what becomes of its table of blocks. Each stop then leaves the table as a crash does.</summary>
+    public bool HasScriptedTable { get; set; }
+
     public string Folder => Path.Combine(cluster.Folder, $"{number}-{_disks}");
 
     public void StartPeer()

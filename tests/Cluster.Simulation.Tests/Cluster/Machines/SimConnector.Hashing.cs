@@ -24,9 +24,9 @@ internal sealed partial class SimConnector
     /// <summary>Closes the table at any point of a check. Sometimes the stop is clean, and sometimes the table is lost.</summary>
     public void CloseTable()
     {
-        Table.Close(isClean: _cluster.Random.OneIn(2));
+        Table.Close(isClean: !_machine.HasScriptedTable && _cluster.Random.OneIn(2));
         var folder = Path.Combine(_machine.Folder, BlockTable.FolderName);
-        if (_cluster.Random.OneIn(6) && _machine.Process is null && Directory.Exists(folder))
+        if (!_machine.HasScriptedTable && _cluster.Random.OneIn(6) && _machine.Process is null && Directory.Exists(folder))
         {
             Directory.Delete(folder, recursive: true);
             _cluster.Count("tables of blocks that were lost");
@@ -82,7 +82,9 @@ internal sealed partial class SimConnector
         Task OnReadAsync(int bytes)
         {
             (reads, _hashedBytes) = (reads + 1, _hashedBytes + bytes);
-            return _cluster.Slowness.UseDiskAsync(process, bytes, cancellationToken);
+            return _machine.ExtraReadTime > TimeSpan.Zero
+                ? Task.Delay(_machine.ExtraReadTime, process.Clock, cancellationToken)
+                : _cluster.Slowness.UseDiskAsync(process, bytes, cancellationToken);
         }
     }
 }

@@ -32,7 +32,10 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
                 Script.SenderLosesPinsetAfterUnpin => new() { UnpinGrace = TimeSpan.FromHours(1) },
 
                 // A restart has recent copies hashed in any case, which would hide an inherited hash.
-                Script.DamagedDiskReturns => new() { RecentPinAge = TimeSpan.FromSeconds(1) },
+                Script.DamagedDiskReturns or Script.PeerCrashesWhileFillingTable or Script.TableOfBlocksIsLost =>
+                    new() { RecentPinAge = TimeSpan.FromSeconds(1) },
+                Script.SharedBlockRots or Script.OldTableOfBlocksReturns =>
+                    new() { RecentPinAge = TimeSpan.FromSeconds(1), UnpinGrace = TimeSpan.FromHours(1) },
                 _ => new(),
             },
         };
@@ -140,6 +143,10 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.RestoreSpreadsRuledPin => RestoreRuledOnAllPeersAsync(),
             Script.NewWriteMeetsHash => RewriteDuringHashAsync(),
             Script.BlankPeerFindsDamageAgain => ForgetDamageAsync(),
+            Script.PeerCrashesWhileFillingTable => CrashWhileFillingAsync(),
+            Script.TableOfBlocksIsLost => LoseTableAsync(),
+            Script.SharedBlockRots => RotSharedBlockAsync(restoresTable: false),
+            Script.OldTableOfBlocksReturns => RotSharedBlockAsync(restoresTable: true),
             Script.FollowerHasGapOfLostPeer => LeaveGapOnFollowerAsync(),
             Script.PinMovesDuringStopCheck => MoveDuringStopCheckAsync(),
             Script.SiteIsInSharedGap => KeepVersionWithoutSiteAsync(),
