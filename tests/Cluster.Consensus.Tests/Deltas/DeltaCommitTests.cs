@@ -165,7 +165,7 @@ public sealed class DeltaCommitTests : IAsyncLifetime
         Assert.False(UploadPiece.IsPiece(_peer.State.Find(TestPeer.Cid(1))!.Options.Metadata));
     }
 
-    [Fact]
+    [Fact, Trait("Category", "Long")]
     public async Task A_sender_has_a_limited_number_of_pieces()
     {
         for (var piece = 1; piece <= Contracts.DeltaFormat.MaxPieces; piece++)

@@ -87,7 +87,7 @@ public sealed class ScrubTests
         var cid = await cluster.Members[0].Ipfs.AddFileAsync(IpfsContent.CreateFile(Bytes));
         await peer.PinAsync(cid, "");
         await Eventually.HoldsAsync(async () => (await peer.StatusAsync(cid)).Values.Single() == "pinned");
-        Assert.Equal((0, 0), await ReadMetricsAsync());
+        await Eventually.HoldsAsync(async () => await ReadMetricsAsync() is (0, 0));
 
         using var response = await peer.Http.PostAsync(new Uri(peer.Rest, "api/v1/scrub"), null);
 
@@ -98,12 +98,14 @@ public sealed class ScrubTests
 
         static long Parse(string number) => long.Parse(number, CultureInfo.InvariantCulture);
 
-        async Task<(long Bytes, long Seconds)> ReadMetricsAsync()
+        // A scrape leaves out a service that answers late.
+        async Task<(long? Bytes, long? Seconds)> ReadMetricsAsync()
         {
             var lines = (await peer.Http.GetStringAsync(new Uri($"http://127.0.0.1:{peer.RestPort + 4}/metrics"))).Split('\n');
             return (Read("ipfscluster_scrub_remaining_bytes"), Read("ipfscluster_scrub_remaining_seconds"));
 
-            long Read(string name) => Parse(lines.Single(line => line.StartsWith(name, StringComparison.Ordinal)).Split(' ')[^1]);
+            long? Read(string name) =>
+                Array.Find(lines, line => line.StartsWith(name, StringComparison.Ordinal)) is { } row ? Parse(row.Split(' ')[^1]) : null;
         }
     }
 }
