@@ -56,7 +56,9 @@ internal sealed class RandomRepository(CollectorFixture peer, Random random)
         // The tracker keeps a pin that Kubo has lost, fetches that are unfinished or have not begun, and a node that cannot be decoded.
         var unfinished = await PutNodeAsync([await PutNodeAsync([.. Pick(2), CreateAbsent()]), CreateAbsent(), Pick(1)[0]]);
         Cid[] kept = [Pick(1)[0], unfinished, CreateAbsent(), await PutAsync(Multicodec.DagPb, [0xFF, .. CreateBytes(20)])];
-        foreach (var root in kept)
+
+        // Kubo has no decoder for a key, and so cannot pin one under its own CID.
+        foreach (var root in kept.Append(await PutAsync(Multicodec.Libp2pKey, CreateBytes(36))))
             peer.Pinset.Records[root] = new(IsLocal: true, MaxDepth: -1);
     }
 
@@ -91,7 +93,7 @@ internal sealed class RandomRepository(CollectorFixture peer, Random random)
             8 => await PutAsync(Cbor, EncodeText($"{label}")),
             9 => await EncodeAsync("dag-jose", CreateSignature(links[0].ToV1())),
             10 => await CreateGitTreeAsync(),
-            11 => await PutAsync(Multicodec.Libp2pKey, CreateBytes(36)),
+            11 => AsRaw(await PutAsync(Multicodec.Libp2pKey, CreateBytes(36))),
             12 => await CreateInlineAsync(),
             _ => AsRaw(links[0]),
         };
