@@ -12,6 +12,9 @@ public sealed class ApiMethodTests
         .. In("EventService", "WatchEvents"),
         .. In("UploadService", "CreateUploadUrl"),
 
+        // They read or make blocks. Consensus decides on the versions and the unpins, and the simulated cluster runs changes and merges.
+        .. In("FolderService", "ChangeFolder", "DiffFolder", "MergeFolder", "PlanFolderUpload", "PurgeFolderPaths"),
+
         // It only waits, which must outlast a restart of consensus.
         .. In("PinService", "BatchWaitPins"),
 

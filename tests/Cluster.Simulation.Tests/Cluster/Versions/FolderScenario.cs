@@ -130,6 +130,7 @@ internal sealed class FolderScenario(SimCluster cluster)
             await PassAsync(_random.NextDouble() * 10);
             var (struck, isPartition) = (_random.Sample(cluster.Machines, _random.Next(1, 3)), _random.OneIn(2));
             cluster.Note(isPartition ? "partitions" : "absent peers", $"{string.Join<Machine>(" and ", struck)} go away");
+            cluster.Oracle.OnDisturbed(isPartition ? cluster.Machines : struck.AsEnumerable());
             Array.ForEach(struck, machine => machine.Side = isPartition ? 1 : 0);
             Array.ForEach(isPartition ? [] : struck, machine => machine.KillPeer());
             await PassAsync(_random.NextDouble() * 30);
@@ -178,7 +179,9 @@ internal sealed class FolderScenario(SimCluster cluster)
 
     private async Task DrainAsync()
     {
-        var drained = $"{_random.Pick(cluster.Machines).Id}";
+        var machine = _random.Pick(cluster.Machines);
+        var drained = $"{machine.Id}";
+        cluster.Oracle.OnDisturbed([machine]);
         var jobs = new Api.JobService.JobServiceClient(AnyPeer.Channel);
         await jobs.StartDrainAsync(new() { Peer = drained });
         cluster.Note("drains", $"{drained} is drained");
