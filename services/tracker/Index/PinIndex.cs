@@ -38,7 +38,7 @@ public sealed record WatchPosition(ulong Sequence, ReadOnlyMemory<byte> Epoch, u
 public sealed partial class PinIndex : IPinIndex, IDisposable
 {
     /// <summary>The format of the rows and keys.</summary>
-    public static readonly FormatVersion Format = new("tracker-index", 3);
+    public static readonly FormatVersion Format = new("tracker-index", 2);
 
     private const int States = 14;
 
@@ -79,11 +79,8 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
         var database = Database.Open(folder, new DatabaseOptions
         {
             Format = Format,
-            Migrate = static (old, version) =>
+            Migrate = static (old, _) =>
             {
-                // Version 3 only adds an optional part to the rows.
-                if (version > 1)
-                    return;
                 IndexUpdates(old);
                 DropRemoteRows(old);
             },

@@ -26,8 +26,9 @@ internal static class TrackedPinCodec
     private const byte LostCopyFlag = 2;
     private const byte NoSpaceCopyFlag = 4;
 
-    // The other flags are used up, so this one shares its byte with the kind.
-    private const byte AncestryFlag = 128;
+    // The flags are used up, so the ancestry is an inline CID with this private code in the list of versions. The last release takes it
+    // for a version that it does not hold, and so a peer can go back to that release.
+    private const ulong AncestryCodec = 0x300001;
 
     // The route and the stage each take two bits of the copy's flags, which earlier releases ignore.
     private const int RouteShift = 3;
@@ -45,6 +46,9 @@ internal static class TrackedPinCodec
     /// <summary>Appends a row.</summary>
     public static void Write(TrackedPin pin, ArrayBufferWriter<byte> target)
     {
+        var versions = pin.Ancestry is { } ancestry
+            ? [.. pin.NeededVersions, Cid.CreateV1(AncestryCodec, Multihash.Create(MultihashCode.Identity, ancestry.ToBytes()))]
+            : pin.NeededVersions;
         byte flags = 0;
         if (pin.Priority)
             flags |= PriorityFlag;
@@ -56,7 +60,7 @@ internal static class TrackedPinCodec
             flags |= UpdateFlag;
         if (pin.Verification is not null)
             flags |= VerificationFlag;
-        if (pin.NeededVersions.Count > 0)
+        if (versions.Count > 0)
             flags |= VersionsFlag;
         if (pin.Size > 0 || pin.CheckedAt is not null || pin.IsCheckUrgent || pin.MayBeLost || pin.LacksSpace || pin.Route != default)
             flags |= CopyFlag;
@@ -66,7 +70,7 @@ internal static class TrackedPinCodec
         var head = target.GetSpan(FixedLength);
         head[0] = (byte)pin.State;
         head[1] = flags;
-        head[2] = (byte)((byte)pin.Kind | (pin.Ancestry is null ? 0 : AncestryFlag));
+        head[2] = (byte)pin.Kind;
         BinaryPrimitives.WriteInt64LittleEndian(head[3..], pin.Since.UtcTicks);
         BinaryPrimitives.WriteInt64LittleEndian(head[11..], pin.Created.UtcTicks);
         target.Advance(FixedLength);
@@ -81,12 +85,10 @@ internal static class TrackedPinCodec
 
         if (pin.PinUpdate is { } update)
             WriteBytes(target, update.Bytes);
-        if (pin.Ancestry is { } ancestry)
-            WriteBytes(target, ancestry.ToBytes());
-        if (pin.NeededVersions.Count > 0)
+        if (versions.Count > 0)
         {
-            WriteVarint(target, (uint)pin.NeededVersions.Count);
-            foreach (var version in pin.NeededVersions)
+            WriteVarint(target, (uint)versions.Count);
+            foreach (var version in versions)
                 WriteBytes(target, version.Bytes);
         }
 
@@ -144,10 +146,17 @@ internal static class TrackedPinCodec
         }
 
         Cid? update = (flags & UpdateFlag) != 0 ? Cid.FromBytes(ReadBytes(row, ref at)) : null;
-        var ancestry = (row[2] & AncestryFlag) != 0 ? PinAncestry.Read(ReadBytes(row, ref at)) : null;
+        PinAncestry? ancestry = null;
         Cid[] versions = [];
         for (var count = (flags & VersionsFlag) != 0 ? ReadVarint(row, ref at) : 0; count > 0; count--)
-            versions = [.. versions, Cid.FromBytes(ReadBytes(row, ref at))];
+        {
+            var version = Cid.FromBytes(ReadBytes(row, ref at));
+            if (version.Codec == AncestryCodec)
+                ancestry = PinAncestry.Read(version.Multihash.Digest);
+            else
+                versions = [.. versions, version];
+        }
+
         Verification? verification = null;
         if ((flags & VerificationFlag) != 0)
         {
@@ -163,7 +172,7 @@ internal static class TrackedPinCodec
         {
             Cid = cid,
             State = (TrackedPinState)row[0],
-            Kind = (PinsetEntryType)(row[2] & ~AncestryFlag),
+            Kind = (PinsetEntryType)row[2],
             Since = Time(row[3..]),
             Created = Time(row[11..]),
             Priority = (flags & PriorityFlag) != 0,
