@@ -50,16 +50,18 @@ public sealed class StoredBlockTests
         using var unused = PortReservation.Take();
         using var consensus = Grpc.Net.Client.GrpcChannel.ForAddress($"http://127.0.0.1:{unused.First}");
         var source = new HashedBlockSource(kubo, new(consensus.CreateCallInvoker(), TimeProvider.System), NullLogger.Instance);
-        var lister = new DirectoryLister(source, tables[0].Cid);
-        var listed = new Dictionary<string, ulong>();
 
-        await lister.ListAsync(root, entry => Task.FromResult(listed[entry.Name] = entry.Size), default);
+        var listed = await ListAsync();
 
         Assert.Equal(sizes.ToDictionary(size => $"{size}", size => (ulong)size), listed);
         Assert.InRange(requests.BlockReads, 1, 5);
         var name = $"{Base32.EncodeUpper(files[7].Cid.Multihash.Bytes)}.data";
         await File.WriteAllBytesAsync(Directory.GetFiles(daemon.Repository, name, SearchOption.AllDirectories)[0], files[8].Data);
-        await Assert.ThrowsAsync<IOException>(() => lister.ListAsync(root, _ => Task.CompletedTask, default));
+        await Assert.ThrowsAsync<IOException>(ListAsync);
+
+        Task<Dictionary<string, ulong>> ListAsync() =>
+            new DirectoryLister(new(), (cids, token) => source.ReadManyAsync(tables[0].Cid, cids, token)).ListAsync(root, default)
+                .Where(entry => !entry.Cid.IsEmpty).ToDictionaryAsync(entry => entry.Name, entry => entry.Size).AsTask();
     }
 
     [KuboFact]

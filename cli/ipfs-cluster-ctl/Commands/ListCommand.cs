@@ -1,4 +1,5 @@
 using System.Formats.Tar;
+using System.Runtime.CompilerServices;
 using Cluster.CommandLine;
 using Cluster.Contracts.Api.V1;
 using Cluster.Ctl.Downloads;
@@ -13,6 +14,8 @@ internal static class ListCommand
     private const int PageSize = 200;
     private const int MaxLinkBytes = 8192;
 
+    private static readonly TimeSpan PageDelay = TimeSpan.FromMilliseconds(100);
+
     public static Command Command { get; } = new("ls", "List a pinned directory")
     {
         Description = """
@@ -20,68 +23,125 @@ internal static class ListCommand
             ends in /. A symbolic link ends in @ on a terminal, and is otherwise named on
             standard error. To list the pins themselves, use "pin ls".
 
-            Example:
+            --search finds a part of a name, or with * and ? a whole name, in upper or lower
+            case. With --limit, a note tells how to get the next page.
+
+            Examples:
               ipfs-cluster-ctl ls bafy.../2026
+              ipfs-cluster-ctl ls -r --search '*.jpg' bafy...
             """,
         Arguments = "<CID>[/path]",
         MaxArguments = 1,
-        Options = [Option.Boolean("Print entries as they arrive, so that a huge directory begins at once", "unsorted", "U")],
+        Options =
+        [
+            Option.Boolean("Print entries as they arrive, so that a huge directory begins at once", "unsorted", "U"),
+            Option.Boolean("List all that is below the directory, with paths", "recursive", "r", "R"),
+            Option.Text("Print only the entries whose name has this `TEXT`", "search"),
+            Option.Integer("Print at most this many entries", "limit"),
+            Option.Text("Continue after a page that --limit has ended", "page-token"),
+        ],
         Action = CtlContext.Command(RunAsync),
     };
 
     private static async Task RunAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
         var (cid, path) = CidArgument.ParseContent(invocation.Argument(0));
+        var listing = ReadOptions(invocation);
+        var isPlain = listing.CalculateSize() == 0;
+
+        // A plain listing is sorted here, so that older peers can serve it too.
+        (listing.Cid, listing.Path, listing.Sorted) = ($"{cid}", path, !isPlain && !invocation.Boolean("unsorted"));
         var request = new GetContentInfoRequest { Cid = $"{cid}", Path = path };
         var info = await context.Client.CallAsync<ContentInfo>(request, cancellationToken);
         if (await IsLinkAsync(context, cid, path, info, cancellationToken))
             info.Type = EntryType.Symlink;
         var entries = info.Type switch
         {
-            EntryType.Directory =>
-                context.Client.CallStreamAsync<ContentEntry>(new ListDirectoryRequest { Cid = $"{cid}", Path = path }, cancellationToken),
+            EntryType.Directory => context.Client.CallStreamAsync<ContentEntry>(listing, cancellationToken),
             EntryType.Unspecified => throw new CommandException(string.Empty, $"{cid} is neither a file nor a directory."),
             _ => AsyncEnumerable.Repeat(
-                new ContentEntry { Name = info.Name, Cid = info.Cid, Type = info.Type, SizeBytes = info.SizeBytes }, 1),
+                new ContentEntry { Name = info.Name, Cid = info.Cid, Type = info.Type, SizeBytes = info.SizeBytes },
+                SimilarNames.CreateFilter(listing.Filter)(info.Name) ? 1 : 0),
         };
-        await PrintAsync(invocation, context, invocation.Boolean("unsorted") ? entries : Sort(entries), cancellationToken);
+        var emptyText = listing.PageToken.Length > 0 ? "There are no more entries." : listing.Filter.Length > 0 ? "No name matches." : null;
+        var ordered = isPlain && !invocation.Boolean("unsorted") ? Sort(entries) : entries;
+        await PrintAsync(invocation, context, ordered, cancellationToken, emptyText);
     }
+
+    private static ListDirectoryRequest ReadOptions(Invocation invocation) => new()
+    {
+        Recursive = invocation.Boolean("recursive"),
+        Filter = invocation.Text("search"),
+        PageSize = invocation.Integer("limit") is >= 0 and var limit
+            ? int.CreateSaturating(limit)
+            : throw new CommandException("parsing --limit", "it cannot be negative"),
+        PageToken = invocation.Text("page-token"),
+    };
 
     /// <summary>Sorts entries by name. A large directory is stored in the order of the hashes of its names.</summary>
     public static IAsyncEnumerable<ContentEntry> Sort(IAsyncEnumerable<ContentEntry> entries) =>
         entries.OrderBy(static entry => entry.Name, Comparer<string>.Create(FolderWalk.CompareBytes));
 
     public static async Task PrintAsync(
-        Invocation invocation, CtlContext context, IAsyncEnumerable<ContentEntry> entries, CancellationToken cancellationToken)
+        Invocation invocation,
+        CtlContext context,
+        IAsyncEnumerable<ContentEntry> entries,
+        CancellationToken cancellationToken,
+        string? emptyText = null)
     {
-        if (context.GetTableWidth(invocation) is { } width)
+        var table = context.GetTableWidth(invocation) is { } width
+            ? new Table(width, new("CID"), new("SIZE") { IsNumber = true }, new("NAME"))
+            : null;
+        await foreach (var page in ReadPagesAsync(entries, context.Clock, cancellationToken))
         {
-            await WriteTableAsync(invocation.Output, width, entries, cancellationToken);
-            return;
+            await (table is null
+                ? WriteLinesAsync(invocation, context, page)
+                : invocation.Output.WriteAsync(table.Format(page.Select(static e => (string[])[e.Cid, FormatSize(e), GetName(e)]))));
+            await invocation.Output.FlushAsync(cancellationToken);
+            if (page[^1].NextPageToken is { Length: > 0 } token && !context.Json)
+                await invocation.NoteAsync($"there may be more entries. To continue, add --page-token {token}");
         }
 
-        await foreach (var entry in entries)
+        if (table is { IsEmpty: true })
+            await invocation.Output.WriteAsync($"{emptyText ?? "The directory is empty."}\n");
+    }
+
+    /// <summary>Ends a page early when the peer pauses, so that a search shows what it has found while it goes on.</summary>
+    private static async IAsyncEnumerable<List<ContentEntry>> ReadPagesAsync(
+        IAsyncEnumerable<ContentEntry> entries, TimeProvider clock, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await using var source = entries.GetAsyncEnumerator(cancellationToken);
+        for (var next = source.MoveNextAsync().AsTask(); await next;)
         {
-            // Scripts pass these names on to "get", and could not tell a link's mark from an @ that belongs to the name.
-            var columns = entry.Type == EntryType.Directory ? $"- {entry.Name}/" : $"{entry.SizeBytes} {entry.Name}";
-            await ApiCommand.PrintAsync(invocation, context, entry, $"{entry.Cid} {TerminalText.Escape(columns)}\n");
-            if (entry.Type == EntryType.Symlink && !context.Json)
-                await invocation.NoteAsync($"{entry.Name} is a symbolic link.");
+            var (page, due) = (new List<ContentEntry>(), Task.Delay(PageDelay, clock, cancellationToken));
+            do
+            {
+                page.Add(source.Current);
+                next = source.MoveNextAsync().AsTask();
+            }
+            while (page.Count < PageSize && await Task.WhenAny(next, due) == next && next.IsCompletedSuccessfully && await next);
+            try
+            {
+                yield return page;
+            }
+            finally
+            {
+                // The source cannot be disposed while it is reading. The loop reports the error of that read.
+                await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
         }
     }
 
-    private static async Task WriteTableAsync(
-        TextWriter output, int width, IAsyncEnumerable<ContentEntry> entries, CancellationToken cancellationToken)
+    private static async Task WriteLinesAsync(Invocation invocation, CtlContext context, List<ContentEntry> page)
     {
-        var table = new Table(width, new("CID"), new("SIZE") { IsNumber = true }, new("NAME"));
-        await foreach (var page in entries.Chunk(PageSize).WithCancellation(cancellationToken))
+        foreach (var entry in page)
         {
-            await output.WriteAsync(table.Format(page.Select(static entry => (string[])[entry.Cid, FormatSize(entry), GetName(entry)])));
-            await output.FlushAsync(cancellationToken);
+            // Scripts pass these names on to "get", and could not tell a link's mark from an @ that belongs to the name.
+            var columns = entry.Type == EntryType.Directory ? $"- {GetPath(entry)}/" : $"{entry.SizeBytes} {GetPath(entry)}";
+            await ApiCommand.PrintAsync(invocation, context, entry, $"{entry.Cid} {TerminalText.Escape(columns)}\n");
+            if (entry.Type == EntryType.Symlink && !context.Json)
+                await invocation.NoteAsync($"{GetPath(entry)} is a symbolic link.");
         }
-
-        if (table.IsEmpty)
-            await output.WriteAsync("The directory is empty.\n");
     }
 
     /// <summary>The peer describes a symbolic link as a file. Only its archive tells the two apart.</summary>
@@ -100,8 +160,10 @@ internal static class ListCommand
         }
     }
 
+    private static string GetPath(ContentEntry entry) => entry.Directory.Length > 0 ? $"{entry.Directory}/{entry.Name}" : entry.Name;
+
     private static string GetName(ContentEntry entry) =>
-        entry.Name + entry.Type switch { EntryType.Directory => "/", EntryType.Symlink => "@", _ => "" };
+        GetPath(entry) + entry.Type switch { EntryType.Directory => "/", EntryType.Symlink => "@", _ => "" };
 
     private static string FormatSize(ContentEntry entry) =>
         entry.Type is EntryType.Directory or EntryType.Symlink ? "-" : HumanReadable.Bytes((ulong)entry.SizeBytes);

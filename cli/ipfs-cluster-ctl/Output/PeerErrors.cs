@@ -51,7 +51,7 @@ internal static class PeerErrors
         ErrorCause.ExpiryInPast => "--expire-in needs a time in the future, such as 72h.",
         ErrorCause.PeerNotRemovable => "In CRDT mode, run \"peers drain NAME --wait\" and then stop the peer.",
         ErrorCause.PinnedRecursively => "To keep only the root block, remove the pin first with \"pin rm\".",
-        ErrorCause.PathNotFound => "The directory has no entry with that name. Check the path; upper and lower case differ.",
+        ErrorCause.PathNotFound => "Check the path; upper and lower case differ. \"ls -r --search TEXT FOLDER\" finds a name.",
         ErrorCause.InvalidAddOption => "Check the value of the option; \"add --help\" lists the valid ones.",
         ErrorCause.UploadTruncated =>
             "The data ended too early. Check that a CAR file is complete, and that no proxy cuts long uploads off. Then try again.",

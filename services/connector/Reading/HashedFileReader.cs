@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using System.Text;
+using Cluster.Connector.Blocks;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Ipld;
@@ -11,7 +12,7 @@ namespace Cluster.Connector.Reading;
 /// Reads files and directories from hashed blocks. That is needed if the IPFS daemon would pass a damaged block on, or if it does not have
 /// the content. Thread-safe.
 /// </summary>
-public sealed class HashedFileReader(KuboClient kubo, HashedBlockSource blocks)
+public sealed class HashedFileReader(KuboClient kubo, HashedBlockSource blocks, BlockTable table)
 {
     // A larger part would be a large object in each process that it passes.
     private const int PartBytes = 64 << 10;
@@ -54,14 +55,63 @@ public sealed class HashedFileReader(KuboClient kubo, HashedBlockSource blocks)
         return new() { Cid = cid.ToByteString(), Directory = node.IsDirectory, Size = GetSize(node), DagSize = dagSize };
     }
 
-    /// <summary>Passes on the entries of a directory. A file has none.</summary>
-    public async Task ListAsync(Cid root, string path, Func<ListFilesResponse, Task> onEntry, CancellationToken cancellationToken)
+    /// <summary>Passes on the entries of a directory, as <see cref="DirectoryLister.ListAsync"/> does. A file has none.</summary>
+    public async Task ListAsync(ListFilesRequest request, Func<ListFilesResponse, Task> onEntry, CancellationToken cancellationToken)
     {
-        if ((await ResolveAsync(root, path, cancellationToken)).Node is { IsDirectory: true } directory)
-            await new DirectoryLister(blocks, root).ListAsync(directory, onEntry, cancellationToken);
+        var root = request.Cid.ToCid();
+        if ((await ResolveAsync(root, request.Path, cancellationToken)).Node is not { IsDirectory: true } directory)
+            return;
+        var lister = new DirectoryLister(request.Query ?? new(), (cids, token) => blocks.ReadManyAsync(root, cids, token))
+        {
+            IsLeaf = cid => table.Find(cid) is { Links.Count: 0 },
+            MayEnterAsync = (path, token) => IsAllowedAsync(root, $"{request.Path}/{path}".TrimStart('/'), token),
+        };
+        await foreach (var entry in lister.ListAsync(directory, cancellationToken))
+            await onEntry(entry);
+    }
+
+    /// <summary>Returns a path that exists and differs from a missing one only in case or normalization; null if there is none.</summary>
+    public async Task<string?> FindSimilarPathAsync(Cid root, string path, CancellationToken cancellationToken)
+    {
+        var lister = new DirectoryLister(new(), (cids, token) => blocks.ReadManyAsync(root, cids, token));
+        var (cid, found) = (root, new List<string>());
+        foreach (var name in path.Split('/', StringSplitOptions.RemoveEmptyEntries))
+        {
+            if (cid.Codec != Multicodec.DagPb
+                || FileNode.Parse(cid, await ReadBlockAsync(cid, cancellationToken)) is not { IsDirectory: true } directory)
+            {
+                return null;
+            }
+
+            var exact = await new DagReader(ReadBlockAsync).FindAsync(directory, Encoding.UTF8.GetBytes(name), cancellationToken);
+            var folded = SimilarNames.Fold(name);
+            var link = exact.IsDefined ? new(exact, name, 0) : await lister.ReadLinksAsync(directory, cancellationToken)
+                .SelectMany(static links => links).FirstOrDefaultAsync(each => SimilarNames.Fold(each.Name) == folded, cancellationToken);
+            if (!link.Cid.IsDefined)
+                return null;
+            cid = link.Cid;
+            found.Add(link.Name);
+        }
+
+        return string.Join('/', found);
+
+        Task<byte[]> ReadBlockAsync(Cid wanted, CancellationToken token) => blocks.Read(root, [wanted], token)[0];
     }
 
     private static ulong GetSize(FileNode node) => node.IsDirectory ? 0 : (ulong)node.Size;
+
+    private async Task<bool> IsAllowedAsync(Cid root, string path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await kubo.RequireNotBlockedAsync(root, path, cancellationToken);
+            return true;
+        }
+        catch (KuboResponseException error) when (error.Cause == KuboErrorCause.Blocked)
+        {
+            return false;
+        }
+    }
 
     private async Task WriteAsync(ReadFileRequest request, DagReader reader, PipeWriter pipe, CancellationToken cancellationToken)
     {

@@ -1,6 +1,7 @@
 using Cluster.Connector.Reading;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Workers;
 using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
@@ -19,10 +20,13 @@ public sealed class FileApiService(
 
     private static readonly WriteOptions Buffered = new(WriteFlags.BufferHint);
 
+    // After a second of silence, the reader would ask the next holder and prefer that one for a while.
+    private static readonly TimeSpan HintTimeout = TimeSpan.FromMilliseconds(800);
+
     /// <inheritdoc/>
     public override Task ReadFile(
         ReadFileRequest request, IServerStreamWriter<ReadFileResponse> responseStream, ServerCallContext context) =>
-        RunAsync(context, request.Path, request.Sharded, async watch =>
+        RunAsync(context, request.Cid, request.Path, request.Sharded, async watch =>
         {
             var ended = watch.Token;
             await (await MustHashAsync(request.Sharded, ended) ? hashed.ReadAsync(request, SendAsync, ended)
@@ -37,13 +41,13 @@ public sealed class FileApiService(
     /// <inheritdoc/>
     public override Task ListFiles(
         ListFilesRequest request, IServerStreamWriter<ListFilesResponse> responseStream, ServerCallContext context) =>
-        RunAsync(context, request.Path, request.Sharded, async watch =>
+        RunAsync(context, request.Cid, request.Path, request.Sharded, async watch =>
         {
             var ended = watch.Token;
             long sent = 0;
-            if (await MustHashAsync(request.Sharded, ended))
+            if (request.Query is not null || await MustHashAsync(request.Sharded, ended))
             {
-                await hashed.ListAsync(request.Cid.ToCid(), request.Path, SendAsync, ended);
+                await hashed.ListAsync(request, SendAsync, ended);
                 return;
             }
 
@@ -52,7 +56,10 @@ public sealed class FileApiService(
 
             Task SendAsync(ListFilesResponse entry)
             {
-                responseStream.WriteOptions = sent++ % EntriesPerFlush == 0 ? null : Buffered;
+                // An older peer sends no query, and would take a sign of life for an entry.
+                if (entry.Cid.IsEmpty && request.Query is null)
+                    return Task.CompletedTask;
+                responseStream.WriteOptions = entry.Cid.IsEmpty || sent++ % EntriesPerFlush == 0 ? null : Buffered;
                 return watch.SendAsync(responseStream, entry);
             }
         });
@@ -61,7 +68,7 @@ public sealed class FileApiService(
     public override async Task<StatFileResponse> StatFile(StatFileRequest request, ServerCallContext context)
     {
         var response = new StatFileResponse();
-        await RunAsync(context, request.Path, request.Sharded, async watch =>
+        await RunAsync(context, request.Cid, request.Path, request.Sharded, async watch =>
         {
             var ended = watch.Token;
             if (await MustHashAsync(request.Sharded, ended))
@@ -83,9 +90,8 @@ public sealed class FileApiService(
         return response;
     }
 
-    private static RpcException? ToError(KuboErrorCause cause, string path) => cause switch
+    private static RpcException? ToError(KuboErrorCause cause) => cause switch
     {
-        KuboErrorCause.PathNotFound => FileErrors.PathNotFound(path),
         KuboErrorCause.IsDirectory => FileErrors.IsDirectory(),
         KuboErrorCause.NotUnixFs => FileErrors.NotUnixFs(),
         _ => null,
@@ -95,14 +101,34 @@ public sealed class FileApiService(
     private async Task<bool> MustHashAsync(bool mayLackBlocks, CancellationToken cancellationToken) =>
         mayLackBlocks || !(await store.DescribeAsync(cancellationToken)).HashesReads;
 
-    private async Task RunAsync(ServerCallContext context, string path, bool mayLackBlocks, Func<TransferWatch, Task> read) =>
+    private async Task<RpcException> ExplainMissingAsync(Cid root, string path, CancellationToken cancellationToken)
+    {
+        using var limit = new Deadline(HintTimeout, timeProvider, cancellationToken);
+        try
+        {
+            return FileErrors.PathNotFound(path, await hashed.FindSimilarPathAsync(root, path, limit.Token));
+        }
+        catch (Exception error) when (limit.HasExpired || error is InvalidDataException or IpldDecodeException or IOException)
+        {
+            // The path is missing in any case, and only the hint is lost.
+            return FileErrors.PathNotFound(path);
+        }
+    }
+
+    private async Task RunAsync(
+        ServerCallContext context, ByteString root, string path, bool mayLackBlocks, Func<TransferWatch, Task> read) =>
         await GrpcErrors.MapAsync(context, application, async ended =>
         {
             try
             {
                 return await WatchedReads.RunAsync(kubo, ReadAsync, timeProvider, ended);
             }
-            catch (KuboResponseException error) when (ToError(error.Cause, path) is { } known)
+            catch (Exception error) when (error is KuboResponseException { Cause: KuboErrorCause.PathNotFound }
+                || (error as RpcException)?.GetCause() == ErrorCause.PathNotFound)
+            {
+                throw await ExplainMissingAsync(root.ToCid(), path, ended);
+            }
+            catch (KuboResponseException error) when (ToError(error.Cause) is { } known)
             {
                 throw known;
             }

@@ -76,6 +76,8 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         var read = Parse($"0c 120a 0a08{Cid}");
         Assert.Equal(Parse("08 0a06 0a04'data'"), await server.ExchangeAsync(server.Trusted, "files", read));
         await Assert.ThrowsAnyAsync<IOException>(() => server.ExchangeAsync(server.Untrusted, "files", read));
+        Assert.Equal(Parse("08 0a06 0a04'data'"), await server.ExchangeAsync(server.Trusted, "listing", read));
+        await Assert.ThrowsAnyAsync<IOException>(() => server.ExchangeAsync(server.Untrusted, "listing", read));
         Assert.Equal(Parse("1b'it does not trust this peer'"), await server.ExchangeAsync(server.Untrusted, "content", []));
     }
 

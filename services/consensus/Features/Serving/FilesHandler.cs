@@ -13,16 +13,10 @@ namespace Cluster.Consensus.Serving;
 /// <summary>Reads files from the local IPFS daemon for the public API of a peer that has no copy. Thread-safe.</summary>
 internal sealed class FilesHandler(V1.FileService.FileServiceClient connector, ConnectorLiveness liveness, TimeProvider timeProvider)
 {
-    public static PeerMethod<V1.HolderRead, V1.HolderPart> Method { get; } = new()
-    {
-        Protocol = "/cluster-micro/files/1.0.0",
-        Request = FrameCodec.Of(V1.HolderRead.Parser),
-        Response = FrameCodec.Of(V1.HolderPart.Parser),
-        Class = TrafficClass.Waiting,
-        Timeout = TransferWatch.DefaultStuckTimeout,
-        MaxStreamsPerPeer = 32,
-        IsStreaming = true,
-    };
+    public static PeerMethod<V1.HolderRead, V1.HolderPart> Method { get; } = Declare("/cluster-micro/files/1.0.0");
+
+    /// <summary>A listing with a query has a protocol of its own, because an older peer would ignore the query.</summary>
+    public static PeerMethod<V1.HolderRead, V1.HolderPart> QueryMethod { get; } = Declare("/cluster-micro/listing/1.0.0");
 
     public async IAsyncEnumerable<V1.HolderPart> HandleAsync(
         PeerId caller, V1.HolderRead request, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -45,6 +39,17 @@ internal sealed class FilesHandler(V1.FileService.FileServiceClient connector, C
             yield return part;
         }
     }
+
+    private static PeerMethod<V1.HolderRead, V1.HolderPart> Declare(string protocol) => new()
+    {
+        Protocol = protocol,
+        Request = FrameCodec.Of(V1.HolderRead.Parser),
+        Response = FrameCodec.Of(V1.HolderPart.Parser),
+        Class = TrafficClass.Waiting,
+        Timeout = TransferWatch.DefaultStuckTimeout,
+        MaxStreamsPerPeer = 32,
+        IsStreaming = true,
+    };
 
     private async IAsyncEnumerable<V1.HolderPart> ReadAsync(
         V1.HolderRead request, [EnumeratorCancellation] CancellationToken cancellationToken)

@@ -46,7 +46,8 @@ internal sealed class ServingApiService(
         V1.HolderRead request, IServerStreamWriter<V1.HolderPart> responseStream, ServerCallContext context)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
-        await foreach (var part in calls.StreamAsync(request.Peer.ToPeerId(), FilesHandler.Method, request, ended.Token))
+        var method = request.List?.Query is null ? FilesHandler.Method : FilesHandler.QueryMethod;
+        await foreach (var part in calls.StreamAsync(request.Peer.ToPeerId(), method, request, ended.Token))
             await responseStream.WriteAsync(part.GetValueOrThrow(), ended.Token);
     }
 

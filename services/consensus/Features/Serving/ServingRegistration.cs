@@ -16,7 +16,8 @@ internal static class ServingRegistration
         services.AddSingleton<HoldsHandler>();
         services.AddPeerHandler(HoldsHandler.Method, static provider => provider.GetRequiredService<HoldsHandler>().HandleAsync);
         services.AddSingleton<FilesHandler>();
-        services.AddPeerStreamHandler(FilesHandler.Method, static provider => provider.GetRequiredService<FilesHandler>().HandleAsync);
+        foreach (var method in new[] { FilesHandler.Method, FilesHandler.QueryMethod })
+            services.AddPeerStreamHandler(method, static provider => provider.GetRequiredService<FilesHandler>().HandleAsync);
         services.AddGrpcService<ServingApiService>();
     }
 }

@@ -56,9 +56,10 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
     public override async Task ListDirectory(
         ListDirectoryRequest request, IServerStreamWriter<ContentEntry> responseStream, ServerCallContext context)
     {
-        var target = await _reader.FindAsync(request.Cid, request.Path, context.CancellationToken);
+        var (cid, path, query) = ListingRequest.Parse(request);
+        var target = await _reader.FindAsync(cid, path, context.CancellationToken);
         await context.GetRequest().BeginReadAsync();
-        await foreach (var entry in _reader.ListAsync(target, context.CancellationToken))
+        await foreach (var entry in _reader.ListAsync(target, query, context.CancellationToken))
             await responseStream.WriteAsync(entry, context.CancellationToken);
     }
 

@@ -99,15 +99,18 @@ internal sealed class ContentReader(ServiceClients peer)
         return ReadPartsAsync(target, new() { Read = request }, cancellationToken).Select(static part => part.Read);
     }
 
-    public IAsyncEnumerable<ContentEntry> ListAsync(ContentTarget target, CancellationToken cancellationToken)
+    public IAsyncEnumerable<ContentEntry> ListAsync(ContentTarget target, V1.ListingQuery? query, CancellationToken cancellationToken)
     {
-        var request = new V1.ListFilesRequest { Cid = target.Root.ToByteString(), Path = target.Path };
-        return ReadPartsAsync(target, new() { List = request }, cancellationToken).Select(static part => ToEntry(part.List));
+        var request = new V1.ListFilesRequest { Cid = target.Root.ToByteString(), Path = target.Path, Query = query };
+        return ReadPartsAsync(target, new() { List = request }, cancellationToken)
+            .Where(static part => !part.List.Cid.IsEmpty).Select(part => ToEntry(target, part.List));
     }
 
-    private static ContentEntry ToEntry(V1.ListFilesResponse entry) => new()
+    private static ContentEntry ToEntry(ContentTarget target, V1.ListFilesResponse entry) => new()
     {
         Name = entry.Name,
+        Directory = entry.Directory,
+        NextPageToken = entry.Position.Count > 0 ? ListingRequest.CreateToken(target, entry.Position) : "",
         Cid = ApiFields.FormatCid(entry.Cid),
         SizeBytes = long.CreateSaturating(entry.Size),
         Type = (UnixFsType)entry.Type switch

@@ -1,0 +1,67 @@
+using System.Globalization;
+using System.IO.Enumeration;
+using System.Text;
+
+namespace Ipld;
+
+/// <summary>
+/// Compares file names as people read them. macOS often stores "é" as a letter and an accent, while a keyboard types one character.
+/// </summary>
+public static class SimilarNames
+{
+    // Korean syllables are composed by arithmetic from a first consonant, a vowel and an optional last consonant.
+    private const int FirstSyllable = 0xac00;
+    private const int Consonants = 19;
+    private const int Vowels = 21;
+    private const int Endings = 28;
+
+    private static readonly Lazy<Dictionary<(char, char), char>> Compositions = new(ReadCompositions);
+
+    /// <summary>Returns a text that is equal for names which differ only in case, or in being composed (NFC) or decomposed (NFD).</summary>
+    public static string Fold(string name) => Compose(name).ToUpperInvariant();
+
+    /// <summary>Joins letters with their accents. <see cref="string.Normalize()"/> does nothing in a program without ICU.</summary>
+    public static string Compose(string name)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        if (Ascii.IsValid(name))
+            return name;
+        var text = new StringBuilder(name.Length);
+        foreach (var next in name)
+        {
+            if (text.Length > 0 && Join(text[^1], next) is { } joined)
+                text[^1] = joined;
+            else
+                text.Append(next);
+        }
+
+        return text.ToString();
+    }
+
+    /// <summary>Returns a test of whole names if the pattern has the wildcard * or ?, and otherwise of any part of a name.</summary>
+    public static Predicate<string> CreateFilter(string pattern)
+    {
+        var folded = Fold(pattern);
+        return folded.AsSpan().ContainsAny('*', '?')
+            ? name => FileSystemName.MatchesSimpleExpression(folded, Fold(name), ignoreCase: false)
+            : name => Fold(name).Contains(folded, StringComparison.Ordinal);
+    }
+
+    private static char? Join(char first, char second) => (first - 0x1100, first - FirstSyllable, second - 0x1161, second - 0x11a7) switch
+    {
+        ( >= 0 and < Consonants and var consonant, _, >= 0 and < Vowels and var vowel, _) =>
+            (char)(FirstSyllable + (((consonant * Vowels) + vowel) * Endings)),
+        (_, >= 0 and < Consonants * Vowels * Endings and var syllable, _, > 0 and < Endings and var ending) when syllable % Endings == 0 =>
+            (char)(first + ending),
+        _ => Compositions.Value.TryGetValue((first, second), out var joined) ? joined : null,
+    };
+
+    /// <summary>Each word of the table has two characters and their canonical composition in Unicode, in hexadecimal.</summary>
+    private static Dictionary<(char, char), char> ReadCompositions()
+    {
+        using var reader = new StreamReader(typeof(SimilarNames).Assembly.GetManifestResourceStream("compositions.txt")!);
+        return reader.ReadToEnd().Split([' ', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries)
+            .Select(static word => ulong.Parse(word, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture))
+            .ToDictionary(static word => ((char)(word >> 32), (char)(word >> 16 & 0xffff)), static word => (char)(word & 0xffff));
+    }
+}
