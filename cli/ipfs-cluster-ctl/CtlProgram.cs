@@ -33,7 +33,7 @@ public static class CtlProgram
         Command[] commands =
         [
             PeerCommands.Id, PeerCommands.Group, AddCommand.Create(), ContentCommands.Get, ContentCommands.Cat, ListCommand.Command,
-            FolderCommands.Group, PinCommands.Group, StatusCommands.Status, StatusCommands.Recover,
+            Folders.FolderCommands.Group, PinCommands.Group, StatusCommands.Status, StatusCommands.Recover,
             PeerCommands.VersionOfPeer, HealthCommands.Group, IpfsCommands.Group, PlacementCommands.Repair, PlacementCommands.Rebalance,
             ScrubCommand.Command,
             Backups.BackupCommands.Group,

@@ -16,6 +16,14 @@ internal static class ApiCommand
     public static Duration? GetDuration(Invocation invocation, string name) =>
         invocation.IsGiven(name) ? Duration.FromTimeSpan(invocation.Duration(name).ToTimeSpan()) : null;
 
+    /// <summary>Returns whether the user answers a question with yes.</summary>
+    public static async Task<bool> AskAsync(Invocation invocation, string question, CancellationToken cancellationToken)
+    {
+        await invocation.Error.WriteAsync($"{question} [y/N]: ");
+        await invocation.Error.FlushAsync(cancellationToken);
+        return (await invocation.Channels.Input.ReadLineAsync(cancellationToken))?.Trim().ToLowerInvariant() is "y" or "yes";
+    }
+
     /// <summary>Prints the response as JSON if the user has asked for that, and otherwise the text.</summary>
     public static Task PrintAsync(Invocation invocation, CtlContext context, IMessage response, string text) =>
         context.Json ? JsonOutput.WriteAsync(invocation.Output, response) : invocation.Output.WriteAsync(text);

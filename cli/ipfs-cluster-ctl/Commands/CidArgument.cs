@@ -13,11 +13,45 @@ namespace Cluster.Ctl.Commands;
 /// </summary>
 internal static class CidArgument
 {
+    /// <summary>Returns the pin and the path of an argument that may also begin with <c>NAME</c> or <c>NAME@VERSION</c>.</summary>
+    /// <returns>The name is empty if the argument has a CID.</returns>
+    /// <exception cref="CommandException">The text names no content.</exception>
+    public static async Task<(Cid Cid, string Path, string Name)> FindAsync(
+        Invocation invocation, string text, CancellationToken cancellationToken)
+    {
+        if (text.Length == 0 || IsContent(text))
+        {
+            var (cid, path) = ParseContent(text);
+            return (cid, path, string.Empty);
+        }
+
+        var context = CtlContext.Get(invocation);
+        try
+        {
+            var found = await context.Client.CallAsync<ResolvedName>(new ResolveNameRequest { Name = text }, cancellationToken);
+            await Folders.FolderChange.NoteAsync(invocation, found.Warnings);
+            return (Cid.Parse(found.Cid), found.Path, found.Name);
+        }
+        catch (ClusterApiException error) when (error.Cause == ErrorCause.NotPinned)
+        {
+            throw new CommandException(string.Empty, $"\"{text}\" is not a CID, and {error.Message.TrimEnd('.')}. {Advise(text)}");
+        }
+        catch (ClusterApiException error) when (error.Error.Code == 404 && error.Cause != ErrorCause.VersionUnpinned)
+        {
+            // An older peer knows no names.
+            throw CreateError(text);
+        }
+    }
+
     /// <summary>Returns the CID that an argument names. A path is resolved by the peer, and so must lie within a pin.</summary>
     /// <exception cref="CommandException">The text names no content.</exception>
-    public static async Task<Cid> ResolveAsync(Invocation invocation, string text, CancellationToken cancellationToken)
+    public static Task<Cid> ResolveAsync(Invocation invocation, string text, CancellationToken cancellationToken) =>
+        ResolveAsync(invocation, ParseContent(text), cancellationToken);
+
+    /// <summary>Returns the CID of the entry at a path.</summary>
+    public static async Task<Cid> ResolveAsync(Invocation invocation, (Cid Root, string Path) entry, CancellationToken cancellationToken)
     {
-        var (root, path) = ParseContent(text);
+        var (root, path) = entry;
         if (path.Length == 0)
             return root;
         try

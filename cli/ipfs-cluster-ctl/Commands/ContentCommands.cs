@@ -15,16 +15,16 @@ internal static class ContentCommands
     {
         Description = """
             Works through any peer, also one that holds no copy. The result is named after
-            the last part of the path, or else after the CID. It appears only when it is
-            complete, and never replaces anything that exists. Stored modes and times are
-            restored. A name that this system forbids is changed, and a note says how.
+            the last part of the path, or else after the given name or CID. It appears only
+            when it is complete, and never replaces anything that exists. Stored modes and
+            times are restored. A name that this system forbids is changed, with a note.
             If it is interrupted after 64 MiB or more, the same command continues it.
 
             Examples:
               ipfs-cluster-ctl get -o photos bafy...
-              ipfs-cluster-ctl get bafy.../2026/beach.jpg
+              ipfs-cluster-ctl get photos@3/2026/beach.jpg
             """,
-        Arguments = "<CID>[/path]",
+        Arguments = "<CID|NAME[@VERSION]>[/path]",
         Options = [Option.Text("Save under this `PATH`, or in it if it is a directory", "output", "o")],
         Action = CtlContext.Command(GetAsync),
     };
@@ -38,14 +38,17 @@ internal static class ContentCommands
             Example:
               ipfs-cluster-ctl cat bafy.../notes.txt
             """,
-        Arguments = "<CID>[/path]...",
+        Arguments = "<CID|NAME[@VERSION]>[/path]...",
         Action = CtlContext.Command(CatAsync, writesContent: true),
     };
 
     private static async Task CatAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
         var output = invocation.Channels.OutputBytes;
-        foreach (var (cid, path) in invocation.Arguments.DefaultIfEmpty("").Select(CidArgument.ParseContent).ToList())
+        var files = await invocation.Arguments.DefaultIfEmpty("").ToAsyncEnumerable()
+            .Select(async (string text, CancellationToken token) => await CidArgument.FindAsync(invocation, text, token))
+            .ToListAsync(cancellationToken);
+        foreach (var (cid, path, _) in files)
         {
             try
             {
@@ -64,8 +67,8 @@ internal static class ContentCommands
     {
         if (invocation.Arguments.Count > 1)
             throw new CommandException(string.Empty, "get takes one CID. Name the place to save it with -o PATH.");
-        var (cid, path) = CidArgument.ParseContent(invocation.Argument(0));
-        var name = path.Split('/')[^1] is not ("" or "." or "..") and var last ? last : $"{cid}";
+        var (cid, path, pinName) = await CidArgument.FindAsync(invocation, invocation.Argument(0), cancellationToken);
+        var name = (pinName.Length > 0 ? $"{pinName}/{path}".TrimEnd('/') : path).Split('/')[^1] is not ("" or "." or "..") and var last ? last : $"{cid}";
         var target = ChooseTarget(invocation.Text("output"), LocalNames.Escape(name, OperatingSystem.IsWindows()));
         var progress = context.Json || !invocation.Channels.IsTerminal ? TextWriter.Null : invocation.Error;
         using var line = new ProgressBar(progress, context.Clock);

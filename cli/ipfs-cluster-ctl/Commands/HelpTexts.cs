@@ -106,7 +106,8 @@ internal static class HelpTexts
 
     public const string Status = """
 
-        Without a CID, shows all pins. --filter then takes:
+        The name of a pin can stand for its CID. Without either, shows all pins, and
+        --filter then takes:
 
           completed  pinned, unpinned, remote, sharded
           running    pinning, unpinning

@@ -13,11 +13,12 @@ internal static class LinkCommand
             The link works on the content gateway of every peer, and opens nothing above its
             path. It ends early if your key is revoked or you remove the pin. A link to an
             administrator's pin also ends when an administrator adds or pins that CID again.
+            Given a name, it links the version that the name means now.
 
             Example:
               ipfs-cluster-ctl link --expire-in 1h bafy.../report.pdf
             """,
-        Arguments = "<CID>[/path]",
+        Arguments = "<CID|NAME[@VERSION]>[/path]",
         Options =
         [
             Option.Duration("End the link after this time; 24h by default, and a year at most", "expire-in"),
@@ -28,7 +29,8 @@ internal static class LinkCommand
 
     private static async Task RunAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
-        var (cid, path) = CidArgument.ParseContent(ApiCommand.GetArgument(invocation, "one CID, or CID/path"));
+        var argument = ApiCommand.GetArgument(invocation, "one CID or name, with or without a path");
+        var (cid, path, _) = await CidArgument.FindAsync(invocation, argument, cancellationToken);
         var request = new CreateLinkRequest { Cid = cid.ToString(), Path = path, Ttl = ApiCommand.GetDuration(invocation, "expire-in") };
         request.Name = invocation.Text("name");
         var link = await context.Client.CallAsync<Link>(request, cancellationToken);

@@ -28,9 +28,9 @@ internal static class ListCommand
 
             Examples:
               ipfs-cluster-ctl ls bafy.../2026
-              ipfs-cluster-ctl ls -r --search '*.jpg' bafy...
+              ipfs-cluster-ctl ls -r --search '*.jpg' photos
             """,
-        Arguments = "<CID>[/path]",
+        Arguments = "<CID|NAME[@VERSION]>[/path]",
         MaxArguments = 1,
         Options =
         [
@@ -45,7 +45,7 @@ internal static class ListCommand
 
     private static async Task RunAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
-        var (cid, path) = CidArgument.ParseContent(invocation.Argument(0));
+        var (cid, path, _) = await CidArgument.FindAsync(invocation, invocation.Argument(0), cancellationToken);
         var listing = ReadOptions(invocation);
         var isPlain = listing.CalculateSize() == 0;
 

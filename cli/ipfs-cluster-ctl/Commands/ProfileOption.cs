@@ -33,11 +33,13 @@ internal static class ProfileOption
         if (invocation.Text("format") == "car")
             throw new CommandException(string.Empty, "the blocks of a CAR file are added as they are, so leave --profile out.");
 
-        // v1.1.6 would ignore a new parameter and return another CID. It rejects a layout that it does not know.
         return parameters
-            .Set("layout", profile.Shape == new DagShape() ? "balanced" : profile.Name)
+            .Set("layout", GetLayout(profile))
             .Set("chunker", profile.Chunker)
             .Set("cid-version", profile.CidVersion.ToString(CultureInfo.InvariantCulture))
             .Set("raw-leaves", profile.CidVersion > 0 ? "true" : "false");
     }
+
+    /// <summary>v1.1.6 would ignore a new parameter and return another CID. It rejects a layout that it does not know.</summary>
+    public static string GetLayout(ImportProfile profile) => profile.Shape == new DagShape() ? "balanced" : profile.Name;
 }

@@ -163,10 +163,7 @@ internal static class SiteCommands
         Invocation invocation, CtlContext context, string name, CancellationToken cancellationToken)
     {
         var site = await context.Client.CallAsync<Site>(new GetSiteRequest { Name = name }, cancellationToken);
-        await invocation.Error.WriteAsync($"{SiteOutput.FormatLoss(site)}Remove the site? [y/N]: ");
-        await invocation.Error.FlushAsync(cancellationToken);
-        var answer = await invocation.Channels.Input.ReadLineAsync(cancellationToken);
-        if (answer?.Trim().ToLowerInvariant() is not ("y" or "yes"))
+        if (!await ApiCommand.AskAsync(invocation, $"{SiteOutput.FormatLoss(site)}Remove the site?", cancellationToken))
             throw new CommandException(string.Empty, "the site was not removed, because the question was not answered with y.");
     }
 

@@ -21,7 +21,11 @@ internal static class StatusCommands
             var local = invocation.Boolean("local");
             var cids = new List<Ipld.Cid>();
             foreach (var text in invocation.Arguments)
-                cids.Add(await CidArgument.ResolveAsync(invocation, text, cancel));
+            {
+                var (root, path, _) = await CidArgument.FindAsync(invocation, text, cancel);
+                cids.Add(await CidArgument.ResolveAsync(invocation, (root, path), cancel));
+            }
+
             if (cids.Count == 1)
             {
                 await PrintAsync(invocation, session, await session.Client.StatusAsync(cids[0], local, cancel), cancel);

@@ -28,6 +28,16 @@ internal sealed class UploadSources
     public string SingleName =>
         _sources is [({ IsStream: false } or { Name: StandardInputName }) and var only] ? only.Name : string.Empty;
 
+    /// <summary>The name that each argument has in the upload.</summary>
+    public IEnumerable<string> Names => _sources.Select(static source => source.Name);
+
+    /// <summary>Whether one of the arguments is a directory.</summary>
+    public bool HasDirectory =>
+        _sources.Exists(static source => source.Open is null && FileStatus.Read(source.Path).Status.Kind == FileKind.Folder);
+
+    /// <summary>The name of a directory in which the upload has all sources; empty for none.</summary>
+    public string Parent { get; set; } = string.Empty;
+
     /// <summary>The full paths; null if one source is a URL or a stream, which cannot be read again.</summary>
     public IEnumerable<string>? LocalPaths =>
         _sources.TrueForAll(static source => source.Open is null) ? _sources.Select(static source => source.Path) : null;
@@ -80,15 +90,18 @@ internal sealed class UploadSources
     {
         _skipped = 0;
         _firstSkipped.Clear();
+        if (Parent.Length > 0)
+            yield return new UploadPart(Parent, MultipartUpload.FolderType, static _ => Task.FromResult(Stream.Null));
         foreach (var source in _sources)
         {
+            var name = Parent.Length > 0 ? $"{Parent}/{source.Name}" : source.Name;
             if (source.Open is not null)
             {
-                yield return new UploadPart(source.Name, MultipartUpload.FileType, source.Open) { AbsolutePath = source.Path };
+                yield return new UploadPart(name, MultipartUpload.FileType, source.Open) { AbsolutePath = source.Path };
                 continue;
             }
 
-            using var files = FolderWalk.List(source.Path, source.Name, _filter, CountSkipped).GetEnumerator();
+            using var files = FolderWalk.List(source.Path, name, _filter, CountSkipped).GetEnumerator();
             while (Noting(files.MoveNext))
             {
                 cancel.ThrowIfCancellationRequested();

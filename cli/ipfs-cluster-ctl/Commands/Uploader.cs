@@ -8,7 +8,7 @@ using Ipld;
 
 namespace Cluster.Ctl.Commands;
 
-/// <summary>Sends the content of <c>add</c> and <c>sites publish</c>: only its new blocks where that helps, and otherwise all.</summary>
+/// <summary>Sends the content of a command: only its new blocks where that helps, and otherwise all.</summary>
 internal sealed class Uploader(Invocation invocation, CtlContext context, UploadSources sources, GoQuery parameters, AddProgress? progress)
 {
     private const int UsualChunkBytes = 256 << 10;
@@ -30,6 +30,9 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
 
     /// <inheritdoc cref="DeltaOptions.TrustsBase"/>
     public bool TrustsBase { get; init; }
+
+    /// <inheritdoc cref="DeltaOptions.IsAddition"/>
+    public bool IsAddition { get; init; }
 
     /// <summary>Whether the user has asked for pieces.</summary>
     public bool Resumes { get; init; }
@@ -74,7 +77,7 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
             return null;
         if (FindObstacle() is { } obstacle)
         {
-            if (IsDeltaWanted)
+            if (IsDeltaWanted && !IsAddition)
                 await NoteAsync($"sending everything, because {obstacle}");
             return null;
         }
@@ -120,6 +123,7 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
             CheckBaseAsync = CheckBaseAsync,
             ContentBytes = sources.TotalBytes(),
             TrustsBase = TrustsBase,
+            IsAddition = IsAddition,
             WantsPieces = wantsPieces,
             KeepsPiecesAtQuota = Resumes,
             ListsEntries = ListsEntries,

@@ -120,14 +120,14 @@ internal static class SiteOutput
             yield return conflict;
     }
 
-    private static string ToLines(IEnumerable<string> lines) =>
+    public static string ToLines(IEnumerable<string> lines) =>
         string.Concat(lines.Select(static line => TerminalText.Escape(line) + "\n"));
 
-    private static string OrDash(string text) => text.Length > 0 ? text : "-";
+    public static string OrDash(string text) => text.Length > 0 ? text : "-";
 
-    private static string FormatTime(Timestamp time) => time.ToDateTime().ToString("s", CultureInfo.InvariantCulture) + "Z";
+    public static string FormatTime(Timestamp time) => time.ToDateTime().ToString("s", CultureInfo.InvariantCulture) + "Z";
 
-    private static string FormatTable(string[] titles, IEnumerable<string[]> rows) =>
+    public static string FormatTable(string[] titles, IEnumerable<string[]> rows) =>
         new Table(ushort.MaxValue, [.. titles.Select((title, i) => new Table.Column(title) { IsOptional = i == titles.Length - 1 })])
             .Format(rows);
 }

@@ -36,6 +36,9 @@ public sealed record DeltaOptions
     /// <summary>Whether the holders' last hashes of the base and the pieces are accepted, although they precede this run.</summary>
     public bool TrustsBase { get; init; }
 
+    /// <summary>Whether the content is meant to join the base and not to replace it, so that having nothing in common is normal.</summary>
+    public bool IsAddition { get; init; }
+
     /// <summary>Whether the content goes in pieces even without a base. Otherwise an ordinary add is cheaper.</summary>
     public bool WantsPieces { get; init; }
 

@@ -57,20 +57,6 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
         }
     }
 
-    /// <summary>
-    /// Collects the blocks of the pieces, and stops at the first page of the base, so that its time does not depend on the base's size.
-    /// </summary>
-    /// <returns>Whether the base can be used. If it cannot although <see cref="HasBase"/> is true, it is damaged.</returns>
-    public Task<bool> FindBaseAsync(KnownBlockSet known, CancellationToken cancellationToken) => RepeatAsync(
-        async () =>
-        {
-            var page = await ReadPagesAsync(CreateListRequest(), known, cancellationToken)
-                .FirstOrDefaultAsync(static each => each.Base.Length > 0, cancellationToken);
-            HasListed = true;
-            return page is { Fingerprints.IsEmpty: false };
-        },
-        cancellationToken);
-
     public async Task SendPieceAsync(MultipartUpload upload, long bytes, CancellationToken cancellationToken)
     {
         await SendAsync("piece", upload, bytes, cancellationToken);

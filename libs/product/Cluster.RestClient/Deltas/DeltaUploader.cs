@@ -109,7 +109,8 @@ public sealed class DeltaUploader(ClusterClient client, DeltaOptions options, Ti
 
     private async Task<DeltaResult> ImportAsync(KnownBlockSet known, Task listing, CancellationToken cancellationToken)
     {
-        var probe = _requests.HasBase && options.Parameters.Get("format") != "car" ? new BaseProbe(known, options.Parameters) : null;
+        var expectsMatch = _requests.HasBase && !options.IsAddition && options.Parameters.Get("format") != "car";
+        var probe = expectsMatch ? new BaseProbe(known, options.Parameters) : null;
         var import = new LocalImport(options, probe);
         await using var sink = new DeltaSink(known, listing, _requests, options);
         var root = await import.RunAsync(sink, cancellationToken);

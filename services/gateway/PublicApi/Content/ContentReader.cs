@@ -34,9 +34,10 @@ internal sealed class ContentReader(ServiceClients peer)
     }
 
     /// <summary>Requires a pin that the caller may see. Otherwise the API would be an open IPFS gateway.</summary>
-    public async Task<ContentTarget> FindAsync(string cid, string path, CancellationToken cancellationToken)
+    public async Task<ContentTarget> FindAsync(string content, string path, CancellationToken cancellationToken)
     {
-        var names = EntryPaths.Split(path);
+        var resolved = await peer.ResolveAsync(content, path, cancellationToken);
+        var (cid, names) = (resolved.Cid, EntryPaths.Split(resolved.Path));
         var given = ApiFields.ParseCid(cid, "cid").ToCid();
         var pin = await FindPinAsync(given, cancellationToken)
             ?? (given.TryGetOtherVersion(out var other) ? await FindPinAsync(other, cancellationToken) : null)
@@ -60,7 +61,7 @@ internal sealed class ContentReader(ServiceClients peer)
         }
 
         var name = names is [.., var last] ? last : pin.Options?.Name ?? "";
-        return new(root, string.Join('/', names), name) { IsSharded = pin.Type == V1.PinType.Meta };
+        return new(root, string.Join('/', names), name) { IsSharded = pin.Type == V1.PinType.Meta, Warnings = resolved.Warnings };
     }
 
     public async Task<ContentInfo> DescribeAsync(ContentTarget target, CancellationToken cancellationToken)
@@ -73,6 +74,7 @@ internal sealed class ContentReader(ServiceClients peer)
             Name = target.Name,
             Cid = entry.Cid.IsEmpty ? target.Root.ToString() : ApiFields.FormatCid(entry.Cid),
             Type = type,
+            Warnings = { target.Warnings },
             SizeBytes = long.CreateSaturating(entry.Size),
             DagSizeBytes = long.CreateSaturating(entry.DagSize),
             MediaType = type != EntryType.File ? "" : MediaTypes.FindByName(target.Name)

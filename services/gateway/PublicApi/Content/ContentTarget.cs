@@ -14,6 +14,9 @@ internal sealed record ContentTarget(Cid Root, string Path, string Name)
     /// <summary>Whether the pin is the root of sharded content, which no single peer holds.</summary>
     public bool IsSharded { get; init; }
 
+    /// <summary>What the caller should know about the name by which it has asked.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
     /// <summary>A name under which a browser can save the content. The name of a pin is free text, and may be empty.</summary>
     public string FileName
     {

@@ -24,7 +24,10 @@ internal sealed class LinkUrlHook(ServiceClients peer, ContentApiSection? gatewa
 
     public async Task<IMessage> InvokeAsync(IMessage request, ServerCallContext context, UnaryServerMethod<IMessage, IMessage> send)
     {
-        var (wanted, link) = ((CreateLinkRequest)request, (Link)await send(request, context));
+        var wanted = (CreateLinkRequest)request;
+        var resolved = await peer.ResolveAsync(wanted.Cid, wanted.Path, context.CancellationToken);
+        (wanted.Cid, wanted.Path) = (resolved.Cid, resolved.Path);
+        var link = (Link)await send(wanted, context);
         var target = await _reader.FindAsync(wanted.Cid, wanted.Path, context.CancellationToken);
         var entry = await _reader.DescribeAsync(target, context.CancellationToken);
 

@@ -1,0 +1,23 @@
+using Cluster.CommandLine;
+using Cluster.Contracts.Api.V1;
+using Cluster.Ctl.Commands;
+using Option = Cluster.CommandLine.Option;
+
+namespace Cluster.Ctl.Folders;
+
+/// <summary>The options and arguments that several <c>folder</c> commands have.</summary>
+internal static class FolderOptions
+{
+    public static Option Unpin { get; } = Option.Boolean("Unpin the old version once the new one has its copies", "unpin");
+
+    public static Option Message { get; } = Option.Text("A note of up to 1,000 characters for the list of versions", "message", "m");
+
+    public static Option Owner { get; } = Option.Text("For an administrator: mean the folder of this user", "owner");
+
+    public static Option[] Change { get; } = [Unpin, Message, ProfileOption.Option];
+
+    public static string GetName(Invocation invocation) => ApiCommand.GetArgument(invocation, "the name of one folder; see \"folder ls\"");
+
+    /// <summary>Returns the format for a command that makes no files, so that only a profile matters.</summary>
+    public static FolderFormat ReadProfile(Invocation invocation) => new() { Profile = ProfileOption.Read(invocation)?.Name ?? "" };
+}

@@ -1,0 +1,216 @@
+using Cluster.CommandLine;
+using Cluster.Contracts.Api.V1;
+using Cluster.Ctl.Commands;
+using Cluster.Ctl.Output;
+using Option = Cluster.CommandLine.Option;
+
+namespace Cluster.Ctl.Folders;
+
+/// <summary>The <c>folder</c> commands that show and manage versions.</summary>
+internal static class VersionCommands
+{
+    private const int PageSize = 1000;
+
+    public static Command List { get; } = new("ls", "List the folders, or the entries of one")
+    {
+        Description = """
+            Without an argument, lists the folders that have been changed, with their newest
+            versions. Any other pinned directory with a name joins them at its first change.
+            With an argument, it does what "ls" does.
+
+            Example:
+              ipfs-cluster-ctl folder ls
+            """,
+        Arguments = "[FOLDER[/PATH]]",
+        MaxArguments = 1,
+        Options = ListCommand.Command.Options,
+        Action = static (invocation, cancellationToken) =>
+            (invocation.Arguments.Count > 0 ? ListCommand.Command.Action! : CtlContext.Command(ListAsync))(invocation, cancellationToken),
+    };
+
+    public static Command Versions { get; } = new("versions", "List the versions of a folder")
+    {
+        Description = """
+            The newest comes first. Wherever content is read, NAME@VERSION means one of them,
+            by its number, its ID or its CID.
+
+            Example:
+              ipfs-cluster-ctl folder versions photos
+            """,
+        Arguments = "<FOLDER>",
+        Options = [Option.Integer("Show only this many", "limit"), FolderOptions.Owner],
+        Action = CtlContext.Command(ListVersionsAsync),
+    };
+
+    public static Command Diff { get; } = new("diff", "List the paths in which two versions differ")
+    {
+        Description = """
+            Prints "added", "removed" or "changed" and the path. With one argument, compares
+            that version with the one before it. Both versions must be pinned.
+
+            Examples:
+              ipfs-cluster-ctl folder diff photos
+              ipfs-cluster-ctl folder diff photos@3 photos
+            """,
+        Arguments = "[OLD] <NEW>",
+        MaxArguments = 2,
+        Action = CtlContext.Command(DiffAsync),
+    };
+
+    public static Command Rollback { get; } = new("rollback", "Return a folder to an earlier version")
+    {
+        Description = """
+            Adds a version with the content of the earlier one, and prints its CID. Nothing is
+            unpinned, so you can undo it in the same way. If the folder has several heads,
+            --to chooses one of them.
+
+            Example:
+              ipfs-cluster-ctl folder rollback --to 3 photos
+            """,
+        Arguments = "<FOLDER>",
+        Options =
+        [
+            Option.Text("The `VERSION` to return to; by default the newest pinned one with other content", "to"),
+            FolderOptions.Message,
+            FolderOptions.Owner,
+        ],
+        Action = FolderChange.Command(RollBackAsync),
+    };
+
+    public static Command Merge { get; } = new("merge", "Join the heads that a folder has after a network partition")
+    {
+        Description = """
+            Adds a version that has the changes of all heads, and prints its CID. Notes list
+            the paths that several heads have changed. These get the entry of the preferred
+            head, and the other entries stay in the former heads, which remain pinned.
+
+            Example:
+              ipfs-cluster-ctl folder merge photos
+            """,
+        Arguments = "<FOLDER>",
+        Options =
+        [
+            Option.Text("The `VERSION` that wins a conflict; by default the one that the name selects", "prefer"),
+            Option.Boolean("Only list the conflicts", "dry-run"),
+            FolderOptions.Message,
+            ProfileOption.Option,
+        ],
+        Action = FolderChange.Command(MergeAsync),
+    };
+
+    public static Command Set { get; } = new("set", "Limit the versions that a folder keeps")
+    {
+        Description = """
+            A version beyond either limit is unpinned, now and after later changes. The newest
+            version always stays, and so do those that "add" or "pin update" has made.
+
+            Example:
+              ipfs-cluster-ctl folder set --keep 20 --keep-age 720h photos
+            """,
+        Arguments = "<FOLDER>",
+        Options =
+        [
+            Option.Integer("Keep this many versions; 0: no limit", "keep"),
+            Option.Duration("Keep a version for this time after another has followed it; 0: no limit", "keep-age"),
+            FolderOptions.Owner,
+        ],
+        Action = FolderChange.Command(SetAsync),
+    };
+
+    private static async Task ListAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
+    {
+        if (Array.Find(["unsorted", "recursive", "search", "limit", "page-token"], invocation.IsGiven) is { } option)
+            throw new CommandException("parsing arguments", $"--{option} applies to the entries of a folder, so name one");
+        var (request, all) = (new ListFoldersRequest { PageSize = PageSize }, new ListFoldersResponse());
+        do
+        {
+            var page = await context.Client.CallAsync<ListFoldersResponse>(request, cancellationToken);
+            all.Folders.Add(page.Folders);
+            request.PageToken = page.NextPageToken;
+        }
+        while (request.PageToken.Length > 0);
+        await ApiCommand.PrintAsync(invocation, context, all, FolderOutput.Format(all.Folders));
+    }
+
+    private static async Task ListVersionsAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
+    {
+        var limit = !invocation.IsGiven("limit") ? int.MaxValue
+            : invocation.Integer("limit") is > 0 and var given ? given : throw new CommandException("parsing --limit", "give 1 or more");
+        var request = new ListFolderVersionsRequest { Folder = FolderOptions.GetName(invocation), Owner = invocation.Text("owner") };
+        var all = new ListFolderVersionsResponse();
+        do
+        {
+            request.PageSize = Math.Min(PageSize, limit - all.Versions.Count);
+            var page = await context.Client.CallAsync<ListFolderVersionsResponse>(request, cancellationToken);
+            all.Folder ??= page.Folder;
+            all.Versions.Add(page.Versions);
+            all.OtherPins.Add(page.OtherPins);
+            request.PageToken = page.NextPageToken;
+        }
+        while (request.PageToken.Length > 0 && all.Versions.Count < limit);
+        await ApiCommand.PrintAsync(invocation, context, all, FolderOutput.Format(all));
+        if (all.Folder is { Heads.Count: > 1 })
+            await FolderChange.NoteAsync(invocation, "the folder has several heads. Join them with \"folder merge\" before you change it.");
+    }
+
+    private static async Task DiffAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
+    {
+        var request = invocation.Arguments switch
+        {
+            [var from, var to] => new DiffFolderRequest { From = from, To = to },
+            [var to] => new DiffFolderRequest { To = to },
+            _ => throw new CommandException("parsing arguments", "give one or two versions, such as photos@3 photos"),
+        };
+        await foreach (var difference in context.Client.CallStreamAsync<FolderDifference>(request, cancellationToken))
+            await ApiCommand.PrintAsync(invocation, context, difference, FolderOutput.Format(difference));
+    }
+
+    private static async Task RollBackAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
+    {
+        var request = new RollBackFolderRequest
+        {
+            Folder = FolderOptions.GetName(invocation),
+            Owner = invocation.Text("owner"),
+            Version = invocation.Text("to"),
+            Message = invocation.Text("message"),
+        };
+        await FolderChange.PrintAsync(invocation, await context.Client.CallAsync<ChangeFolderResponse>(request, cancellationToken));
+    }
+
+    private static async Task MergeAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
+    {
+        var request = new MergeFolderRequest
+        {
+            Folder = FolderOptions.GetName(invocation),
+            Prefer = invocation.Text("prefer"),
+            DryRun = invocation.Boolean("dry-run"),
+            Message = invocation.Text("message"),
+            Format = FolderOptions.ReadProfile(invocation),
+        };
+        var merged = await context.Client.CallAsync<MergeFolderResponse>(request, cancellationToken);
+        var text = request.DryRun ? $"Heads: {merged.HeadCount}. Conflicts: {merged.ConflictCount}.\n" : $"{merged.Version.Cid}\n";
+        await ApiCommand.PrintAsync(invocation, context, merged, text);
+        await FolderChange.NoteAsync(invocation, merged.Conflicts.Select(static path => $"several heads have changed \"{path}\"."));
+        if (merged.ConflictCount > merged.Conflicts.Count)
+            await FolderChange.NoteAsync(invocation, $"there are {merged.ConflictCount - merged.Conflicts.Count} more conflicts.");
+        if (merged.HeadCount == 1)
+            await FolderChange.NoteAsync(invocation, "the folder has one head, so there is nothing to merge.");
+    }
+
+    private static async Task SetAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
+    {
+        var request = new UpdateFolderRequest
+        {
+            Folder = FolderOptions.GetName(invocation),
+            Owner = invocation.Text("owner"),
+            KeepAge = ApiCommand.GetDuration(invocation, "keep-age"),
+        };
+        if (invocation.IsGiven("keep"))
+            request.KeepVersions = invocation.Integer("keep");
+        else if (request.KeepAge is null)
+            throw new CommandException("parsing arguments", "give --keep, --keep-age or both");
+        var updated = await context.Client.CallAsync<UpdateFolderResponse>(request, cancellationToken);
+        var text = $"{FolderOutput.Format([updated.Folder])}Unpinned {HumanReadable.Count(updated.DroppedCount, "version")}.\n";
+        await ApiCommand.PrintAsync(invocation, context, updated, text);
+    }
+}
