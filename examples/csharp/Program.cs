@@ -1,12 +1,14 @@
-// Adds a folder with two copies, finds it, reads it back, and sees its unpin as an event.
-//   CLUSTER_API_KEY=... dotnet run HOST:9094 FOLDER
+// Adds a folder, finds it, reads it back, replaces a nested file, and sees the unpin of the old version as an event.
+//   [CLUSTER_API_KEY=...] dotnet run http://127.0.0.1:9094 FOLDER
 using Cluster.Contracts.Api.V1;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 
-using var channel = GrpcChannel.ForAddress($"https://{args[0]}");
-var key = new Metadata { { "authorization", $"Bearer {Environment.GetEnvironmentVariable("CLUSTER_API_KEY")}" } };
+using var channel = GrpcChannel.ForAddress(args[0].Contains("://", StringComparison.Ordinal) ? args[0] : $"https://{args[0]}");
+var key = new Metadata();
+if (Environment.GetEnvironmentVariable("CLUSTER_API_KEY") is { Length: > 0 } secret)
+    key.Add("authorization", $"Bearer {secret}");
 var content = new ContentService.ContentServiceClient(channel);
 var pins = new PinService.PinServiceClient(channel);
 
@@ -16,8 +18,8 @@ var files = Directory.GetFiles(folder, "*", SearchOption.AllDirectories)
     .Select(file => Path.GetRelativePath(folder, file).Replace(Path.DirectorySeparatorChar, '/')).Order(StringComparer.Ordinal).ToList();
 
 using var add = content.Add(key);
-var options = new PinOptions { Name = Path.GetFileName(folder), Metadata = { ["example"] = "csharp" }, MinCopies = 2 };
-await add.RequestStream.WriteAsync(new() { Options = new() { Pin = options, Wait = new() { Copies = 2 }, Wrap = true } });
+var options = new PinOptions { Name = "csharp-example", Metadata = { ["example"] = "csharp" } };
+await add.RequestStream.WriteAsync(new() { Options = new() { Pin = options, Wait = new(), Wrap = true } });
 var buffer = new byte[64 * 1024];
 foreach (var path in files)
 {
@@ -36,7 +38,7 @@ do
 {
     var page = await pins.ListPinsAsync(search, key);
     foreach (var pin in page.Pins)
-        Console.WriteLine($"found {pin.Cid} on {pin.Allocations.Count} peers");
+        Console.WriteLine($"found {pin.Cid} {pin.Name}");
     search.PageToken = page.NextPageToken;
 }
 while (search.PageToken.Length > 0);
@@ -53,6 +55,12 @@ foreach (var path in files)
 
 using var watch = new EventService.EventServiceClient(channel).WatchEvents(new() { Cid = cid, Types_ = { "pin.removed" } }, key);
 await watch.ResponseStream.MoveNext(); // The first message says that the watch has begun.
-await pins.DeletePinAsync(new() { Cid = cid }, key);
+var put = new PutStep { Path = "notes/today.txt", Data = ByteString.CopyFromUtf8("Hello") };
+var changed = await new FolderService.FolderServiceClient(channel)
+    .ChangeFolderAsync(new() { Folder = options.Name, Steps = { new FolderStep { Put = put } }, Unpin = true }, key);
+using var note = content.ReadContent(new() { Cid = options.Name, Path = put.Path }, key);
+Console.WriteLine($"changed {changed.Cid} {(await note.ResponseStream.ReadAllAsync().FirstAsync()).Data.ToStringUtf8()}");
+
 var removal = await watch.ResponseStream.ReadAllAsync().SelectMany(message => message.Events).FirstAsync();
 Console.WriteLine($"{removal.Type} {removal.Cid}");
+await pins.DeletePinAsync(new() { Cid = changed.Cid }, key);

@@ -1,7 +1,7 @@
-// Adds a folder with two copies, finds it, reads it back, and sees its unpin as an event.
-//   CLUSTER_API_KEY=... node client.mjs HOST:9094 FOLDER
+// Adds a folder, finds it, reads it back, replaces a nested file, and sees the unpin of the old version as an event.
+//   [CLUSTER_API_KEY=...] node client.mjs http://127.0.0.1:9094 FOLDER
 import { createReadStream, readdirSync, readFileSync, statSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
@@ -9,20 +9,22 @@ import grpc from '@grpc/grpc-js'
 import { loadSync } from '@grpc/proto-loader'
 
 const [address, folder] = process.argv.slice(2)
-const protos = ['content', 'pins', 'events'].map((name) => `ipfscluster/api/v1/${name}.proto`)
+const protos = ['content', 'pins', 'folders', 'events'].map((name) => `ipfscluster/api/v1/${name}.proto`)
 const includeDirs = [fileURLToPath(new URL('../../protos', import.meta.url))]
 const api = grpc.loadPackageDefinition(loadSync(protos, { includeDirs, defaults: true })).ipfscluster.api.v1
-const [content, pins, events] = [api.ContentService, api.PinService, api.EventService]
-  .map((Service) => new Service(address, grpc.credentials.createSsl()))
+const credentials = address.startsWith('http://') ? grpc.credentials.createInsecure() : grpc.credentials.createSsl()
+const [content, pins, folders, events] = [api.ContentService, api.PinService, api.FolderService, api.EventService]
+  .map((Service) => new Service(address.replace(/^https?:\/\//, ''), credentials))
 const key = new grpc.Metadata()
-key.set('authorization', `Bearer ${process.env.CLUSTER_API_KEY}`)
+if (process.env.CLUSTER_API_KEY) key.set('authorization', `Bearer ${process.env.CLUSTER_API_KEY}`)
 
+const name = 'node-example'
 const metadata = { example: 'node' }
 // Sorting keeps the files of a directory together.
 const files = readdirSync(folder, { recursive: true }).filter((path) => statSync(join(folder, path)).isFile()).sort()
 
 async function * upload () {
-  yield { options: { pin: { name: basename(folder), metadata, minCopies: 2 }, wait: { copies: 2 }, wrap: true } }
+  yield { options: { pin: { name, metadata }, wait: {}, wrap: true } }
   for (const path of files) {
     yield { path }
     for await (const data of createReadStream(join(folder, path))) yield { data }
@@ -35,7 +37,7 @@ console.log('added', cid)
 let pageToken = ''
 do {
   const page = await promisify(pins.listPins).call(pins, { metadata, pageToken }, key)
-  for (const pin of page.pins) console.log(`found ${pin.cid} on ${pin.allocations.length} peers`)
+  for (const pin of page.pins) console.log('found', pin.cid, pin.name)
   pageToken = page.nextPageToken
 } while (pageToken)
 
@@ -47,8 +49,13 @@ for (const path of files) {
 const watch = events.watchEvents({ cid, types: ['pin.removed'] }, key)
 const messages = watch[Symbol.asyncIterator]()
 await messages.next() // The first message says that the watch has begun.
-await promisify(pins.deletePin).call(pins, { cid }, key)
+const steps = [{ put: { path: 'notes/today.txt', data: Buffer.from('Hello') } }]
+const changed = await promisify(folders.changeFolder).call(folders, { folder: name, steps, unpin: true }, key)
+const note = await content.readContent({ cid: name, path: 'notes/today.txt' }, key).map((part) => part.data).toArray()
+console.log('changed', changed.cid, Buffer.concat(note).toString())
+
 let event
 while (!event) [event] = (await messages.next()).value.events
 console.log(event.type, event.cid)
-watch.cancel()
+watch.on('error', () => {}).cancel() // A cancelled stream ends with an error.
+await promisify(pins.deletePin).call(pins, { cid: changed.cid }, key)

@@ -1,6 +1,6 @@
-"""Adds a folder with two copies, finds it, reads it back, and sees its unpin as an event.
+"""Adds a folder, finds it, reads it back, replaces a nested file, and sees the unpin of the old version as an event.
 
-CLUSTER_API_KEY=... python client.py HOST:9094 FOLDER
+[CLUSTER_API_KEY=...] python client.py http://127.0.0.1:9094 FOLDER
 """
 
 import os
@@ -13,15 +13,19 @@ from ipfscluster.api.v1.content_pb2 import AddOptions, AddRequest, ReadContentRe
 from ipfscluster.api.v1.content_pb2_grpc import ContentServiceStub
 from ipfscluster.api.v1.events_pb2 import WatchEventsRequest
 from ipfscluster.api.v1.events_pb2_grpc import EventServiceStub
+from ipfscluster.api.v1.folders_pb2 import ChangeFolderRequest, FolderStep, PutStep
+from ipfscluster.api.v1.folders_pb2_grpc import FolderServiceStub
 from ipfscluster.api.v1.pins_pb2 import DeletePinRequest, ListPinsRequest, PinOptions, PinWait
 from ipfscluster.api.v1.pins_pb2_grpc import PinServiceStub
 
+NAME = "python-example"
 METADATA = {"example": "python"}
+KEY = (("authorization", f"Bearer {secret}"),) if (secret := os.environ.get("CLUSTER_API_KEY")) else ()
 
 
 def upload(folder: Path, files: list[Path]) -> Iterator[AddRequest]:
-    pin = PinOptions(name=folder.name, metadata=METADATA, min_copies=2)
-    yield AddRequest(options=AddOptions(pin=pin, wait=PinWait(copies=2), wrap=True))
+    pin = PinOptions(name=NAME, metadata=METADATA)
+    yield AddRequest(options=AddOptions(pin=pin, wait=PinWait(), wrap=True))
     for file in files:
         yield AddRequest(path=file.as_posix())
         with (folder / file).open("rb") as stream:
@@ -33,30 +37,36 @@ def run(channel: grpc.Channel, folder: Path) -> None:
     content, pins = ContentServiceStub(channel), PinServiceStub(channel)
     # Sorting keeps the files of a directory together.
     files = sorted(path.relative_to(folder) for path in folder.rglob("*") if path.is_file())
-    cid = content.Add(upload(folder, files)).roots[0].cid
+    cid = content.Add(upload(folder, files), metadata=KEY).roots[0].cid
     print("added", cid)
 
     search = ListPinsRequest(metadata=METADATA)
     while True:
-        page = pins.ListPins(search)
+        page = pins.ListPins(search, metadata=KEY)
         for pin in page.pins:
-            print("found", pin.cid, "on", len(pin.allocations), "peers")
+            print("found", pin.cid, pin.name)
         search.page_token = page.next_page_token
         if not search.page_token:
             break
 
-    for file in files:
-        data = b"".join(part.data for part in content.ReadContent(ReadContentRequest(cid=cid, path=file.as_posix())))
-        print("read", file.as_posix(), "intact" if data == (folder / file).read_bytes() else "CHANGED")
+    def read(pin: str, path: str) -> bytes:
+        return b"".join(part.data for part in content.ReadContent(ReadContentRequest(cid=pin, path=path), metadata=KEY))
 
-    watch = EventServiceStub(channel).WatchEvents(WatchEventsRequest(cid=cid, types=["pin.removed"]))
+    for file in files:
+        print("read", file.as_posix(), "intact" if read(cid, file.as_posix()) == (folder / file).read_bytes() else "CHANGED")
+
+    watch = EventServiceStub(channel).WatchEvents(WatchEventsRequest(cid=cid, types=["pin.removed"]), metadata=KEY)
     next(watch)  # The first message says that the watch has begun.
-    pins.DeletePin(DeletePinRequest(cid=cid))
+    step = FolderStep(put=PutStep(path="notes/today.txt", data=b"Hello"))
+    changed = FolderServiceStub(channel).ChangeFolder(ChangeFolderRequest(folder=NAME, steps=[step], unpin=True), metadata=KEY)
+    print("changed", changed.cid, read(NAME, "notes/today.txt").decode())
+
     event = next(event for message in watch for event in message.events)
     print(event.type, event.cid)
+    pins.DeletePin(DeletePinRequest(cid=changed.cid), metadata=KEY)
 
 
 if __name__ == "__main__":
-    key = grpc.access_token_call_credentials(os.environ["CLUSTER_API_KEY"])
-    with grpc.secure_channel(sys.argv[1], grpc.composite_channel_credentials(grpc.ssl_channel_credentials(), key)) as connection:
+    scheme, _, address = sys.argv[1].rpartition("://")
+    with grpc.insecure_channel(address) if scheme == "http" else grpc.secure_channel(address, grpc.ssl_channel_credentials()) as connection:
         run(connection, Path(sys.argv[2]))

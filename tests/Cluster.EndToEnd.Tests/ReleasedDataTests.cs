@@ -40,6 +40,7 @@ public sealed class ReleasedDataTests
             await AssertRequestsAsync(peer, Path.Combine(folder, "requests.json"));
             await AssertAccessAsync(peer, folder, keys);
             await AssertSitesAsync(peer, folder);
+            await AssertAlbumAsync(peer, folder);
             Assert.Equal((await ExpectedAsync("pins.jsonl")).Select(WithoutStatus), (await AnswerAsync(peer, "pins")).Select(WithoutStatus));
             Assert.Equal(0, await peer.StopDaemonAsync());
 
@@ -48,6 +49,7 @@ public sealed class ReleasedDataTests
             await AssertRequestsAsync(peer, Path.Combine(folder, "requests.json"));
             await AssertAccessAsync(peer, folder, keys);
             await AssertSitesAsync(peer, folder);
+            await AssertAlbumAsync(peer, folder);
         }
         unpacked.Delete(recursive: true);
 
@@ -92,6 +94,12 @@ public sealed class ReleasedDataTests
         // The IPFS daemon began empty and has no peers, so it can pin only what the backup has brought whole.
         await Eventually.HoldsAsync(TimeSpan.FromMinutes(2),
             async () => (await AnswerAsync(peer, "pins?filter=error,queued,pinning,unexpectedly_unpinned")).FirstOrDefault(), () => peer.Log);
+        if (await AssertAlbumAsync(peer, folder) is { } album)
+        {
+            var changed = await RunAsync(
+                PublishedPrograms.Ctl, "--key", key, "--host", $"{peer.Rest}", "--enc", "json", "folder", "mkdir", "album/new");
+            Assert.Equal(album, (string?)JsonNode.Parse(changed)!["base"]);
+        }
 
         static string Describe(string line)
         {
@@ -213,6 +221,17 @@ public sealed class ReleasedDataTests
             var listed = await peer.Http.GetStringAsync(new Uri($"api/v1/{route}", UriKind.Relative));
             Assert.Empty(FindDifferences(JsonNode.Parse(recorded), JsonNode.Parse(listed)));
         }
+    }
+
+    /// <summary>Checks that the folder means its newest version, and returns that; null if the release has not recorded it.</summary>
+    private static async Task<string?> AssertAlbumAsync(PeerProcess peer, string folder)
+    {
+        var file = Path.Combine(folder, "album.txt");
+        if (!File.Exists(file))
+            return null;
+        var newest = (await File.ReadAllLinesAsync(file))[^1];
+        Assert.Equal(newest, (string?)(await peer.JsonAsync("api/v1/folders:resolve?name=album"))!["cid"]);
+        return newest;
     }
 
     private static bool HasSites(string folder) => File.Exists(Path.Combine(folder, "sites.json"));

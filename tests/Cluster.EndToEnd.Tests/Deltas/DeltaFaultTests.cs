@@ -164,7 +164,7 @@ public sealed class DeltaFaultTests(BalancedCluster peers, ReleasedProgramsFixtu
         string name, Func<System.Diagnostics.Process, ClusterMember, Task> kill, Func<UploadStep, bool> mustSucceed)
     {
         var key = await peers.AddUserAsync(name);
-        foreach (var step in Enum.GetValues<UploadStep>().Except([UploadStep.BeforeRead]))
+        foreach (var step in Enum.GetValues<UploadStep>())
         {
             var first = peers.Write(name, CreateFile(4 * ChunkBytes));
             var earlier = await peers.RunAsync(key, $"{Add} {name}");

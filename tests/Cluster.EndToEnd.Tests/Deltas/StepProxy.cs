@@ -14,9 +14,6 @@ public enum UploadStep
     /// <summary>The last request has been sent. The action runs while the peer commits the root and waits for its copies.</summary>
     AfterRoot,
     BeforeLastResponse,
-
-    /// <summary>Only a change of a stored folder has this step, in which it reads its base.</summary>
-    BeforeRead,
 }
 
 /// <summary>Passes connections to a port, and holds an upload at one of its steps while an action runs. It does so once.</summary>
@@ -79,7 +76,6 @@ internal sealed class StepProxy : IAsyncDisposable
         var line = Encoding.ASCII.GetString(buffer, 0, count).Split('\r')[0];
         var isRoot = line.Contains("format=delta");
         await ReachAsync(UploadStep.BeforeList, line.Contains("ListKnownBlocks"));
-        await ReachAsync(UploadStep.BeforeRead, line.Contains("ReadContent"));
         await ReachAsync(UploadStep.BeforeRoot, isRoot);
         if (IsClientGone())
             return;

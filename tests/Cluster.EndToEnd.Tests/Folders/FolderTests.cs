@@ -1,13 +1,13 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Content;
+using Cluster.EndToEnd.Tests.Deltas;
 using static Cluster.EndToEnd.Tests.Content.IpfsContent;
-using static Cluster.EndToEnd.Tests.Deltas.BalancedCluster;
 
-namespace Cluster.EndToEnd.Tests.Deltas;
+namespace Cluster.EndToEnd.Tests.Folders;
 
-/// <summary><c>folder put</c> and <c>folder rm</c>, through a load balancer.</summary>
-public sealed class FolderTests(BalancedCluster peers) : IClassFixture<BalancedCluster>
+/// <summary>The <c>folder</c> commands, through a load balancer.</summary>
+public sealed partial class FolderTests(BalancedCluster peers) : IClassFixture<BalancedCluster>
 {
     [NginxFact]
     public async Task A_new_version_has_the_cid_of_a_full_add_and_the_options_of_the_old_one()
@@ -76,7 +76,7 @@ public sealed class FolderTests(BalancedCluster peers) : IClassFixture<BalancedC
         await ExpectFailureAsync(peers.AdminKey, "folder rm common/first", "belongs to the user keeper");
         await RunAsync("add -r -Q --name common common");
 
-        await ExpectFailureAsync(peers.AdminKey, "folder put --unpin common/first common/second", "the user keeper keeps it too");
+        Assert.Contains("note: ", await RunAsync("folder put --unpin common/first common/second"));
 
         Assert.InRange(await peers.CountCopiesAsync($"{root}/first", File.ReadAllBytes(Path.Combine(peers.Folder, "common/first"))), 2, 3);
         await ExpectOnlyVersionAsync(key, "common", root);
@@ -94,10 +94,14 @@ public sealed class FolderTests(BalancedCluster peers) : IClassFixture<BalancedC
 
         await ExpectFailureAsync(peers.AdminKey, "folder put typo/first tpyo/", "you have no pin \"tpyo\"");
         await ExpectFailureAsync(peers.AdminKey, "folder put typo/first typo/sub/first typo/", "two sources");
-        await ExpectFailureAsync(peers.AdminKey, "folder put typo/copy typo/", "with the name \"twin\"");
         await ExpectFailureAsync(peers.AdminKey, "folder rm typo/first typo/sub", "Add -r");
         await ExpectFailureAsync(peers.AdminKey, "folder rm --profile unixfs-v1-2025 typo/first", "not added with this profile");
         await ExpectOnlyVersionAsync(peers.AdminKey, "typo", root);
+
+        // A version that equals another folder takes nothing from that one.
+        var twin = await RunAsync("folder put typo/copy typo/");
+        await RunAsync("folder rm --unpin typo/copy");
+        Assert.StartsWith(twin, await RunAsync("status twin"));
     }
 
     [NginxFact]
@@ -135,29 +139,18 @@ public sealed class FolderTests(BalancedCluster peers) : IClassFixture<BalancedC
     }
 
     [NginxFact]
-    public async Task A_version_that_appears_meanwhile_gets_the_change_or_is_reported()
+    public async Task Commands_that_run_at_the_same_time_all_succeed()
     {
         await AddAsync(peers.AdminKey, "busy");
-        var rival = "";
-        var (code, output) = await RaceAsync("a", "b", UploadStep.BeforeRead);
-        Assert.True(code == 0, output);
-        Assert.Equal(await HashAsync("busy"), ReadCid(output));
+        string[] names = ["a", "b", "c", "d", "e", "f"];
+        foreach (var name in names)
+            peers.Write($"busy/{name}", CreateFile(10));
 
-        (code, output) = await RaceAsync("e", "f", UploadStep.BeforeRead, "--unpin");
-        Assert.True(code == 0, output);
-        Assert.Equal(await HashAsync("busy"), ReadCid(output));
+        var roots = await Task.WhenAll(names.Select(name => RunAsync($"folder put --unpin busy/{name} busy")));
 
-        (code, output) = await RaceAsync("c", "d", UploadStep.BeforeRoot);
-        Assert.True(code == 1 && output.Contains($"again with {rival}"), output);
-        Assert.Equal(await HashAsync("busy"), await RunAsync($"folder put busy/c {rival}"));
-
-        Task<(int, string)> RaceAsync(string own, string other, UploadStep step, string options = "")
-        {
-            peers.Write($"busy/{own}", peers.Write($"busy/{other}", CreateFile(10)));
-            return peers.RunWithFaultAsync(
-                peers.AdminKey, $"folder put busy/{own} busy", step,
-                async _ => rival = await RunAsync($"folder put {options} busy/{other} busy"));
-        }
+        var whole = await HashAsync("busy");
+        Assert.Contains(whole, roots);
+        await peers.UntilAsync(async () => (await RunAsync("pin ls --name busy")).Split('\n') is [var only] && only.StartsWith(whole));
     }
 
     private Task<string> RunAsync(string command) => peers.RunAsync(peers.AdminKey, command);
