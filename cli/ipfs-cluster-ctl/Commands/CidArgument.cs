@@ -19,7 +19,8 @@ internal static class CidArgument
     public static async Task<(Cid Cid, string Path, string Name)> FindAsync(
         Invocation invocation, string text, CancellationToken cancellationToken)
     {
-        if (text.Length == 0 || IsContent(text))
+        // A misplaced key is not sent to the peer as a name.
+        if (text.Length == 0 || IsContent(text) || SecretText.Hide(text) != text)
         {
             var (cid, path) = ParseContent(text);
             return (cid, path, string.Empty);
@@ -34,7 +35,8 @@ internal static class CidArgument
         }
         catch (ClusterApiException error) when (error.Cause == ErrorCause.NotPinned)
         {
-            throw new CommandException(string.Empty, $"\"{text}\" is not a CID, and {error.Message.TrimEnd('.')}. {Advise(text)}");
+            var advice = Path.Exists(text) || text.StartsWith('/') || LooksLikeCid(text) ? $" {Advise(text)}" : "";
+            throw new CommandException(string.Empty, $"\"{text}\" is not a CID, and {error.Message.TrimEnd('.')}.{advice}");
         }
         catch (ClusterApiException error) when (error.Error.Code == 404 && error.Cause != ErrorCause.VersionUnpinned)
         {
@@ -107,13 +109,16 @@ internal static class CidArgument
     private static CommandException CreateError(string text) =>
         new(string.Empty, text.Length == 0 ? "a CID is missing. \"pin ls\" lists the pins." : $"\"{text}\" is not a CID. {Advise(text)}");
 
+    private static bool LooksLikeCid(string text) =>
+        text.StartsWith("Qm", StringComparison.Ordinal) || text.StartsWith("baf", StringComparison.Ordinal);
+
     private static string Advise(string text)
     {
         if (PinListItem.ParseTarget(text)?.Replace("/ipfs/", "", StringComparison.Ordinal).Split('/')[0] is { Length: > 0 } cid)
             return $"The CID in it is {cid}.";
         if (text.StartsWith('/') && !Path.Exists(text))
             return "A path has the form /ipfs/CID/name or /ipns/NAME.";
-        if (text.StartsWith("Qm", StringComparison.Ordinal) || text.StartsWith("baf", StringComparison.Ordinal))
+        if (LooksLikeCid(text))
             return "It looks like one that is cut off or mistyped; copy it again from \"pin ls\".";
         var find = $"To find the CID of a pin by its name, use \"pin ls --search {UsageAdvice.Quote(text)}\".";
         return Path.Exists(text) ? $"To upload the file, use \"add\". {find}" : find;

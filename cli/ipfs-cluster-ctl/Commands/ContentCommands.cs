@@ -68,7 +68,8 @@ internal static class ContentCommands
         if (invocation.Arguments.Count > 1)
             throw new CommandException(string.Empty, "get takes one CID. Name the place to save it with -o PATH.");
         var (cid, path, pinName) = await CidArgument.FindAsync(invocation, invocation.Argument(0), cancellationToken);
-        var name = (pinName.Length > 0 ? $"{pinName}/{path}".TrimEnd('/') : path).Split('/')[^1] is not ("" or "." or "..") and var last ? last : $"{cid}";
+        var fullPath = pinName.Length > 0 ? $"{pinName}/{path}".TrimEnd('/') : path;
+        var name = fullPath.Split('/')[^1] is not ("" or "." or "..") and var last ? last : $"{cid}";
         var target = ChooseTarget(invocation.Text("output"), LocalNames.Escape(name, OperatingSystem.IsWindows()));
         var progress = context.Json || !invocation.Channels.IsTerminal ? TextWriter.Null : invocation.Error;
         using var line = new ProgressBar(progress, context.Clock);

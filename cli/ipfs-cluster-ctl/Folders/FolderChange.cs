@@ -12,8 +12,7 @@ namespace Cluster.Ctl.Folders;
 internal sealed class FolderChange(Invocation invocation, FolderPath target, FolderFormat format)
 {
     /// <summary>Reports a refusal on standard error, because scripts take the standard output for the new CID.</summary>
-    public static Func<Invocation, CancellationToken, Task<int>> Command(
-        Func<Invocation, CtlContext, CancellationToken, Task> work, bool removes = false) =>
+    public static Func<Invocation, CancellationToken, Task<int>> Command(Func<Invocation, CtlContext, CancellationToken, Task> work) =>
         CtlContext.Command(async (invocation, context, cancellationToken) =>
         {
             try
@@ -22,8 +21,7 @@ internal sealed class FolderChange(Invocation invocation, FolderPath target, Fol
             }
             catch (ClusterApiException error) when (error.Error.Code is 400 or 404 or 409 or 412)
             {
-                var advice = error.Cause == ErrorCause.IsDirectory && removes ? ". Add -r to remove it with its contents." : ".";
-                throw new CommandException(string.Empty, PeerErrors.Describe(error).TrimEnd('.') + advice);
+                throw new CommandException(string.Empty, PeerErrors.Describe(error));
             }
         });
 

@@ -32,7 +32,7 @@ internal static class FolderCommands
                     """,
                 Arguments = "<FOLDER/PATH>...",
                 Options = [Option.Boolean("Remove directories with all that is in them", "recursive", "r"), .. FolderOptions.Change],
-                Action = FolderChange.Command(RemoveAsync, removes: true),
+                Action = FolderChange.Command(RemoveAsync),
             },
             CreateTransfer("mv", "Move or rename files within a stored folder", static step => new() { Move = step }),
             CreateTransfer("cp", "Copy files within a stored folder, which takes no space", static step => new() { Copy = step }),
@@ -65,7 +65,7 @@ internal static class FolderCommands
         var paths = await FolderPath.ResolveAllAsync(invocation, cancellationToken);
         return paths.TrueForAll(static path => path.Path.Length > 0) ? paths : throw new CommandException(
             "parsing arguments",
-            "give paths within one folder, such as photos/2026. A whole folder is made with \"add -r --name\" and removed with \"pin rm\".");
+            "give paths within one folder, such as photos/2026. For a whole folder, use \"add -r --name\" or \"pin rm\".");
     }
 
     private static Command CreateTransfer(string name, string summary, Func<TransferStep, FolderStep> createStep) => new(name, summary)

@@ -24,7 +24,8 @@ internal sealed record FolderPath(string Folder, string Cid, string Path)
 
         // Only a link is decoded. In any other path, spaces and percent signs belong to the names.
         var isLink = (text.StartsWith('/') || text.Contains("://", StringComparison.Ordinal)) && CidArgument.IsContent(text);
-        var request = new ResolveNameRequest { Name = isLink && CidArgument.ParseContent(text) is var (cid, path) ? $"{cid}/{path}" : text };
+        var name = isLink && CidArgument.ParseContent(text) is var (cid, path) ? $"{cid}/{path}" : text;
+        var request = new ResolveNameRequest { Name = name };
         var found = await CtlContext.Get(invocation).Client.CallAsync<ResolvedName>(request, cancellationToken);
         return new(found.Name.Length > 0 ? found.Name : found.Cid, found.Cid, Join(found.Path))
         {

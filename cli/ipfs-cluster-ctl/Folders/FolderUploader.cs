@@ -9,7 +9,7 @@ using Ipld;
 
 namespace Cluster.Ctl.Folders;
 
-/// <summary>Uploads the files of one <c>folder put</c> as a pin of their own, which ends with the change or else when this is disposed.</summary>
+/// <summary>Uploads the files of one <c>folder put</c> as a pin of their own. Disposing this ends the pin if the change has not.</summary>
 internal sealed class FolderUploader(Invocation invocation, CtlContext context, UploadSources sources) : IAsyncDisposable
 {
     private static readonly TimeSpan UnpinTimeout = TimeSpan.FromSeconds(10);
@@ -71,7 +71,7 @@ internal sealed class FolderUploader(Invocation invocation, CtlContext context, 
         catch (Exception error) when (error is ClusterApiException or OperationCanceledException)
         {
             if (error.GetCause() != ErrorCause.NotPinned)
-                await FolderChange.NoteAsync(invocation, $"the uploaded files stay pinned for seven days, unless you run \"pin rm {_root}\".");
+                await FolderChange.NoteAsync(invocation, $"the upload stays pinned for seven days, unless you run \"pin rm {_root}\".");
         }
     }
 }

@@ -27,7 +27,7 @@ internal static class PurgeCommand
             Option.Boolean("Do not ask on a terminal", "force", "f"),
             ProfileOption.Option,
         ],
-        Action = FolderChange.Command(RunAsync, removes: true),
+        Action = FolderChange.Command(RunAsync),
     };
 
     private static async Task RunAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)

@@ -8,7 +8,7 @@ using Option = Cluster.CommandLine.Option;
 
 namespace Cluster.Ctl.Folders;
 
-/// <summary><c>folder put</c>. Small files travel in the request of the change, and anything else is uploaded first and then linked.</summary>
+/// <summary><c>folder put</c>. Small files travel with the change, and anything else is uploaded first and then linked.</summary>
 internal static class PutCommand
 {
     // With the overhead of JSON, the request stays below the megabyte that proxies accept by default.
@@ -77,15 +77,14 @@ internal static class PutCommand
         {
             await using var upload = new FolderUploader(invocation, context, sources);
             var uploaded = await upload.SendAsync(new() { Folder = target.Folder, Format = format }, cancellationToken);
-            await ChangeAsync(isRenamed => [new()
-            {
-                Link = new() { Path = target.Path, Source = isRenamed ? $"{uploaded}/{sources.Names.Single()}" : uploaded, UnpinSource = true },
-            }]);
+            await ChangeAsync(isRenamed => [CreateLink(isRenamed ? $"{uploaded}/{sources.Names.Single()}" : uploaded)]);
             upload.IsUnpinned = true;
         }
 
         foreach (var note in sources.GetNotes(context.Json))
             await invocation.NoteAsync(note);
+
+        FolderStep CreateLink(string source) => new() { Link = new() { Path = target.Path, Source = source, UnpinSource = true } };
 
         string Place(string name, bool isRenamed) => FolderPath.Join([target.Path, .. name.Split('/').Skip(isRenamed ? 1 : 0)]);
 

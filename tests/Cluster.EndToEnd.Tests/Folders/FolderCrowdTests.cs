@@ -35,7 +35,7 @@ public sealed class FolderCrowdTests(ITestOutputHelper output)
         await RunClientsAsync(cluster, "before", TimeSpan.FromSeconds(5));
         await ExpectAllFilesAsync(cluster);
         foreach (var peer in cluster.Peers)
-            await cluster.ShowsAsync(async () => (await peer.LinesAsync("pins?local=true&filter=queued,pinning")).Any() ? "pins" : null);
+            await cluster.ShowsAsync(async () => await peer.LinesAsync("pins?local=true&filter=queued,pinning") is [] ? null : "pins");
 
         cluster.Separate(LinkState.Cut, cluster.Members[2]);
         foreach (var (peer, seen) in cluster.Peers.Zip([2, 2, 1]))

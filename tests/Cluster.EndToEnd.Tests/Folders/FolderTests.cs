@@ -73,10 +73,10 @@ public sealed partial class FolderTests(BalancedCluster peers) : IClassFixture<B
     {
         var key = await peers.AddUserAsync("keeper");
         var root = await AddAsync(key, "common");
-        await ExpectFailureAsync(peers.AdminKey, "folder rm common/first", "belongs to the user keeper");
+        await ExpectFailureAsync(peers.AdminKey, "folder rm common/first", "you have no pin");
         await RunAsync("add -r -Q --name common common");
 
-        Assert.Contains("note: ", await RunAsync("folder put --unpin common/first common/second"));
+        Assert.Contains("the user keeper keeps it too", await RunAsync("folder put --unpin common/first common/second"));
 
         Assert.InRange(await peers.CountCopiesAsync($"{root}/first", File.ReadAllBytes(Path.Combine(peers.Folder, "common/first"))), 2, 3);
         await ExpectOnlyVersionAsync(key, "common", root);
@@ -94,7 +94,7 @@ public sealed partial class FolderTests(BalancedCluster peers) : IClassFixture<B
 
         await ExpectFailureAsync(peers.AdminKey, "folder put typo/first tpyo/", "you have no pin \"tpyo\"");
         await ExpectFailureAsync(peers.AdminKey, "folder put typo/first typo/sub/first typo/", "two sources");
-        await ExpectFailureAsync(peers.AdminKey, "folder rm typo/first typo/sub", "Add -r");
+        await ExpectFailureAsync(peers.AdminKey, "folder rm typo/first typo/sub", "add -r");
         await ExpectFailureAsync(peers.AdminKey, "folder rm --profile unixfs-v1-2025 typo/first", "not added with this profile");
         await ExpectOnlyVersionAsync(peers.AdminKey, "typo", root);
 
