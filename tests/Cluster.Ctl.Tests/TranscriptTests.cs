@@ -58,7 +58,7 @@ public sealed class TranscriptTests : IDisposable
             var environment = (step["env"]?.AsObject() ?? []).ToDictionary(e => e.Key, e => e.Value!.GetValue<string>());
 
             // These make a request, unlike in v1.1.6, which must not reach a peer that runs on this machine.
-            if (arguments is ["peers", "rm", ..] or ["pin", "add", "--allocations", ..] or ["status", ['/', ..]])
+            if (arguments is ["peers", "rm", ..] or ["pin", "add", "--allocations", ..] or ["status", ['/', ..]] or [.., "bad"])
                 arguments = ["--host", Expand("<dead>"), .. arguments];
             var run = await CtlResult.OfAsync(arguments, environment);
             RecordedHelp.Reduce(step);

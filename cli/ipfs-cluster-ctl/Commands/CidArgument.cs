@@ -43,6 +43,11 @@ internal static class CidArgument
             // An older peer knows no names.
             throw CreateError(text);
         }
+        catch (ClusterApiException error) when (error.Error.Code == 0)
+        {
+            var reason = $"{Output.PeerErrors.Describe(error)}. {Output.PeerErrors.Advise(error)}";
+            throw new CommandException(string.Empty, $"\"{text}\" is not a CID, and the peer could not be asked for that name: {reason}");
+        }
     }
 
     /// <summary>Returns the CID that an argument names. A path is resolved by the peer, and so must lie within a pin.</summary>
