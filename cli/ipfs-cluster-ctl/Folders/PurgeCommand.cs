@@ -48,7 +48,11 @@ internal static class PurgeCommand
             await ApiCommand.PrintAsync(invocation, context, planned, FolderOutput.Format(planned));
         await invocation.Output.FlushAsync(cancellationToken);
         if (invocation.Boolean("dry-run"))
+        {
+            await FolderChange.NoteAsync(invocation, planned.Warnings);
             return;
+        }
+
         if (invocation.Channels is { IsTerminal: true, IsInputTerminal: true } && !invocation.Boolean("force")
             && !await ApiCommand.AskAsync(invocation, "Purge them for good?", cancellationToken))
         {
