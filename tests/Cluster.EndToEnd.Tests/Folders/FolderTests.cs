@@ -105,7 +105,7 @@ public sealed partial class FolderTests(BalancedCluster peers) : IClassFixture<B
     }
 
     [NginxFact]
-    public async Task A_base_with_damage_gets_no_new_version()
+    public async Task A_base_with_known_damage_allows_only_the_change_that_removes_it()
     {
         var key = await peers.AddUserAsync("unlucky");
         peers.Write("rotten/lost", CreateFile(100));
@@ -117,11 +117,14 @@ public sealed partial class FolderTests(BalancedCluster peers) : IClassFixture<B
         foreach (var member in peers.Cluster.Members.SelectMany(member => Enumerable.Repeat(member, 10)))
             Assert.Contains(root, await member.Peer.Http.GetStringAsync($"api/v1/knownBlocks?base={root}"));
 
-        // The base is trusted, so the damage shows only when Kubo measures the new version, which is in the pinset by then.
-        await ExpectFailureAsync(key, "folder rm --unpin rotten/first", "was unpinned again");
+        // The base is trusted, so a change notices only the damage that a scrub has found.
         await peers.TryRunAsync(peers.AdminKey, $"scrub {root}");
         await ExpectFailureAsync(key, "folder rm --unpin rotten/first", "is damaged");
-        await ExpectOnlyVersionAsync(key, "rotten", root);
+        await peers.UntilAsync(async () => (await peers.RunAsync(key, "pin ls")).Split('\n') is [var only] && only.StartsWith(root));
+
+        var mended = await peers.RunAsync(key, "folder rm --unpin rotten/lost");
+        var kept = await File.ReadAllBytesAsync(Path.Combine(peers.Folder, "rotten/first"));
+        Assert.InRange(await peers.CountCopiesAsync($"{mended}/first", kept), 2, 3);
     }
 
     [NginxFact]
