@@ -96,7 +96,7 @@ public sealed class ScrubTests
             && (string?)job["type"] == "JOB_TYPE_SCRUB" && job["progress"] is { } progress && progress["timeLeft"] is not null
             && Parse((string)progress["remainingBytes"]!) is > 0 and var left && left < Parse((string)progress["totalBytes"]!));
 
-        static long Parse(string number) => long.Parse(number, CultureInfo.InvariantCulture);
+        static long Parse(string number) => (long)double.Parse(number, CultureInfo.InvariantCulture);
 
         // A scrape leaves out a service that answers late.
         async Task<(long? Bytes, long? Seconds)> ReadMetricsAsync()
