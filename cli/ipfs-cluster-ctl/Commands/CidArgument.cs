@@ -35,8 +35,7 @@ internal static class CidArgument
         }
         catch (ClusterApiException error) when (error.Cause == ErrorCause.NotPinned)
         {
-            var advice = Path.Exists(text) || text.StartsWith('/') || LooksLikeCid(text) ? $" {Advise(text)}" : "";
-            throw new CommandException(string.Empty, $"\"{text}\" is not a CID, and {error.Message.TrimEnd('.')}.{advice}");
+            throw CreateNameError($"{error.Message.TrimEnd('.')}.");
         }
         catch (ClusterApiException error) when (error.Error.Code == 404 && error.Cause != ErrorCause.VersionUnpinned)
         {
@@ -45,8 +44,14 @@ internal static class CidArgument
         }
         catch (ClusterApiException error) when (error.Error.Code == 0)
         {
-            var reason = $"{Output.PeerErrors.Describe(error)}. {Output.PeerErrors.Advise(error)}";
-            throw new CommandException(string.Empty, $"\"{text}\" is not a CID, and the peer could not be asked for that name: {reason}");
+            var failure = $"{Output.PeerErrors.Describe(error)}. {Output.PeerErrors.Advise(error)}";
+            throw CreateNameError($"the peer could not be asked for that name: {failure}");
+        }
+
+        CommandException CreateNameError(string reason)
+        {
+            var advice = Path.Exists(text) || text.StartsWith('/') || LooksLikeCid(text) ? $" {Advise(text)}" : "";
+            return new(string.Empty, $"\"{text}\" is not a CID, and {reason}{advice}");
         }
     }
 

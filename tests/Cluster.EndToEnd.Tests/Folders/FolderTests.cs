@@ -7,8 +7,17 @@ using static Cluster.EndToEnd.Tests.Content.IpfsContent;
 namespace Cluster.EndToEnd.Tests.Folders;
 
 /// <summary>The <c>folder</c> commands, through a load balancer.</summary>
-public sealed partial class FolderTests(BalancedCluster peers) : IClassFixture<BalancedCluster>
+public sealed partial class FolderTests(BalancedCluster peers) : IClassFixture<BalancedCluster>, IDisposable
 {
+    private readonly Dictionary<string, byte[]> _corrupted = [];
+
+    /// <summary>Mends the corrupted blocks, at which Kubo's collection would stop in the next tests.</summary>
+    public void Dispose()
+    {
+        foreach (var (path, bytes) in _corrupted.Where(block => File.Exists(block.Key)))
+            File.WriteAllBytes(path, bytes);
+    }
+
     [NginxFact]
     public async Task A_new_version_has_the_cid_of_a_full_add_and_the_options_of_the_old_one()
     {
@@ -59,7 +68,7 @@ public sealed partial class FolderTests(BalancedCluster peers) : IClassFixture<B
         Assert.Equal("group", (string?)(await ReadPinAsync(root))["metadata"]!["placement-one-per"]);
         await ExpectFailureAsync(key, "folder put large own/", "quota exceeded");
         await ExpectFailureAsync(key, "folder rm other/first", "you have no pin");
-        await ExpectFailureAsync(key, $"folder rm {other}/first", "you have no pin");
+        await ExpectFailureAsync(key, $"folder rm {other}/first", "not part of the pinset");
         Assert.Equal(2, (await peers.RunAsync(key, "pin ls")).Split('\n').Length);
 
         using var request = new HttpRequestMessage(HttpMethod.Get, $"api/v1/content/{own}?car=true&blocks={other}");
@@ -92,7 +101,7 @@ public sealed partial class FolderTests(BalancedCluster peers) : IClassFixture<B
         peers.Write("typo/copy", [1]);
         await RunAsync("add -r -Q --name twin typo");
 
-        await ExpectFailureAsync(peers.AdminKey, "folder put typo/first tpyo/", "you have no pin \"tpyo\"");
+        await ExpectFailureAsync(peers.AdminKey, "folder put typo/first tpyo/", "you have no pin \"tpyo/\"");
         await ExpectFailureAsync(peers.AdminKey, "folder put typo/first typo/sub/first typo/", "two sources");
         await ExpectFailureAsync(peers.AdminKey, "folder rm typo/first typo/sub", "add -r");
         await ExpectFailureAsync(peers.AdminKey, "folder rm --profile unixfs-v1-2025 typo/first", "not added with this profile");
@@ -123,8 +132,7 @@ public sealed partial class FolderTests(BalancedCluster peers) : IClassFixture<B
         await peers.UntilAsync(async () => (await peers.RunAsync(key, "pin ls")).Split('\n') is [var only] && only.StartsWith(root));
 
         var mended = await peers.RunAsync(key, "folder rm --unpin rotten/lost");
-        var kept = await File.ReadAllBytesAsync(Path.Combine(peers.Folder, "rotten/first"));
-        Assert.InRange(await peers.CountCopiesAsync($"{mended}/first", kept), 2, 3);
+        Assert.Contains("saved mended (2 files, 200 B)", await peers.RunAsync(key, $"get -o mended {mended}"));
     }
 
     [NginxFact]
@@ -170,6 +178,7 @@ public sealed partial class FolderTests(BalancedCluster peers) : IClassFixture<B
     {
         var paths = peers.Cluster.Members.Select(member => member.Ipfs.GetBlockFile(cid)).Where(File.Exists).ToList();
         Assert.InRange(paths.Count, 2, 3);
+        paths.ForEach(path => _corrupted[path] = File.ReadAllBytes(path));
         await Task.WhenAll(paths.Select(path => File.WriteAllBytesAsync(path, new byte[100])));
     }
 
