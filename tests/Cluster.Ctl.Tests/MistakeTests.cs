@@ -28,7 +28,7 @@ public sealed class MistakeTests
     [InlineData("add /nowhere/x", 1, "no such file")]
     [InlineData($"add {Cid}", 1, "use \"pin add\"")]
     [InlineData("pin rm site", 1, "\"site\" is not a CID. To find the CID of a pin by its name, use \"pin ls --search site\".")]
-    [InlineData("status QmV4STRyo1", 1, "cut off")]
+    [InlineData("recover QmV4STRyo1", 1, "cut off")]
     [InlineData("ls", 1, "\"pin ls\" lists the pins")]
     [InlineData("sites publish /tmp docs", 1, "the name of the site comes first, as in: sites publish docs /tmp")]
     [InlineData("status --filter failed", 1, "\"failed\" is not a status")]
