@@ -51,7 +51,8 @@ public sealed class FolderCrowdTests(ITestOutputHelper output)
         await cluster.ShowsAsync(async () => (await CtlAsync(cluster.Peer, "folder ls")).Output.Contains("has 2 heads") ? null : "heads");
 
         Assert.Contains("folder merge", (await CtlAsync(cluster.Peer, "ls crowd")).Output);
-        Assert.Contains("folder merge", (await CtlAsync(cluster.Peer, "health")).Output);
+        await cluster.ShowsAsync(
+            async () => (await CtlAsync(cluster.Peer, "health summary")).Output is var text && text.Contains("folder merge") ? null : text);
         var (code, refusal) = await CtlAsync(cluster.Peer, "folder mkdir crowd/late");
         Assert.True(code == 1 && refusal.Contains("folder merge"), refusal);
         (code, var merged) = await CtlAsync(cluster.Peer, "folder merge crowd");
