@@ -93,8 +93,11 @@ public sealed partial class FolderTests
 
         Assert.Matches(@"\n3 .*\n2 [^\n]*$", await RunAsync("folder purge --dry-run private/secret"));
         Assert.InRange(await peers.CountCopiesAsync(file, secret), 2, 3);
-        Assert.Contains("Versions removed: 2", await RunAsync("folder purge private/secret"));
+        var (code, output) = await peers.TryRunAsync(peers.AdminKey, "folder purge private/secret");
 
+        // A holder may still need the old head for its copy of the new one, and the command must then not report success.
+        Assert.Contains("Versions removed: 2", output);
+        Assert.Equal(output.Contains("may not delete the content yet") ? 1 : 0, code);
         await peers.UntilAsync(async () => await peers.CountCopiesAsync(file, secret) == 0);
         Assert.DoesNotContain("secret", await RunAsync("--enc json folder versions private"));
         Assert.Contains("later/", await RunAsync("ls private"));

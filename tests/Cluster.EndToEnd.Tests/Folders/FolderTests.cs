@@ -90,7 +90,7 @@ public sealed partial class FolderTests(BalancedCluster peers) : IClassFixture<B
         Assert.InRange(await peers.CountCopiesAsync($"{root}/first", File.ReadAllBytes(Path.Combine(peers.Folder, "common/first"))), 2, 3);
         await ExpectOnlyVersionAsync(key, "common", root);
         await RunAsync($"deny add {root}");
-        await ExpectFailureAsync(key, "folder rm common/first", "is denied");
+        await ExpectFailureAsync(key, "folder rm common/first", "has denied");
     }
 
     [NginxFact]
@@ -103,14 +103,10 @@ public sealed partial class FolderTests(BalancedCluster peers) : IClassFixture<B
 
         await ExpectFailureAsync(peers.AdminKey, "folder put typo/first tpyo/", "you have no pin \"tpyo/\"");
         await ExpectFailureAsync(peers.AdminKey, "folder put typo/first typo/sub/first typo/", "two sources");
+        await ExpectFailureAsync(peers.AdminKey, "folder put typo/copy typo/", "with the name \"twin\"");
         await ExpectFailureAsync(peers.AdminKey, "folder rm typo/first typo/sub", "add -r");
         await ExpectFailureAsync(peers.AdminKey, "folder rm --profile unixfs-v1-2025 typo/first", "not added with this profile");
         await ExpectOnlyVersionAsync(peers.AdminKey, "typo", root);
-
-        // A version that equals another folder takes nothing from that one.
-        var twin = await RunAsync("folder put typo/copy typo/");
-        await RunAsync("folder rm --unpin typo/copy");
-        Assert.StartsWith(twin, await RunAsync("status twin"));
     }
 
     [NginxFact]
@@ -128,7 +124,7 @@ public sealed partial class FolderTests(BalancedCluster peers) : IClassFixture<B
 
         // The base is trusted, so a change notices only the damage that a scrub has found.
         await peers.TryRunAsync(peers.AdminKey, $"scrub {root}");
-        await ExpectFailureAsync(key, "folder rm --unpin rotten/first", "is damaged");
+        await ExpectFailureAsync(key, "folder rm --unpin rotten/first", "Nothing was changed");
         await peers.UntilAsync(async () => (await peers.RunAsync(key, "pin ls")).Split('\n') is [var only] && only.StartsWith(root));
 
         var mended = await peers.RunAsync(key, "folder rm --unpin rotten/lost");
