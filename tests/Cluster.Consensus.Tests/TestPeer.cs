@@ -58,7 +58,7 @@ internal sealed class TestPeer : IAsyncDisposable
         services.AddSingleton<INetworkView>(new FixedNetworkView(this, self));
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<LoweringPlanner>(provider, IPinTracker (PeerId _) => Tracker));
         services.AddSingleton<IExpiryClock>(new LaggingMajority(this));
-        services.AddSingleton<IPeerCalls>(Holders);
+        services.AddSingleton<IPeerCalls>(Holders).AddSingleton(new SlowPeers(static _ => null, Clock));
         replace?.Invoke(services);
         _services = services.BuildServiceProvider();
     }

@@ -38,8 +38,9 @@ public sealed class WritePathTests
             [typeof(PinScope).GetProperty(nameof(PinScope.All))!.GetMethod!, typeof(PinScope).GetMethod(nameof(PinScope.FromCaller))!];
         var callers = FindCallers(typeof(PinOperations).Module, sources).Select(method => GetOutermost(method.DeclaringType!).Name);
 
-        // Its methods get the caller from the gRPC service of users.
-        Assert.Equal([nameof(UserAdministration)], callers.Distinct());
+        // The first gets the caller from the gRPC service of users. The second gets it from the trusted peer that the caller has reached,
+        // and drops versions in the background only with a permit.
+        Assert.Equal([nameof(UserAdministration), nameof(Folders.VersionCommitter)], callers.Distinct().Order(StringComparer.Ordinal));
     }
 
     [Fact]
