@@ -1,6 +1,5 @@
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
-using Cluster.Hosting.PublicApi;
 using Ipld;
 
 namespace Cluster.Gateway.PublicApi.Content;
@@ -12,9 +11,8 @@ internal static class ContentNames
     public static async Task<ResolvedName> ResolveAsync(
         this ServiceClients peer, string content, string path, CancellationToken cancellationToken)
     {
-        if (content.Length == 0)
-            throw ApiStatus.InvalidArgument("cid", "give the CID or the name of a pin");
-        if (Cid.TryParse(content, out _, out _))
+        // An empty text is no name, and the caller refuses it as a missing CID.
+        if (content.Length == 0 || Cid.TryParse(content, out _, out _))
             return new() { Cid = content, Path = path };
         var folders = new FolderService.FolderServiceClient(peer.Consensus);
         var found = await peer.SendAsync(folders.ResolveNameAsync, new ResolveNameRequest { Name = content }, cancellationToken);
