@@ -35,7 +35,7 @@ public sealed partial class TaskTests
         await BeginAsync(InputDevice.Mouse, "/add");
         await Tab.Page.RouteAsync("**/add?*", route =>
         {
-            uploads.Add(System.Web.HttpUtility.ParseQueryString(new Uri(route.Request.Url).Query)["name"]!);
+            uploads.Add(System.Web.HttpUtility.ParseQueryString(new Uri(route.Request.Url).Query)["default-name"]!);
             return uploads.Count == 2 ? route.AbortAsync() : route.ContinueAsync();
         });
         Tab.ExpectedErrors.Add("net::ERR_FAILED");

@@ -11,8 +11,9 @@ internal static class BrokenDeltas
     {
         if (arguments is [IReadOnlyList<StateOperation> operations, ..])
         {
-            arguments[0] = operations.Where(each => !KeepsBase(ReadRequest(each))).Select(each =>
-                each.Pin is { } pin ? each with { Pin = pin with { Options = pin.Options with { PinUpdate = default } } } : each).ToArray();
+            arguments[0] = operations.Where(each => !KeepsBase(ReadRequest(each))).Select(each => each.Pin is { } pin
+                ? each with { Pin = pin with { Ancestry = null, Options = pin.Options with { PinUpdate = default } } }
+                : each).ToArray();
         }
 
         return method.Invoke(inner, arguments);
