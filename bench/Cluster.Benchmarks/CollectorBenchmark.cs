@@ -135,7 +135,8 @@ internal sealed class CollectorBenchmark(int pins, int leavesPerPin, ulong leafC
             Fill(filled);
 
         // Nothing listens there, so a read of a block would leave the collection to Kubo.
-        await using var client = new KuboClient(new KuboOptions { Address = KuboEndpoint.UnixSocket(Path.Combine(folder.FullName, "api")) });
+        var address = KuboEndpoint.UnixSocket(Path.Combine(folder.FullName, "api"));
+        await using var client = new KuboClient(new KuboOptions { Address = address });
         using (var table = new BlockTable(path, time, logger))
         using (var records = new UploadRecords(Path.Combine(folder.FullName, "uploads"), time, logger))
         {

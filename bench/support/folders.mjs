@@ -69,7 +69,8 @@ async function compare(who, caller) {
   const [small, large, long] = await time(['small', 'large', 'long'].map((kind) => `${kind}-${who}`), caller);
   const ratio = (value) => (value / small).toFixed(2);
   console.log(
-    `${who}: ${small.toFixed(0)} ms among ${SMALL} files, ${ratio(large)} times that among ${files}, ${ratio(long)} after ${versions} versions`,
+    `${who}: ${small.toFixed(0)} ms among ${SMALL} files, ${ratio(large)} times that among ${files},`,
+    `${ratio(long)} after ${versions} versions`,
   );
 }
 

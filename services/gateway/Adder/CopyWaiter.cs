@@ -2,7 +2,6 @@ using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
 using Google.Protobuf;
-using Grpc.Core;
 using Ipld;
 using Retries;
 

@@ -1,5 +1,4 @@
 using Cluster.Contracts.V1;
-using Grpc.Core;
 
 namespace Cluster.Gateway.Clients;
 

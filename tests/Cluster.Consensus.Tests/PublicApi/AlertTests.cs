@@ -3,7 +3,6 @@ using System.Diagnostics.Metrics;
 using System.Text.Json.Nodes;
 using Cluster.Consensus.Figures;
 using Cluster.Contracts.Api.V1;
-using Cluster.Hosting.Workers;
 
 namespace Cluster.Consensus.Tests.PublicApi;
 

@@ -1,6 +1,5 @@
 using Cluster.Consensus.Serving;
 using Cluster.Consensus.Sites;
-using Cluster.Consensus.Tests.PeerRpc;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
 using Ipld;

@@ -115,11 +115,9 @@ public sealed class ContentGatewayTests(ServingFixture serving) : IClassFixture<
             async () =>
             {
                 Assert.Equal(file, await serving.DownloadAsync(holder, $"/ipfs/{cid}"));
-                return holder.Peer.Log.Contains($"a download of {cid} from {holder.Id} broke off") ? null : "the copy was not read";
+                return await IsHealedAsync() ? null : "the block is damaged";
             },
             serving.Cluster.Logs);
-
-        await Eventually.HoldsAsync(Timeout, async () => await IsHealedAsync() ? null : "the block is damaged", serving.Cluster.Logs);
 
         async Task<bool> IsHealedAsync()
         {

@@ -2,7 +2,6 @@ using System.Globalization;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Access;
-using Cluster.Gateway.Http;
 using Cluster.Gateway.PublicApi;
 using Cluster.Gateway.Tests.Access;
 using Cluster.Gateway.Tests.Http;

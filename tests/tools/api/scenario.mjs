@@ -88,6 +88,9 @@ async function callFolders(call, each) {
   await each('PlanFolderUpload MergeFolder RollBackFolder ListFolderVersions', { folder });
   await call('UpdateFolder', { folder, keepVersions: 5, keepAge: '3600s' });
   await call('PurgeFolderPaths', { folder, paths: ['new/b.txt'] });
+
+  // The maintenance that follows needs a peer without last copies.
+  await call('DeletePin', { cid: (await call('ResolveName', { name: folder })).cid, 'wait.timeout': '50s' });
 }
 
 async function callSites(call, each) {

@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Runtime.InteropServices;
-using Cluster.Hosting.Stores;
 
 namespace Cluster.Hosting.Configuration;
 

@@ -46,7 +46,12 @@ public sealed class AllocationChange
     // A Raft member drops these fields until it is upgraded. With them in the hash, members would later decide differently.
     private static byte[] Hash(Pin pin) => SHA256.HashData(PinRecord.ToBytes(pin with
     {
-        LeavingPeers = [], ReplacedPeers = [], HasUserAllocations = false, Author = string.Empty, FirstTimestamp = default,
-        Ancestry = null, Basis = null,
+        LeavingPeers = [],
+        ReplacedPeers = [],
+        HasUserAllocations = false,
+        Author = string.Empty,
+        FirstTimestamp = default,
+        Ancestry = null,
+        Basis = null,
     }));
 }

@@ -75,12 +75,12 @@ internal sealed class ChangeStarter(
 
     private static V1.MergedHead DescribeMerge(
         StateSnapshot snapshot, FolderHistory history, FolderVersion head, FolderVersion other) => new()
-    {
-        Id = other.Id,
-        Cid = (FolderNames.FindClaim(snapshot, other) ?? throw FolderNames.CreateUnpinnedError(other)).Cid.ToByteString(),
-        Paths = { HistoryRule.ListOwnPaths(history, other, head, MaxMergedPathsLength) },
-        BasePaths = { HistoryRule.ListOwnPaths(history, head, other, MaxMergedPathsLength) },
-    };
+        {
+            Id = other.Id,
+            Cid = (FolderNames.FindClaim(snapshot, other) ?? throw FolderNames.CreateUnpinnedError(other)).Cid.ToByteString(),
+            Paths = { HistoryRule.ListOwnPaths(history, other, head, MaxMergedPathsLength) },
+            BasePaths = { HistoryRule.ListOwnPaths(history, head, other, MaxMergedPathsLength) },
+        };
 
     private V1.FolderBase Find(StateSnapshot snapshot, PinScope scope, V1.BeginChangeRequest request)
     {

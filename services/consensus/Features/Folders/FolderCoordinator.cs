@@ -4,7 +4,6 @@ using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Serving;
-using Cluster.Contracts;
 using Cluster.Pinset.SystemRecords;
 using Google.Protobuf;
 using Libp2p;

@@ -20,6 +20,9 @@ public sealed record Reallocation(Pin Stored, IReadOnlyList<PeerId> Allocations)
     /// <summary>The pin afterwards. Its options and its timestamp are the user's.</summary>
     public Pin Result => Stored with
     {
-        Allocations = Allocations, LeavingPeers = LeavingPeers, ReplacedPeers = ReplacedPeers, HasUserAllocations = HasUserAllocations,
+        Allocations = Allocations,
+        LeavingPeers = LeavingPeers,
+        ReplacedPeers = ReplacedPeers,
+        HasUserAllocations = HasUserAllocations,
     };
 }

@@ -4,7 +4,6 @@ using Cluster.Hosting;
 using Cluster.Hosting.Clients;
 using Google.Protobuf;
 using Grpc.Core;
-using Ipld;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Gateway.Content.Holders;

@@ -1,6 +1,5 @@
 using Cluster.Contracts;
 using Cluster.Gateway.Clients;
-using Cluster.Hosting.Clients;
 using Cluster.Hosting.PublicApi;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;

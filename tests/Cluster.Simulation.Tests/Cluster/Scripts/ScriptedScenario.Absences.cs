@@ -68,6 +68,9 @@ internal sealed partial class ScriptedScenario
             await ReturnDuringRepairAsync(holder);
             await Peer.Get<PinOperations>().UnpinAsync(PinScope.All, Subject.Root.Cid, default);
             await UntilAsync(() => cluster.Machines.TrueForAll(machine => machine.Repo.Pins.Count == 0));
+
+            // With the blocks of the last round, a replacement would be whole at once.
+            cluster.Machines.ForEach(machine => machine.Repo.CollectGarbage(fetching: []));
         }
     }
 }

@@ -124,7 +124,8 @@ internal static class ProblemFinder
                        let owner = history.Key.Owner.Length > 0 ? $" of {history.Key.Owner}" : ""
                        let count = history.Heads.Count
                        select Create(
-                           ProblemType.FolderDiverged, null, count, $"The folder \"{history.Key.Name}\"{owner} has {count} heads. {Advice}");
+                           ProblemType.FolderDiverged, null, count,
+                           $"The folder \"{history.Key.Name}\"{owner} has {count} heads. {Advice}");
         return [.. problems.Take(MaxProblems)];
     }
 
