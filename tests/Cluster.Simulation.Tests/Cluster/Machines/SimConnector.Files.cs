@@ -23,7 +23,8 @@ internal sealed partial class SimConnector : IOwnKubo
         var repo = ReachRepo();
         KuboPin[] pins =
         [
-            .. repo.Pins.Select(content => new KuboPin(content.Root.Cid, KuboPinStatus.Recursive)),
+            // The list of a sharded file has a direct pin in Kubo, which needs no links.
+            .. repo.Pins.Select(each => new KuboPin(each.Root.Cid, each.HasMoreThanRoot ? KuboPinStatus.Recursive : KuboPinStatus.Direct)),
             .. repo.Anchors.Keys.Select(anchor => new KuboPin(anchor, KuboPinStatus.Recursive)),
             .. repo.DirectPins.Select(content => new KuboPin(content.Root.Cid, KuboPinStatus.Direct)),
         ];
