@@ -61,6 +61,16 @@ public sealed class WriteCheckTests
         Assert.Equal((900UL, null), await MeasureAsync());
     }
 
+    /// <summary>With the interface's default, a layer would report a test write as successful without passing it on.</summary>
+    [Fact]
+    public void Every_layer_around_the_repository_implements_all_its_methods()
+    {
+        var layers = typeof(RoomGuard).Assembly.GetTypes().Where(type => type.IsClass && type.IsAssignableTo(typeof(IKuboRepository)));
+        Assert.NotEmpty(layers);
+        Assert.All(layers, layer => Assert.All(
+            layer.GetInterfaceMap(typeof(IKuboRepository)).TargetMethods, method => Assert.Equal(layer, method.DeclaringType)));
+    }
+
     private async Task<(ulong Room, string? Error)> MeasureAsync()
     {
         var stat = await _room.GetStatAsync(default);

@@ -65,6 +65,9 @@ public sealed class VersionPinner(
         kubo.EstimateMissingAsync(cid, maxFetchedBytes, cancellationToken);
 
     /// <inheritdoc/>
+    public Task TestWriteAsync(CancellationToken cancellationToken) => kubo.TestWriteAsync(cancellationToken);
+
+    /// <inheritdoc/>
     public Task<bool> IsPinnedAsync(Cid cid, CancellationToken cancellationToken = default) => kubo.IsPinnedAsync(cid, cancellationToken);
 
     /// <inheritdoc/>
