@@ -82,7 +82,7 @@ public sealed class PinListParserTests
     [InlineData($"{A} direct debit.pdf", PinListFormat.Names, "direct debit.pdf", null)]
     [InlineData($"{A} direct debit.pdf", PinListFormat.PinLs, "debit.pdf", true)]
     [InlineData($"{A} direct debit.pdf\n{B} indirect through {A}", PinListFormat.Detected, "debit.pdf", true)]
-    [InlineData($"{A} direct debit.pdf\n{B} recursive a", PinListFormat.Detected, "debit.pdf", true)]
+    [InlineData($"{A} direct debit.pdf\n{B} recursive", PinListFormat.Detected, "debit.pdf", true)]
     [InlineData($"[draft] a,{A}", PinListFormat.Names, "[draft] a", null)]
     public void The_user_or_the_other_lines_tell_the_format(string text, PinListFormat format, string name, bool? isDirect) =>
         Assert.Equal(new PinListItem(1, A, name, isDirect), PinListParser.Parse(text, format)[0]);
@@ -98,6 +98,7 @@ public sealed class PinListParserTests
     [InlineData($"cid,name\n{A},\"a\n{B},b", "line 2: a quote is never closed")]
     [InlineData($"cid,name\n{A},größe", "line 2 is not UTF-8")]
     [InlineData($"{A} direct debit.pdf", "line 1: it is unclear whether \"direct\"")]
+    [InlineData($"{A} recursive functions.pdf\n{B} direct debit.pdf", "line 2: it is unclear whether \"direct\"")]
     [InlineData($"{A}\n{B} indirect", "line 2: this looks like")]
     [InlineData($"a,{A}\n#1 hit.mp3,{B}", "line 2: it is unclear whether this is a comment")]
     [InlineData("[\n{\"id\": 1}]", "line 2: the object has no")]

@@ -31,7 +31,7 @@ internal static class PinLsLine
                 bare.Line, "this looks like the output of \"ipfs pin ls\", but other lines do not");
         }
 
-        return bare is null && lines is [var first, ..] && lines.TrueForAll(static line => GetFirstWord(line.Name) == "direct")
+        return bare is null && lines.Find(static line => GetFirstWord(line.Name) == "direct") is { } first
             ? throw new UnclearFormatException(first.Line, "it is unclear whether \"direct\" is the type of the pin or begins its name")
             : PinListFormat.PinLs;
     }
