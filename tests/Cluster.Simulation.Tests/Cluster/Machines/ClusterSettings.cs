@@ -13,7 +13,9 @@ internal sealed record ClusterSettings(int Peers, int Regions, ClusterOptions Cl
     /// <summary>The number of followers beside the trusted <see cref="Peers"/>.</summary>
     public int Followers { get; init; }
 
-    public TimeSpan PingInterval { get; init; } = TimeSpan.FromSeconds(5);
+    public static TimeSpan DefaultPingInterval { get; } = TimeSpan.FromSeconds(5);
+
+    public TimeSpan PingInterval { get; init; } = DefaultPingInterval;
 
     /// <summary>Chooses mostly small clusters, because the cost of a run grows with the square of the size.</summary>
     public static ClusterSettings Choose(Random random) => new(

@@ -25,6 +25,9 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Followers = script is Script.LoweringDropsLyingFollower or Script.FollowerLosesAllBlocks or Script.LastPublisherIsDrained
                 or Script.FollowerHasGapOfLostPeer ? 1 : 0,
             Crdt = new() { MaxHistoryBytes = script is Script.RequestIsInSharedGap or Script.SharedGapLasts ? 1 << 20 : 0 },
+
+            // A call to a dead peer fails after up to ten seconds, and its last ping must outlast several of them.
+            PingInterval = script is Script.DeadPartnerIsDrained ? TimeSpan.FromSeconds(30) : ClusterSettings.DefaultPingInterval,
             Tracker = script switch
             {
                 Script.RetentionOutlastsLostRecords => new() { MinRetention = TimeSpan.FromHours(1) },
