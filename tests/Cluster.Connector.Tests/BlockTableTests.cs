@@ -288,6 +288,18 @@ public sealed class BlockTableTests : IBlockHasher, IDisposable
     }
 
     [Fact]
+    public void A_large_set_leaves_nothing_in_the_files_of_the_table()
+    {
+        using (var seen = new SeenBlocks(_index.Table))
+        {
+            for (var number = 0; number < 100_000; number++)
+                seen.Add(CidPrefix.V1.Sum(Multicodec.Raw, BitConverter.GetBytes(number)));
+        }
+
+        Assert.InRange(new DirectoryInfo(Folder).GetFiles("*.sst").Sum(file => file.Length), 0, 10_000);
+    }
+
+    [Fact]
     public void Random_rows_survive_their_encoding_and_no_changed_byte_is_accepted()
     {
         var random = new Random(1);

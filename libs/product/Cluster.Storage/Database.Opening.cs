@@ -79,7 +79,7 @@ public sealed partial class Database
         RocksDb.rocksdb_options_set_write_buffer_size(native, (nuint)WriteBufferBytes(options));
         RocksDb.rocksdb_options_set_max_write_buffer_number(native, Math.Max(options.MaxWriteBuffers, 2));
         RocksDb.rocksdb_options_set_target_file_size_base(native, (ulong)Math.Max(options.WriteBufferBytes, 4 << 20));
-        RocksDb.rocksdb_options_set_max_bytes_for_level_base(native, (ulong)Math.Max(options.WriteBufferBytes * 4, 32 << 20));
+        RocksDb.rocksdb_options_set_max_bytes_for_level_base(native, (ulong)Math.Max(options.WriteBufferBytes * 4, options.FirstLevelBytes));
         RocksDb.rocksdb_options_set_max_open_files(native, options.MaxOpenFiles);
         RocksDb.rocksdb_options_set_max_background_jobs(native, options.BackgroundJobs);
         RocksDb.rocksdb_options_set_compression(native, (int)options.Compression);

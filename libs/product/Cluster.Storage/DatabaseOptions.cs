@@ -49,6 +49,9 @@ public sealed record DatabaseOptions
     /// <summary>Write buffers at most: one is filled while others are written out.</summary>
     public int MaxWriteBuffers { get; init; } = 2;
 
+    /// <summary>Bytes of the first sorted level, at least four write buffers. A smaller one keeps fewer old values.</summary>
+    public long FirstLevelBytes { get; init; } = 32 << 20;
+
     /// <summary>Bytes of uncompressed blocks kept for reads.</summary>
     public long BlockCacheBytes { get; init; } = 8 << 20;
 

@@ -134,15 +134,14 @@ public sealed class SupervisedPeer : IDisposable
             [ServiceOptions.DebugVariable] = start.Debug ? "1" : "0",
         };
         // Five runtimes on one machine: no debugger's sockets and threads, and heaps that are collected before they grow (4 MiB).
-        foreach (var (name, value) in new[] { ("DOTNET_EnableDiagnostics", "0"), ("DOTNET_GCgen0size", "400000") })
+        // The C library would make up to eight arenas a core. Each keeps what RocksDB has freed in it, and reserves 64 MiB of addresses.
+        (string, string)[] defaults = [("DOTNET_EnableDiagnostics", "0"), ("DOTNET_GCgen0size", "400000"), ("MALLOC_ARENA_MAX", "2")];
+        foreach (var (name, value) in defaults)
         {
             if (!environment.ContainsKey(name))
                 variables[name] = value;
         }
 
-        // The C library reserves 64 MiB of addresses for each of up to eight arenas a core, which leaves none for the stacks of threads.
-        if (ProcessLimits.AddressSpace is not null && !environment.ContainsKey("MALLOC_ARENA_MAX"))
-            variables["MALLOC_ARENA_MAX"] = "2";
         return variables;
     }
 }

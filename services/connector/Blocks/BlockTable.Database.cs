@@ -15,9 +15,10 @@ public sealed partial class BlockTable
     private static readonly DatabaseOptions Options = new()
     {
         Format = new("blocks", 1),
-        WriteBufferBytes = 4 << 20,
-        BlockCacheBytes = 8 << 20,
+        WriteBufferBytes = 2 << 20,
+        BlockCacheBytes = 4 << 20,
         BlockBytes = 4 << 10,
+        FirstLevelBytes = 8 << 20,
 
         // Each read checks its part of the files, and a table of gigabytes must not delay a start.
         MaxVerifiedBytes = 0,

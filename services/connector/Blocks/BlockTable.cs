@@ -59,12 +59,15 @@ public sealed partial class BlockTable(string? folder, TimeProvider timeProvider
     }
 
     /// <summary>Rewrites the files of the table, so that nothing is left of the forgotten rows. That takes as long as copying it.</summary>
-    public void Purge()
+    public void Purge() => Compact(static database => database.Compact());
+
+    /// <summary>Runs a compaction without the lock, so that other calls go on meanwhile.</summary>
+    internal void Compact(Action<Database> compact)
     {
         try
         {
-            // Other calls go on meanwhile.
-            Read(static database => database)?.Compact();
+            if (Read(static database => database) is { } database)
+                compact(database);
         }
         catch (ObjectDisposedException)
         {

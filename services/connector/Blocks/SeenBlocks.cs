@@ -8,6 +8,9 @@ namespace Cluster.Connector.Blocks;
 /// </summary>
 public sealed class SeenBlocks(BlockTable table) : IDisposable
 {
+    /// <summary>A set of this size has filled files of its own, which no later write would make the database compact.</summary>
+    private const int CompactedCount = 100_000;
+
     private static long _sets;
 
     private readonly byte[] _prefix = [.. Prefix, .. BitConverter.GetBytes(Interlocked.Increment(ref _sets))];
@@ -40,8 +43,8 @@ public sealed class SeenBlocks(BlockTable table) : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        if (_hasSpilled)
-            table.TryWrite((_, batch) => batch.DeletePrefix(_prefix));
+        if (_hasSpilled && table.TryWrite((_, batch) => batch.DeletePrefix(_prefix)) && Count >= CompactedCount)
+            table.Compact(database => database.Compact(_prefix));
     }
 
     private bool TrySpill(Cid[] cids)
