@@ -192,6 +192,23 @@ public sealed partial class PinTracker : IDisposable
             return _core.Scheduler.GetRunningPins();
     }
 
+    /// <summary>Returns the times for which those of some pins that are queued or running have searched.</summary>
+    public Dictionary<Cid, TimeSpan> GetSearchTimes(IEnumerable<Cid> cids)
+    {
+        var times = new Dictionary<Cid, TimeSpan>();
+        lock (_lock)
+        {
+            _core.Scheduler.Advance(_time.GetElapsedTime(0));
+            foreach (var cid in cids)
+            {
+                if (_core.Scheduler.FindSearchTime(cid) is { } time)
+                    times[cid] = time;
+            }
+        }
+
+        return times;
+    }
+
     /// <summary>The IPFS daemon is away.</summary>
     public void ReportDaemonLost() => ApplyInput(_core.Scheduler.DaemonLost);
 

@@ -11,7 +11,7 @@ public sealed record TrackerOptions
     /// <summary>The settings of a volunteer; null on any other peer.</summary>
     public Share.ShareOptions? Share { get; init; }
 
-    /// <summary>Pins at a time, and as many pins of uploads and as many unpins.</summary>
+    /// <summary>Pins at a time, and as many pins of uploads, repairs and unpins.</summary>
     public int ConcurrentPins { get; init; } = 10;
 
     /// <summary>Maximum number of items in each queue of pins.</summary>
@@ -52,8 +52,23 @@ public sealed record TrackerOptions
     /// <summary>Time without progress after which a pin gives up its slot, unless it only waits for its share of a busy link.</summary>
     public TimeSpan StallDelay { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Maximum number of pins without progress beside <see cref="ConcurrentPins"/>; while others wait, further ones end the oldest.</summary>
+    /// <summary>Maximum number of pins beyond <see cref="ConcurrentPins"/> for owners that have less than their share.</summary>
+    public int MaxExtraPins { get; init; } = 128;
+
+    /// <summary>Time for which an owner keeps its only fetch when other owners wait and have none. It doubles with each turn.</summary>
+    public TimeSpan FetchTurn { get; init; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>Maximum number of pins without progress that go on searching, while they all have the same owner.</summary>
     public int MaxStalledPins { get; init; } = 150;
+
+    /// <summary>
+    /// The same for the pins of several owners. Kubo asks the public network for eight CIDs at a time, for up to ten seconds each and in
+    /// the order of arrival, so every open search delays a new one.
+    /// </summary>
+    public int MaxSharedSearches { get; init; } = 16;
+
+    /// <summary>Like <see cref="FetchTurn"/>, for a search.</summary>
+    public TimeSpan SearchTurn { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Maximum delay before content that was not found is searched for again.</summary>
     public TimeSpan MaxSearchDelay { get; init; } = TimeSpan.FromDays(1);

@@ -151,6 +151,19 @@ public sealed class PinStoreTests : IDisposable
     }
 
     [Fact]
+    public void Only_a_put_that_names_a_further_holder_of_a_listed_pin_adds_one()
+    {
+        var first = StoreFixture.Pin(1, "one", StoreFixture.Peer(1));
+        _fixture.Put(first);
+        _fixture.Put(first with { Allocations = [StoreFixture.Peer(1), StoreFixture.Peer(2)] });
+        _fixture.Put(first);
+
+        var changes = new List<StateChange>();
+        Assert.True(Store.TryReadChanges(0, 100, 1 << 20, changes));
+        Assert.Equal([false, true, false], changes.Select(change => change.AddsHolder));
+    }
+
+    [Fact]
     public void A_read_of_changes_is_bounded()
     {
         for (var i = 0; i < 10; i++)

@@ -33,7 +33,7 @@ public sealed record KuboOptions
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Maximum number of connections to the IPFS daemon; further requests wait. The dials of origins do not count.</summary>
-    public int MaxConnections { get; init; } = 256;
+    public int MaxConnections { get; init; } = 512;
 
     /// <summary>A <c>block/put</c> request ends when no block arrives for this time, so that its blocks are acknowledged.</summary>
     public TimeSpan BlockIdle { get; init; } = TimeSpan.FromMilliseconds(100);

@@ -194,7 +194,11 @@ public sealed class PinTransaction : IDisposable
         _indexes.Add(generation, view);
         _counts[pin.Type.ToStoredIndex()]++;
         _staged[pin.Cid] = new StagedChange(number, record);
-        _changes.Add(new StateChange(number, ChangeKind.Put, record) { DropsHolder = view.DropsHolderOf(old) });
+        _changes.Add(new StateChange(number, ChangeKind.Put, record)
+        {
+            DropsHolder = view.DropsHolderOf(old),
+            AddsHolder = view.AddsHolderTo(old),
+        });
         if (PutClassifier.GetKind(old, record, isPlain) is { } kind && !PinRecordView.IsPiece(record))
             Events.Add(new JournalEntry(kind, record) { Sequence = number });
         NotifyPinChanged(pin.Cid, wasData, pin);

@@ -13,6 +13,7 @@ internal static class CopyRows
         NeededVersions = pin.IsDamaged ? pin.NeededVersions : [],
         Attempts = 0,
         Priority = false,
+        Queueing = default,
         RetryAt = pin is { State: TrackedPinState.Pinned, IsDamaged: false } ? pin.RetryAt : null,
         LacksSpace = false,
         MayBeLost = false,

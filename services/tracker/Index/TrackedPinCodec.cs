@@ -30,6 +30,12 @@ internal static class TrackedPinCodec
     // for a version that it does not hold, and so a peer can go back to that release.
     private const ulong AncestryCodec = 0x300001;
 
+    // The facts of the queue are stored in the same way: the owner, the source, the time of the search and a byte of flags.
+    private const ulong QueueingCodec = 0x300010;
+    private const int QueueingLength = 8 + 4 + 8 + 1;
+    private const byte RepairFlag = 1;
+    private const byte BetweenSearchesFlag = 2;
+
     // The route and the stage each take two bits of the copy's flags, which earlier releases ignore.
     private const int RouteShift = 3;
     private const int RouteMask = 3;
@@ -49,6 +55,8 @@ internal static class TrackedPinCodec
         var versions = pin.Ancestry is { } ancestry
             ? [.. pin.NeededVersions, Cid.CreateV1(AncestryCodec, Multihash.Create(MultihashCode.Identity, ancestry.ToBytes()))]
             : pin.NeededVersions;
+        if (pin.State is TrackedPinState.PinQueued or TrackedPinState.PinError && pin.Queueing != default)
+            versions = [.. versions, WriteQueueing(pin.Queueing)];
         byte flags = 0;
         if (pin.Priority)
             flags |= PriorityFlag;
@@ -147,12 +155,15 @@ internal static class TrackedPinCodec
 
         Cid? update = (flags & UpdateFlag) != 0 ? Cid.FromBytes(ReadBytes(row, ref at)) : null;
         PinAncestry? ancestry = null;
+        QueueFacts queueing = default;
         Cid[] versions = [];
         for (var count = (flags & VersionsFlag) != 0 ? ReadVarint(row, ref at) : 0; count > 0; count--)
         {
             var version = Cid.FromBytes(ReadBytes(row, ref at));
             if (version.Codec == AncestryCodec)
                 ancestry = PinAncestry.Read(version.Multihash.Digest);
+            else if (version.Codec == QueueingCodec)
+                queueing = ReadQueueing(version.Multihash.Digest);
             else
                 versions = [.. versions, version];
         }
@@ -183,6 +194,7 @@ internal static class TrackedPinCodec
             RetryAt = retryAt,
             PinUpdate = update,
             Ancestry = ancestry,
+            Queueing = queueing,
             NeededVersions = versions,
             Verification = verification,
             Size = copy.IsEmpty ? 0 : BinaryPrimitives.ReadInt64LittleEndian(copy),
@@ -196,6 +208,25 @@ internal static class TrackedPinCodec
             Details = row[at..].ToArray(),
         };
     }
+
+    private static Cid WriteQueueing(QueueFacts facts)
+    {
+        Span<byte> bytes = stackalloc byte[QueueingLength];
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes, facts.Owner);
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes[8..], facts.Source);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes[12..], facts.SearchTime.Ticks);
+        bytes[20] = (byte)((facts.IsRepair ? RepairFlag : 0) | (facts.IsBetweenSearches ? BetweenSearchesFlag : 0));
+        return Cid.CreateV1(QueueingCodec, Multihash.Create(MultihashCode.Identity, bytes));
+    }
+
+    private static QueueFacts ReadQueueing(ReadOnlySpan<byte> bytes) => new()
+    {
+        Owner = BinaryPrimitives.ReadUInt64LittleEndian(bytes),
+        Source = BinaryPrimitives.ReadUInt32LittleEndian(bytes[8..]),
+        SearchTime = TimeSpan.FromTicks(BinaryPrimitives.ReadInt64LittleEndian(bytes[12..])),
+        IsRepair = (bytes[20] & RepairFlag) != 0,
+        IsBetweenSearches = (bytes[20] & BetweenSearchesFlag) != 0,
+    };
 
     private static DateTimeOffset Time(ReadOnlySpan<byte> bytes) => new(BinaryPrimitives.ReadInt64LittleEndian(bytes), TimeSpan.Zero);
 

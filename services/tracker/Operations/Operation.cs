@@ -16,7 +16,7 @@ public enum OperationType : byte
     Lookup,
 }
 
-/// <summary>The groups of operations that have <c>concurrent_pins</c> slots each, so that none waits for another.</summary>
+/// <summary>The groups of operations that have slots of their own, so that none waits for another.</summary>
 internal enum SlotGroup : byte
 {
     Pins = OperationType.Pin,
@@ -25,10 +25,16 @@ internal enum SlotGroup : byte
 
     /// <summary>The pins of uploads. Most of their blocks are stored already, and a person waits for them.</summary>
     Uploads,
+
+    /// <summary>The pins that replace, add or move a copy of listed content.</summary>
+    Repairs,
+
+    /// <summary>The pins of the other groups that have found nothing in their first try, or have stopped receiving blocks.</summary>
+    Searches,
 }
 
 /// <summary>An operation that waits or runs. There is at most one for each CID that is not cancelled.</summary>
-internal sealed class Operation(ulong id, OperationType kind, Cid cid, ulong source)
+internal sealed class Operation(ulong id, OperationType kind, Cid cid)
 {
     public ulong Id { get; } = id;
 
@@ -36,15 +42,33 @@ internal sealed class Operation(ulong id, OperationType kind, Cid cid, ulong sou
 
     public Cid Cid { get; } = cid;
 
-    /// <summary>Owner of the request, for fairness; 0 if unknown.</summary>
-    public ulong Source { get; } = source;
+    /// <summary>The time of the search in it does not include that since <see cref="HeldSince"/>.</summary>
+    public QueueFacts Facts { get; set; }
 
     public bool Priority { get; set; }
 
     /// <summary>Whether an upload waits for this pin.</summary>
     public bool IsExpedited { get; init; }
 
-    public SlotGroup Group => IsExpedited ? SlotGroup.Uploads : (SlotGroup)Kind;
+    public SlotGroup Group => Stalled ? SlotGroup.Searches : FetchGroup;
+
+    /// <summary>The group of the operation while it is not <see cref="Stalled"/>.</summary>
+    public SlotGroup FetchGroup => IsExpedited ? SlotGroup.Uploads : Facts.IsRepair ? SlotGroup.Repairs : (SlotGroup)Kind;
+
+    /// <summary>The age of a record says nothing about the urgency of its repair, so only a failure makes that wait.</summary>
+    public bool IsInPriorityQueue => IsExpedited || (Facts.IsRepair ? Attempts == 0 : Priority);
+
+    /// <summary>The time at which it took its slot, by the scheduler's clock.</summary>
+    public TimeSpan HeldSince { get; set; }
+
+    /// <summary>Whether it has held its slot beyond a first try, or is expected to because its owner's last pins did.</summary>
+    public bool IsLong { get; set; }
+
+    /// <summary>Number of times it had to give up the only slot of its owner.</summary>
+    public int LostTurns { get; set; }
+
+    /// <summary>Blocks that an interrupted request had reached. Reading them again does not show that a search has found more.</summary>
+    public long KnownBlocks { get; set; }
 
     public bool Running { get; set; }
 
@@ -65,7 +89,7 @@ internal sealed class Operation(ulong id, OperationType kind, Cid cid, ulong sou
     /// <summary>The way by which its blocks arrive.</summary>
     public FetchRoute Route { get; set; }
 
-    /// <summary>Whether it made no progress for some time and does not count as active.</summary>
+    /// <summary>Whether it made no progress for some time, and so holds a slot for searches or waits for one.</summary>
     public bool Stalled { get; set; }
 
     /// <summary>Whether the running request has found its root, so that it takes a share of the link.</summary>

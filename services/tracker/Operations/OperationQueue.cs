@@ -1,9 +1,9 @@
 namespace Cluster.Tracker.Operations;
 
 /// <summary>
-/// Operations waiting for their turn. Sources take turns, and in a long queue the newest operation does so regularly: a user with one pin does not wait for the
-/// hundred thousand of another. Otherwise the oldest is first. Cancelled operations stay in place until they are reached or outnumber the others, so that
-/// cancelling is cheap and memory follows the number of waiting operations.
+/// The operations of one owner that wait for their turn. Sources take turns, and in a long queue the newest operation does so regularly, so
+/// one pin does not wait for a hundred thousand earlier ones. Otherwise the oldest is first. Cancelled operations stay in place until they
+/// are reached or outnumber the others, so that cancelling is cheap and memory follows the number of waiting operations.
 /// </summary>
 internal sealed class OperationQueue
 {
@@ -25,9 +25,9 @@ internal sealed class OperationQueue
 
     public void Enqueue(Operation operation)
     {
-        if (!_lanes.TryGetValue(operation.Source, out var lane))
+        if (!_lanes.TryGetValue(operation.Facts.Source, out var lane))
         {
-            _lanes[operation.Source] = lane = new Lane(operation.Source);
+            _lanes[operation.Facts.Source] = lane = new Lane(operation.Facts.Source);
             _turns.Enqueue(lane);
         }
 

@@ -55,6 +55,11 @@ public sealed class OperationResults(
             Error = error,
             RetryAt = now + RetryDelay(operation, kind, isDaemonAway),
             LacksSpace = kind == RequestFailureKind.NoSpace,
+            Queueing = pin.Queueing with
+            {
+                SearchTime = operation.Facts.SearchTime,
+                IsBetweenSearches = kind is RequestFailureKind.NoProgress or RequestFailureKind.Refused,
+            },
         };
         // A remote item stays as it is, with the error.
         index.Replace(pin, failed.State == pin.State ? failed : failed with { Since = now });

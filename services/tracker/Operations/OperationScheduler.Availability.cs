@@ -74,9 +74,9 @@ public sealed partial class OperationScheduler
             if (!IsDaemonAway)
             {
                 if (_pausedUntil is not null)
-                    return QueuedOf(SlotGroup.Pins) + _uploads.Count + _unpins.Count + _lookups.Count > 0 ? _pausedUntil : null;
+                    return Array.Exists(_slots, static slots => slots.Queued > 0) ? _pausedUntil : null;
                 // Without a pause only a burst leaves places free.
-                return QueuedOf(SlotGroup.Pins) > 0 && HasFreeSlot(SlotGroup.Pins) ? Earlier(_nextBurstStart, _burstEnd) : null;
+                return FindOwner(SlotGroup.Pins) is not null ? Earlier(_nextBurstStart, _burstEnd) : null;
             }
 
             DateTimeOffset? next = null;
@@ -90,17 +90,7 @@ public sealed partial class OperationScheduler
         }
     }
 
-    private static ReadOnlySpan<SlotGroup> AllGroups => [SlotGroup.Pins, SlotGroup.Unpins, SlotGroup.Lookups, SlotGroup.Uploads];
-
     private bool IsHeld(SlotGroup group) => UnpinsHeld && group is SlotGroup.Unpins or SlotGroup.Lookups;
-
-    private int QueuedOf(SlotGroup group) => group switch
-    {
-        SlotGroup.Pins => _priority.Count + _normal.Count,
-        SlotGroup.Uploads => _uploads.Count,
-        SlotGroup.Unpins => _unpins.Count,
-        _ => _lookups.Count,
-    };
 
     /// <summary>Starts one operation of each group whose time has come.</summary>
     private void StartProbes(DateTimeOffset now)
@@ -108,8 +98,9 @@ public sealed partial class OperationScheduler
         foreach (var group in AllGroups)
         {
             // An unpin whose permit has expired does not start, and must not use up the probe.
-            while (!IsHeld(group) && now >= _nextProbe[(int)group] && HasFreeSlot(group) && TryNext(group, out var operation))
+            while (!IsHeld(group) && now >= _nextProbe[(int)group] && HasFreeSlot(group) && SlotsOf(group).FindNext() is { } owner)
             {
+                var operation = SlotsOf(group).Dequeue(owner, _clock);
                 Start(operation, now);
                 if (operation.Running)
                     _nextProbe[(int)group] = now + settings.ProbeInterval;
@@ -117,13 +108,16 @@ public sealed partial class OperationScheduler
         }
     }
 
-    /// <summary>Ends a running request, and queues its operation at the front. The try does not count.</summary>
-    private void SendAgain(Operation operation, DateTimeOffset now)
+    /// <summary>
+    /// Ends a running request, and queues its operation at the front, or at the end of the searches. The try does not count.
+    /// </summary>
+    private void SendAgain(Operation operation, DateTimeOffset now, bool isSearch = false)
     {
         Cancel(operation, now);
         var again = Add(
-            operation.Kind, operation.Cid, operation.Since, operation.Attempts - 1, operation.Priority, operation.Source,
-            operation.IsExpedited);
-        (again.Permit, again.Route) = (operation.Permit, operation.Route);
+            operation.Kind, operation.Cid, operation.Since, operation.Attempts - 1, operation.Priority,
+            operation.Facts with { SearchTime = GetSearchTime(operation) }, operation.IsExpedited, isSearch);
+        (again.Permit, again.Route, again.LostTurns) = (operation.Permit, operation.Route, operation.LostTurns);
+        again.KnownBlocks = isSearch ? Math.Max(operation.Blocks, operation.KnownBlocks) : 0;
     }
 }

@@ -7,10 +7,6 @@ namespace Cluster.Tracker.Operations;
 // full link must not make room for further fetches.
 public sealed partial class OperationScheduler
 {
-    /// <summary>Error of a pin that was ended in favour of others.</summary>
-    public const string StalledError = "no part of the content was found for some time, and other pins are waiting; it is tried again later";
-
-    private readonly List<Operation> _stalled = [];
     private DateTimeOffset? _nextStallCheck;
 
     /// <summary>The time until which the link counts as busy, because blocks have arrived.</summary>
@@ -20,6 +16,9 @@ public sealed partial class OperationScheduler
     public Dictionary<Cid, RunningPin> GetRunningPins() => _running.Values
         .Where(o => o is { Kind: OperationType.Pin, Cancelled: false })
         .ToDictionary(o => o.Cid, o => new RunningPin(o.Attempts, o.Bytes, o.Blocks, o.ProgressAt, o.Route));
+
+    /// <summary>Returns the time for which a queued or running pin has searched; null if there is none.</summary>
+    public TimeSpan? FindSearchTime(Cid cid) => Find(cid) is { Kind: OperationType.Pin } operation ? GetSearchTime(operation) : null;
 
     /// <summary>The IPFS daemon received content for a pin.</summary>
     public void Progressed(ulong id, DateTimeOffset now, long bytes = 0, long blocks = 0, bool isBatched = false, bool isTakenOver = false)
@@ -37,7 +36,7 @@ public sealed partial class OperationScheduler
         if (blocks > 1 || (blocks > 0 && bytes > 0))
         {
             NoteArrival(operation, now);
-            (operation.HasBlocks, operation.HasResumed) = (true, operation.Stalled);
+            (operation.HasBlocks, operation.HasResumed) = (true, operation.Stalled && blocks > operation.KnownBlocks);
         }
 
         operation.ProgressAt = now;
@@ -62,56 +61,73 @@ public sealed partial class OperationScheduler
         _fetchingUntil = until > _fetchingUntil ? until : _fetchingUntil;
     }
 
-    private bool KeepsOthersWaiting(SlotGroup group) => QueuedOf(group) > 0 && RunningOf(group) > 0;
+    private TimeSpan GetSearchTime(Operation operation) =>
+        operation.Facts.SearchTime + (operation.Running ? _clock - operation.HeldSince : TimeSpan.Zero);
+
+    private bool IsPastFirstTry(Operation operation) => _clock - operation.HeldSince >= settings.StallDelay;
+
+    private bool IsContended(SlotGroup group) => RunningOf(group) > (QueuedOf(group) > 0 ? 0 : settings.ConcurrentPins);
 
     private void ScheduleStallCheck(DateTimeOffset now) => _nextStallCheck =
-        (_stalled.Count > 0 || KeepsOthersWaiting(SlotGroup.Pins) || KeepsOthersWaiting(SlotGroup.Uploads))
+        (Searches.Taken > 0 || IsContended(SlotGroup.Pins) || IsContended(SlotGroup.Uploads) || IsContended(SlotGroup.Repairs))
         && !IsDaemonAway && !_collectingGarbage
             ? _nextStallCheck ?? now + settings.StallDelay / 2
             : null;
 
-    /// <summary>
-    /// Lets others take the slots of pins without progress, which go on searching for their content. One that has found it needs a slot
-    /// again, and waits for that at the front of its queue. When too many pins search, the oldest is ended.
-    /// </summary>
+    /// <summary>Moves pins between the slots for fetches and those for searches, and interrupts those that exceed their share.</summary>
     private void CheckStalls(DateTimeOffset now)
     {
         if (_nextStallCheck is null || now < _nextStallCheck)
             return;
         _nextStallCheck = null;
-        foreach (var operation in _running.Values)
-        {
-            if (operation is not { Kind: OperationType.Pin, Stalled: false, IsBatchOnly: false, Cancelled: false }
-                || QueuedOf(operation.Group) == 0 || now - operation.ProgressAt < settings.StallDelay
-                || (operation.HasBlocks && now < _fetchingUntil))
-            {
-                continue;
-            }
+        var pins = _running.Values.Where(static o => o is { Kind: OperationType.Pin, IsBatchOnly: false, Cancelled: false }).ToList();
+        foreach (var operation in pins.Where(o => !o.Stalled && IsPastFirstTry(o)))
+            SlotsOf(operation.Group).NoteLong(operation, _clock);
+        foreach (var operation in pins.FindAll(o => HasStalled(o, now)))
+            BeginSearch(operation, now);
+        foreach (var operation in pins.Where(static o => o is { HasResumed: true, Cancelled: false }))
+            EndSearch(operation, now);
 
-            operation.Stalled = true;
-            _stalled.Add(operation);
-            RunningOf(operation.Group)--;
-        }
+        foreach (var group in FetchGroups)
+            Preempt(group, pins.Where(IsPastFirstTry), SlotsOf(group).MaxLong, settings.FetchTurn);
+        Preempt(SlotGroup.Searches, pins, CapacityOf(SlotGroup.Searches), settings.SearchTurn);
 
-        foreach (var resumed in _stalled.FindAll(static operation => operation is { HasResumed: true, Cancelled: false }))
+        void Preempt(SlotGroup group, IEnumerable<Operation> candidates, int capacity, TimeSpan turn)
         {
-            if (HasFreeSlot(resumed.Group))
-            {
-                resumed.Stalled = resumed.HasResumed = false;
-                _stalled.Remove(resumed);
-                RunningOf(resumed.Group)++;
-            }
-            else
-            {
-                SendAgain(resumed, now);
-            }
+            var running = candidates.Where(o => o.Group == group && !o.Cancelled);
+            foreach (var operation in PreemptionRule.Select(running, capacity, SlotsOf(group).CountUnserved(capacity), turn, _clock))
+                SendAgain(operation, now, operation.Stalled);
         }
+    }
 
-        for (var excess = _stalled.Count(static o => !o.Cancelled) - settings.MaxStalledPins; excess > 0; excess--)
-        {
-            var oldest = _stalled.Where(o => !o.Cancelled).MinBy(o => o.ProgressAt)!;
-            Cancel(oldest, now);
-            results.Fail(oldest, StalledError, RequestFailureKind.NoProgress, IsDaemonAway, now);
-        }
+    /// <summary>A pin without progress keeps its slot for as long as it competes with no other, for a slot or for a search.</summary>
+    private bool HasStalled(Operation operation, DateTimeOffset now) =>
+        !operation.Stalled && now - operation.ProgressAt >= settings.StallDelay && !(operation.HasBlocks && now < _fetchingUntil)
+        && (IsContended(operation.Group) || Searches.CountOthers(operation.Facts.Owner) > 0);
+
+    /// <summary>The request goes on, unless earlier pins of its owner wait for a search.</summary>
+    private void BeginSearch(Operation operation, DateTimeOffset now)
+    {
+        if (Searches.CountQueuedOf(operation.Facts.Owner) > 0)
+            SendAgain(operation, now, isSearch: true);
+        else
+            ChangeSlot(operation, isSearch: true);
+    }
+
+    /// <summary>A search that has found blocks needs a slot for fetches again, and waits for that at the front of its queue.</summary>
+    private void EndSearch(Operation operation, DateTimeOffset now)
+    {
+        var group = operation.FetchGroup;
+        if (HasFreeSlot(group) || (HasExtraSlot && SlotsOf(group).IsBelowShare(operation.Facts.Owner)))
+            ChangeSlot(operation, isSearch: false);
+        else
+            SendAgain(operation, now);
+    }
+
+    private void ChangeSlot(Operation operation, bool isSearch)
+    {
+        ReleaseSlot(operation);
+        (operation.Stalled, operation.HasResumed) = (isSearch, false);
+        SlotsOf(operation.Group).Take(operation, _clock);
     }
 }

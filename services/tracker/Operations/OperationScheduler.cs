@@ -21,17 +21,11 @@ public sealed partial class OperationScheduler(
     private readonly Dictionary<Cid, Operation> _ending = [];
     private readonly Dictionary<ulong, Operation> _running = [];
     private readonly Queue<(DateTimeOffset At, Operation Operation)> _cancelled = new();
-    private readonly OperationQueue _priority = new();
-    private readonly OperationQueue _normal = new();
-    private readonly OperationQueue _uploads = new();
-    private readonly OperationQueue _unpins = new();
-    private readonly OperationQueue _lookups = new();
+    private readonly OperationSlots[] _slots = [.. AllGroups.ToArray().Select(_ => new OperationSlots(settings))];
     private readonly List<TrackerCommand> _actions = [];
     private readonly ActiveOperations _active = new();
-    private readonly int[] _runningOf = new int[AllGroups.Length];
     private readonly BatchWindow _batchWindow = new();
     private ulong _lastId;
-    private int _priorityStartsSinceNormal;
     private bool _connected;
     private DateTimeOffset _burstEnd;
     private DateTimeOffset _nextBurstStart;
@@ -40,12 +34,12 @@ public sealed partial class OperationScheduler(
     public bool UnpinsHeld { get; private set; }
 
     /// <summary>The number of unpins that have passed their checks and wait for their turn.</summary>
-    public int PermittedUnpins => _unpins.Count;
+    public int PermittedUnpins => QueuedOf(SlotGroup.Unpins);
 
     /// <summary>Numbers of queued and active operations; cancelled requests that have not ended count as active.</summary>
     public QueueCounts Counts => new(
-        _priority.Count + _uploads.Count, _normal.Count, (int)index.Count(TrackedPinState.UnpinQueued) - RunningRemovals,
-        RunningOf(SlotGroup.Pins) + RunningOf(SlotGroup.Uploads) + _stalled.Count,
+        CountQueuedPins(priority: true), CountQueuedPins(priority: false), (int)index.Count(TrackedPinState.UnpinQueued) - RunningRemovals,
+        _running.Count - RunningOf(SlotGroup.Unpins) - RunningOf(SlotGroup.Lookups),
         RunningOf(SlotGroup.Unpins), RunningOf(SlotGroup.Lookups));
 
     /// <summary>The CIDs of active requests, without cancelled ones.</summary>
@@ -64,7 +58,7 @@ public sealed partial class OperationScheduler(
         }
     }
 
-    internal bool HasRoomForLookup => _lookups.Count < MaxLookups;
+    internal bool HasRoomForLookup => QueuedOf(SlotGroup.Lookups) < MaxLookups;
 
     private int RunningRemovals => _running.Values.Count(static o => o is { Cancelled: false, Permit.Check.Kind: SpareKind.Removed });
 
@@ -117,7 +111,7 @@ public sealed partial class OperationScheduler(
         {
             Release(operation);
             if (!operation.Cancelled)
-                Requeue(operation).EnqueueFirst(operation);
+                Requeue(operation, isFirst: true);
         }
     }
 
@@ -131,6 +125,8 @@ public sealed partial class OperationScheduler(
             return;
         if (operation.HasBlocks)
             NoteArrival(operation, now);
+        if (!IsPastFirstTry(operation))
+            SlotsOf(operation.Group).NotePrompt(operation, _clock);
         Release(operation);
         if (!operation.Cancelled && !TryRestart(operation))
         {
@@ -157,15 +153,15 @@ public sealed partial class OperationScheduler(
         }
         else if (kind == RequestFailureKind.NotBatched && operation.IsBatchOnly)
         {
-            Requeue(operation).EnqueueFirst(operation);
+            Requeue(operation, isFirst: true);
         }
         else if (kind == RequestFailureKind.Returned && ++operation.Returned <= MaxRequeues)
         {
-            Requeue(operation).Enqueue(operation);
+            Requeue(operation, isFirst: false);
         }
         else if (kind == RequestFailureKind.DaemonAway && !operation.StartedWhileAway && ++operation.Returned <= MaxRequeues)
         {
-            Requeue(operation).EnqueueFirst(operation);
+            Requeue(operation, isFirst: true);
         }
         else if (!TryRestart(operation))
         {
@@ -180,9 +176,6 @@ public sealed partial class OperationScheduler(
 
     /// <summary>Returns whether a cancelled request for a CID is still running.</summary>
     internal bool IsEnding(Cid cid) => _ending.ContainsKey(cid);
-
-    internal bool HasRoomForPin(bool priority) =>
-        (priority ? _priority.Count + _uploads.Count : _normal.Count) < settings.MaxPinQueueSize;
 
     /// <summary>Stops waiting for overdue cancelled requests and stalled pins. Returns whether failed items may be retried now.</summary>
     internal bool Tick(DateTimeOffset now)
@@ -212,11 +205,13 @@ public sealed partial class OperationScheduler(
     }
 
     internal Operation Add(
-        OperationType kind, Cid cid, DateTimeOffset since, int attempts = 0, bool priority = false, ulong source = 0,
-        bool isExpedited = false)
+        OperationType kind, Cid cid, DateTimeOffset since, int attempts = 0, bool priority = false, QueueFacts facts = default,
+        bool isExpedited = false, bool isSearch = false)
     {
-        var operation = new Operation(++_lastId, kind, cid, source)
+        var operation = new Operation(++_lastId, kind, cid)
         {
+            Facts = facts,
+            Stalled = isSearch,
             Attempts = attempts,
             Priority = priority,
             Since = since,
@@ -225,21 +220,27 @@ public sealed partial class OperationScheduler(
         _byCid[operation.Cid] = operation;
         operation.Waiting = operation.WasBlocked = _ending.ContainsKey(operation.Cid);
         if (!operation.Waiting)
-            QueueOf(operation).Enqueue(operation);
+            Enqueue(operation, isFirst: false);
         return operation;
     }
 
     /// <summary>Moves a queued pin to the slots of uploads, so that the upload that waits for it does not wait for long fetches.</summary>
     internal void Expedite(Cid cid, DateTimeOffset now)
     {
-        if (Find(cid) is not { Kind: OperationType.Pin, Running: false, Waiting: false, IsExpedited: false } queued)
+        if (Find(cid) is not { Kind: OperationType.Pin, Running: false, Waiting: false } queued || queued.Group == SlotGroup.Uploads)
             return;
-
-        // A queue drops only cancelled operations, so a new one takes over.
-        Cancel(queued, now);
-        var expedited = Add(queued.Kind, cid, queued.Since, queued.Attempts, queued.Priority, queued.Source, isExpedited: true);
-        (expedited.WasBlocked, expedited.Returned, expedited.Route) = (queued.WasBlocked, queued.Returned, queued.Route);
+        Replace(queued, queued.Facts, isExpedited: true, now);
         StartNext(now);
+    }
+
+    /// <summary>
+    /// Handles a new write of the record of a queued pin. It goes to the queue of its new owner, and one that waits for a search gets
+    /// another first try, because the writer may have made the content available.
+    /// </summary>
+    internal void Renew(Operation operation, QueueFacts facts, DateTimeOffset now)
+    {
+        if (operation is { Running: false, Waiting: false } && (operation.Stalled || operation.Facts.Owner != facts.Owner))
+            Replace(operation, facts with { SearchTime = operation.Facts.SearchTime }, operation.IsExpedited, now);
     }
 
     /// <summary>
@@ -261,7 +262,7 @@ public sealed partial class OperationScheduler(
         }
         else if (!operation.Waiting)
         {
-            QueueOf(operation).OnCancelled();
+            SlotsOf(operation.Group).OnCancelled(operation, _clock);
         }
     }
 
@@ -278,13 +279,10 @@ public sealed partial class OperationScheduler(
 
         foreach (var group in AllGroups)
         {
-            var limit = group == SlotGroup.Pins && now >= _burstEnd
-                ? _batchWindow.GetLimit(settings.ConcurrentPins)
-                : settings.ConcurrentPins;
-            if (IsHeld(group) || RunningOf(group) >= limit || !MayStart(group, now))
+            if (IsHeld(group) || FindTurn(group, now) is null || !MayStart(group, now))
                 continue;
-            while (RunningOf(group) < limit && TryNext(group, out var operation))
-                Start(operation, now);
+            while (FindTurn(group, now) is var (owner, isBatchOnly))
+                Start(SlotsOf(group).Dequeue(owner, _clock), now, isBatchOnly);
         }
 
         ScheduleStallCheck(now);
@@ -298,17 +296,13 @@ public sealed partial class OperationScheduler(
         _actions.Add(new CancelOperation(operation.Id));
     }
 
-    private ref int RunningOf(SlotGroup group) => ref _runningOf[(int)group];
-
-    private bool HasFreeSlot(SlotGroup group) => RunningOf(group) < settings.ConcurrentPins;
-
-    private OperationQueue QueueOf(Operation operation) => operation.Group switch
+    /// <summary>Moves a queued pin to another queue. A queue drops only cancelled operations, so a new one takes over.</summary>
+    private void Replace(Operation queued, QueueFacts facts, bool isExpedited, DateTimeOffset now)
     {
-        SlotGroup.Unpins => _unpins,
-        SlotGroup.Lookups => _lookups,
-        SlotGroup.Uploads => _uploads,
-        _ => operation.Priority ? _priority : _normal,
-    };
+        Cancel(queued, now);
+        var moved = Add(queued.Kind, queued.Cid, queued.Since, queued.Attempts, queued.Priority, facts, isExpedited);
+        (moved.WasBlocked, moved.Returned, moved.Route) = (queued.WasBlocked, queued.Returned, queued.Route);
+    }
 
     /// <summary>Queues a pin again if its depth has changed while its request ran.</summary>
     private bool TryRestart(Operation operation)
@@ -316,7 +310,7 @@ public sealed partial class OperationScheduler(
         if (!operation.RestartRequired)
             return false;
         operation.RestartRequired = operation.Running = false;
-        QueueOf(operation).Enqueue(operation);
+        Enqueue(operation, isFirst: false);
         return true;
     }
 
@@ -329,12 +323,12 @@ public sealed partial class OperationScheduler(
     }
 
     /// <summary>Makes a running operation one that waits; the try does not count.</summary>
-    private OperationQueue Requeue(Operation operation)
+    private void Requeue(Operation operation, bool isFirst)
     {
         operation.Running = false;
         operation.RestartRequired = false;
         operation.Attempts--;
-        return QueueOf(operation);
+        Enqueue(operation, isFirst);
     }
 
     /// <summary>A request has ended, one way or another: its place is free, and so is its CID.</summary>
@@ -342,19 +336,15 @@ public sealed partial class OperationScheduler(
     {
         _running.Remove(operation.Id);
         _active.Remove(operation);
-        if (operation.Stalled)
-            _stalled.Remove(operation);
-        else
-            RunningOf(operation.Group)--;
-        operation.Stalled = operation.HasBlocks = operation.HasResumed = false;
-        if (!operation.Cancelled)
-            return;
-        _ending.Remove(operation.Cid);
-        if (_byCid.TryGetValue(operation.Cid, out var next) && next.Waiting)
+        if (operation.Cancelled && _ending.Remove(operation.Cid) && Find(operation.Cid) is { Waiting: true } next)
         {
             next.Waiting = false;
-            QueueOf(next).EnqueueFirst(next);
+            Enqueue(next, isFirst: !next.Stalled);
         }
+
+        // This comes last, because an owner that neither holds nor waits is forgotten, and would return as a newcomer.
+        ReleaseSlot(operation);
+        operation.Stalled = operation.HasBlocks = operation.HasResumed = false;
     }
 
     /// <summary>During a burst the free places are filled at intervals, so that their pins share messages and requests.</summary>
@@ -368,32 +358,12 @@ public sealed partial class OperationScheduler(
         return true;
     }
 
-    private bool TryNext(SlotGroup group, out Operation operation) => group switch
-    {
-        SlotGroup.Pins => TryNextPin(out operation),
-        SlotGroup.Uploads => _uploads.TryDequeue(out operation),
-        SlotGroup.Unpins => _unpins.TryDequeue(out operation),
-        _ => _lookups.TryDequeue(out operation),
-    };
-
-    /// <summary>Priority pins first, but every so often the normal queue has its turn: v1.1.6 lets it starve.</summary>
-    private bool TryNextPin(out Operation operation)
-    {
-        if (_normal.Count > 0 && (_priority.Count == 0 || _priorityStartsSinceNormal >= settings.PriorityShare - 1))
-        {
-            _priorityStartsSinceNormal = 0;
-            return _normal.TryDequeue(out operation);
-        }
-
-        _priorityStartsSinceNormal++;
-        return _priority.TryDequeue(out operation);
-    }
-
-    private void Start(Operation operation, DateTimeOffset now)
+    private void Start(Operation operation, DateTimeOffset now, bool isBatchOnly = false)
     {
         if (!index.TryGet(operation.Cid, out var pin)
             || (operation.Kind == OperationType.Unpin && !deletions.IsValid(operation.Permit, pin, now)))
         {
+            SlotsOf(operation.Group).Skip(operation);
             _byCid.Remove(operation.Cid);
             deletions.Enqueue(operation.Cid);
             return;
@@ -404,10 +374,10 @@ public sealed partial class OperationScheduler(
         operation.Since = operation.ProgressAt = now;
         operation.StartedWhileAway = IsDaemonAway;
         operation.StartedDepth = pin.MaxDepth;
-        operation.IsBatchOnly = !HasFreeSlot(operation.Group);
+        operation.IsBatchOnly = isBatchOnly;
         _running.Add(operation.Id, operation);
         _active.Add(operation);
-        RunningOf(operation.Group)++;
+        SlotsOf(operation.Group).Take(operation, _clock);
         _actions.Add(operation.Kind switch
         {
             OperationType.Pin => new StartPin(operation.Id, pin, operation.IsBatchOnly),

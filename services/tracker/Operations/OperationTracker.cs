@@ -41,18 +41,19 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
     public void Load(DateTimeOffset now)
     {
         Checks.Restarted(now);
-        List<(Cid Cid, DateTimeOffset Since, int Attempts, bool Priority)> found = [];
+        List<(Cid Cid, DateTimeOffset Since, int Attempts, bool Priority, QueueFacts Facts)> found = [];
         for (Cid? after = null; index.Page(TrackedPinState.PinQueued, after, 1000) is { Count: > 0 } page; after = page[^1].Cid)
-            found.AddRange(page.Select(static pin => (pin.Cid, pin.Since, pin.Attempts, pin.Priority)));
+            found.AddRange(page.Select(static pin => (pin.Cid, pin.Since, pin.Attempts, pin.Priority, pin.Queueing)));
         found.Sort(static (a, b) => a.Since.CompareTo(b.Since));
-        foreach (var (cid, since, attempts, priority) in found)
-            Scheduler.Add(OperationType.Pin, cid, since, attempts, priority);
+        foreach (var (cid, since, attempts, priority, facts) in found)
+            Scheduler.Add(OperationType.Pin, cid, since, attempts, priority, facts);
         Scheduler.StartNext(now);
     }
 
     /// <summary>Takes the readings of both clocks. Call it before every other input.</summary>
     public void Advance(DateTimeOffset now, TimeSpan monotonic)
     {
+        Scheduler.Advance(monotonic);
         if (!Checks.Advance(now, monotonic))
             return;
         Scheduler.EndPauses(now);
@@ -209,7 +210,7 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
     private void TrackHeld(PinsetEntry wanted, TrackedPin? before, Operation? operation, DateTimeOffset now)
     {
         var mayBeLost = (wanted.IsRenewed && before is not { HasCopy: true }) || Checks.MayBeLost(wanted, before, now);
-        var row = Row(wanted, before, TrackedPinState.PinQueued, now) with { MayBeLost = mayBeLost };
+        var row = Row(wanted, before, TrackedPinState.PinQueued, now) with { MayBeLost = mayBeLost, Queueing = GetFacts(wanted, before) };
         var isNarrowed = row is { Kind: PinsetEntryType.Data, MaxDepth: 0 } && MayHaveRecursivePin(before);
         if (isNarrowed)
             row = row with { Stage = SpareStage.Due };
@@ -225,6 +226,7 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
             // Not queued again: only the options are swapped in. A running request that was sent with another depth is repeated.
             operation.RestartRequired = operation.Running && operation.StartedDepth != wanted.MaxDepth;
             index.Replace(before, row with { Since = before!.Since, Attempts = before.Attempts, Priority = before.Priority });
+            Scheduler.Renew(operation, row.Queueing, now);
             return;
         }
 
@@ -247,7 +249,20 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
         }
 
         Scheduler.Cancel(operation, now);
-        QueuePin(before, row, before is { State: TrackedPinState.PinError } ? before.Attempts : 0, now, wanted.Source);
+        QueuePin(before, row, before is { State: TrackedPinState.PinError } ? before.Attempts : 0, now);
+    }
+
+    /// <summary>A first fetch stays one when other holders change, so only a peer that has just become a holder makes a repair.</summary>
+    private static QueueFacts GetFacts(PinsetEntry wanted, TrackedPin? before)
+    {
+        var facts = before?.State switch
+        {
+            TrackedPinState.PinQueued or TrackedPinState.PinError => before.Queueing,
+            TrackedPinState.Pinned => default,
+            TrackedPinState.UnexpectedlyUnpinned => new() { IsRepair = true },
+            _ => new QueueFacts { IsRepair = wanted.IsMoving || wanted.DropsHolder || wanted.AddsHolder },
+        };
+        return facts with { Owner = wanted.Owner, Source = wanted.Source };
     }
 
     /// <summary>Tracks an item that is allocated to others, or a meta pin.</summary>
@@ -328,7 +343,7 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
                 QueuePin(pin, pin, pin.Attempts, now);
                 return true;
             case TrackedPinState.UnexpectedlyUnpinned:
-                QueuePin(pin, WithoutCopy(pin) with { MayBeLost = true }, 0, now);
+                QueuePin(pin, WithoutCopy(pin) with { MayBeLost = true, Queueing = new() { IsRepair = true } }, 0, now);
                 return true;
             case TrackedPinState.UnpinError:
                 Marks.OnDue(pin, now);
@@ -343,15 +358,17 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
         }
     }
 
-    private void QueuePin(TrackedPin? before, TrackedPin row, int attempts, DateTimeOffset now, ulong source = 0)
+    private void QueuePin(TrackedPin? before, TrackedPin row, int attempts, DateTimeOffset now)
     {
+        var searchTime = before is { State: TrackedPinState.PinError } ? before.GetSearchTime(now) : TimeSpan.Zero;
+        var facts = row.Queueing with { SearchTime = searchTime, IsBetweenSearches = false };
         var priority = now - row.Created < settings.PriorityPinMaxAge && attempts <= settings.PriorityPinMaxRetries;
         var queued = row with
         {
             State = TrackedPinState.PinQueued, Since = now, Attempts = attempts, Priority = priority, Error = string.Empty,
-            RetryAt = null, MayBePinned = false,
+            RetryAt = null, MayBePinned = false, Queueing = facts,
         };
-        if (!Scheduler.HasRoomForPin(priority))
+        if (!Scheduler.HasRoomForPin(priority, facts))
         {
             index.Replace(before, queued with
             {
@@ -361,7 +378,7 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
         }
 
         index.Replace(before, queued);
-        Scheduler.Add(OperationType.Pin, row.Cid, now, attempts, priority, source, PieceStatus.IsPiece(row.Details.Span));
+        Scheduler.Add(OperationType.Pin, row.Cid, now, attempts, priority, facts, PieceStatus.IsPiece(row.Details.Span));
     }
 
     /// <summary>A lookup that is running may have been answered before the change.</summary>

@@ -53,6 +53,9 @@ public sealed record TrackedPin
     /// <summary>Whether the operation waited, or failed, as a priority pin.</summary>
     public bool Priority { get; init; }
 
+    /// <summary>The owner and the share of the pin. It is stored only in the states PinQueued and PinError.</summary>
+    public QueueFacts Queueing { get; init; }
+
     /// <summary>Why the last try failed; empty otherwise.</summary>
     public string Error { get; init; } = string.Empty;
 
@@ -158,6 +161,13 @@ public sealed record TrackedPin
     /// <remarks>A change that seems to lie in the future was made before the clock was set back, and must not hide a lost copy.</remarks>
     public bool HasChangedAfter(DateTimeOffset time, DateTimeOffset now) => Since > time && Since <= now;
 
+    /// <summary>Returns the stored time of the search, together with the pause that follows an attempt which has found nothing.</summary>
+    public TimeSpan GetSearchTime(DateTimeOffset now)
+    {
+        var pauseEnd = State == TrackedPinState.PinError && Queueing.IsBetweenSearches ? (RetryAt < now ? RetryAt.Value : now) : Since;
+        return Queueing.SearchTime + (pauseEnd > Since ? pauseEnd - Since : TimeSpan.Zero);
+    }
+
     /// <summary>Whether a pin of this type in the IPFS daemon satisfies the item: a recursive one always, a direct one only if no more is wanted.</summary>
     public bool IsSatisfiedBy(IpfsPinStatus kind) => kind == IpfsPinStatus.Recursive || (kind == IpfsPinStatus.Direct && MaxDepth == 0);
 }
@@ -195,11 +205,17 @@ public sealed record PinsetEntry
     /// <summary>Whether this write has dropped a holder of the earlier record.</summary>
     public bool DropsHolder { get; init; }
 
+    /// <summary>Whether this write has added a holder to the earlier record.</summary>
+    public bool AddsHolder { get; init; }
+
     /// <summary>Whether the pin is a part of a sharded file that was written again without an upload.</summary>
     public bool IsRenewed { get; init; }
 
-    /// <summary>Owner of the request, so that one with many pins does not delay the others; 0 if unknown.</summary>
-    public ulong Source { get; init; }
+    /// <inheritdoc cref="QueueFacts.Owner"/>
+    public ulong Owner { get; init; }
+
+    /// <inheritdoc cref="QueueFacts.Source"/>
+    public uint Source { get; init; }
 
     public ReadOnlyMemory<byte> Details { get; init; }
 }

@@ -218,6 +218,7 @@ public sealed class ChangeApplier(PinTracker tracker, OperationTracker core, Pin
         {
             Sequence = change.Sequence,
             DropsHolder = change.DropsHolder,
+            AddsHolder = change.AddsHolder,
             IsListed = Listed?.Satisfies(cid, change.Put.MaxDepth) == true,
         };
 

@@ -1,3 +1,6 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Tracker.Operations;
@@ -33,21 +36,20 @@ internal static class PinsetEntryMapper
             PinUpdate = !options.PinUpdate.IsEmpty && Cid.TryFromBytes(options.PinUpdate.Span, out var source, out _) ? source : null,
             Ancestry = pin.Ancestry.IsEmpty ? null : Model.PinAncestry.Read(pin.Ancestry.Span),
             Created = pin.Timestamp.ToDateTimeOffset(),
-            Source = SourceOf(pin.Author, options),
+            Owner = pin.Author.Length == 0 ? 0 : Hash(Encoding.UTF8.GetBytes(pin.Author)),
+            Source = SourceOf(options),
             Details = pin.ToDetails().ToByteArray(),
         };
     }
 
     /// <summary>A user with the role <c>pin</c> is one source. People who share a login, or have none, differ in the origins of their pins.</summary>
-    private static ulong SourceOf(string author, PinOptions options)
-    {
-        if (options.Origins.Count == 0 || Model.PinningService.RequestedContent.IsMetered(options.Metadata))
-            return author.Length == 0 ? 0 : (uint)author.GetHashCode(StringComparison.Ordinal);
-        var hash = new HashCode();
-        foreach (var origin in options.Origins)
-            hash.AddBytes(origin.Span);
-        return (uint)hash.ToHashCode();
-    }
+    private static uint SourceOf(PinOptions options) =>
+        options.Origins.Count == 0 || Model.PinningService.RequestedContent.IsMetered(options.Metadata)
+            ? 0
+            : options.Origins.Aggregate(0u, static (sum, origin) => unchecked(sum + (uint)Hash(origin.Span)));
+
+    /// <summary>The result is stored, so it must be the same in every process.</summary>
+    private static ulong Hash(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(bytes));
 
     /// <summary>Returns whether other peers hold the content of a pin, and the local one does not.</summary>
     public static bool IsRemote(this Pin pin, ReadOnlySpan<byte> localPeer, bool isVolunteer) =>

@@ -46,7 +46,7 @@ public sealed class CopyReportApiService(
         if (request.Measure && presence == PeerPresence.Present)
             Measure(cids);
         var (now, bytes) = (timeProvider.GetUtcNow(), 0);
-        var running = tracker.GetRunningPins();
+        var (running, searchTimes) = (tracker.GetRunningPins(), tracker.GetSearchTimes(cids));
         var ipfsUpSince = connector.Health?.Since?.ToDateTimeOffset();
         foreach (var listed in rows)
         {
@@ -54,6 +54,8 @@ public sealed class CopyReportApiService(
             var fetch = running.GetValueOrDefault(row.Cid);
             if (CopyReportMapper.ToMessage(row, tracker.Settings.ScrubInterval, now, fetch, ipfsUpSince) is not { } copy)
                 continue;
+            if (cids.Length > 0 && copy.State is CopyState.Waiting or CopyState.Failed)
+                copy.SearchSeconds = (uint)(searchTimes.TryGetValue(row.Cid, out var time) ? time : row.GetSearchTime(now)).TotalSeconds;
             if (isInherited && copy.State is CopyState.Good or CopyState.Retained)
                 (copy.State, copy.Error, copy.Verified) = (CopyState.Unknown, Inherited, false);
             page.Copies.Add(copy);

@@ -76,6 +76,21 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
         Assert.False(_peer.State.Contains(TestPeer.Cid(1)));
     }
 
+    [Fact]
+    public async Task The_time_in_a_queue_does_not_count_towards_the_fetch_timeout()
+    {
+        Assert.Empty(await ReportAsync(Waiting with { SearchTime = TimeSpan.Zero }, hours: 5));
+        Assert.Empty(await ReportAsync(Waiting with { SearchTime = TimeSpan.FromMinutes(59) }));
+        Assert.StartsWith("no part of the content", await ReportAsync(Waiting with { SearchTime = TimeSpan.FromHours(1) }));
+    }
+
+    [Fact]
+    public void The_holder_that_has_searched_least_decides_and_an_older_peer_does_not()
+    {
+        TimeSpan?[] times = [TimeSpan.FromHours(2), null, TimeSpan.FromMinutes(1)];
+        Assert.Equal(times[2], FetchState.FromCopies([.. times.Select(time => Waiting with { SearchTime = time })], _ => true).SearchTime);
+    }
+
     [Theory]
     [InlineData(false, false, true)]
     [InlineData(false, true, true)]

@@ -291,10 +291,19 @@ public sealed class PinIndexTests : IDisposable
     {
         var details = new byte[random.Next(40)];
         random.NextBytes(details);
+        var state = (TrackedPinState)(random.Next(5) == 0 ? random.Next(11, 13) : random.Next(1, 9));
         return new TrackedPin
         {
             Cid = OperationTrackerFixture.CidOf(number),
-            State = (TrackedPinState)(random.Next(5) == 0 ? random.Next(11, 13) : random.Next(1, 9)),
+            State = state,
+            Queueing = state is not (TrackedPinState.PinQueued or TrackedPinState.PinError) || number % 4 == 0 ? default : new()
+            {
+                Owner = (ulong)random.NextInt64(),
+                Source = (uint)random.Next(),
+                IsRepair = random.Next(2) == 0,
+                IsBetweenSearches = random.Next(2) == 0,
+                SearchTime = TimeSpan.FromTicks(random.NextInt64(1L << 40)),
+            },
             Ancestry = random.Next(2) == 0 ? null : new(OperationTrackerFixture.CidOf(1), OperationTrackerFixture.CidOf(2), 9),
             NeededVersions = [.. Enumerable.Range(random.Next(5), random.Next(3)).Select(OperationTrackerFixture.CidOf)],
             Verification = random.Next(3) == 0 ? new(OperationTrackerFixture.Start.AddSeconds(number), new string('x', random.Next(3))) : null,

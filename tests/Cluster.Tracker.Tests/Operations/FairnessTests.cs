@@ -171,7 +171,7 @@ public class FairnessTests
     }
 
     [Fact]
-    public void A_user_with_one_pin_does_not_wait_for_the_many_of_another()
+    public void Without_users_one_pin_does_not_wait_for_the_many_with_other_origins()
     {
         var bench = new OperationTrackerFixture(new TrackerOptions { ConcurrentPins = 1 });
         for (var i = 0; i < 10_000; i++)

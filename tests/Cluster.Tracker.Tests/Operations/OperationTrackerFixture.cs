@@ -68,7 +68,9 @@ internal sealed class OperationTrackerFixture
         Take();
     }
 
-    public void Track(int number, bool here = true, int depth = -1, PinsetEntryType kind = PinsetEntryType.Data, DateTimeOffset? created = null, ulong source = 0)
+    public void Track(
+        int number, bool here = true, int depth = -1, PinsetEntryType kind = PinsetEntryType.Data, DateTimeOffset? created = null,
+        uint source = 0)
     {
         Tracker.Track(Wanted(number, created ?? Now, here, depth, kind) with { Source = source }, Now);
         Take();

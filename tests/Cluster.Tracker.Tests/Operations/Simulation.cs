@@ -13,6 +13,7 @@ internal sealed class Simulation
     private const int Cids = 40;
 
     private readonly Random _random;
+    private readonly int _owners;
     private readonly OperationTrackerFixture _bench;
     private readonly Dictionary<int, (bool Here, int Depth, PinsetEntryType Kind)> _pinset = [];
     private readonly Dictionary<Cid, IpfsPinStatus> _daemon = [];
@@ -27,13 +28,18 @@ internal sealed class Simulation
     public Simulation(int seed)
     {
         _random = new Random(seed);
+        _owners = seed % 2 == 0 ? 1 : 6;
         _bench = new OperationTrackerFixture(new TrackerOptions
         {
             ConcurrentPins = 1 + _random.Next(4),
             PriorityPinMaxRetries = 1 + _random.Next(3),
             MaxPinQueueSize = _random.Next(2) == 0 ? 6 : 1000,
             StallDelay = TimeSpan.FromMilliseconds(_random.Next(2) == 0 ? 700 : 5000),
-            MaxStalledPins = _random.Next(3),
+            MaxStalledPins = 1 + _random.Next(3),
+            MaxSharedSearches = 1,
+            MaxExtraPins = _random.Next(4),
+            FetchTurn = TimeSpan.FromSeconds(2),
+            SearchTurn = TimeSpan.FromSeconds(2),
 
             // Otherwise the end would have to wait for days.
             MaxSearchDelay = TimeSpan.Zero,
@@ -101,6 +107,9 @@ internal sealed class Simulation
             case < 53:
                 ConfirmCopies();
                 break;
+            case < 60 when _bench.Requests.Count > 0:
+                _bench.Tracker.Scheduler.Progressed(_bench.Requests.Keys.ElementAt(_random.Next(_bench.Requests.Count)), _bench.Now, 9, 9);
+                break;
             default:
                 Advance(TimeSpan.FromMilliseconds(_random.Next(1, 2000)));
                 break;
@@ -148,7 +157,10 @@ internal sealed class Simulation
     private void Track(int number)
     {
         var (here, depth, kind) = _pinset[number];
-        _bench.Track(number, here, depth, kind, _bench.Now - (_random.Next(4) == 0 ? TimeSpan.FromDays(2) : TimeSpan.Zero));
+        var created = _bench.Now - (_random.Next(4) == 0 ? TimeSpan.FromDays(2) : TimeSpan.Zero);
+        var entry = OperationTrackerFixture.Wanted(number, created, here, depth, kind);
+        _bench.Tracker.Track(entry with { Owner = (ulong)_random.Next(_owners), AddsHolder = _random.Next(5) == 0 }, _bench.Now);
+        _bench.Take();
     }
 
     private void Snapshot()
@@ -274,8 +286,8 @@ internal sealed class Simulation
     {
         var limit = _bench.Settings.ConcurrentPins;
         var counts = _bench.Tracker.Scheduler.Counts;
-        // Fetches and the pins of uploads have their own slots. A stalled pin that was cancelled counts until its request has ended.
-        var slots = 2 * limit;
+        // Fetches, repairs and the pins of uploads have their own slots. A cancelled search counts until its request has ended.
+        var slots = (3 * limit) + _bench.Settings.MaxExtraPins;
         var wanted = _bench.Requests.Count(request => request.Value is StartPin && !_bench.Cancelled.Contains(request.Key));
         Assert.InRange(wanted, 0, slots + _bench.Settings.MaxStalledPins);
         Assert.InRange(counts.Pinning, 0, slots + _bench.Settings.MaxStalledPins + slots);
@@ -286,7 +298,7 @@ internal sealed class Simulation
         // At most one request per CID: a pin and an unpin must not run concurrently in the IPFS daemon.
         Assert.Equal(_bench.Requests.Count, _bench.Requests.Values.Select(OperationTrackerFixture.CidOf).Distinct().Count());
         if (_connected && !_bench.Tracker.Scheduler.IsDaemonAway && _bench.Now >= _pausedUntil && counts.Pinning < limit)
-            Assert.Equal(0, counts.PriorityQueued + counts.NormalQueued);
+            Assert.Equal(_bench.Tracker.Scheduler.QueuedSearches, counts.PriorityQueued + counts.NormalQueued);
         foreach (var row in _bench.Index.Rows)
         {
             if (row.InPinset)

@@ -44,6 +44,19 @@ public sealed class CopyReportTests
     }
 
     [Fact]
+    public async Task A_report_says_that_a_queued_pin_has_not_searched()
+    {
+        await using var peer = await TrackerFixture.OpenAsync(new() { ConcurrentPins = 1, StallDelay = TimeSpan.FromHours(1) });
+        peer.Connector.Hanging[CidOf(1)] = true;
+        peer.State.Put(FakeState.PinOf(CidOf(1)), FakeState.PinOf(CidOf(2)));
+        await WaitUntilPresentAsync(peer);
+
+        var copy = Assert.Single((await peer.ReportCopiesAsync(of: CidOf(2))).Copies);
+
+        Assert.Equal((CopyState.Waiting, true, 0u), (copy.State, copy.HasSearchSeconds, copy.SearchSeconds));
+    }
+
+    [Fact]
     public async Task A_copy_is_unknown_after_a_change_of_disks_until_it_is_hashed()
     {
         await using var peer = await TrackerFixture.OpenAsync(new() { StoreMarks = "stand-in" });

@@ -132,9 +132,11 @@ internal sealed class TrackerFixture : IAsyncDisposable
 
     public Task<List<PinInfo>> RecoverAllAsync() => ReadAsync(Client.RecoverAll(new TrackerRecoverAllRequest(), deadline: Soon));
 
-    public async Task<ReportCopiesResponse> ReportCopiesAsync(bool listGood = false)
+    public async Task<ReportCopiesResponse> ReportCopiesAsync(bool listGood = false, Cid? of = null)
     {
         var request = new ReportCopiesRequest { AtLeastSequence = State.Sequence, ListGood = listGood };
+        if (of is { } cid)
+            request.Cids.Add(Google.Protobuf.ByteString.CopyFrom(cid.Bytes));
         using var call = new CopyReportService.CopyReportServiceClient(_channels[^1]).ReportCopies(request, deadline: Soon);
         return await call.ResponseStream.ReadAllAsync().SingleAsync();
     }

@@ -20,4 +20,7 @@ public readonly record struct StateChange(ulong Sequence, ChangeKind Kind, ReadO
 {
     /// <summary>Whether a put has dropped a holder of the earlier record. Only the recent changes in memory have this value.</summary>
     public bool DropsHolder { get; init; }
+
+    /// <summary>Whether a put names a holder that the earlier record lacked. Like <see cref="DropsHolder"/>, it is not stored.</summary>
+    public bool AddsHolder { get; init; }
 }

@@ -120,6 +120,21 @@ public readonly ref struct PinRecordView
         static bool WasOnAllPeers(ReadOnlySpan<byte> record) => !record.IsEmpty && new PinRecordView(record).Replication.IsAllPeers;
     }
 
+    /// <summary>Returns whether the record names a holder that an earlier one does not name. It is false if that is empty.</summary>
+    public bool AddsHolderTo(ReadOnlySpan<byte> earlier)
+    {
+        if (earlier.IsEmpty)
+            return false;
+        var before = new PinRecordView(earlier);
+        foreach (var allocation in Allocations)
+        {
+            if (!before.Names(allocation))
+                return true;
+        }
+
+        return false;
+    }
+
     /// <summary>Whether a move in progress is to take the pin off a peer.</summary>
     public bool IsLeaving(in PeerId peer)
     {

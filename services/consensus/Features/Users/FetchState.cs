@@ -19,6 +19,9 @@ public readonly record struct FetchState(bool HasCopy, bool IsCertain, long Byte
     /// <summary>Whether the content may have had a copy, and lost it, before this peer began to watch. It is then no first fetch.</summary>
     public bool MayHaveHadCopy { get; init; }
 
+    /// <summary>The shortest time for which a holder has searched. It is null if all are older peers, which do not report it.</summary>
+    public TimeSpan? SearchTime { get; init; }
+
     /// <summary>Combines the reports. The numbers of untrusted peers count only without a trusted holder, and then the lowest.</summary>
     /// <param name="copies">The reports.</param>
     /// <param name="isTrusted">Whether a peer is trusted.</param>
@@ -33,7 +36,8 @@ public readonly record struct FetchState(bool HasCopy, bool IsCertain, long Byte
         var sizes = counted.Where(copy => !(hasCopy && copy.State == CopyState.Absent))
             .Select(copy => (long)Math.Min(hasCopy ? copy.Size : copy.FetchedBytes, MaxBytes)).DefaultIfEmpty();
         var isCertain = counted.Count > 0 && counted.All(copy => copy.State is CopyState.Waiting or CopyState.Failed);
-        return new(hasCopy, isCertain, trusted.Length > 0 ? sizes.Max() : sizes.Min());
+        var searchTime = counted.Min(copy => copy.SearchTime);
+        return new(hasCopy, isCertain, trusted.Length > 0 ? sizes.Max() : sizes.Min()) { SearchTime = searchTime };
     }
 
     public static bool IsOverQuota(User user, long usedBytes) => user.MaxBytes > 0 && usedBytes > user.MaxBytes;
@@ -55,7 +59,9 @@ public readonly record struct FetchState(bool HasCopy, bool IsCertain, long Byte
             return null;
         if (IsOverQuota(user, usedBytes) && (IsCertain || Bytes > 0))
             return $"{Denials.QuotaExceeded}the content does not fit into the {SizeText.Format(user.MaxBytes)} of {user.Name}";
-        return IsLate(request, user, now) && IsCertain && !MayHaveHadCopy && size == 0
+
+        // A request that waits in a queue has not been searched for, however old it is.
+        return IsLate(request, user, now) && !(SearchTime < user.FetchTimeout) && IsCertain && !MayHaveHadCopy && size == 0
             ? $"no part of the content was found within {GoDuration.FromTimeSpan(user.FetchTimeout)}"
             : null;
     }

@@ -89,7 +89,8 @@ internal sealed class StateWatch(
     {
         foreach (var change in _changes)
         {
-            Append(change.Sequence, change.Kind, change.Record.Span, ChangeTraces.Find(change.Record.Span), change.DropsHolder);
+            var traceParent = ChangeTraces.Find(change.Record.Span);
+            Append(change.Sequence, change.Kind, change.Record.Span, traceParent, change.DropsHolder, change.AddsHolder);
             _after = change.Sequence;
         }
 
@@ -172,7 +173,9 @@ internal sealed class StateWatch(
     }
 
     /// <summary>Appends a serialized <c>StateChange</c>.</summary>
-    private void Append(ulong sequence, ChangeKind kind, ReadOnlySpan<byte> record, string traceParent = "", bool dropsHolder = false)
+    private void Append(
+        ulong sequence, ChangeKind kind, ReadOnlySpan<byte> record, string traceParent = "", bool dropsHolder = false,
+        bool addsHolder = false)
     {
         // A trace context has 55 characters of ASCII. A client can send a longer text, which is none.
         if (traceParent.Length > 55)
@@ -181,12 +184,13 @@ internal sealed class StateWatch(
         Encoding.ASCII.GetBytes(traceParent, context);
         var size = (sequence == 0 ? 0 : 1 + RawMessage.VarintSize(sequence))
             + 1 + RawMessage.VarintSize((ulong)record.Length) + record.Length
-            + (context.IsEmpty ? 0 : 2 + context.Length) + (dropsHolder ? 2 : 0);
+            + (context.IsEmpty ? 0 : 2 + context.Length) + (dropsHolder ? 2 : 0) + (addsHolder ? 2 : 0);
         _message.Header(V1.StateWatchResponse.ChangesFieldNumber, size);
         _message.Number(V1.StateChange.SequenceFieldNumber, sequence);
         _message.Field(kind == ChangeKind.Put ? V1.StateChange.PutFieldNumber : V1.StateChange.RemovedFieldNumber, record);
         if (!context.IsEmpty)
             _message.Field(V1.StateChange.TraceParentFieldNumber, context);
         _message.Number(V1.StateChange.DropsHolderFieldNumber, dropsHolder ? 1UL : 0UL);
+        _message.Number(V1.StateChange.AddsHolderFieldNumber, addsHolder ? 1UL : 0UL);
     }
 }

@@ -149,6 +149,7 @@ public sealed class CopyCounter
             Since = ToTime(holder.Report.Current?.Since),
             Size = holder.HasOnlyRoot ? 0 : holder.Report.Current?.Size ?? 0,
             FetchedBytes = (ulong)(holder.Report.Current?.Fetch?.Bytes ?? 0),
+            SearchTime = holder.Report.Current is { HasSearchSeconds: true } sought ? TimeSpan.FromSeconds(sought.SearchSeconds) : null,
             CheckedAt = ToTime(holder.Report.Current?.CheckedAt),
             IsVerified = holder.Report.Current?.Verified ?? false,
             Attempts = holder.Report.Current?.Attempts ?? 0,

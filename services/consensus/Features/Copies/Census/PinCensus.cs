@@ -47,6 +47,9 @@ public sealed record PeerCopy(PeerId Peer, CopyState State)
     /// <summary>Progress of a running fetch; 0 if it was not reported.</summary>
     public ulong FetchedBytes { get; init; }
 
+    /// <summary>How long the peer has tried to get the content, without the time in its queue; null if it was not reported.</summary>
+    public TimeSpan? SearchTime { get; init; }
+
     /// <summary>Time at which the blocks were last hashed; null if it was not reported.</summary>
     public DateTimeOffset? CheckedAt { get; init; }
 
