@@ -51,6 +51,9 @@ internal sealed class Content(string name, SimBlock root, SimBlock leaf, params 
     /// <summary>Whether a node outside the cluster offers the blocks.</summary>
     public bool IsPublished { get; set; }
 
+    /// <summary>Whether that node sends so slowly that the fetch makes progress for the whole run.</summary>
+    public bool IsEndless { get; set; }
+
     /// <summary>Whether the IPFS daemons reject its root, although the product can decode it.</summary>
     public bool IsUnpinnable { get; set; }
 

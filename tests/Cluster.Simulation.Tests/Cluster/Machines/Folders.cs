@@ -36,6 +36,10 @@ internal static class Folders
     /// <summary>Creates a folder that shares no block with the others, and that fits on any disk.</summary>
     public static Content CreateSeparate(int seed) => Create(Count, [new($"separate leaf {seed}") { Size = LeafBytes }], rootSize: null);
 
+    /// <summary>Creates one of any number of further such folders.</summary>
+    public static Content CreateExtra(int number) =>
+        Create(Count + 1 + number, [new($"extra leaf {number}") { Size = LeafBytes }], rootSize: null);
+
     /// <summary>Every third folder has its first leaf as <c>_redirects</c>, where that text is no rule.</summary>
     private static Content Create(int number, SimBlock[] leaves, long? rootSize)
     {

@@ -112,6 +112,12 @@ internal sealed partial class SimConnector : IKuboRepository
         var (content, start) = (Find(request.Cid), process.Clock.GetTimestamp());
         var (blocks, fetched) = (request.MaxDepth == 0 ? [content.Root] : content.Blocks, new List<SimBlock>());
 
+        for (var received = 2; content.IsEndless && !request.IsBatchOnly; received++)
+        {
+            await Task.Delay(SearchInterval, process.Clock, cancellationToken);
+            progress?.Report(new KuboPinProgress(received, received));
+        }
+
         // Kubo walks all blocks of a delta before it pins the root, so an unpin of the base can come first.
         if (Records.Journal.GetByRoot(request.Cid).Any(entry => entry.Pinning == UploadPinning.Blocks))
             await Task.Delay(_machine.ExtraWalkTime + _cluster.Random.Seconds(0, 0.5), process.Clock, cancellationToken);

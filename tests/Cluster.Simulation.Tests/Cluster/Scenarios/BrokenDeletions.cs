@@ -12,6 +12,7 @@ internal static class BrokenDeletions
     public static TrackerOptions Break(this TrackerOptions options, BrokenFeature feature) => feature switch
     {
         BrokenFeature.BelievesFutureDates => options with { ClockTolerance = TimeSpan.FromDays(3650) },
+        BrokenFeature.KeepsNoReserve => options with { MaxExtraPins = 0 },
         BrokenFeature.ReleasesUnconfirmed => options.Distort(facts => facts with { Unconfirmed = null }),
         BrokenFeature.BelievesMarks => options.Distort(facts => facts with { MatchesPinset = true }),
         BrokenFeature.ChangesVoidNothing => options.Distort(

@@ -73,6 +73,9 @@ public enum BrokenFeature
     /// <summary>The commit of a delta pins only the root, so an unpin of the base takes blocks that the root still needs.</summary>
     DeltasForgetBase,
 
+    /// <summary>A user who holds no slot for pins waits until another user's pin frees one.</summary>
+    KeepsNoReserve,
+
     /// <summary>Each version of a site costs its whole size.</summary>
     VersionsShareNoCharge,
 

@@ -78,6 +78,8 @@ public enum Script
     LongCollectionIsRare,
     OldBlocksMeetSharedGap,
     DeadPartnerIsDrained,
+    CrowdHasShortBacklog,
+    CrowdHasLongBacklog,
     UserUnpinsNeededBase,
     AdministratorUnpinsNeededBase,
     DrainedPeerAcceptsUpload,

@@ -73,7 +73,8 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
 
     private static ClusterOptions CreateOptions(Script script) => new()
     {
-        DisableRepinning = script is not (Script.LimitedUserLosesHolder or Script.HolderReturnsDuringRepair),
+        DisableRepinning = script is not (Script.LimitedUserLosesHolder or Script.HolderReturnsDuringRepair
+            or Script.CrowdHasShortBacklog or Script.CrowdHasLongBacklog),
         GcInterval = script is Script.WaitsOutlastRestarts or Script.CollectionAwaitsLostHead or Script.LongCollectionIsRare
             ? TimeSpan.FromHours(3)
             : TimeSpan.Zero,
@@ -166,6 +167,8 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.CollectionMeetsSharedGap => CollectBesideGapAsync(),
             Script.OldBlocksMeetSharedGap => AllowCollectionBesideGapAsync(),
             Script.DeadPartnerIsDrained => DrainDeadPartnerAsync(),
+            Script.CrowdHasShortBacklog => PinBesideCrowdAsync(pinsOfEach: 2),
+            Script.CrowdHasLongBacklog => PinBesideCrowdAsync(pinsOfEach: 20),
             Script.UserUnpinsNeededBase => UnpinBaseDuringWalkAsync(Bob),
             Script.AdministratorUnpinsNeededBase => UnpinBaseDuringWalkAsync(caller: null),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
