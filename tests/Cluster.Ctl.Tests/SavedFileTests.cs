@@ -18,6 +18,23 @@ public sealed class SavedFileTests : IDisposable
     // .NET cannot delete a file whose name is not UTF-8.
     public void Dispose() => Run($"chmod -R u+rwx . && rm -rf '{_folder}'");
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(7)]
+    [InlineData(4096)]
+    public async Task Names_with_line_feeds_are_saved_however_the_archive_arrives(int bytesPerRead)
+    {
+        string[] names = ["two\nlines", "end\n", "x\n12 path=bad\n", "plain"];
+        var entries = names.Select(name => Entry($"a/d\u0001/{name.Replace('\n', '\u0001')}"));
+        var archive = Pack([Folder("a/"), Folder("a/d\u0001/"), .. entries, Link("a/link", "d\u0001/end\u0001")]);
+        archive.AsSpan().Replace((byte)1, (byte)'\n');
+
+        await new ArchiveExtractor(Target).ExtractAsync(new DrippingStream(FixChecksums(archive), bytesPerRead), default);
+
+        Assert.Equal(names.Order(), Directory.GetFiles($"{Target}/d\n").Select(Path.GetFileName).Order());
+        Assert.Equal("data", await File.ReadAllTextAsync($"{Target}/link"));
+    }
+
     [Fact]
     public async Task Names_that_are_not_UTF8_keep_their_bytes()
     {
@@ -126,5 +143,11 @@ public sealed class SavedFileTests : IDisposable
         var start = new ProcessStartInfo("bash", ["-c", command]) { WorkingDirectory = _folder, RedirectStandardOutput = true };
         using var shell = Process.Start(start)!;
         return shell.StandardOutput.ReadToEnd().TrimEnd();
+    }
+
+    private sealed class DrippingStream(byte[] bytes, int bytesPerRead) : MemoryStream(bytes)
+    {
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            base.ReadAsync(buffer[..Math.Min(buffer.Length, bytesPerRead)], cancellationToken);
     }
 }

@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Formats.Tar;
+using System.Runtime.InteropServices;
 using Cluster.RestClient;
 using Ipld;
 
@@ -7,11 +8,14 @@ namespace Cluster.Ctl.Downloads;
 
 /// <summary>
 /// Reads the entries of a tar archive with their exact names. <see cref="TarReader"/> replaces the bytes that are not UTF-8, so such a
-/// name is read again from the PAX header, where Kubo puts every name that is not ASCII. Not thread-safe.
+/// name is read again from the PAX header, where Kubo puts every name that is not ASCII. It also rejects a line feed in a name,
+/// so it gets such a byte in its place. Not thread-safe.
 /// </summary>
 internal sealed class TarEntryReader : IAsyncDisposable
 {
     private const int BlockBytes = 512;
+    private const int SizeOffset = 124;
+    private const int SizeBytes = 12;
     private const int TypeOffset = 156;
     private const int MaxHeaderBytes = 1 << 20;
 
@@ -53,29 +57,74 @@ internal sealed class TarEntryReader : IAsyncDisposable
         if (!text.Contains('\uFFFD', StringComparison.Ordinal))
             return text;
 
-        // The padding of the previous entry comes first. A record has the form "LENGTH KEY=VALUE\n", and its length counts all of that.
-        var blocks = headers.ToArray().AsSpan(headers.Count % BlockBytes);
-        var records = blocks.Length > BlockBytes && blocks[TypeOffset] == (byte)TarEntryType.ExtendedAttributes ? blocks[BlockBytes..] : [];
-        while (Utf8Parser.TryParse(records, out int length, out var digits) && length > digits + 1 && length <= records.Length)
+        // The padding of the previous entry comes first.
+        var blocks = headers.ToArray()[(headers.Count % BlockBytes)..];
+        foreach (var (start, end) in ListRecords(blocks))
         {
-            var record = records[(digits + 1)..(length - 1)];
-            if (record.StartsWith(key))
-                return FileNameText.FromBytes(record[key.Length..]);
-            records = records[length..];
+            if (end <= blocks.Length && blocks.AsSpan(start..end).StartsWith(key))
+                return FileNameText.FromBytes(blocks.AsSpan((start + key.Length)..end));
         }
 
         return text;
     }
 
+    /// <summary>Lists the places of "KEY=VALUE" in the beginning of an entry. The last one may end beyond the given bytes.</summary>
+    private static List<(int Start, int End)> ListRecords(ReadOnlySpan<byte> blocks)
+    {
+        List<(int, int)> records = [];
+        if (blocks.Length <= BlockBytes || blocks[TypeOffset] != (byte)TarEntryType.ExtendedAttributes)
+            return records;
+        var size = 0L;
+        foreach (var digit in blocks.Slice(SizeOffset, SizeBytes))
+            size = digit is >= (byte)'0' and <= (byte)'7' ? (size * 8) + (digit - '0') : size;
+
+        // A record has the form "LENGTH KEY=VALUE\n", and its length counts all of that.
+        var (offset, end) = (BlockBytes, BlockBytes + Math.Min(size, MaxHeaderBytes));
+        while (offset < blocks.Length && Utf8Parser.TryParse(blocks[offset..], out int length, out var digits)
+            && length > digits + 1 && length <= end - offset)
+        {
+            records.Add((offset + digits + 1, offset + length - 1));
+            offset += length;
+        }
+
+        return records;
+    }
+
     private sealed class RecordingStream(Stream inner) : ObservingStream(inner)
     {
+        private const byte NotUtf8 = 0xff;
+
+        private long _position;
+
         public List<byte>? Recorded { get; set; }
+
+        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            var read = await base.ReadAsync(buffer, cancellationToken);
+            if (Recorded is { } recorded && buffer.Span[..read].Contains((byte)'\n'))
+                MaskLineFeeds(buffer.Span[..read], recorded);
+            return read;
+        }
 
         protected override void OnRead(ReadOnlySpan<byte> data)
         {
+            _position += data.Length;
             Recorded?.AddRange(data);
             if (Recorded?.Count > MaxHeaderBytes)
                 throw new InvalidDataException("the peer sent an invalid archive: a header is larger than 1 MiB");
+        }
+
+        /// <summary>Replaces the line feeds inside of records in the bytes that were read last.</summary>
+        private void MaskLineFeeds(Span<byte> latest, List<byte> recorded)
+        {
+            var padding = (int)((recorded.Count - _position) & (BlockBytes - 1));
+            var blocks = CollectionsMarshal.AsSpan(recorded)[Math.Min(padding, recorded.Count)..];
+            var first = blocks.Length - latest.Length;
+            foreach (var (start, end) in ListRecords(blocks))
+            {
+                var (from, to) = (Math.Clamp(start - first, 0, latest.Length), Math.Clamp(end - first, 0, latest.Length));
+                latest[from..to].Replace((byte)'\n', NotUtf8);
+            }
         }
     }
 }
