@@ -75,7 +75,14 @@ internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHa
         var (version, earlier) = (request.Version, pin.Options.Base);
         var linkedBytes = request.Sources.Sum(source => GetCharge(source.ToCid()).WholeBytes);
         var upload = new DeltaUpload(pin, Math.Max(1, request.Size) + linkedBytes, earlier, Pieces: [], ResentBytes: null);
-        var planned = pins.Owned.PlanPin(owner, pin, Math.Max(1, request.Size), upload.GetCharge(isVersion: true, GetCharge));
+        var delta = upload.GetCharge(isVersion: true, GetCharge);
+        if (version.Parents.Count > 1 && request.Sources is [var other])
+        {
+            var lineage = SharedCharge.AddCommonAncestors(delta.Lineage!, earlier, other.ToCid(), Math.Max(1, request.Size), GetCharge);
+            delta = delta with { Lineage = lineage, Growth = SharedCharge.GetCost(delta.EstimatedBytes, lineage, GetCharge) };
+        }
+
+        var planned = pins.Owned.PlanPin(owner, pin, Math.Max(1, request.Size), delta);
         var write = pins.KeepReceivers(planned, pin.Allocations);
 
         // What the commit will unpin counts for this pin already, so that a full quota does not prevent its own cure.

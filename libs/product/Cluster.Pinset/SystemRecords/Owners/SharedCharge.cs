@@ -40,6 +40,20 @@ public static class SharedCharge
         return new(parents.Max(parent => getCharge(parent.Cid).Generation) + 1, [.. parents.Concat(inherited).Take(Lineage.MaxAncestors)]);
     }
 
+    /// <summary>
+    /// Adds to the lineage of a merge the nearest kept ancestors that both of its sides have. Beyond such an ancestor, it has at most what
+    /// each side has added and its own new bytes.
+    /// </summary>
+    public static Lineage AddCommonAncestors(Lineage lineage, Cid one, Cid other, long newBytes, Func<Cid, ContentCharge> getCharge)
+    {
+        var common = from first in getCharge(one).Lineage?.Ancestors ?? []
+                     join second in getCharge(other).Lineage?.Ancestors ?? [] on first.Cid equals second.Cid
+                     where getCharge(first.Cid).Requests > 0
+                     select new Ancestor(first.Cid, first.AddedBytes + second.AddedBytes + newBytes);
+        var ancestors = common.OrderBy(static each => each.AddedBytes).Take(Lineage.MaxAncestors / 2).Concat(lineage.Ancestors);
+        return lineage with { Ancestors = [.. ancestors.DistinctBy(static each => each.Cid).Take(Lineage.MaxAncestors)] };
+    }
+
     /// <summary>Returns the lineage that counts if two peers have each given one to a content. All peers choose the same.</summary>
     public static Lineage? Choose(Lineage? first, Lineage? second) => first is null || second is null
         ? first ?? second
