@@ -35,7 +35,11 @@ internal static class FolderCommands
                 Action = FolderChange.Command(RemoveAsync),
             },
             CreateTransfer("mv", "Move or rename files within a stored folder", static step => new() { Move = step }),
-            CreateTransfer("cp", "Copy files within a stored folder, which takes no space", static step => new() { Copy = step }),
+            CreateTransfer(
+                "cp",
+                "Copy files within a stored folder, which takes no space",
+                static step => new() { Copy = step },
+                Option.Boolean("Has no effect, because directories are always copied", "recursive", "r")),
             new("mkdir", "Create directories in a stored folder")
             {
                 Description = $"""
@@ -47,7 +51,7 @@ internal static class FolderCommands
                       ipfs-cluster-ctl folder mkdir photos/2028/january
                     """,
                 Arguments = "<FOLDER/PATH>...",
-                Options = FolderOptions.Change,
+                Options = [Option.Boolean("Has no effect, because parents are always created", "parents", "p"), .. FolderOptions.Change],
                 Action = FolderChange.Command(MakeDirectoriesAsync),
             },
             VersionCommands.Versions,
@@ -60,15 +64,16 @@ internal static class FolderCommands
     };
 
     /// <summary>Resolves the arguments of a command that must not be applied to the root.</summary>
-    public static async Task<List<FolderPath>> ResolveEntriesAsync(Invocation invocation, CancellationToken cancellationToken)
+    public static async Task<List<FolderPath>> ResolveEntriesAsync(Invocation invocation, string owner, CancellationToken cancellationToken)
     {
-        var paths = await FolderPath.ResolveAllAsync(invocation, cancellationToken);
+        var paths = await FolderPath.ResolveAllAsync(invocation, owner, cancellationToken);
         return paths.TrueForAll(static path => path.Path.Length > 0) ? paths : throw new CommandException(
             "parsing arguments",
             "give paths within one folder, such as photos/2026. For a whole folder, use \"add -r --name\" or \"pin rm\".");
     }
 
-    private static Command CreateTransfer(string name, string summary, Func<TransferStep, FolderStep> createStep) => new(name, summary)
+    private static Command CreateTransfer(
+        string name, string summary, Func<TransferStep, FolderStep> createStep, params Option[] options) => new(name, summary)
     {
         Description = $"""
             A single source gets the last PATH as its name, unless that is a directory or ends
@@ -80,21 +85,21 @@ internal static class FolderCommands
               ipfs-cluster-ctl folder {name} photos/new.jpg photos/2027/
             """,
         Arguments = "<FOLDER/PATH>... <FOLDER/PATH>",
-        Options = FolderOptions.Change,
+        Options = [.. options, .. FolderOptions.Change],
         Action = FolderChange.Command((invocation, _, cancellationToken) => TransferAsync(invocation, createStep, cancellationToken)),
     };
 
     private static async Task RemoveAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
         var (format, recursive) = (FolderOptions.ReadProfile(invocation), invocation.Boolean("recursive"));
-        var paths = await ResolveEntriesAsync(invocation, cancellationToken);
+        var paths = await ResolveEntriesAsync(invocation, "", cancellationToken);
         await new FolderChange(invocation, paths[0], format).RunAsync(
             paths.Select(path => new FolderStep { Remove = new() { Path = path.Path, Recursive = recursive } }), cancellationToken);
     }
 
     private static async Task MakeDirectoriesAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
-        var (format, paths) = (FolderOptions.ReadProfile(invocation), await ResolveEntriesAsync(invocation, cancellationToken));
+        var (format, paths) = (FolderOptions.ReadProfile(invocation), await ResolveEntriesAsync(invocation, "", cancellationToken));
         await new FolderChange(invocation, paths[0], format).RunAsync(
             paths.Select(static path => new FolderStep { MakeDirectory = new() { Path = path.Path } }), cancellationToken);
     }
@@ -102,7 +107,7 @@ internal static class FolderCommands
     private static async Task TransferAsync(
         Invocation invocation, Func<TransferStep, FolderStep> createStep, CancellationToken cancellationToken)
     {
-        var (format, paths) = (FolderOptions.ReadProfile(invocation), await FolderPath.ResolveAllAsync(invocation, cancellationToken));
+        var (format, paths) = (FolderOptions.ReadProfile(invocation), await FolderPath.ResolveAllAsync(invocation, "", cancellationToken));
         var (sources, target) = (paths[..^1].ConvertAll(static path => path.Path), paths[^1]);
         if (sources.Count == 0 || sources.Contains(string.Empty))
             throw new CommandException("parsing arguments", "give the entries and then their new place, such as photos/a.jpg photos/2027/");

@@ -11,15 +11,17 @@ internal static class FolderOutput
     public static string Format(IReadOnlyCollection<Folder> folders) =>
         FormatTable(["FOLDER", "VERSION", "CID", "CHANGED", "KEEP", "OWNER"], folders.Select(GetCells))
         + ToLines(folders.Where(static folder => folder.Heads.Count > 1)
-            .Select(static folder => $"{folder.Name} has {folder.Heads.Count} heads, which \"folder merge\" joins."));
+            .Select(static folder => $"{folder.Name}{(folder.Owner.Length > 0 ? $" of {folder.Owner}" : "")} has {folder.Heads.Count} "
+                + "heads, which \"folder merge\" joins."));
 
     public static string Format(ListFolderVersionsResponse list) =>
         FormatVersions(list.Versions, version => list.Folder.Heads.Any(head => head.Id == version.Id)) + FormatOthers(list.OtherPins);
 
-    public static string Format(PurgeFolderPathsResponse purge) => purge.Purged.Count + purge.OtherPins.Count == 0
+    public static string Format(PurgeFolderPathsResponse purge) => (purge.Purged.Count + purge.OtherPins.Count == 0
         ? "No version has these paths.\n"
         : "These versions have the paths, or are unpinned and may have them:\n"
-            + FormatVersions(purge.Purged, version => version.Id == purge.Version?.Id) + FormatOthers(purge.OtherPins);
+            + FormatVersions(purge.Purged, version => version.Id == purge.Version?.Id) + FormatOthers(purge.OtherPins))
+        + ToLines(purge.RemovedPins.Select(static cid => $"{cid} is an unpinned upload or pin of the folder, and may have them."));
 
     public static string Format(FolderDifference difference)
     {

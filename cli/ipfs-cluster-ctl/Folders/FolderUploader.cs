@@ -24,7 +24,7 @@ internal sealed class FolderUploader(Invocation invocation, CtlContext context, 
     {
         var plan = await context.Client.CallAsync<FolderUpload>(request, cancellationToken);
         var profile = ImportProfile.Find(request.Format.Profile);
-        var options = new Model.PinOptions { Name = "files for a folder", Replication = new(plan.ReplicationMin, plan.ReplicationMax) };
+        var options = new Model.PinOptions { Name = FolderUploads.PinName, Replication = new(plan.ReplicationMin, plan.ReplicationMax) };
         var parameters = PinOptionsQuery.ToValues(options)
             .Set("base", plan.Base).Set("expire-in", "168h").Set("format", "unixfs")
             .Set("cid-version", $"{plan.CidVersion}").Set("hash", plan.Hash).Set("raw-leaves", plan.RawLeaves ? "true" : "false")

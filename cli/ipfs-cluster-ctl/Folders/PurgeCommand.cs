@@ -25,6 +25,7 @@ internal static class PurgeCommand
             Option.Boolean("Remove directories with all that is in them", "recursive", "r"),
             Option.Boolean("Only list the versions", "dry-run"),
             Option.Boolean("Do not ask on a terminal", "force", "f"),
+            FolderOptions.Owner,
             ProfileOption.Option,
         ],
         Action = FolderChange.Command(RunAsync),
@@ -33,10 +34,11 @@ internal static class PurgeCommand
     private static async Task RunAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
         var format = FolderOptions.ReadProfile(invocation);
-        var paths = await FolderCommands.ResolveEntriesAsync(invocation, cancellationToken);
+        var paths = await FolderCommands.ResolveEntriesAsync(invocation, invocation.Text("owner"), cancellationToken);
         var request = new PurgeFolderPathsRequest
         {
             Folder = paths[0].Folder,
+            Owner = invocation.Text("owner"),
             Paths = { paths.Select(static path => path.Path) },
             Recursive = invocation.Boolean("recursive"),
             ExpectedVersion = paths[0].Version,

@@ -61,7 +61,7 @@ internal static class PutCommand
         var filter = UploadFilter.FromOptions(invocation);
         var sources = UploadSources.Open(paths, invocation.Boolean("recursive"), filter, context.Endpoints, input);
         RequireDistinct(sources.Names);
-        var target = await FolderPath.ResolveAsync(invocation, invocation.Arguments[^1], cancellationToken);
+        var target = await FolderPath.ResolveAsync(invocation, invocation.Arguments[^1], owner: "", cancellationToken);
         var change = new FolderChange(invocation, target, format);
 
         // As with cp, "DIR/." stands for the contents of a directory.

@@ -93,6 +93,7 @@ internal static class VersionCommands
             Option.Text("The `VERSION` that wins a conflict; by default the one that the name selects", "prefer"),
             Option.Boolean("Only list the conflicts", "dry-run"),
             FolderOptions.Message,
+            FolderOptions.Owner,
             ProfileOption.Option,
         ],
         Action = FolderChange.Command(MergeAsync),
@@ -182,6 +183,7 @@ internal static class VersionCommands
         var request = new MergeFolderRequest
         {
             Folder = FolderOptions.GetName(invocation),
+            Owner = invocation.Text("owner"),
             Prefer = invocation.Text("prefer"),
             DryRun = invocation.Boolean("dry-run"),
             Message = invocation.Text("message"),

@@ -30,6 +30,9 @@ public sealed record PinScope
     /// <summary>The user who is recorded as the author of the caller's writes; null if there is none.</summary>
     public string? Author { get; private init; }
 
+    /// <summary>Whether an administrator acts in place of the <see cref="Owner"/>.</summary>
+    public bool IsDelegated { get; private init; }
+
     /// <summary>Whether the caller may write pins and system records directly, as an administrator does.</summary>
     public bool MayWritePinset { get; private init; }
 
@@ -37,7 +40,8 @@ public sealed record PinScope
     public static PinScope FromCaller(Caller? caller) => caller is null ? All : new()
     {
         Owner = caller.Role == Role.Pin ? caller.User : null,
-        Author = caller.User,
+        Author = caller.HasAdministrator ? caller.Administrator : caller.User,
+        IsDelegated = caller.HasAdministrator,
         MayWritePinset = caller.Role is not (Role.Pin or Role.Read),
     };
 

@@ -6,6 +6,7 @@ using Cluster.Hosting.PublicApi;
 using Grpc.Core;
 using Ipld;
 using Microsoft.Extensions.Logging;
+using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Gateway.Folders;
 
@@ -26,12 +27,14 @@ internal sealed class FolderApi(ServiceClients peer, ILogger logger) : FolderSer
     public override async Task<MergeFolderResponse> MergeFolder(MergeFolderRequest request, ServerCallContext context)
     {
         await context.GetRequest().BeginListAsync();
+        CurrentCaller.Value = await GetCallerAsync(request.Folder, request.Owner, context.CancellationToken);
         return await FolderInput.RunAsync(() => new FolderMerger(peer, request, logger).MergeAsync(context.CancellationToken));
     }
 
     public override async Task<PurgeFolderPathsResponse> PurgeFolderPaths(PurgeFolderPathsRequest request, ServerCallContext context)
     {
         await context.GetRequest().BeginListAsync();
+        CurrentCaller.Value = await GetCallerAsync(request.Folder, request.Owner, context.CancellationToken);
         return await FolderInput.RunAsync(() => new PathPurger(peer, _changer, request).PurgeAsync(context.CancellationToken));
     }
 
@@ -97,6 +100,18 @@ internal sealed class FolderApi(ServiceClients peer, ILogger logger) : FolderSer
             UnixFsType.Symlink => EntryType.Symlink,
             _ => EntryType.File,
         };
+
+    /// <summary>Returns the caller for the rest of a request. An administrator who names an owner acts with that user's pins.</summary>
+    private async Task<V1.Caller?> GetCallerAsync(string folder, string owner, CancellationToken cancellationToken)
+    {
+        var caller = CurrentCaller.Value;
+        if (owner.Length == 0 || owner == CurrentCaller.Owner)
+            return caller;
+
+        // Consensus refuses this call if the caller may not name another owner.
+        await _calls.ListAsync(new() { Folder = folder, Owner = owner, PageSize = 1 }, cancellationToken);
+        return new() { User = owner, Role = V1.Role.Pin, Administrator = caller?.User ?? "" };
+    }
 
     /// <summary>Returns an undefined CID if the version lacks the path, which then counts as an empty directory.</summary>
     private async Task<Cid> FindDirectoryAsync(FolderBlocks blocks, string name, bool isParent, CancellationToken cancellationToken)

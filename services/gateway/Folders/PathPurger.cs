@@ -16,6 +16,12 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
 {
     private const int MaxPaths = 100;
 
+    /// <summary>The entries that one search may look at to find renamed files. Each can cost a read.</summary>
+    private const int MaxComparedEntries = 20_000;
+
+    /// <summary>The size of an empty file or directory in dag-pb, which tells nothing about where an entry has come from.</summary>
+    private const ulong MaxEmptySize = 6;
+
     private readonly FolderCalls _calls = new(peer);
     private readonly FolderBlocks _blocks = new(peer);
     private readonly Dictionary<(Cid Root, string Path), FolderEntry?> _entries = [];
@@ -46,11 +52,16 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
         if (!request.DryRun && steps.Count > 0)
         {
             var change = new ChangeFolderRequest { Folder = request.Folder, Steps = { steps }, Format = request.Format };
-            change.ExpectedVersion = request.ExpectedVersion;
+
+            // The head is purged anyway, and with its unpin in the same commit the change fits into a full quota.
+            (change.ExpectedVersion, change.Unpin) = (request.ExpectedVersion, true);
             head = (await changer.ChangeAsync(change, cancellationToken)).Version;
 
             // Other changes may have made further versions with the paths until then.
+            var earlier = found;
             found = await SearchAsync(paths, cancellationToken);
+            found.Roots.UnionWith(earlier.Roots);
+            found.Paths.UnionWith(earlier.Paths);
         }
 
         var purge = new V1.PurgeVersionsRequest { Name = request.Folder, Paths = { found.Paths.Union(paths) }, DryRun = request.DryRun };
@@ -61,9 +72,15 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
             Version = head,
             Purged = { purged.Versions },
             OtherPins = { found.OtherPins.Where(found.Roots.Contains).Select(static pin => $"{pin}") },
+            RemovedPins = { purged.RemovedPins },
             Warnings = { _warnings.Distinct().Concat(purged.Warnings) },
         };
     }
+
+    private static bool IsUnreadable(Exception error) =>
+        error is MissingBlockException or InvalidDataException or IpldDecodeException or RpcException { StatusCode: StatusCode.NotFound };
+
+    private static string Describe(Exception error) => (error as RpcException)?.Status.Detail ?? error.Message;
 
     private async Task<Findings> SearchAsync(List<string> paths, CancellationToken cancellationToken)
     {
@@ -85,6 +102,7 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
         found.Paths.UnionWith(paths.Where(path => recorded.Any(changed => FolderPaths.Covers(path, changed))));
         List<Cid> roots = [.. versions.Where(static each => each.Pinned).Select(static each => Cid.Parse(each.Cid)).Union(found.OtherPins)];
         HashSet<Cid> contents = [];
+        HashSet<Cid> traceable = [];
         foreach (var (root, path) in roots.SelectMany(_ => paths, static (root, path) => (root, path)))
         {
             if (await FindAsync(root, path, cancellationToken) is not { } entry)
@@ -92,11 +110,101 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
             if (!request.Recursive && contents.Add(entry.Cid) && await IsDirectoryAsync(root, path, cancellationToken))
                 throw FolderInput.CreateDirectoryError([path]);
             contents.Add(entry.Cid);
+            if (entry.Size > (entry.Cid.Codec == Multicodec.Raw ? 0 : MaxEmptySize))
+                traceable.Add(entry.Cid);
             found.Add(root, path);
         }
 
-        await FollowMovesAsync(versions, roots, contents, found, cancellationToken);
+        do
+            await FollowMovesAsync(versions, roots, contents, found, cancellationToken);
+        while (traceable.Count > 0 && await FollowRenamesAsync(versions, roots, traceable, found, cancellationToken));
         return found;
+    }
+
+    /// <summary>
+    /// The record of an add or of a purged version names no paths. Where the content appears after such a record, the entries that have
+    /// gone since the pinned version before it show whether it was renamed. Returns whether that has found another path.
+    /// </summary>
+    private async Task<bool> FollowRenamesAsync(
+        List<FolderVersion> versions, List<Cid> roots, HashSet<Cid> contents, Findings found, CancellationToken cancellationToken)
+    {
+        var (newer, lacksPaths, known) = (default(Cid), false, found.Paths.Count);
+        foreach (var version in versions)
+        {
+            if (version.Pinned)
+            {
+                var root = Cid.Parse(version.Cid);
+                if (lacksPaths && found.Roots.Contains(newer) && !found.Roots.Contains(root) && found.Compared.Add((root, newer)))
+                {
+                    foreach (var path in await ListGoneAsync(root, newer, contents, cancellationToken))
+                        await AddOtherPathAsync(path, roots, contents, found, cancellationToken);
+                }
+
+                (newer, lacksPaths) = (root, false);
+            }
+
+            lacksPaths |= version.Paths.Contains("");
+        }
+
+        return found.Paths.Count > known;
+    }
+
+    /// <summary>Lists the paths at which an older root has some contents, and a newer one does not.</summary>
+    private async Task<List<string>> ListGoneAsync(Cid older, Cid newer, HashSet<Cid> contents, CancellationToken cancellationToken)
+    {
+        var (gone, reader, entries) = (new List<string>(), _blocks.Reader, 0);
+        _blocks.ForgetLinks();
+        var open = new Queue<(string Prefix, Cid Old, Cid New)>();
+        open.Enqueue(("", _blocks.Open(older.ToByteString()), _blocks.Open(newer.ToByteString())));
+        try
+        {
+            while (open.TryDequeue(out var directory))
+            {
+                foreach (var (name, before, after) in await reader.CompareAsync(directory.Old, directory.New, cancellationToken))
+                {
+                    if (before is not { } entry)
+                        continue;
+                    if (++entries > MaxComparedEntries)
+                        throw new InvalidDataException($"more than {MaxComparedEntries} of its entries differ from the next version");
+                    if (contents.Contains(entry.Cid))
+                    {
+                        gone.Add(directory.Prefix + name);
+                    }
+                    else if (await reader.IsDirectoryAsync(entry, cancellationToken))
+                    {
+                        var current = await reader.IsDirectoryAsync(after, cancellationToken) ? after!.Value.Cid : default;
+                        open.Enqueue(($"{directory.Prefix}{name}/", entry.Cid, current));
+                    }
+                }
+            }
+        }
+        catch (Exception error) when (IsUnreadable(error))
+        {
+            _warnings.Add($"{older} could not be searched for another name of the files, and stays as it is: {Describe(error)}");
+        }
+
+        return gone;
+    }
+
+    /// <summary>Notes the roots that have the purged content at another path. Returns whether that path is new.</summary>
+    private async Task<bool> AddOtherPathAsync(
+        string path, List<Cid> roots, HashSet<Cid> contents, Findings found, CancellationToken cancellationToken)
+    {
+        // A file that the newest version has under another name stays, as it does after any removal.
+        if (await FindAsync(roots[0], path, cancellationToken) is { } kept && contents.Contains(kept.Cid))
+        {
+            _warnings.Add($"the newest version has the same content as \"{path}\", which stays");
+            return false;
+        }
+
+        var isNew = false;
+        foreach (var root in roots)
+        {
+            if (await FindAsync(root, path, cancellationToken) is { } entry && contents.Contains(entry.Cid))
+                isNew |= found.Add(root, path);
+        }
+
+        return isNew;
     }
 
     /// <summary>A version that has moved or copied a path has changed its other place too, and so names it.</summary>
@@ -113,19 +221,8 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
                              select other + known[changed.Length..];
             foreach (var path in candidates.Where(tried.Add).ToList())
             {
-                // A file that the newest version has under another name stays, as it does after any removal.
-                if (await FindAsync(roots[0], path, cancellationToken) is { } kept && contents.Contains(kept.Cid))
-                {
-                    _warnings.Add($"the newest version has the same content as \"{path}\", which stays");
-                    continue;
-                }
-
-                foreach (var root in roots)
-                {
-                    var entry = await FindAsync(root, path, cancellationToken);
-                    if (entry is not null && contents.Contains(entry.Value.Cid) && found.Add(root, path))
-                        open.Enqueue(path);
-                }
+                if (await AddOtherPathAsync(path, roots, contents, found, cancellationToken))
+                    open.Enqueue(path);
             }
         }
     }
@@ -154,10 +251,9 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
             return _entries[(root, path)] =
                 await _blocks.Reader.FindAsync(_blocks.Open(root.ToByteString()), path.Split('/'), cancellationToken);
         }
-        catch (Exception error) when (error is MissingBlockException or InvalidDataException or IpldDecodeException
-            or RpcException { StatusCode: StatusCode.NotFound })
+        catch (Exception error) when (IsUnreadable(error))
         {
-            _warnings.Add($"{root} could not be searched, and stays as it is: {(error as RpcException)?.Status.Detail ?? error.Message}");
+            _warnings.Add($"{root} could not be searched, and stays as it is: {Describe(error)}");
             return _entries[(root, path)] = null;
         }
     }
@@ -169,6 +265,8 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
         public HashSet<string> Paths { get; } = new(StringComparer.Ordinal);
 
         public List<Cid> OtherPins { get; } = [];
+
+        public HashSet<(Cid Older, Cid Newer)> Compared { get; } = [];
 
         /// <summary>Returns whether the path is new.</summary>
         public bool Add(Cid root, string path)

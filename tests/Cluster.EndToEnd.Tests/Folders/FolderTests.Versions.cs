@@ -105,6 +105,36 @@ public sealed partial class FolderTests
     }
 
     [NginxFact]
+    public async Task A_purge_finds_a_file_that_an_add_has_renamed()
+    {
+        var secret = peers.Write("renaming/old/name", CreateFile(1000));
+        var first = await AddAsync(peers.AdminKey, "renaming");
+        await RunAsync("folder mkdir -p renaming/later");
+        Directory.Delete(Path.Combine(peers.Folder, "renaming/old"), recursive: true);
+        peers.Write("renaming/new", secret);
+        await AddAsync(peers.AdminKey, "renaming");
+
+        Assert.Contains(first, await RunAsync("folder purge --dry-run renaming/new"));
+    }
+
+    [NginxFact]
+    public async Task An_administrator_purges_and_merges_the_folder_of_a_user_whose_quota_is_full()
+    {
+        var (key, stranger) = (await peers.AddUserAsync("--max-pins 2 owner"), await peers.AddUserAsync("neighbour"));
+        await AddAsync(key, "owned");
+        await peers.RunAsync(key, "folder cp -r owned/first owned/second");
+        await ExpectFailureAsync(stranger, "folder purge --owner owner owned/first", "only its own folders");
+        await ExpectFailureAsync(stranger, "folder merge --owner owner owned", "only its own folders");
+
+        var (_, output) = await peers.TryRunAsync(peers.AdminKey, "folder purge --owner owner owned/first owned/second");
+
+        Assert.Contains("Versions removed: 2", output);
+        Assert.DoesNotContain("only an administrator", output);
+        Assert.Matches(@"\n3 +\w{16} +head .* root\b", await peers.RunAsync(key, "folder versions owned"));
+        Assert.Contains("nothing to merge", await RunAsync("folder merge --owner owner owned"));
+    }
+
+    [NginxFact]
     public async Task Large_files_are_uploaded_first_and_leave_no_other_pin()
     {
         var key = await peers.AddUserAsync("filmer");

@@ -21,7 +21,7 @@ internal sealed class FolderApiService(FolderFinder finder, FolderCoordinator co
     public override Task<Api.ResolvedName> ResolveName(Api.ResolveNameRequest request, ServerCallContext context) => finder.ReadAsync(
         snapshot =>
         {
-            var found = FolderNames.Resolve(snapshot, context.GetScope().Owner, request.Name);
+            var found = FolderNames.Resolve(snapshot, GetOwner(request.Owner, context), request.Name);
             var history = found.Version is { } version ? snapshot.Folders.Find(version.Folder) : null;
             var resolved = new Api.ResolvedName { Cid = $"{found.Cid}", Path = found.Path, Name = found.Version?.Folder.Name ?? "" };
             resolved.Version = history?.FindById(found.Version!.Id)?.ToMessage(isPinned: true);
@@ -86,14 +86,12 @@ internal sealed class FolderApiService(FolderFinder finder, FolderCoordinator co
         return response;
     }
 
-    private static FolderKey GetKey(string name, string owner, ServerCallContext context)
-    {
-        if (name.Length == 0)
-            throw ApiStatus.InvalidArgument("folder", "give the name of a folder");
-        return context.GetScope().Owner is not { } caller ? new(owner, name)
-            : owner.Length == 0 || owner == caller ? new(caller, name)
-            : throw new ClusterException(ClusterErrorKind.Denied, $"{Contracts.Denials.Forbidden}the role pin has only its own folders");
-    }
+    private static FolderKey GetKey(string name, string owner, ServerCallContext context) =>
+        name.Length > 0 ? new(GetOwner(owner, context), name) : throw ApiStatus.InvalidArgument("folder", "give the name of a folder");
+
+    private static string GetOwner(string owner, ServerCallContext context) => context.GetScope().Owner is not { } caller ? owner
+        : owner.Length == 0 || owner == caller ? caller
+        : throw new ClusterException(ClusterErrorKind.Denied, $"{Contracts.Denials.Forbidden}the role pin has only its own folders");
 
     private static FolderKey ReadToken(string token) => token.Length == 0 ? new("", "")
         : Base64Url.IsValid(token) && Encoding.UTF8.GetString(Base64Url.DecodeFromChars(token)).Split('\n', 2) is [var owner, var name]

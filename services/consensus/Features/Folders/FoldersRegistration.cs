@@ -1,4 +1,7 @@
 using Cluster.Consensus.PeerCalls;
+using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Undo;
+using Cluster.Contracts;
 using Cluster.Hosting;
 using Cluster.Hosting.Workers;
 
@@ -18,6 +21,13 @@ internal static class FoldersRegistration
         services.AddSingleton<ChangeStarter>();
         services.AddSingleton<VersionStager>();
         services.AddSingleton<VersionPurger>();
+
+        // Both are resolved at their use, because the coordinator itself needs the features that call them.
+        services.AddSingleton<UpdateRecorder>(static provider => (folder, author, source, target, token) =>
+            provider.GetRequiredService<FolderCoordinator>().CallAsync(
+                folder, author, new() { Update = new() { Base = source.ToByteString(), Root = target.ToByteString() } }, token));
+        services.AddSingleton<PurgeRecorder>(
+            static provider => (root, token) => provider.GetRequiredService<VersionPurger>().EraseAsync(root, token));
         services.AddGrpcService<FolderApiService>();
         services.AddGrpcService<FolderChangeApiService>();
         if (!options.FollowerMode)

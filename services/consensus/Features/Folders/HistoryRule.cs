@@ -50,13 +50,28 @@ internal static class HistoryRule
     }
 
     /// <summary>Returns a version whose paths and message no longer tell of some paths; null if they never did.</summary>
-    public static FolderVersion? Erase(FolderVersion version, IReadOnlyList<string> erased)
+    public static FolderVersion? Erase(FolderVersion version, IReadOnlyList<string> erased, bool hasHadThem)
     {
         // The directory above stays, because a merge must still know that something has changed there.
         string[] paths = [.. version.Paths.Select(path => erased.FirstOrDefault(each => FolderPaths.Covers(each, path)) is { } found
             ? FolderPaths.GetParent(found)
             : path)];
-        return paths.SequenceEqual(version.Paths) ? null : version with { Paths = [.. paths.Distinct()], Message = "" };
+        var isUnchanged = paths.SequenceEqual(version.Paths) && !(hasHadThem && version.Message.Length > 0);
+        return isUnchanged ? null : version with { Paths = [.. paths.Distinct()], Message = "" };
+    }
+
+    /// <summary>
+    /// Lists the versions whose records tell of a purged root, without what they tell. Those with that root lose their paths and messages.
+    /// Their successors lose their paths, which name what they have removed. A folder with several heads needs all paths for its merge.
+    /// </summary>
+    public static IEnumerable<FolderVersion> EraseContent(FolderHistory history, Cid root)
+    {
+        var purged = history.Versions.Where(version => version.Cid == root).Select(static version => version.Id).ToHashSet();
+        return from version in history.Versions
+               where history.Heads.Count == 1 && (version.Cid == root || version.Parents.Any(purged.Contains))
+               let message = version.Cid == root ? "" : version.Message
+               where version.Paths is not [""] || version.Message != message
+               select version with { Paths = [""], Message = message };
     }
 
     private static bool IsMadeByChange(FolderVersion version) =>

@@ -31,10 +31,12 @@ internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins,
             {
                 { Commit: { } version } => await CommitChangeAsync(step, version, cancellationToken),
                 { Add: { } added } => RecordAdd(step, added),
+                { Update: { } update } => RecordUpdate(step, update),
                 { Rollback: { } rollback } => await RollBackAsync(step, rollback, cancellationToken),
                 { End: { } end } => Abandon(step, end),
                 { Limits: { } limits } => SetLimits(step, limits),
                 { Purge: { } purge } => Purge(step, purge),
+                { HasPurgedRoot: true } => ErasePurged(step, call.PurgedRoot.ToCid()),
                 _ => throw PeerCalls.PeerError.Unsupported.ToException(),
             };
             await WriteAsync(step);
@@ -84,7 +86,8 @@ internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins,
         if (history.Heads.Count > 1)
             throw FolderErrors.Diverged(history);
         var roots = request.Roots.Select(static root => root.ToCid()).Where(root => root != history.Heads[0].Cid).ToHashSet();
-        var erased = history.Versions.Select(version => HistoryRule.Erase(version, request.Paths)).OfType<FolderVersion>();
+        var erased = history.Versions.Select(version => HistoryRule.Erase(version, request.Paths, hasHadThem: roots.Contains(version.Cid)))
+            .OfType<FolderVersion>();
         var ended = history.Versions.Where(version => !version.IsDropped && roots.Contains(version.Cid));
         var (erasing, ending) = (erased.Take(PageSize).ToList(), ended.Take(PageSize).ToList());
         erasing.ForEach(step.Write.Put);
@@ -94,6 +97,14 @@ internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins,
         foreach (var root in roots)
             step.Write.Release(root);
         return new();
+    }
+
+    private static V1.FolderAnswer ErasePurged(Step step, Cid root)
+    {
+        var history = step.Snapshot.Find(root) is null ? step.Snapshot.Folders.Find(step.Folder) : null;
+        var erased = history is null ? [] : HistoryRule.EraseContent(history, root).Take(PageSize).ToList();
+        erased.ForEach(step.Write.Put);
+        return new() { Again = erased.Count == PageSize };
     }
 
     private async Task<T> LockAsync<T>(FolderKey folder, Func<StateSnapshot, Task<T>> act, CancellationToken cancellationToken)
@@ -169,6 +180,19 @@ internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins,
             && FolderNames.FindClaim(step.Snapshot, step.Folder.Owner, root)?.Options.Name == step.Folder.Name)
         {
             step.Write.Put(Create(step, request.Id, root, FolderVersionKind.Add, [head]));
+        }
+
+        return new();
+    }
+
+    /// <summary>If another version has come first, the target stays outside the history, as after an update of any older version.</summary>
+    private V1.FolderAnswer RecordUpdate(Step step, V1.NewVersion request)
+    {
+        var (source, root) = (request.Base.ToCid(), request.Root.ToCid());
+        if (step.Snapshot.Folders.Find(step.Folder)?.Heads.FirstOrDefault(each => each.Cid == source) is { } head
+            && FolderNames.FindClaim(step.Snapshot, step.Folder.Owner, root)?.Options.Name == step.Folder.Name)
+        {
+            step.Write.Put(Create(step, FolderRecordCodec.CreateId(head.Id, $"{root}"), root, FolderVersionKind.Update, [head]));
         }
 
         return new();

@@ -1,7 +1,9 @@
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Undo;
 using Cluster.Contracts;
+using Cluster.Model;
 using Cluster.Pinset;
+using Cluster.Pinset.Claims;
 using Cluster.Pinset.SystemRecords;
 using Ipld;
 using V1 = Cluster.Contracts.V1;
@@ -20,14 +22,17 @@ internal sealed class VersionPurger(PinStore state, FolderCoordinator coordinato
     {
         var folder = new FolderKey(scope.Owner ?? "", request.Name);
         var roots = request.Roots.Select(static root => root.ToCid()).ToHashSet();
-        var result = new V1.PurgedVersions();
+        var (result, mayPurge) = (new V1.PurgedVersions(), scope.Owner is null || scope.IsDelegated);
         using (var snapshot = state.CreateSnapshotBetweenCommits())
         {
             // An unpinned version cannot be read, so it may have the path for as long as its blocks are kept.
-            var versions = FolderNames.GetHistory(snapshot, folder).Versions.Where(version => roots.Contains(version.Cid)
-                || (scope.Owner is null && snapshot.Find(version.Cid) is null && state.History.Find(version.Cid) is not null)).ToList();
+            var all = FolderNames.GetHistory(snapshot, folder).Versions;
+            var versions = all.Where(version => roots.Contains(version.Cid)
+                || (mayPurge && snapshot.Find(version.Cid) is null && state.History.Find(version.Cid) is not null)).ToList();
             result.Versions.Add(versions.Take(MaxListed).Select(version => (version with { Message = "" }).ToMessage(snapshot)));
             roots.UnionWith(versions.Select(static version => version.Cid));
+            var removed = mayPurge ? ListRemovedPins(folder, [.. all.Select(static version => version.Cid)], cancellationToken) : [];
+            result.RemovedPins.Add(removed.Where(roots.Add).ToList().Take(MaxListed).Select(static cid => $"{cid}"));
         }
 
         if (request.DryRun)
@@ -43,12 +48,48 @@ internal sealed class VersionPurger(PinStore state, FolderCoordinator coordinato
             warnings.AddRange(answer.Result.Warnings);
         }
 
-        if (scope.Owner is not null)
+        if (!mayPurge)
             warnings.Insert(0, "the unpinned versions stay stored until their grace ends, because only an administrator can purge them");
-        foreach (var batch in scope.Owner is null ? roots.Chunk(ConcurrentPurges) : [])
+        foreach (var batch in mayPurge ? roots.Chunk(ConcurrentPurges) : [])
             Array.ForEach(await Task.WhenAll(batch.Select(root => PurgeAsync(root, cancellationToken))), warnings.AddRange);
-        result.Warnings.Add(warnings.Distinct().Take(MaxWarnings));
+        warnings = [.. warnings.Distinct()];
+        result.Warnings.Add(warnings.Take(MaxWarnings));
+        if (warnings.Count > MaxWarnings)
+            result.Warnings.Add($"{warnings.Count - MaxWarnings} more notes are left out, so 'pin purge' is needed for every listed CID");
         return result;
+    }
+
+    /// <summary>Erases the paths and messages that tell of a purged root, in the folders of all owners.</summary>
+    public async Task EraseAsync(Cid root, CancellationToken cancellationToken)
+    {
+        foreach (var history in state.Folders.Current.Histories.Values.Where(each => HistoryRule.EraseContent(each, root).Any()))
+        {
+            var call = new V1.FolderCall { PurgedRoot = root.ToByteString() };
+            while ((await coordinator.CallAsync(history.Key, author: null, call, cancellationToken)).Again)
+                cancellationToken.ThrowIfCancellationRequested();
+        }
+    }
+
+    /// <summary>
+    /// Lists the owner's removed pins that are no versions, but whose grace may keep files of the folder: the uploads that its changes have
+    /// linked, and the pins with its name, such as those of failed changes.
+    /// </summary>
+    private IEnumerable<Cid> ListRemovedPins(FolderKey folder, HashSet<Cid> versions, CancellationToken cancellationToken)
+    {
+        foreach (var (pin, _) in state.History.List(TimeSpan.MaxValue).SelectMany(static page => page))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            if (pin.Type != PinType.Data || versions.Contains(pin.Cid))
+                continue;
+            var isBuiltOnVersion = pin.Ancestry is { } ancestry && versions.Contains(ancestry.Parent);
+            var name = pin.Options.Name;
+            if ((name == folder.Name || (isBuiltOnVersion && name == FolderUploads.PinName)) && IsOwn(pin))
+                yield return pin.Cid;
+        }
+
+        bool IsOwn(Pin pin) => folder.Owner.Length == 0
+            ? ClaimRule.GetOwn(pin) is not null
+            : state.History.Requests.Find(pin.Cid, TimeSpan.MaxValue).Any(each => each.Request.Owner == folder.Owner);
     }
 
     /// <summary>Returns the reasons why the content may still be stored.</summary>
@@ -57,6 +98,8 @@ internal sealed class VersionPurger(PinStore state, FolderCoordinator coordinato
         if (state.Contains(root))
             return [$"{root} is still in the pinset, so it was not purged"];
         var failed = (await purger.PurgeAsync(root, cancellationToken)).Items.Where(static item => item.Result.Error.Length > 0);
-        return failed.Select(item => $"{item.Peer.ToPeerId()} may still have {root}: {item.Result.Error}. Repeat 'pin purge {root}'");
+        return from item in failed
+               let reason = item.Result.Error.ReplaceLineEndings("")
+               select $"{item.Peer.ToPeerId()} may still have {root}: {reason}. Repeat 'pin purge {root}'";
     }
 }

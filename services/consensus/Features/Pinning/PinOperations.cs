@@ -9,6 +9,9 @@ using Libp2p;
 
 namespace Cluster.Consensus.Pinning;
 
+/// <summary>Makes the pinned target of a <c>pin update</c> the newest version of a folder, if its source still is that.</summary>
+public delegate Task UpdateRecorder(FolderKey folder, string? author, Cid source, Cid target, CancellationToken cancellationToken);
+
 /// <summary>Pins and unpins within a <see cref="PinScope"/>: plans the operation, commits it, and returns when it is durable.</summary>
 public sealed class PinOperations
 {
@@ -23,13 +26,14 @@ public sealed class PinOperations
     private readonly LoweringPlanner _lowering;
     private readonly QuotaGuard _quotas;
     private readonly IUploadPlacement _placement;
+    private readonly UpdateRecorder? _recordUpdate;
 
     public PinOperations(
         IConsensus consensus, PinPlanner pins, UnpinPlanner unpins, ShardPlanner shards, IIpfsConnector daemon, LoweringPlanner lowering,
-        IUploadPlacement placement)
+        IUploadPlacement placement, UpdateRecorder? recordUpdate = null)
     {
         (_consensus, _pins, _unpins, _shards, _daemon, _lowering) = (consensus, pins, unpins, shards, daemon, lowering);
-        _placement = placement;
+        (_placement, _recordUpdate) = (placement, recordUpdate);
         _quotas = new QuotaGuard(consensus.State);
         Requests = new RequestPlanner(consensus.State, pins);
         Owned = new OwnedPinPlanner(consensus.State, pins, Requests, _quotas);
@@ -83,22 +87,17 @@ public sealed class PinOperations
         return snapshot.Folders.Find(folder) is not null || FolderNames.ListPins(snapshot, folder).Any();
     }
 
-    /// <summary>Makes the target of an update the newest version, if its source is the head of a folder and it keeps that name.</summary>
+    /// <summary>Has the target of an update recorded after its commit, if it has the name of a folder.</summary>
     private async ValueTask<PlannedWrite> AddVersionAsync(PinScope scope, Cid source, ValueTask<PlannedWrite> planning)
     {
         var write = await planning;
         var folder = new FolderKey(scope.Owner ?? "", write.Pin.Options.Name);
-        if (source == write.Pin.Cid || _consensus.State.Folders.Current.Find(folder)?.Heads.FirstOrDefault(IsSource) is not { } head)
+        if (_recordUpdate is null || source == write.Pin.Cid || _consensus.State.Folders.Current.Find(folder) is null)
             return write;
-        var id = FolderRecordCodec.CreateId(head.Id, $"{write.Pin.Cid}");
-        var version = new FolderVersion(folder, id, write.Pin.Cid, FolderVersionKind.Update)
-        {
-            Author = scope.Author ?? "",
-            Created = _pins.TimeProvider.GetUtcNow(),
-        };
-        return write with { Operations = [.. write.Operations, StateOperation.Put(version.After([head]).ToPin())] };
 
-        bool IsSource(FolderVersion version) => version.Cid == source;
+        // A plan that is not ready at once gets a commit of its own, so the other writes of a batch do not wait for the coordinator.
+        await Task.Yield();
+        return write with { AfterCommit = token => _recordUpdate(folder, scope.Author, source, write.Pin.Cid, token) };
     }
 
     private ValueTask<PlannedWrite> PlanOwnPinAsync(PinScope scope, Pin requested, long? uploadedBytes, CancellationToken cancellationToken)

@@ -14,4 +14,7 @@ public readonly record struct PlannedWrite(Pin Pin, StateOperation[] Operations)
 
     /// <summary>The peers that have received an upload, if a hold records them; otherwise null.</summary>
     public IReadOnlyList<PeerId>? Receivers { get; init; }
+
+    /// <summary>A step that must follow the commit before the write is acknowledged; null if there is none.</summary>
+    public Func<CancellationToken, Task>? AfterCommit { get; init; }
 }

@@ -22,6 +22,7 @@ public sealed class UserWriteBatch
     private readonly IUploadPlacement _placement;
     private List<(Cid Content, IReadOnlyList<PeerId> Receivers)>? _uploads;
     private List<QuotaCharge>? _charges;
+    private List<Func<CancellationToken, Task>>? _laterSteps;
     private bool _hasHolds;
 
     internal UserWriteBatch(IConsensus consensus, QuotaGuard quotas, IUploadPlacement placement) =>
@@ -49,6 +50,8 @@ public sealed class UserWriteBatch
 
         if (write.Receivers is { } receivers)
             (_uploads ??= []).Add((write.Pin.Cid, receivers));
+        if (write.AfterCommit is { } step)
+            (_laterSteps ??= []).Add(step);
     }
 
     /// <summary>Adds the operations of one request about a content, in order, with the caller as their author.</summary>
@@ -65,8 +68,11 @@ public sealed class UserWriteBatch
 
     /// <summary>Commits all writes as one, and completes when they are durable. The batch must not be used afterwards.</summary>
     /// <returns>The sequence number of the pinset's last change.</returns>
-    public ValueTask<ulong> CommitAsync(CancellationToken cancellationToken) =>
-        _hasHolds ? CommitToEndAsync() : _consensus.CommitAsync(_operations, cancellationToken);
+    public ValueTask<ulong> CommitAsync(CancellationToken cancellationToken)
+    {
+        var committing = _hasHolds ? CommitToEndAsync() : _consensus.CommitAsync(_operations, cancellationToken);
+        return _laterSteps is null ? committing : RunAfterAsync(committing, _laterSteps, cancellationToken);
+    }
 
     /// <summary>Frees the quota of a batch that will not be committed. It does nothing after a commit.</summary>
     public void Discard()
@@ -74,6 +80,15 @@ public sealed class UserWriteBatch
         if (_charges is { } charges)
             _quotas.Release(charges);
         _charges = null;
+    }
+
+    private static async ValueTask<ulong> RunAfterAsync(
+        ValueTask<ulong> committing, List<Func<CancellationToken, Task>> steps, CancellationToken cancellationToken)
+    {
+        var sequence = await committing;
+        foreach (var step in steps)
+            await step(cancellationToken);
+        return sequence;
     }
 
     private static bool OnlyRemovesRequests(ReadOnlySpan<StateOperation> operations)

@@ -7,10 +7,13 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Undo;
 
+/// <summary>Erases what other records tell of a CID that all peers have purged.</summary>
+public delegate Task PurgeRecorder(Ipld.Cid root, CancellationToken cancellationToken);
+
 /// <summary>Lists, restores and purges removed pins for clients.</summary>
 public sealed class UndoRequests(
     IConsensus consensus, RemovedPinReader reader, PinRestorer restorer, PinPurger purger, Func<RestoreConfirmer> createConfirmer,
-    ILoggerFactory loggers)
+    PurgeRecorder recordPurge, ILoggerFactory loggers)
 {
     private readonly ILogger _logger = loggers.CreateLogger("cluster");
 
@@ -56,7 +59,10 @@ public sealed class UndoRequests(
         var cid = request.Cid.ToCid();
         await consensus.SynchronizeAsync(cancellationToken);
         UndoLog.Purging(_logger, cid);
-        return await purger.PurgeAsync(cid, cancellationToken);
+        var response = await purger.PurgeAsync(cid, cancellationToken);
+        if (response.Items.All(static item => item.Result.Error.Length == 0))
+            await recordPurge(cid, cancellationToken);
+        return response;
     }
 
     private IEnumerable<IReadOnlyList<RemovedPin>> ListPages(V1.RemovedSelection request)

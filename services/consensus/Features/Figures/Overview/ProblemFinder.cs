@@ -122,10 +122,11 @@ internal static class ProblemFinder
         var problems = from history in snapshot.Folders.Histories.Values
                        where history.Heads.Count > 1 && history.Heads.Any(head => Pinning.FolderNames.FindClaim(snapshot, head) is not null)
                        let owner = history.Key.Owner.Length > 0 ? $" of {history.Key.Owner}" : ""
+                       let option = history.Key.Owner.Length > 0 ? $" An administrator adds --owner {history.Key.Owner}." : ""
                        let count = history.Heads.Count
                        select Create(
                            ProblemType.FolderDiverged, null, count,
-                           $"The folder \"{history.Key.Name}\"{owner} has {count} heads. {Advice}");
+                           $"The folder \"{history.Key.Name}\"{owner} has {count} heads. {Advice}{option}");
         return [.. problems.Take(MaxProblems)];
     }
 

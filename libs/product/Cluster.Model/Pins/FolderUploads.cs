@@ -1,0 +1,8 @@
+namespace Cluster.Model;
+
+/// <summary>The pins in which large files arrive before a change of a folder links them.</summary>
+public static class FolderUploads
+{
+    /// <summary>Their name, by which a purge of the folder finds them after their unpin.</summary>
+    public const string PinName = "files for a folder";
+}
