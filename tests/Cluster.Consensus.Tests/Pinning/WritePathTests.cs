@@ -3,6 +3,7 @@ using System.Reflection.Emit;
 using System.Reflection.Metadata;
 using System.Reflection.Metadata.Ecma335;
 using System.Reflection.PortableExecutable;
+using Cluster.Consensus.Folders;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Users;
@@ -40,7 +41,7 @@ public sealed class WritePathTests
 
         // The first gets the caller from the gRPC service of users. The second gets it from the trusted peer that the caller has reached,
         // and drops versions in the background only with a permit.
-        Assert.Equal([nameof(UserAdministration), nameof(Folders.VersionCommitter)], callers.Distinct().Order(StringComparer.Ordinal));
+        Assert.Equal([nameof(UserAdministration), nameof(VersionCommitter)], callers.Distinct().Order(StringComparer.Ordinal));
     }
 
     [Fact]
