@@ -34,7 +34,7 @@ public sealed class FuzzTests
         Query, [.. Texts("name=x&replication=1&raw-leaves=true&cid-version=1&chunker=size-1&expire-in=1h&meta-a=b", "shard=1&shard-size=5&origins=/ip4/1.2.3.4/tcp/1/p2p/12D3KooWHfVCWrdyYBK6RtzKWwcUJv2mZTfLHi4aRXhpHZrgKpsf")], Iterations, 5);
 
     [Fact]
-    public void Queries_of_a_list_of_requests() => FuzzRunner.Run(ListQuery, [.. Texts("meta[a]=b&meta={\"c\":\"d\"}&status=pinned&status=failed&cid=bafkqaalb&limit=3&match=exact")], Iterations, 6);
+    public void Queries_of_a_list_of_requests() => FuzzRunner.Run(ListQuery, [.. Texts("meta[a]=b&meta={\"c\":\"d\"}&status=pinned&status=failed&cid=bafkqaalb&limit=3&match=exact", "meta=map[a:b+c:d]")], Iterations, 6);
 
     [Fact]
     public void Upload_urls() => FuzzRunner.Run(static data => Gateway.PublicApi.Uploads.UploadEndpoint.ParseSecret(Encoding.Latin1.GetString(data)), [.. Texts("CgQKAggBEgJhYhoCCAEiAQA")], Iterations, 7);

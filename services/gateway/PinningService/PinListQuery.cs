@@ -122,6 +122,12 @@ public static class PinListQuery
     private static void ReadMeta(string text, ListPinningRequests request)
     {
         if (text.Length == 0) return;
+        if (text.StartsWith("map[", StringComparison.Ordinal) && text[^1] == ']')
+        {
+            ReadPrintedMap(text[4..^1], request);
+            return;
+        }
+
         try
         {
             using JsonDocument document = GoJsonSyntax.Parse(System.Text.Encoding.UTF8.GetBytes(text));
@@ -138,6 +144,25 @@ public static class PinListQuery
         catch (Exception error) when (error is FormatException or InvalidOperationException)
         {
             throw new FormatException($"error unmarshalling 'meta' query param: {text}: {error.Message}", error);
+        }
+    }
+
+    /// <summary>
+    /// Reads <c>map[key:value key:value]</c>, which is how boxo's Go client prints the filter. It escapes nothing, so the text is accepted
+    /// only if each colon ends a key and each space ends a value. Go sorts the keys, so any other order means that a value has both.
+    /// </summary>
+    private static void ReadPrintedMap(string entries, ListPinningRequests request)
+    {
+        string? previous = null;
+        foreach (string entry in entries.Length == 0 ? [] : entries.AsSpan().Count(':') == 1 ? [entries] : entries.Split(' '))
+        {
+            if (entry.Split(':') is not [{ Length: > 0 } key, var value] || string.CompareOrdinal(previous, key) >= 0)
+            {
+                throw new FormatException("error in 'meta' query param: map[...] is ambiguous if a key or a value has a colon, or if one "
+                    + "of several has a space; send a JSON object instead");
+            }
+
+            request.Meta[previous = key] = value;
         }
     }
 

@@ -21,7 +21,27 @@ public sealed class FilterTests
         Assert.Equal((2, 2), (request.States.Count, request.Cids.Count));
     }
 
+    [Fact]
+    public void The_pinning_service_reads_a_map_as_Go_prints_it()
+    {
+        var random = new Random(7);
+        for (var run = 0; run < 500; run++)
+        {
+            var meta = new SortedDictionary<string, string>(StringComparer.Ordinal);
+            var count = random.Next(4);
+            while (meta.Count < count)
+                meta["k" + random.GetString("ab[]é", 2)] = random.GetString(count == 1 ? "xy[]& " : "xy[]&", random.Next(4));
+            var printed = $"map[{string.Join(' ', meta.Select(entry => $"{entry.Key}:{entry.Value}"))}]";
+
+            Assert.Equal(meta.ToDictionary(), PinListQuery.Parse(GoQuery.Parse("meta=" + Uri.EscapeDataString(printed))).Meta);
+        }
+    }
+
     [Theory]
+    [InlineData("meta=map[url:http://example.org]")]
+    [InlineData("meta=map[a:b+c+d:e]")]
+    [InlineData("meta=map[b:1+a:2]")]
+    [InlineData("meta=map[a]")]
     [InlineData("meta.app=shop")]
     [InlineData("meta[app=shop")]
     [InlineData("meta[app]=a&meta[app]=b")]
