@@ -50,4 +50,33 @@ public sealed class StubGenerationTests
 
         string Read(string path) => File.ReadAllText(Path.Combine(folder, path));
     }
+
+    /// <summary>Debian's sources of gRPC stand in for those that <c>go mod tidy</c> would download.</summary>
+    [ProgramFact("protoc", "protoc-gen-go", "protoc-gen-go-grpc", JavaPlugin, "go")]
+    [Trait("Category", "Long")]
+    public async Task The_commands_of_the_manual_give_Go_stubs_that_compile()
+    {
+        const string Tidy = "go mod tidy";
+        var block = RepositoryFiles.Read("docs/internals/services-over-tcp.md").Split("```").Single(part => part.Contains("--go_out"));
+        Assert.Contains(Tidy, block);
+        var folder = Directory.CreateTempSubdirectory("stubs-").FullName;
+        try
+        {
+            Directory.CreateSymbolicLink(Path.Combine(folder, "protos"), Path.Combine(RepositoryFiles.Root, "protos"));
+            var script = block["sh".Length..].Replace(Tidy, "ln -s /usr/share/gocode/src vendor");
+            using var shell = Process.Start(new ProcessStartInfo("bash", ["-ec", script])
+            {
+                WorkingDirectory = folder,
+                RedirectStandardError = true,
+                Environment = { ["GOFLAGS"] = "-mod=vendor", ["GOPROXY"] = "off", ["GOCACHE"] = Path.Combine(folder, "cache") },
+            })!;
+            var errors = await shell.StandardError.ReadToEndAsync();
+            await shell.WaitForExitAsync();
+            Assert.True(shell.ExitCode == 0, errors);
+        }
+        finally
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+    }
 }
