@@ -1,6 +1,6 @@
 // All texts of the console. A sentence that contains text of users is tagged `rich`, or `named` if that text is a name.
 import type { ComponentChildren as Node } from 'preact';
-import { bytes, type Count, counted, duration, list, number, percent } from './format';
+import { bytes, type Count, counted, duration, list, number, percent, visible } from './format';
 import { named, rich } from './ui/UserText';
 
 type Names = Record<string, string>;
@@ -433,6 +433,8 @@ export const text = {
         done: (count: number) => `Unpinned ${pins(count)}.`,
       },
     },
+    onlyOwner: (owner: string) => named`Only the pins of ${owner} are removed. Content that others keep stays.`,
+    ownersLost: (count: number, owners: string[]) => `Unpinned ${pins(count)}, which also ended the pins of ${visible(list(owners))}.`,
   },
 
   copyStates: {
@@ -705,6 +707,9 @@ export const text = {
     noMatch: 'No removed pin matches this filter.',
     removed: 'Removed',
     remover: 'Removed by',
+    owners: 'Returns to',
+    ownerFilter: 'Only the pins of the user',
+    stillPinned: 'Others have kept the content',
     spare: 'Copies that wait for deletion',
     spareEnd: 'Ends',
     spareEnds: (time: string, command: string) => [time && `in ${time}`, command && `with: ${command}`].filter(Boolean).join(', or '),
@@ -761,6 +766,16 @@ export const text = {
     removeTitle: (user: string) => rich`Remove user ${user}?`,
     removeMeaning: 'All keys of this user will stop working.',
     alsoUnpin: (count: Count) => `Also unpin their ${pins(count)}`,
+    removed: 'removed',
+    unpinKept: 'Unpin',
+    unpinKeptTitle: (user: string) => rich`Unpin what ${user} has left?`,
+    unpinKeptMeaning: (count: Count) => `This removes ${pins(count)}. Content that others keep stays.`,
+    hasLeft: (count: Count) => `A removed user of this name has left ${pins(count)}. Choose another name if this is another person.`,
+    adopt: 'Give these pins to the new user',
+    limitsKept: 'The limits on pins are kept, and apply again with the role pin.',
+    download: 'Download usage',
+    usage: 'Usage',
+    noUsage: 'No user stores anything yet.',
   },
 
   sites: {
@@ -862,6 +877,10 @@ export const text = {
     localService: "This address works only on the peer's own machine. Change it if users connect through a proxy.",
     noService: 'This peer does not serve the Pinning Service API. Enter the address of one that does.',
     unprotected: (peers: string[]) => named`These peers might not check keys: ${list(peers)}. Protect their APIs with passwords.`,
+    leaked: 'Find a leaked key',
+    leakedHint: 'Paste the key itself, or its ID from an event or the access log.',
+    unknown: 'The cluster does not know this key, or it is revoked already.',
+    found: (id: string, user: string, label: string) => rich`This is the key ${label ? `${id} (${label})` : id} of ${user}.`,
     revokeTitle: (key: string, user: string) => rich`Revoke the key ${key} of ${user}?`,
     revokeMeaning: 'The key stops working immediately, and requests that are using it are canceled.',
   },

@@ -115,6 +115,9 @@ public sealed class AccessTests(BrowserFixture browser)
         await tab.NavigateAsync("Activity");
         await tab.SeeAsync("Unpinned internal");
         await Expect(buttons.Filter(new() { HasText = "Restore" }).Or(tab.Control("Users"))).ToHaveCountAsync(0);
+        await tab.NavigateAsync("Usage");
+        await Expect(tab.Row("alice")).ToContainTextAsync("pin");
+        await Expect(tab.Row("alice").GetByRole(AriaRole.Button)).ToHaveCountAsync(0);
     }
 
     [BrowserFact]

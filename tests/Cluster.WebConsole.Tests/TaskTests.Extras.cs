@@ -111,6 +111,60 @@ public sealed partial class TaskTests
 
     [BrowserFact]
     [Trait("Category", "Long")]
+    public async Task One_users_pins_are_unpinned_restored_and_left_behind_without_harm_to_another()
+    {
+        var (cid, root) = (InlineCids.Create(1, 77), Peer.Http.DefaultRequestHeaders.Authorization);
+        var keys = new[] { await Peer.CreateUserAsync("kim", "pin", new { maxPins = 5 }), await Peer.CreateUserAsync("lee", "pin") };
+        foreach (var key in keys)
+        {
+            Peer.Http.DefaultRequestHeaders.Authorization = new("Bearer", key);
+            await Peer.CallAsync("PinService/CreatePin", new { cid, options = new { name = "dataset" } });
+        }
+
+        Peer.Http.DefaultRequestHeaders.Authorization = root;
+        await BeginAsync(InputDevice.Keyboard, "/pins?owner=kim");
+        await Tab.PressAsync(Tab.Field("Select dataset"), "Space");
+        await Tab.PressAsync("Unpin");
+        await Tab.SeeAsync("Content that others keep stays.");
+        await Tab.ConfirmAsync("Unpin");
+        Assert.Equal("lee", await ReadOwnersAsync());
+
+        await Tab.LoadAsync("/pins/removed?owner=kim");
+        await Tab.SeeAsync("Others have kept the content");
+        await Tab.PressAsync(Tab.Field("Select dataset"), "Space");
+        await Tab.PressAsync("Restore 1 pin");
+        await Tab.SeeAsync("No removed pin matches this filter.");
+        Assert.Equal("kim lee", await ReadOwnersAsync());
+
+        await Tab.LoadAsync("/users?name=kim");
+        await Tab.PressAsync("Edit");
+        await Tab.ChooseAsync("Role", "read");
+        await Tab.ConfirmAsync("Save");
+        var saved = await Tab.Page.RunAndWaitForDownloadAsync(() => Tab.PressAsync("Download usage"));
+        Assert.Matches(@"\nkim,read,1,\d+,5,0\n", await File.ReadAllTextAsync(await saved.PathAsync()));
+        await Tab.PressAsync("Find a leaked key");
+        await Tab.TypeAsync("Key", keys[0]);
+        await Tab.SeeAsync("(laptop)");
+        await Tab.ConfirmAsync("Revoke");
+        await Expect(Tab.Row("laptop")).ToHaveCountAsync(0);
+
+        await Tab.PressAsync("Remove");
+        await Tab.ConfirmAsync("Remove");
+        await Expect(Tab.Row("kim")).ToContainTextAsync("removed");
+        await Tab.PressAsync("New user");
+        await Tab.TypeAsync("Name", "kim");
+        await Tab.PressAsync(Tab.Field("Give these pins to the new user"), "Space");
+        await Tab.ConfirmAsync("Save");
+        await Expect(Tab.Row("kim")).Not.ToContainTextAsync("removed");
+        foreach (var name in (string[])["kim", "lee"])
+            await Peer.CallAsync("UserService/DeleteUser", new { name, unpin = true });
+
+        async Task<string> ReadOwnersAsync() =>
+            string.Join(' ', (await Peer.CallAsync("PinService/GetPin", new { cid }))["owners"]!.AsArray());
+    }
+
+    [BrowserFact]
+    [Trait("Category", "Long")]
     public async Task Shortcuts_work_until_they_are_switched_off()
     {
         await BeginAsync(InputDevice.Keyboard);

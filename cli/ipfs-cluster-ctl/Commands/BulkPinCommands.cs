@@ -26,7 +26,7 @@ internal static class BulkPinCommands
     {
         if (invocation.Boolean("wait") && given.Replication.Maximum > 0 && invocation.Integer("wait-limit") > given.Replication.Maximum)
             throw new CommandException("parsing arguments", "--wait-limit is above the replication factor");
-        var items = await ReadAsync(invocation, cancellationToken);
+        var items = await ReadAsync(invocation, PinListParser.Parse, cancellationToken);
         await using var run = new BulkPinRun(invocation, context, items.Count, isRemoval: false);
         foreach (var batch in Split(items, ToRequest, request => request.CalculateSize()))
         {
@@ -48,21 +48,42 @@ internal static class BulkPinCommands
 
     public static async Task RemoveAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
-        var items = await ReadAsync(invocation, cancellationToken);
+        var given = OwnerOption.Read(invocation);
+        var items = await ReadAsync(invocation, PinListParser.ParseByOwner, cancellationToken);
+        if (given.Length > 0 && items.FirstOrDefault(item => item.Owner.Length > 0 && item.Owner != given) is { } other)
+            throw new CommandException("unpinning", $"line {other.Line} is a pin of {other.Owner}, but --owner names {given}");
         await using var run = new BulkPinRun(invocation, context, items.Count, isRemoval: true);
-        foreach (var batch in Split(items, item => item.Target, target => target.Length))
+        foreach (var owned in items.GroupBy(item => given.Length > 0 ? given : item.Owner))
         {
-            var request = new BatchDeletePinsRequest
+            foreach (var batch in Split([.. owned], item => item.Target, target => target.Length))
             {
-                Cids = { batch.Select(entry => entry.Request) },
-                Wait = run.CreateWait(),
-                Force = invocation.Boolean("force"),
-            };
-            await run.SendAsync(batch.Select(entry => entry.Item), request, cancellationToken);
+                var request = CreateRemoval(invocation, batch.Select(entry => entry.Request), owned.Key, run.CreateWait());
+                await run.SendAsync(batch.Select(entry => entry.Item), request, cancellationToken);
+            }
         }
 
         run.ThrowIfFailed();
     }
+
+    /// <summary>Removes one pin of one user. Unlike an item of a list, it is an error if the user has no such pin.</summary>
+    public static async Task RemoveOneAsync(
+        Invocation invocation, CtlContext context, string path, string owner, CancellationToken cancellationToken)
+    {
+        var wait = BulkPinRun.CreateWait(invocation, TimeSpan.Zero);
+        var request = CreateRemoval(invocation, [path], owner, wait);
+        var result = (await context.Client.CallAsync<BatchPinsResponse>(request, cancellationToken)).Results[0];
+        if (result.Error is { } error)
+        {
+            var code = BulkPinRun.IsLate(error) ? ExitCodes.WaitTimeout : ExitCodes.PeerError;
+            throw new CommandException($"removing the pin of {owner}", error.Message, code);
+        }
+
+        var text = TerminalText.Escape($"Removed {owner}'s pin of {result.Cid}. The content stays if others keep it.");
+        await ApiCommand.PrintAsync(invocation, context, result, text + "\n");
+    }
+
+    private static BatchDeletePinsRequest CreateRemoval(Invocation invocation, IEnumerable<string> targets, string owner, PinWait? wait) =>
+        new() { Cids = { targets }, Owner = owner, Wait = wait, Force = invocation.Boolean("force") };
 
     private static IEnumerable<List<(PinListItem Item, T Request)>> Split<T>(
         IReadOnlyList<PinListItem> items, Func<PinListItem, T> toRequest, Func<T, int> measure)
@@ -86,7 +107,8 @@ internal static class BulkPinCommands
             yield return batch;
     }
 
-    private static async Task<IReadOnlyList<PinListItem>> ReadAsync(Invocation invocation, CancellationToken cancellationToken)
+    private static async Task<IReadOnlyList<PinListItem>> ReadAsync(
+        Invocation invocation, Func<string, PinListFormat, IReadOnlyList<PinListItem>> parse, CancellationToken cancellationToken)
     {
         var path = invocation.Text("from");
         if (invocation.Arguments.Count > 0 || path.Length == 0)
@@ -113,7 +135,7 @@ internal static class BulkPinCommands
             }
 
             // An empty file is a failed export, while a pipe may have nothing to pass on.
-            var items = PinListParser.Parse(Model.TextFileDecoder.Decode(content.GetBuffer().AsSpan(0, (int)content.Length)), format);
+            var items = parse(Model.TextFileDecoder.Decode(content.GetBuffer().AsSpan(0, (int)content.Length)), format);
             return items.Count > 0 || file is null ? items : throw new FormatException("the file has no CIDs");
         }
         catch (UnclearFormatException error)

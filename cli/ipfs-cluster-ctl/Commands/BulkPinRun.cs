@@ -12,6 +12,7 @@ namespace Cluster.Ctl.Commands;
 internal sealed class BulkPinRun(Invocation invocation, CtlContext context, int total, bool isRemoval) : IAsyncDisposable
 {
     private readonly ProgressBar _bar = ProgressBar.Create(invocation, context);
+    private readonly SortedDictionary<string, int> _losses = new(StringComparer.Ordinal);
     private List<PinListItem>? _awaited = !isRemoval && invocation.Boolean("wait") ? [] : null;
     private long? _waitStarted;
     private int _done;
@@ -19,22 +20,29 @@ internal sealed class BulkPinRun(Invocation invocation, CtlContext context, int 
     private int _failed;
     private int _late;
     private int _keptHigher;
+    private bool _hasOwner;
 
     /// <summary>Returns a wait for the time that is left of <c>--wait-timeout</c>; null without <c>--wait</c>.</summary>
-    public PinWait? CreateWait()
+    public static PinWait? CreateWait(Invocation invocation, TimeSpan elapsed)
     {
         // --timeout also ends the request that waits, so the peer has to respond a little earlier.
         var timeout = invocation.IsGiven("wait-timeout")
             ? invocation.Duration("wait-timeout").ToTimeSpan()
             : WaitTimeout.GetGlobal(invocation) * 0.8 ?? TimeSpan.Zero;
-        _waitStarted ??= context.Clock.GetTimestamp();
-        var left = timeout > TimeSpan.Zero ? timeout - context.Clock.GetElapsedTime(_waitStarted.Value) : TimeSpan.MaxValue;
+        var left = timeout > TimeSpan.Zero ? timeout - elapsed : TimeSpan.MaxValue;
         return !invocation.Boolean("wait") ? null : new()
         {
             Copies = Math.Max(0, invocation.Integer("wait-limit")),
             Timeout = TimeSpan.FromTicks(Math.Clamp(left.Ticks, 0, TimeSpan.TicksPerDay)).ToDuration(),
         };
     }
+
+    /// <summary>Returns whether an item was written, and only its wait has run out.</summary>
+    public static bool IsLate(PinError error) =>
+        error.Status == "DEADLINE_EXCEEDED" && ErrorCauses.Parse(error.Reason) is ErrorCause.TooFewCopies or ErrorCause.CopiesRemain;
+
+    /// <summary>Returns the wait for the next batch. The time counts from the first call.</summary>
+    public PinWait? CreateWait() => CreateWait(invocation, context.Clock.GetElapsedTime(_waitStarted ??= context.Clock.GetTimestamp()));
 
     /// <summary>Returns the accepted pins whose results depend on a wait. Later results are final.</summary>
     public List<PinListItem> TakeAwaited() => Interlocked.Exchange(ref _awaited, null) ?? [];
@@ -43,8 +51,11 @@ internal sealed class BulkPinRun(Invocation invocation, CtlContext context, int 
     {
         _bar.Report(_done + _absent + _failed + (_awaited?.Count ?? 0), total);
         var response = await context.Client.CallAsync<BatchPinsResponse>(request, cancellationToken);
+        _hasOwner |= request is BatchDeletePinsRequest { Owner.Length: > 0 };
         foreach (var (item, result) in items.Zip(response.Results))
         {
+            foreach (var owner in result.Owners)
+                _losses[owner] = _losses.GetValueOrDefault(owner) + 1;
             _keptHigher += result.KeepsMoreCopies ? 1 : 0;
             if (result.Error is null && _awaited is not null)
                 _awaited.Add(item with { Target = result.Cid });
@@ -71,7 +82,8 @@ internal sealed class BulkPinRun(Invocation invocation, CtlContext context, int 
                 + "asked for. Your options apply when their requests end.");
         }
 
-        var rest = _absent > 0 ? $"; {_absent} not in the pinset" : "";
+        await OwnerOption.NoteLossAsync(invocation, _losses.Select(loss => $"{loss.Key} ({loss.Value})"));
+        var rest = _absent == 0 ? "" : _hasOwner ? $"; {_absent} not among the owner's pins" : $"; {_absent} not in the pinset";
         if (context.Json)
             return;
 
@@ -97,8 +109,7 @@ internal sealed class BulkPinRun(Invocation invocation, CtlContext context, int 
                 break;
             default:
                 _failed++;
-                var hasWaited = ErrorCauses.Parse(result.Error.Reason) is ErrorCause.TooFewCopies or ErrorCause.CopiesRemain;
-                _late += hasWaited && result.Error.Status == "DEADLINE_EXCEEDED" ? 1 : 0;
+                _late += IsLate(result.Error) ? 1 : 0;
                 _bar.Clear();
                 await invocation.Error.WriteAsync($"line {item.Line}: {TerminalText.Escape($"{item.Target}: {result.Error.Message}")}\n");
                 break;

@@ -75,8 +75,13 @@ internal static class HelpTexts
         Removes the pin, and its holders unpin the content. The blocks stay until a
         garbage collection. "pin restore" brings a removed pin back.
 
+        An administrator unpins for all users, and is told who has lost the content.
+        With --owner, or a list from "--enc json pin ls --owner", only that user's
+        pins are removed.
+
         Examples:
           ipfs-cluster-ctl pin rm bafy...
+          ipfs-cluster-ctl pin rm --owner alice bafy...
           ipfs-cluster-ctl pin rm --from old.csv
 
         """;

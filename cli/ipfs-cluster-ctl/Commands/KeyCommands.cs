@@ -1,4 +1,5 @@
 using Cluster.CommandLine;
+using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Ctl.Output;
 
@@ -32,23 +33,25 @@ internal static class KeyCommands
             new("ls", "List the keys of one user or of all")
             {
                 Description = """
-                    Shows the IDs that 'keys revoke' takes. The keys themselves are not stored.
+                    Shows the IDs that 'keys revoke' takes. The keys themselves are not stored,
+                    but if you give one instead of a user, its line is shown.
 
                     Example:
                       ipfs-cluster-ctl keys ls alice
                     """,
-                Arguments = "[user]",
+                Arguments = "[user|key]",
                 Action = CtlContext.Command(ListAsync),
             },
             new("revoke", "Revoke a key on all peers")
             {
                 Description = """
-                    Running requests of the key end too. The pins of its user stay.
+                    Running requests of the key end too. The pins of its user stay. If a key has
+                    leaked, you can give the key itself instead of its ID.
 
                     Example:
                       ipfs-cluster-ctl keys revoke 3f9a0c1d5e7b2a48
                     """,
-                Arguments = "<ID>",
+                Arguments = "<ID|key>",
                 Action = CtlContext.Command(RevokeAsync),
             },
         ],
@@ -76,14 +79,18 @@ internal static class KeyCommands
 
     private static async Task ListAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
-        var request = new ListKeysRequest { User = invocation.Argument(0) };
+        // A secret is turned into its ID here, so that no proxy can log it.
+        var given = invocation.Argument(0).Trim();
+        var request = KeySecret.ToId(given) is var id && id != given ? new ListKeysRequest { Id = id } : new() { User = given };
         var list = await context.Client.CallAsync<ListKeysResponse>(request, cancellationToken);
+        if (request.Id.Length > 0 && list.Keys.Count == 0)
+            throw new CommandException(string.Empty, $"this key has the ID {id}, which the cluster does not know or has revoked");
         await ApiCommand.PrintAsync(invocation, context, list, UserOutput.Format(list.Keys, context.Clock.GetUtcNow()));
     }
 
     private static async Task RevokeAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
-        var request = new RevokeKeyRequest { Id = ApiCommand.GetArgument(invocation, "the ID of one key, as 'keys ls' shows it") };
+        var request = new RevokeKeyRequest { Id = KeySecret.ToId(ApiCommand.GetArgument(invocation, "one key, or its ID from 'keys ls'")) };
         var key = await context.Client.CallAsync<Key>(request, cancellationToken);
         var reach = key.RevocationPending ? " on this peer. The others accept it until the cluster has a leader again" : string.Empty;
         await ApiCommand.PrintAsync(invocation, context, key, $"Revoked the key {request.Id} of {TerminalText.Escape(key.User)}{reach}.\n");

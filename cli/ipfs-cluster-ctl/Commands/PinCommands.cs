@@ -74,6 +74,7 @@ internal static class PinCommands
             BulkPinCommands.From,
             BulkPinCommands.Format,
             Option.Boolean("Also unpin content that a site serves", "force"),
+            Option.Text("Remove only the pin of this `USER`; content that others keep stays", "owner"),
         ],
         Action = CtlContext.Command(async (invocation, session, cancel) =>
         {
@@ -84,7 +85,14 @@ internal static class PinCommands
             }
 
             var path = CidArgument.ParsePath(invocation.Argument(0));
-            var pin = await session.Client.UnpinPathAsync(path, cancel, invocation.Boolean("force"));
+            if (OwnerOption.Read(invocation) is { Length: > 0 } owner)
+            {
+                await BulkPinCommands.RemoveOneAsync(invocation, session, path, owner, cancel);
+                return;
+            }
+
+            var (pin, owners) = await session.Client.UnpinPathAsync(path, cancel, invocation.Boolean("force"));
+            await OwnerOption.NoteLossAsync(invocation, owners);
             await PrintResultAsync(invocation, session, pin, TrackerStatus.Unpinned, cancel);
         }),
     };
@@ -157,7 +165,7 @@ internal static class PinCommands
             var (notes, page) = (new FailedPinNotes(invocation, session), new List<Pin>());
             await foreach (var pin in pins)
             {
-                await PrintPinAsync(invocation, session, pin, cancel);
+                await PrintPinAsync(invocation, session, pin, cancel, invocation.Text("owner"));
                 page.Add(pin);
                 if (page.Count < PinTables.PageSize)
                     continue;
@@ -202,7 +210,7 @@ internal static class PinCommands
         await StatusCommands.PrintAsync(invocation, session, status, cancel);
     }
 
-    private static async Task PrintPinAsync(Invocation invocation, CtlContext session, Pin pin, CancellationToken cancel)
+    private static async Task PrintPinAsync(Invocation invocation, CtlContext session, Pin pin, CancellationToken cancel, string owner = "")
     {
         if (session.GetTableWidth(invocation) is { } width)
         {
@@ -212,7 +220,8 @@ internal static class PinCommands
 
         if (session.Json)
         {
-            await JsonOutput.WriteAsync(invocation.Output, pin, ApiJsonWriter.Write);
+            // "pin rm --from" reads the owner, and then leaves the pins of others alone.
+            await JsonOutput.WriteAsync(invocation.Output, pin, (output, value) => ApiJsonWriter.WriteOwned(output, value, owner));
             return;
         }
 

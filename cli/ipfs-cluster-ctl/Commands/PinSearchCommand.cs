@@ -33,7 +33,7 @@ internal static class PinSearchCommand
     public static bool IsRequested(Invocation invocation)
     {
         var isRemoved = invocation.Boolean("removed");
-        var given = Names.Concat(isRemoved ? [] : ["since"]).Where(invocation.IsGiven).ToList();
+        var given = (isRemoved ? Names.Except(["owner"]) : Names.Append("since")).Where(invocation.IsGiven).ToList();
         if (given.Count > 0 && (isRemoved || invocation.Arguments.Count > 0))
             throw new CommandException("parsing arguments", $"--{given[0]} does not go with a CID or --removed");
 

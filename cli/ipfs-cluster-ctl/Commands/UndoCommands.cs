@@ -22,17 +22,23 @@ internal static class UndoCommands
         Description = """
             Pins removed items again, with their options and on their former peers.
             'pin ls --removed' takes the same arguments and shows them beforehand.
+            With --owner, only the removed pins of that user come back.
 
             The peers keep the content for replicas.unpin_grace. After that it lasts
             until their IPFS daemons collect garbage. If no peer shows a copy, the
             pin is listed again all the same, and the exit code is 1.
 
-            Example:
+            Examples:
               ipfs-cluster-ctl pin restore --since 30m
+              ipfs-cluster-ctl pin restore --since 2h --owner alice
 
             """,
         Arguments = "[CID]",
-        Options = [Option.Text("restore all that was unpinned within this time, such as 10m", "since")],
+        Options =
+        [
+            Option.Text("restore all that was unpinned within this time, such as 10m", "since"),
+            Option.Text("restore only the pins of this `USER`", "owner"),
+        ],
         Action = CtlContext.Command(RestoreAsync),
     };
 
@@ -55,13 +61,15 @@ internal static class UndoCommands
     {
         var types = PinTypes.TryParseFilter(invocation.Text("filter"), out var filter) ? filter : Model.PinType.All;
         var (cid, maxAge) = await ParseSelectionAsync(invocation, cancellationToken);
+        var owner = OwnerOption.Read(invocation);
         if (cid is not null)
         {
-            await ShowAsync(await context.Client.CallAsync<RemovedPin>(new GetRemovedPinRequest { Cid = cid }, cancellationToken));
+            var named = new GetRemovedPinRequest { Cid = cid, Owner = owner };
+            await ShowAsync(await context.Client.CallAsync<RemovedPin>(named, cancellationToken));
             return;
         }
 
-        var request = new ListRemovedPinsRequest { MaxAge = maxAge, PageSize = int.MaxValue };
+        var request = new ListRemovedPinsRequest { MaxAge = maxAge, Owner = owner, PageSize = int.MaxValue };
         do
         {
             var page = await context.Client.CallAsync<ListRemovedPinsResponse>(request, cancellationToken);
@@ -75,19 +83,23 @@ internal static class UndoCommands
         {
             var (pin, time) = (ApiPinMapper.ToModel(removed.Pin), GoTime.FromUnix(removed.RemoveTime.Seconds, 0));
             var line = TextOutput.Pin(pin, namesZones: invocation.Channels.OutputWidth is not null).TrimEnd();
+            var notes = (removed.Pin.Owners.Count > 0 ? $" | Owners: {string.Join(", ", removed.Pin.Owners)}" : "")
+                + (removed.StillPinned ? " | Still pinned for others" : "")
+                + (removed.SkipReason.Length > 0 ? $" | Skipped by --since: {removed.SkipReason}" : "");
             if ((pin.Type & types) != 0)
-                await PrintAsync(invocation, context, removed, $"{line} | Removed: {time}");
+                await PrintAsync(invocation, context, removed, $"{line} | Removed: {time}{notes}");
         }
     }
 
     private static async Task RestoreAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
+        var owner = OwnerOption.Read(invocation);
         var results = await ParseSelectionAsync(invocation, cancellationToken) switch
         {
             ({ } cid, _) => AsyncEnumerable.Repeat(
-                await context.Client.CallAsync<RemovedPin>(new RestorePinRequest { Cid = cid }, cancellationToken), 1),
+                await context.Client.CallAsync<RemovedPin>(new RestorePinRequest { Cid = cid, Owner = owner }, cancellationToken), 1),
             (_, { } maxAge) => context.Client
-                .CallStreamAsync<RestorePinsResponse>(new RestorePinsRequest { MaxAge = maxAge }, cancellationToken)
+                .CallStreamAsync<RestorePinsResponse>(new RestorePinsRequest { MaxAge = maxAge, Owner = owner }, cancellationToken)
                 .SelectMany(page => page.RemovedPins),
             _ => throw new CommandException("parsing arguments", "give a CID, or --since with a time such as 10m"),
         };

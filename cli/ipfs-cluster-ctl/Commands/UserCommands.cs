@@ -31,25 +31,39 @@ internal static class UserCommands
                       ipfs-cluster-ctl users add --max-bytes 20GB --max-replication 2 alice
                     """,
                 Arguments = "<name>",
-                Options = Settings,
+                Options = [.. Settings, Option.Boolean("Give it the pins that a removed user of this name has left", "adopt-pins")],
                 Action = CtlContext.Command(AddAsync),
             },
             new("ls", "List the users with their usage and limits")
             {
                 Description = """
-                    Sizes count one copy of each pin. Without --me the role admin is needed.
+                    Sizes count one copy of each pin. Removed users are listed while they have pins.
+                    Without --me the role admin is needed.
 
                     Example:
                       ipfs-cluster-ctl users ls --me
                     """,
                 Arguments = " ",
-                Options = [Option.Boolean("Show only the user who is logged in", "me")],
+                Options = [Option.Boolean("Show only the user who is logged in, and the ID of its key", "me")],
                 Action = CtlContext.Command(ListAsync),
+            },
+            new("usage", "Print what each user stores, as CSV")
+            {
+                Description = """
+                    Prints exact numbers for a spreadsheet, where a limit of 0 is none. The bytes
+                    count one copy of each pin. The role read may do this too.
+
+                    Example:
+                      ipfs-cluster-ctl users usage > usage.csv
+                    """,
+                Arguments = " ",
+                Action = CtlContext.Command(PrintUsageAsync),
             },
             new("set", "Change the role or the limits of a user")
             {
                 Description = """
-                    Changes what is given. A lower limit removes nothing that is pinned.
+                    Changes what is given. A lower limit removes nothing that is pinned. Limits are
+                    kept under another role, and apply again with the role pin.
 
                     Example:
                       ipfs-cluster-ctl users set --max-pins 5000 alice
@@ -70,7 +84,7 @@ internal static class UserCommands
                 Options =
                 [
                     Option.Boolean("Remove its pins; content that others pinned too stays", "unpin"),
-                    Option.Boolean("Keep its pins; a later user of this name owns them", "keep-pins"),
+                    Option.Boolean("Keep its pins, which 'users ls' then shows", "keep-pins"),
                     Option.Boolean("With the last user: let everybody use the APIs without passwords again", "open-apis"),
                 ],
                 Action = CtlContext.Command(RemoveAsync),
@@ -81,6 +95,7 @@ internal static class UserCommands
     private static async Task AddAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
         var request = new CreateUserRequest { Name = GetName(invocation), Role = GetRole(invocation), Limits = GetLimits(invocation) };
+        request.AdoptPins = invocation.Boolean("adopt-pins");
         var user = await context.Client.CallAsync<User>(request, cancellationToken);
         await ApiCommand.PrintAsync(invocation, context, user, UserOutput.Format([user]));
     }
@@ -90,6 +105,8 @@ internal static class UserCommands
         var request = new UpdateUserRequest { Name = GetName(invocation), Role = GetRole(invocation), Limits = GetLimits(invocation) };
         var user = await context.Client.CallAsync<User>(request, cancellationToken);
         await ApiCommand.PrintAsync(invocation, context, user, UserOutput.Format([user]));
+        if (user.Role != UserRole.Pin && user.Limits is { MaxPins: > 0 } or { MaxBytes: > 0 } or { MaxReplication: > 0 })
+            await invocation.NoteAsync($"the limits on pins are kept, but they apply to {user.Name} only with the role pin.");
     }
 
     private static async Task ListAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
@@ -98,13 +115,23 @@ internal static class UserCommands
         {
             var caller = await context.Client.CallAsync<GetCallerResponse>(new GetCallerRequest(), cancellationToken);
             await ApiCommand.PrintAsync(invocation, context, caller.User, UserOutput.Format([caller.User]));
+            if (caller.Key is { } key && !context.Json)
+                await invocation.Error.WriteAsync($"You are using the key {TerminalText.Escape(key.Id)}.\n");
             return;
         }
 
         var list = await context.Client.CallAsync<ListUsersResponse>(new ListUsersRequest(), cancellationToken);
-        await ApiCommand.PrintAsync(invocation, context, list, UserOutput.Format(list.Users));
+        await ApiCommand.PrintAsync(invocation, context, list, UserOutput.Format(list.Users.Concat(list.RemovedUsers)));
         if (!list.CredentialsRequired)
             await invocation.Error.WriteAsync("There is no key yet: APIs without passwords are open to everybody. See 'keys create'.\n");
+    }
+
+    private static async Task PrintUsageAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
+    {
+        if (invocation.Arguments.Count > 0)
+            throw new CommandException("parsing arguments", "this command takes no arguments, and lists all users");
+        var usage = await context.Client.CallAsync<ListUsageResponse>(new ListUsageRequest(), cancellationToken);
+        await ApiCommand.PrintAsync(invocation, context, usage, UsageCsv.Format(usage.Users));
     }
 
     private static async Task RemoveAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)

@@ -21,6 +21,7 @@ internal static class EventOutput
         FormatSettings(message),
         message.Owner.Length > 0 && message.Owner != message.Author ? $"of {message.Owner}" : "",
         message.Author.Length > 0 ? $"by {message.Author}" : "",
+        message.AuthorKeyId.Length > 0 ? $"with the key {message.AuthorKeyId}" : "",
         message.Reason);
 
     public static string Format(Webhook webhook) => Join(

@@ -32,7 +32,8 @@ internal sealed class PinTables(CtlContext context, TextWriter output, int width
         string[] ToRow(Pin pin, Api.PinStatus? count) =>
         [
             $"{pin.Cid}", pin.Options.Name, FormatSize(count), FormatCopies(count),
-            pin.Options.ExpireAt.IsZero ? "never" : HumanReadable.Age(pin.Options.ExpireAt, _now), HumanReadable.Age(pin.Timestamp, _now),
+            GetExpiry(pin, count) is { IsZero: false } expiry ? HumanReadable.Age(expiry, _now) : "never",
+            HumanReadable.Age(pin.Timestamp, _now),
         ];
     }
 
@@ -59,7 +60,7 @@ internal sealed class PinTables(CtlContext context, TextWriter output, int width
             ("Peers", string.Join(", ", peers.Order(StringComparer.Ordinal))),
             ("Type", pin.Type != PinType.Data ? pin.Type.ToText() : options.Mode == PinMode.Direct ? "direct (the root block only)" : ""),
             ("Added", FormatTime(pin.Timestamp)),
-            ("Expires", FormatTime(options.ExpireAt)),
+            ("Expires", FormatTime(GetExpiry(pin, count))),
             .. (options.Metadata ?? Metadata.Empty).Select(entry => ("Metadata", $"{entry.Key}={entry.Value}")),
         ]));
     }
@@ -94,6 +95,10 @@ internal sealed class PinTables(CtlContext context, TextWriter output, int width
                 await output.WriteAsync($"\n{TextOutput.PeerLabel(copy.PeerName, $"{peer}")}: {route}\n");
         }
     }
+
+    // The pins of the REST API have no expiry while users keep them.
+    private static GoTime GetExpiry(Pin pin, Api.PinStatus? count) =>
+        pin.Options.ExpireAt.IsZero && count?.ExpireTime is { } time ? GoTime.FromUnix(time.Seconds) : pin.Options.ExpireAt;
 
     private static string? DescribeRoute(string route) => route switch
     {

@@ -18,6 +18,9 @@ internal static class UserOutput
     public static string Format(IEnumerable<PendingUpload> uploads) =>
         FormatTable([["ID", "USER", "PIECES", "BYTES", "UPDATED"], .. uploads.Select(GetCells)]);
 
+    /// <summary>Returns the role of a user, or the word for a removed one who still has pins.</summary>
+    public static string FormatRole(User user) => user.Role == UserRole.Unspecified ? "removed" : user.Role.ToString().ToLowerInvariant();
+
     private static string[] GetCells(PendingUpload upload) =>
     [
         TerminalText.Escape(upload.Id),
@@ -30,7 +33,7 @@ internal static class UserOutput
     private static string[] GetCells(User user) =>
     [
         TerminalText.Escape(user.Name),
-        user.Role.ToString().ToLowerInvariant(),
+        FormatRole(user),
         $"{user.UsedPins}" + (user.Limits.MaxPins > 0 ? $" of {user.Limits.MaxPins}" : ""),
         FormatBytes(user.UsedBytes) + (user.Limits.MaxBytes > 0 ? $" of {FormatBytes(user.Limits.MaxBytes)}" : ""),
         user.Limits.MaxReplication > 0 ? $"{user.Limits.MaxReplication}" : "-",

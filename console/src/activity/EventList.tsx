@@ -41,6 +41,7 @@ function EventTable({ events }: { events: Event[] }) {
               </a>
             ),
         },
+        events.some(({ authorKeyId }) => authorKeyId) && { title: text.keys.key, cell: ({ authorKeyId }) => <code>{authorKeyId}</code> },
         { title: text.columns.time, cell: (event) => <Time isInList value={event.eventTime} /> },
         mayManage.value &&
           cids.length > 0 && { title: text.columns.actions, kind: 'actions', cell: ({ type, cid }) => type === 'pin.removed' && undo(cid) },

@@ -31,16 +31,21 @@ export function throwIfFailed({ done, failed }: Awaited<ReturnType<typeof sendBa
   if (failed[0]) throw new Error(text.partlyFailed(failed.length, done.length + failed.length, failed[0].item, failed[0].reason));
 }
 
-/** Unpins or retries pins, and returns the CIDs that it changed. A pin that is not found needs no change any more. */
-export async function changePins(method: BatchMethod, all: string[], control?: BatchControl) {
+/**
+ * Unpins or retries pins, and returns the CIDs that it changed with the users who have lost content. A pin that is not found needs no
+ * change any more. With an owner, an unpin removes only the pins of that user.
+ */
+export async function changePins(method: BatchMethod, all: string[], control?: BatchControl, owner?: string) {
   const gone = new Set<string>();
+  const losers = new Set<string>();
   async function send(cids: string[]) {
-    const { results } = await call(method, { cids });
+    const { results } = await call(method, { cids, ...(owner ? { owner } : {}) });
+    for (const loser of results.flatMap(({ owners }) => owners)) losers.add(loser);
     for (const { cid, error } of results) if (error?.status === 'NOT_FOUND') gone.add(cid);
-    const succeed = (cid: string) => ({ cid, keepsMoreCopies: false, contentUnconfirmed: false });
+    const succeed = (cid: string) => ({ cid, keepsMoreCopies: false, contentUnconfirmed: false, owners: [] });
     return { results: results.map((result) => (gone.has(result.cid) ? succeed(result.cid) : result)) };
   }
   const outcome = await sendBatches(all, send, control);
   throwIfFailed(outcome);
-  return outcome.done.filter((cid) => !gone.has(cid));
+  return { changed: outcome.done.filter((cid) => !gone.has(cid)), losers: [...losers].sort() };
 }

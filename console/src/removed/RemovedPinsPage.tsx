@@ -17,7 +17,7 @@ import { Table } from '../ui/Table';
 import { UserText } from '../ui/UserText';
 import { PinLink, Time } from '../ui/values';
 import { RestoreRecentDialog } from './RestoreRecentDialog';
-import { restorePins } from './restorePins';
+import { type Removal, restorePins } from './restorePins';
 import { SpareCopies } from './SpareCopies';
 
 type Row = RemovedPin & { pin: Pin };
@@ -26,9 +26,14 @@ type Row = RemovedPin & { pin: Pin };
 const isRestorable = (removed: RemovedPin): removed is Row =>
   removed.pin?.type === 'PIN_TYPE_DATA' || removed.pin?.type === 'PIN_TYPE_META';
 
+// A pin that others have kept can only be restored for a named user.
+function toRemovals({ pin: { cid, owner, owners }, stillPinned }: Row): Removal[] {
+  return owner ? [{ cid, owner }] : stillPinned ? owners.map((user) => ({ cid, owner: user })) : [{ cid }];
+}
+
 interface TableProps {
   rows: Row[];
-  chosen: ReadonlySet<string>;
+  chosen: ReadonlyMap<string, Removal[]>;
   onChoose: (rows: Row[], isChosen: boolean) => void;
 }
 
@@ -41,7 +46,7 @@ const RemovedTable = ({ rows, chosen, onChoose }: TableProps) => (
         title: text.columns.name,
         cell: (row) => (
           <div class="choosable">
-            {mayManage.value && (
+            {mayManage.value && toRemovals(row).length > 0 && (
               <Checkbox
                 hidesLabel
                 label={text.pins.select(visible(row.pin.name.slice(0, 200)) || row.pin.cid)}
@@ -54,6 +59,14 @@ const RemovedTable = ({ rows, chosen, onChoose }: TableProps) => (
         ),
       },
       { title: text.columns.cid, cell: ({ pin }) => <code title={pin.cid}>{shortId(pin.cid)}</code> },
+      rows.some(({ pin, stillPinned }) => stillPinned || pin.owners.length > 0) && {
+        title: text.restore.owners,
+        cell: ({ pin, stillPinned }) => (
+          <>
+            <UserText>{pin.owners.join(', ')}</UserText> {stillPinned && <small>{text.restore.stillPinned}</small>}
+          </>
+        ),
+      },
       rows.some(({ remover }) => remover) && { title: text.restore.remover, cell: ({ remover }) => <UserText>{remover}</UserText> },
       { title: text.restore.removed, cell: ({ removeTime }) => <Time isInList value={removeTime} /> },
     ]}
@@ -61,17 +74,20 @@ const RemovedTable = ({ rows, chosen, onChoose }: TableProps) => (
 );
 
 export function RemovedPinsPage() {
-  const [{ filter = '' }, setQuery] = useUrlQuery();
+  const [{ filter = '', owner = '' }, setQuery] = useUrlQuery();
   const pages = usePages();
-  const [chosen, setChosen] = useState<ReadonlySet<string>>(new Set());
+  const [chosen, setChosen] = useState<TableProps['chosen']>(new Map());
   // A filter can cost the peer a pass over all removals.
-  const request = { query: filter, newestFirst: true, pageSize: 100, pageToken: pages.token };
-  const list = useCall('RemovedPinService/ListRemovedPins', request, filter ? 120_000 : 15_000);
+  const request = { query: filter, owner: owner.trim(), newestFirst: true, pageSize: 100, pageToken: pages.token };
+  const list = useCall('RemovedPinService/ListRemovedPins', request, filter || owner ? 120_000 : 15_000);
   const rows = list.data?.removedPins.filter(isRestorable) ?? [];
 
   function choose(changed: Row[], isChosen: boolean) {
-    const next = new Set(chosen);
-    for (const { pin } of changed) next[isChosen ? 'add' : 'delete'](pin.cid);
+    const next = new Map(chosen);
+    for (const row of changed) {
+      if (isChosen) next.set(row.pin.cid, toRemovals(row));
+      else next.delete(row.pin.cid);
+    }
     setChosen(next);
   }
 
@@ -80,15 +96,30 @@ export function RemovedPinsPage() {
     setQuery({ filter: typed }, true);
   }
 
+  function selectOwner(typed: string) {
+    pages.setTokens([]);
+    setChosen(new Map());
+    setQuery({ owner: typed }, true);
+  }
+
   return (
     <Page
       title={text.restore.title}
-      actions={mayManage.value && <Button onClick={() => openDialog(<RestoreRecentDialog />)}>{text.restore.open}</Button>}
+      actions={
+        mayManage.value && <Button onClick={() => openDialog(<RestoreRecentDialog owner={owner.trim()} />)}>{text.restore.open}</Button>
+      }
     >
       <p class="muted">{text.restore.meaning}</p>
       <div class="card">
         <div class="toolbar row apart">
           <TextField hidesLabel label={text.restore.filter} placeholder={text.restore.filter} value={filter} onChange={search} />
+          <TextField
+            hidesLabel
+            label={text.restore.ownerFilter}
+            placeholder={text.restore.ownerFilter}
+            value={owner}
+            onChange={selectOwner}
+          />
           {mayManage.value && (
             <div class="row">
               <Checkbox
@@ -101,7 +132,7 @@ export function RemovedPinsPage() {
                 icon={Undo2}
                 isBlocked={chosen.size === 0}
                 attempt={text.attempts.restore}
-                action={() => restorePins([...chosen]).finally(() => setChosen(new Set()))}
+                action={() => restorePins([...chosen.values()].flat()).finally(() => setChosen(new Map()))}
               >
                 {text.restore.restoreSelected(chosen.size)}
               </ActionButton>
@@ -113,7 +144,7 @@ export function RemovedPinsPage() {
             rows.length > 0 || nextPageToken ? (
               <RemovedTable rows={rows} chosen={chosen} onChoose={choose} />
             ) : (
-              <Empty icon={ArchiveRestore}>{filter ? text.restore.noMatch : text.restore.none}</Empty>
+              <Empty icon={ArchiveRestore}>{filter || owner ? text.restore.noMatch : text.restore.none}</Empty>
             )
           }
         </Loaded>

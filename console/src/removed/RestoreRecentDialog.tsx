@@ -11,16 +11,17 @@ import { PinLink } from '../ui/values';
 
 const MAX_EXAMPLES = 5;
 
-export function RestoreRecentDialog() {
+export function RestoreRecentDialog({ owner }: { owner: string }) {
   const [maxAge, setMaxAge] = useState('900s');
   const [progress, setProgress] = useState('');
-  const preview = useCall('RemovedPinService/ListRemovedPins', { maxAge, pageSize: 1000 });
+  const preview = useCall('RemovedPinService/ListRemovedPins', { maxAge, owner, pageSize: 1000 });
+  const restorable = preview.data?.removedPins.filter((removed) => !removed.skipReason) ?? [];
 
   async function restore() {
     let [all, unconfirmed, skipped] = [0, 0, 0];
     for await (const { removedPins } of stream<RestorePinsResponse>('removedPins:restore', {
       method: 'POST',
-      body: JSON.stringify({ maxAge }),
+      body: JSON.stringify({ maxAge, owner }),
     })) {
       all += removedPins.length;
       unconfirmed += removedPins.filter((pin) => pin.contentUnconfirmed).length;
@@ -35,16 +36,17 @@ export function RestoreRecentDialog() {
       title={text.restore.recent}
       attempt={text.attempts.restore}
       confirm={text.restore.start}
-      isBlocked={!preview.data?.removedPins.length}
+      isBlocked={restorable.length === 0 && !preview.data?.nextPageToken}
       action={restore}
     >
+      {owner && <p>{text.pins.ownedBy(owner)}</p>}
       <Select label={text.restore.span} options={text.spans} value={maxAge} onChange={setMaxAge} />
       <Loaded query={preview}>
-        {({ removedPins, nextPageToken }) => (
+        {({ nextPageToken }) => (
           <>
-            <p>{progress || text.restore.preview(removedPins.length, nextPageToken !== '')}</p>
+            <p>{progress || text.restore.preview(restorable.length, nextPageToken !== '')}</p>
             <ul class="examples">
-              {removedPins.slice(0, MAX_EXAMPLES).map(
+              {restorable.slice(0, MAX_EXAMPLES).map(
                 ({ pin }) =>
                   pin && (
                     <li key={pin.cid}>
@@ -52,7 +54,7 @@ export function RestoreRecentDialog() {
                     </li>
                   ),
               )}
-              {removedPins.length > MAX_EXAMPLES && <li>…</li>}
+              {restorable.length > MAX_EXAMPLES && <li>…</li>}
             </ul>
           </>
         )}

@@ -12,6 +12,8 @@ interface Props {
   cids: string[];
   /** The pins as they were. Only administrators may restore, so other users pin their content again with these options. */
   known: ReadonlyMap<string, Pin>;
+  /** The user whose pins alone an administrator has removed. */
+  owner?: string;
   onDone?: () => void;
 }
 
@@ -25,9 +27,9 @@ async function pinAgain(cids: string[], known: Props['known']) {
 }
 
 /** Takes back an unpin that was just made. */
-export function UndoButton({ cids, known, onDone }: Props) {
+export function UndoButton({ cids, known, owner, onDone }: Props) {
   if (cids.length === 0 || !(mayManage.value || cids.every((cid) => known.has(cid)))) return null;
-  const undo = () => (mayManage.value ? restorePins(cids) : pinAgain(cids, known)).finally(onDone);
+  const undo = () => (mayManage.value ? restorePins(cids.map((cid) => ({ cid, owner }))) : pinAgain(cids, known)).finally(onDone);
   return (
     <ActionButton icon={Undo2} attempt={text.attempts.restore} action={undo}>
       {text.restore.undo}

@@ -3,7 +3,7 @@ import { Activity, Globe, LayoutDashboard, Pin, Server, TriangleAlert, Users } f
 import { useLocation } from 'preact-iso';
 import { links } from '../links';
 import logo from '../logo.svg';
-import { mayManage, overview, peers, seesCluster, settings } from '../state/cluster';
+import { mayManage, overview, peers, role, seesCluster, settings } from '../state/cluster';
 import { text } from '../text';
 import { Icon } from '../ui/Icon';
 
@@ -16,6 +16,7 @@ export const sections = computed(() =>
     { href: links.activity(), title: text.activity.title, icon: Activity },
     mayManage.value && { href: links.users, title: text.users.title, icon: Users },
     { href: links.sites, title: text.sites.title, icon: Globe },
+    role.value === 'read' && { href: links.usage, title: text.users.usage, icon: Users },
   ].filter((section) => section !== false),
 );
 

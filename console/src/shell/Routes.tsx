@@ -15,6 +15,7 @@ import { SitesPage } from '../sites/SitesPage';
 import { mayManage, mayPin, seesCluster } from '../state/cluster';
 import { text } from '../text';
 import { Empty, Page } from '../ui/layout';
+import { UsagePage } from '../users/UsagePage';
 import { UsersPage } from '../users/UsersPage';
 
 const NoPage = () => (
@@ -46,6 +47,7 @@ export const Routes = () => (
     <Route path={links.activity()} component={ActivityPage} />
     <Route path={links.add()} component={mayPin.value ? AddPage : NoPage} />
     <Route path={links.users} component={mayManage.value ? UsersPage : NoPage} />
+    <Route path={links.usage} component={seesCluster.value ? UsagePage : NoPage} />
     <Route path={links.sites} component={SitesPage} />
     <Route path={`${links.sites}/:id`} component={SitePage} />
     <Route default component={NoPage} />

@@ -1,17 +1,19 @@
 import type { User } from '../api/schema';
 import { bytes, number } from '../format';
 import { links } from '../links';
+import { mayManage } from '../state/cluster';
 import { text } from '../text';
 import { Button } from '../ui/Button';
 import { openDialog } from '../ui/Dialog';
 import { Table } from '../ui/Table';
 import { UserText } from '../ui/UserText';
 import { KeyDialog } from './KeyDialog';
-import { RemoveUserDialog } from './RemoveUserDialog';
+import { RemoveUserDialog, UnpinKeptDialog } from './RemoveUserDialog';
 import { Quota } from './Usage';
 import { UserDialog } from './UserDialog';
 
-const ownsPins = (user: User) => user.role === 'USER_ROLE_PIN';
+const isRemoved = (user: User) => user.role === 'USER_ROLE_UNSPECIFIED';
+const ownsPins = (user: User) => user.role === 'USER_ROLE_PIN' || user.usedPins !== '0';
 
 export function UserTable({ users, isFirstKey }: { users: User[]; isFirstKey: boolean }) {
   const actions = (user: User) => (
@@ -21,6 +23,7 @@ export function UserTable({ users, isFirstKey }: { users: User[]; isFirstKey: bo
       <Button onClick={() => openDialog(<RemoveUserDialog user={user} />)}>{text.users.remove}</Button>
     </>
   );
+  const unpin = (user: User) => <Button onClick={() => openDialog(<UnpinKeptDialog user={user} />)}>{text.users.unpinKept}</Button>;
   return (
     <Table
       rows={users}
@@ -34,7 +37,7 @@ export function UserTable({ users, isFirstKey }: { users: User[]; isFirstKey: bo
             </a>
           ),
         },
-        { title: text.users.role, cell: (user) => <span class="tag">{text.users.roles[user.role]}</span> },
+        { title: text.users.role, cell: (user) => <span class="tag">{text.users.roles[user.role] ?? text.users.removed}</span> },
         {
           title: text.pins.title,
           cell: (user) => ownsPins(user) && <Quota used={user.usedPins} max={user.limits?.maxPins} format={number} />,
@@ -43,7 +46,7 @@ export function UserTable({ users, isFirstKey }: { users: User[]; isFirstKey: bo
           title: text.users.storage,
           cell: (user) => ownsPins(user) && <Quota used={user.usedBytes} max={user.limits?.maxBytes} format={bytes} />,
         },
-        { title: text.columns.actions, kind: 'actions', cell: actions },
+        mayManage.value && { title: text.columns.actions, kind: 'actions', cell: (user) => (isRemoved(user) ? unpin(user) : actions(user)) },
       ]}
     />
   );

@@ -11,6 +11,8 @@ import { Card, Empty, Page } from '../ui/layout';
 import { Paged } from '../ui/Pager';
 import { Notice } from '../ui/Status';
 import { KeyTable } from './KeyTable';
+import { LeakedKeyDialog } from './LeakedKeyDialog';
+import { UsageButton } from './UsageButton';
 import { UserDialog } from './UserDialog';
 import { UserTable } from './UserTable';
 
@@ -21,14 +23,18 @@ export function UsersPage() {
   const users = useCall('UserService/ListUsers', {}, 15_000);
   const keys = useCall('UserService/ListKeys', {}, 15_000);
   const matches = (user: string) => user.toLowerCase().includes(name.toLowerCase());
-  const isEmpty = !users.data?.users.length;
+  const all = [...(users.data?.users ?? []), ...(users.data?.removedUsers ?? [])];
+  const isEmpty = all.length === 0;
   return (
     <Page
       title={text.users.title}
       actions={
-        <Button icon={UserPlus} onClick={() => openDialog(<UserDialog />)}>
-          {text.users.create}
-        </Button>
+        <>
+          {!isEmpty && <UsageButton />}
+          <Button icon={UserPlus} onClick={() => openDialog(<UserDialog removed={users.data?.removedUsers} />)}>
+            {text.users.create}
+          </Button>
+        </>
       }
     >
       {!token.value && (
@@ -52,7 +58,7 @@ export function UsersPage() {
                     onChange={(typed) => setQuery({ name: typed }, true)}
                   />
                 </div>
-                <Paged key={name} size={PAGE_SIZE} items={data.users.filter((user) => matches(user.name))}>
+                <Paged key={name} size={PAGE_SIZE} items={all.filter((user) => matches(user.name))}>
                   {(page) => <UserTable users={page} isFirstKey={!data.credentialsRequired} />}
                 </Paged>
               </>
@@ -61,7 +67,7 @@ export function UsersPage() {
         </Loaded>
       </div>
       {!isEmpty && (
-        <Card title={text.keys.title}>
+        <Card title={text.keys.title} actions={<Button onClick={() => openDialog(<LeakedKeyDialog />)}>{text.keys.leaked}</Button>}>
           <Loaded query={keys}>
             {(data) => (
               <Paged key={name} size={PAGE_SIZE} items={data.keys.filter((key) => matches(key.user))}>

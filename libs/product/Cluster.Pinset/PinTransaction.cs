@@ -143,6 +143,7 @@ public sealed class PinTransaction : IDisposable
         Batch.Put(StateKeys.Totals, bytes);
         foreach (var records in _systemRecords)
             records.Prepare();
+        _store.Journal.Keys.Apply(CollectionsMarshal.AsSpan(Events));
         var journaled = _store.Journal.Stage(Batch, CollectionsMarshal.AsSpan(Events));
         _store.Database.Write(Batch, durability);
         _store.Journal.Publish(journaled);

@@ -59,8 +59,15 @@ public sealed partial class ClusterClient
     public Task<Pin> PinPathAsync(string path, PinOptions options, CancellationToken cancel) =>
         ReadAsync("POST", $"/pins{ContentPath.Normalize(path)}?{PinOptionsQuery.ToQuery(options)}", ApiJsonReader.ReadPin, cancel);
 
-    public Task<Pin> UnpinPathAsync(string path, CancellationToken cancel, bool force = false) =>
-        ReadAsync("DELETE", "/pins" + ContentPath.Normalize(path) + (force ? "?force=true" : ""), ApiJsonReader.ReadPin, cancel);
+    /// <summary>Unpins a path. Returns the pin, and the users with the role <c>pin</c> who have lost its content.</summary>
+    public Task<(Pin Pin, string[] Owners)> UnpinPathAsync(string path, CancellationToken cancel, bool force = false) =>
+        ReadAsync("DELETE", "/pins" + ContentPath.Normalize(path) + (force ? "?force=true" : ""), ReadUnpinned, cancel);
+
+    private static (Pin, string[]) ReadUnpinned(JsonElement json) => (
+        ApiJsonReader.ReadPin(json),
+        json.ValueKind == JsonValueKind.Object && json.TryGetProperty("owners", out var owners) && owners.ValueKind == JsonValueKind.Array
+            ? [.. owners.EnumerateArray().Select(owner => owner.ToString())]
+            : []);
 
     public IAsyncEnumerable<Pin> AllocationsAsync(PinType filter, CancellationToken cancel)
     {

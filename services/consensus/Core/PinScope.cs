@@ -24,7 +24,7 @@ public sealed record PinScope
     /// <summary>Whether the caller has confirmed that its unpin may remove content that a site serves.</summary>
     public bool IsForced { get; private init; }
 
-    /// <summary>The name of the caller if it reaches only its own pins; otherwise null.</summary>
+    /// <summary>The user whose pins alone are reached: a caller with the role <c>pin</c>, or one that a caller has named.</summary>
     public string? Owner { get; private init; }
 
     /// <summary>The user who is recorded as the author of the caller's writes; null if there is none.</summary>
@@ -32,6 +32,9 @@ public sealed record PinScope
 
     /// <summary>Whether an administrator acts in place of the <see cref="Owner"/>.</summary>
     public bool IsDelegated { get; private init; }
+
+    /// <summary>The ID of the key with which the author has called; null if there is none.</summary>
+    public string? KeyId { get; private init; }
 
     /// <summary>Whether the caller may write pins and system records directly, as an administrator does.</summary>
     public bool MayWritePinset { get; private init; }
@@ -42,12 +45,19 @@ public sealed record PinScope
         Owner = caller.Role == Role.Pin ? caller.User : null,
         Author = caller.HasAdministrator ? caller.Administrator : caller.User,
         IsDelegated = caller.HasAdministrator,
+        KeyId = caller.KeyId.Length > 0 ? caller.KeyId : null,
         MayWritePinset = caller.Role is not (Role.Pin or Role.Read),
     };
 
     /// <summary>Returns the scope of an unpin, which the caller may have forced.</summary>
     public PinScope WithForce(bool force) => force ? this with { IsForced = true } : this;
 
+    /// <summary>Returns the scope of a call that may name an owner, whose pins it then reaches alone. The author stays.</summary>
+    /// <exception cref="ClusterException">A caller with the role <c>pin</c> has named another user.</exception>
+    public PinScope ForOwner(string owner) => owner.Length == 0 || owner == Owner ? this
+        : Owner is null ? this with { Owner = owner }
+        : throw new ClusterException(ClusterErrorKind.Denied, $"{Contracts.Denials.Forbidden}the role pin cannot name another owner");
+
     /// <summary>Returns the scope for writing a system record, after a feature has checked the caller's right to that record.</summary>
-    public PinScope ForCheckedRecord() => MayWritePinset ? this : All with { Author = Author };
+    public PinScope ForCheckedRecord() => MayWritePinset ? this : All with { Author = Author, KeyId = KeyId };
 }

@@ -39,7 +39,7 @@ internal sealed class AccessGate(Authentication? passwords, KeyRing? keys, TimeP
     {
         if (grant.Caller is { } caller)
         {
-            (context.User, CurrentCaller.Value) = (caller.User, caller);
+            (context.User, context.KeyId, CurrentCaller.Value) = (caller.User, caller.KeyId, caller);
             if (!Allows(caller.Role, permission))
             {
                 context.SetCause(ErrorCause.Forbidden);

@@ -58,18 +58,24 @@ public sealed class AccessLog : IAsyncDisposable
     public ValueTask WriteAsync(RequestContext exchange)
     {
         ArgumentNullException.ThrowIfNull(exchange);
-        string line = Format(exchange.RemoteHost, time.GetLocalNow(), exchange.Method, exchange.LoggedTarget, exchange.Protocol, exchange.Status, exchange.BytesWritten);
+
+        // The format has two fields for an identity and a user. As in v1.1.6, they stay empty for a password.
+        string caller = exchange.KeyId is { Length: > 0 } key ? $"{key} {Quoted(exchange.User ?? "-")}" : "- -";
+        string line = Format(
+            exchange.RemoteHost, caller, time.GetLocalNow(), exchange.Method, exchange.LoggedTarget, exchange.Protocol, exchange.Status,
+            exchange.BytesWritten);
         if (lines is not null) return lines.Writer.WriteAsync(line);
         GatewayLog.Access(logger, line);
         return ValueTask.CompletedTask;
     }
 
     /// <summary>Formats one line, with its line end.</summary>
-    public static string Format(string? client, DateTimeOffset at, string method, string target, string protocol, int status, long bytes)
+    public static string Format(
+        string? client, string caller, DateTimeOffset at, string method, string target, string protocol, int status, long bytes)
     {
         string offset = at.Offset.ToString("hhmm", CultureInfo.InvariantCulture);
         char sign = at.Offset < TimeSpan.Zero ? '-' : '+';
-        return string.Create(CultureInfo.InvariantCulture, $"{client ?? "-"} - - [{at:dd/MMM/yyyy:HH:mm:ss} {sign}{offset}] \"{Quoted(method)} {Quoted(target)} {protocol}\" {status} {bytes}\n");
+        return string.Create(CultureInfo.InvariantCulture, $"{client ?? "-"} {caller} [{at:dd/MMM/yyyy:HH:mm:ss} {sign}{offset}] \"{Quoted(method)} {Quoted(target)} {protocol}\" {status} {bytes}\n");
     }
 
     /// <inheritdoc/>

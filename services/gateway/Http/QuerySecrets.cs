@@ -17,6 +17,9 @@ internal static partial class QuerySecrets
     // A mistyped link gets an error, but its token is still valid. Every token is this long, and its first field makes it begin with C.
     private const string StrayToken = @"(?<name>[/\\]|%5[Cc])C[A-Za-z0-9_-]{200,}";
 
+    // A key may stand for its ID in a call that revokes it.
+    private const string Key = $"(?<name>{Contracts.KeySecret.Prefix})[0-9a-f]{{32,}}";
+
     /// <summary>Returns a request target without the values of its credentials, however their names are escaped.</summary>
     public static string Remove(string target)
     {
@@ -26,13 +29,13 @@ internal static partial class QuerySecrets
 
     // Other characters stay escaped, because they could end a value early or forge a line of the log.
     private static string Unescape(Match escape) =>
-        (char)Convert.FromHexString(escape.ValueSpan[1..])[0] is var c && (char.IsAsciiLetter(c) || c is '-' or '/' or '.')
+        (char)Convert.FromHexString(escape.ValueSpan[1..])[0] is var c && (char.IsAsciiLetter(c) || c is '-' or '/' or '.' or '_')
             ? c.ToString()
             : escape.Value;
 
     [GeneratedRegex("%[0-9A-Fa-f]{2}")]
     private static partial Regex Escapes();
 
-    [GeneratedRegex($"(?<name>[?&](?:{Name}|{LinkName}))[^&]*|(?<name>(?i:{LinksPath})[./]*)[^./?][^/?]{{99,}}|{StrayToken}")]
+    [GeneratedRegex($"(?<name>[?&](?:{Name}|{LinkName}))[^&]*|(?<name>(?i:{LinksPath})[./]*)[^./?][^/?]{{99,}}|{StrayToken}|{Key}")]
     private static partial Regex Values();
 }

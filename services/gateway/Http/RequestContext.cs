@@ -61,6 +61,9 @@ public sealed partial class RequestContext(ApiErrors errors)
     /// <summary>The authenticated user; null if no credentials are needed.</summary>
     public string? User { get; internal set; }
 
+    /// <summary>The ID of the key that the request was made with; null or empty without one.</summary>
+    internal string? KeyId { get; set; }
+
     /// <summary>The query, which is parsed at the first access.</summary>
     public GoQuery Query => query ??= GoQuery.Parse(target.Query);
 
@@ -126,6 +129,7 @@ public sealed partial class RequestContext(ApiErrors errors)
         target = default;
         Parameters = default;
         User = null;
+        KeyId = null;
         Error = null;
         Cause = ErrorCause.Unspecified;
         BytesWritten = 0;

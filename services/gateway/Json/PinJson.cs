@@ -61,6 +61,13 @@ public static class PinJson
         json.Cid(pin.Reference.Span);
         json.Raw(",\"timestamp\":"u8);
         JsonFields.LocalTime(ref json, pin.Timestamp);
+        for (var i = 0; i < pin.Owners.Count; i++)
+        {
+            json.Raw(i == 0 ? ",\"owners\":["u8 : ","u8);
+            json.String(pin.Owners[i]);
+        }
+
+        if (pin.Owners.Count > 0) json.Raw((byte)']');
         json.Raw((byte)'}');
         json.Flush();
     }

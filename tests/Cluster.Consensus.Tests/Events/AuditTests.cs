@@ -43,7 +43,7 @@ public sealed class AuditTests : IAsyncLifetime
         Assert.Equal(expected, events.Select(each => $"{each.Type["audit.".Length..]} {each.User} {each.Author}"));
         Assert.Equal("5", events[0].Settings["max_pins"]);
         Assert.Equal(KeyValuePair.Create("role", "admin"), events[1].Settings.Single());
-        Assert.Equal(("pin", "5"), (events[1].PreviousSettings["role"], events[1].PreviousSettings["max_pins"]));
+        Assert.Equal(KeyValuePair.Create("role", "pin"), events[1].PreviousSettings.Single());
         Assert.Equal((key.Key.Id, "laptop"), (events[4].KeyId, events[4].PreviousSettings["label"]));
         Assert.DoesNotContain(KeySecret.Hash(key.Secret), string.Concat(events));
     }

@@ -80,6 +80,31 @@ public abstract class ConsensusContractTests : IAsyncLifetime
         }
     }
 
+    [Fact]
+    public async Task New_labels_reach_all_peers_and_spare_a_claim_that_an_administrator_has_made_since()
+    {
+        var peers = await StartAsync(OperationKinds.Current, OperationKinds.Current);
+        var labels = new List<StateOperation>();
+        foreach (var number in (int[])[1, 2])
+        {
+            var held = RequestedContent.Mark(TestPeer.Request(number, TestPeer.Factors(1, 1) with { Name = "hers" }));
+            var request = new PinningRequest { Id = PinningRequestId.Create(number), Cid = held.Cid, Owner = "ben", Name = "his" };
+            await peers[0].CommitAsync([StateOperation.Put(request.ToPin()), StateOperation.Hold(held)], Timeout);
+            labels.Add(StateOperation.Relabel(LabelRule.Relabel(peers[0].State.Find(held.Cid)!, [request])!));
+        }
+
+        await peers[0].CommitAsync([Put(2, "claim")], Timeout);
+        await peers[0].CommitAsync([.. labels, Put(9)], Timeout);
+
+        foreach (var peer in peers)
+        {
+            await WaitAsync(peer, () => peer.State.Contains(TestPeer.Cid(9)) && peer.State.Find(TestPeer.Cid(1))?.Author == "ben");
+            Assert.Equal("his", peer.State.Find(TestPeer.Cid(1))!.Options.Name);
+            Assert.Null(ClaimRule.GetOwn(peer.State.Find(TestPeer.Cid(1))!));
+            Assert.Equal("claim", ClaimRule.GetOwn(peer.State.Find(TestPeer.Cid(2))!)!.Options.Name);
+        }
+    }
+
     [Theory]
     [InlineData(false, true)]
     [InlineData(false, false)]

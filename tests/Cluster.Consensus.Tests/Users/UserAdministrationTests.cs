@@ -155,6 +155,68 @@ public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Kept_pins_are_listed_and_go_to_a_new_user_only_on_request()
+    {
+        await Alice.PinAsync(_peer, 1);
+        await _users.DeleteUserAsync(_caller, new() { Name = "alice", KeepPins = true }, default);
+        Assert.True(UsageReader.List(_peer.State).Single() is { Name: "alice", UsedPins: 1, Role: Api.UserRole.Unspecified });
+
+        await RejectAsync("--adopt-pins", _users.CreateUserAsync(_caller, new() { Name = "alice" }, default));
+        await RejectAsync("--adopt-pins", _users.CreateUserAsync(_caller, new() { Name = "alice", Role = Api.UserRole.Read }, default));
+
+        Assert.Equal(1, (await _users.CreateUserAsync(_caller, new() { Name = "alice", AdoptPins = true }, default)).UsedPins);
+        Assert.Empty(UsageReader.ListRemoved(_peer.State));
+    }
+
+    [Fact]
+    public async Task A_new_user_gets_no_folder_that_has_outlasted_the_kept_pins()
+    {
+        var folder = new FolderKey("kim", "diary");
+        var version = new FolderVersion(folder, FolderRecordCodec.CreateId("", "1"), TestPeer.Cid(1), FolderVersionKind.First);
+        await _peer.ForceAsync((version with { Created = _peer.Clock.GetUtcNow() }).After([]).ToPin());
+        Assert.NotNull(_peer.State.Folders.Current.Find(folder));
+
+        await _users.CreateUserAsync(_caller, new() { Name = "kim" }, default);
+
+        Assert.Null(_peer.State.Folders.Current.Find(folder));
+    }
+
+    [Fact]
+    public async Task A_new_name_must_differ_by_more_than_case_but_existing_ones_stay()
+    {
+        var similar = _users.CreateUserAsync(_caller, new() { Name = "Alice" }, default);
+        await AssertFailsAsync(ClusterErrorKind.AlreadyExists, "only in case", similar);
+
+        await _peer.ForceAsync((Alice with { Name = "ALICE" }).ToPin());
+        Assert.Equal("ALICE", (await _users.UpdateUserAsync(_caller, new() { Name = "ALICE", Role = Api.UserRole.Read }, default)).Name);
+    }
+
+    [Theory]
+    [InlineData(Api.UserRole.Read)]
+    [InlineData(Api.UserRole.Admin)]
+    public async Task The_limits_outlast_another_role(Api.UserRole role)
+    {
+        var changed = await _users.UpdateUserAsync(_caller, new() { Name = "alice", Role = role }, default);
+        changed.Limits.MaxRequestsPerSecond = 7;
+        await _users.UpdateUserAsync(_caller, new() { Name = "alice", Limits = changed.Limits }, default);
+
+        var user = await _users.UpdateUserAsync(_caller, new() { Name = "alice", Role = Api.UserRole.Pin }, default);
+
+        Assert.Equal((5, 7), (user.Limits.MaxPins, user.Limits.MaxRequestsPerSecond));
+    }
+
+    [Fact]
+    public async Task A_key_is_revoked_by_its_secret()
+    {
+        var caller = await CreateAdminAsync();
+        var leaked = await _users.CreateKeyAsync(caller, new() { User = "alice" }, default);
+
+        Assert.Equal(leaked.Key.Id, (await _users.RevokeKeyAsync(caller, $" {leaked.Secret}\n", default)).Id);
+
+        Assert.Equal(caller.KeyId, Assert.Single(Access.Keys).Id);
+    }
+
+    [Fact]
     public async Task A_key_of_an_earlier_user_of_the_same_name_is_void()
     {
         await _peer.ForceAsync(new ApiKey(new('a', 64), "root", DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch).ToPin());

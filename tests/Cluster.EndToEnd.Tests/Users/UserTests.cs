@@ -136,6 +136,30 @@ public sealed partial class UserTests(UsersFixture fixture) : IClassFixture<User
         await WaitAsync(Root, $"{Second.Rest}allocations/{cid}", "^200");
     }
 
+    [Fact]
+    public async Task The_pins_of_one_owner_are_removed_and_restored_alone_and_the_key_is_on_record()
+    {
+        var (heidi, ivan, shared) = (await AddUserAsync("heidi"), await AddUserAsync("ivan"), InlineCids.Create(30, 71));
+        var list = Path.Combine(First.Folder, "pins-of-heidi");
+        await First.RunAsAsync(heidi, $"pin add --no-status --name hers --expire-in 48h {InlineCids.Create(30, 72)}");
+        await First.RunAsAsync(heidi, $"pin add --no-status --name hers {shared}");
+        await First.RunAsAsync(ivan, $"pin add --no-status --name his {shared}");
+        await WaitAsync(Root, $"{Second.Rest}api/v1/pins/{InlineCids.Create(30, 72)}", "expireTime\": ?\"2");
+        await File.WriteAllTextAsync(list, await First.RunAsAsync(Root, "--enc json pin ls --owner heidi"));
+
+        Assert.Equal("Unpinned: 2 of 2", await First.RunAsAsync(Root, $"pin rm --wait --from {list}"));
+
+        await WaitAsync(Root, $"{Second.Rest}allocations/{shared}", "^200.*\"name\":\"his\"");
+        Assert.Matches($@"{shared} \| hers .* Still pinned", await First.RunAsAsync(Root, "pin ls --removed --owner heidi"));
+        Assert.Contains("Pins restored: 2", await First.RunAsAsync(Root, "pin restore --since 5m --owner heidi"));
+        Assert.Contains("users: heidi, ivan.", await First.RunAsAsync(Root, $"pin rm --no-status {shared}"));
+
+        await First.RunAsAsync(ivan, $"pin rm --no-status {shared}");
+        var id = (await First.RunAsAsync(Root, $"keys ls {ivan}")).Split('\n')[1].Split(' ')[0];
+        Assert.Contains($"by ivan | with the key {id}", await First.RunAsAsync(Root, $"events --last 1 --type request.removed {shared}"));
+        Assert.Contains(id, await First.RunAsAsync(ivan, "users ls --me"));
+    }
+
     private Task<string> AddBlocksAsync() => Ipfs.AddFileAsync(IpfsContent.CreateFile(), "pin=false");
 
     private async Task<string> AddUserAsync(string arguments)

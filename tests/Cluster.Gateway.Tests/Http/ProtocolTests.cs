@@ -134,6 +134,7 @@ public sealed class ProtocolTests
             client.Exchange("GET /version?x=%22 HTTP/1.1\r\nHost: x\r\n\r\n");
             client.Exchange("PUT /version HTTP/1.1\r\nHost: x\r\n\r\n");
             client.Exchange("GET /version?api-auth=bearer%3Asecret&x=1 HTTP/1.1\r\nHost: x\r\n\r\n");
+            client.Exchange($"GET /version?id={Contracts.KeySecret.Create()} HTTP/1.1\r\nHost: x\r\n\r\n");
             // Requests are logged after their response.
             await face.Face.StopAsync(CancellationToken.None);
         }
@@ -143,6 +144,7 @@ public sealed class ProtocolTests
         Assert.EndsWith("\"PUT /version HTTP/1.1\" 405 0", lines[1]);
         // "ipfs --api-auth" sends its secret in the query, too.
         Assert.EndsWith("\"GET /version?api-auth=***&x=1 HTTP/1.1\" 200 20", lines[2]);
+        Assert.EndsWith("\"GET /version?id=cmk_*** HTTP/1.1\" 200 20", lines[3]);
         File.Delete(path);
     }
 

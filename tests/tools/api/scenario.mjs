@@ -149,7 +149,7 @@ async function callUsers(call, each) {
   await each('CreateUser UpdateUser', { name: 'anna', role: 'USER_ROLE_PIN', limits: { maxPins: '5' } });
   const { key, secret } = await call('CreateKey', { user: 'anna', ttl: '600s' });
   await callUploads(call, secret);
-  await each('GetCaller ListUsers ListKeys');
+  await each('GetCaller ListUsers ListUsage ListKeys');
   await call('RevokeKey', { id: key.id });
   await call('DeleteUser', { name: 'anna', unpin: true });
 }

@@ -13,6 +13,9 @@ public static class ApiLimits
     /// <summary>The most CIDs in a request for statuses.</summary>
     public const int MaxStatuses = 200;
 
+    /// <summary>The most users that the result of an unpin names. The results of a full batch must fit into one message.</summary>
+    public const int MaxLosingOwners = 50;
+
     /// <summary>Returns the duration of a time limit.</summary>
     public static TimeSpan ToTimeSpan(this ApiTimeout timeout) => timeout switch
     {

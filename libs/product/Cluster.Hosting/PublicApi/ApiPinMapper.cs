@@ -46,6 +46,7 @@ public static class ApiPinMapper
         SizeBytes = (long)count.Size,
         Copies = { count.Pin?.Holders.Select(ToApi) ?? [] },
         Error = count.Error,
+        ExpireTime = ToStored(count.ExpireAt),
         KeptVersions = { count.KeptVersions.Select(static version => version.ToCid().ToString()) },
     };
 

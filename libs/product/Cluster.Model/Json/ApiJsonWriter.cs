@@ -10,7 +10,10 @@ namespace Cluster.Model;
 /// </summary>
 public static partial class ApiJsonWriter
 {
-    public static void Write(IBufferWriter<byte> output, Pin pin)
+    public static void Write(IBufferWriter<byte> output, Pin pin) => WriteOwned(output, pin, "");
+
+    /// <summary>Writes a pin with the field <c>owner</c>, which v1.1.6 lacks. An empty owner is left out.</summary>
+    public static void WriteOwned(IBufferWriter<byte> output, Pin pin, string owner)
     {
         ArgumentNullException.ThrowIfNull(pin);
         var json = new GoJsonWriter(output);
@@ -28,6 +31,12 @@ public static partial class ApiJsonWriter
         json.Cid(pin.Reference);
         json.Raw(",\"timestamp\":"u8);
         json.Time(pin.Timestamp);
+        if (!string.IsNullOrEmpty(owner))
+        {
+            json.Raw(",\"owner\":"u8);
+            json.String(owner);
+        }
+
         json.Raw((byte)'}');
         json.Flush();
     }

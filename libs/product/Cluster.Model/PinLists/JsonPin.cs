@@ -42,6 +42,7 @@ internal sealed class JsonPin
             IsDirect = kinds.Contains("meta-pin") ? false : kinds.Contains("direct") ? true : kinds.Contains("recursive") ? false : null,
             IsAdded = Find("size") is not null && (Find("allocations") ?? Find("hash")) is not null,
             Options = ReadOptions(),
+            Owner = GetText("owner"),
         };
     }
 

@@ -16,6 +16,9 @@ public sealed record PinListItem(int Line, string Target, string Name, bool? IsD
     /// <summary>Whether the entry is in the output of an add, which also lists each file within a directory.</summary>
     public bool IsAdded { get; init; }
 
+    /// <summary>The user among whose pins the entry was listed; empty if the list names none.</summary>
+    public string Owner { get; init; } = "";
+
     /// <exception cref="FormatException">The text is no CID or path.</exception>
     public static PinListItem Parse(int line, string text, string name = "", bool? isDirect = null)
     {

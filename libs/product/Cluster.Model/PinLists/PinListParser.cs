@@ -5,10 +5,19 @@ public static class PinListParser
 {
     /// <summary>Returns each CID once, with its last name. A recursive entry outweighs a direct one.</summary>
     /// <exception cref="FormatException">The list is invalid or ambiguous; the message names the line.</exception>
-    public static IReadOnlyList<PinListItem> Parse(string text, PinListFormat format = PinListFormat.Detected)
+    public static IReadOnlyList<PinListItem> Parse(string text, PinListFormat format = PinListFormat.Detected) =>
+        Parse(text, format, static item => item.Target);
+
+    /// <summary>Parses a list of pins to remove. It returns a CID once for each owner, because each has a pin of its own.</summary>
+    /// <exception cref="FormatException">The list is invalid or ambiguous; the message names the line.</exception>
+    public static IReadOnlyList<PinListItem> ParseByOwner(string text, PinListFormat format = PinListFormat.Detected) =>
+        Parse(text, format, static item => (item.Target, item.Owner));
+
+    private static List<PinListItem> Parse<TKey>(string text, PinListFormat format, Func<PinListItem, TKey> getKey)
+        where TKey : notnull
     {
         text = text.Trim('\uFEFF', '\u001A').Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
-        var items = new OrderedDictionary<string, PinListItem>();
+        var items = new OrderedDictionary<TKey, PinListItem>();
         var listed = format == PinListFormat.Detected && text.AsSpan().TrimStart() is ['[' or '{', ..]
             ? new JsonPinList(text).Parse()
             : new TextPinList(text, format).Parse();
@@ -16,9 +25,9 @@ public static class PinListParser
         // The pin of a directory keeps the files in it, so they get no pins of their own.
         var added = listed.Where(item => item.IsAdded).Select(item => item.Name).ToHashSet();
         foreach (var item in listed.Where(item => !item.IsAdded || item.Name.Split('/', 2) is not [var top, _] || !added.Contains(top)))
-            items[item.Target] = items.TryGetValue(item.Target, out var earlier) ? Combine(earlier, item) : item;
+            items[getKey(item)] = items.TryGetValue(getKey(item), out var earlier) ? Combine(earlier, item) : item;
 
-        return items.Values;
+        return [.. items.Values];
     }
 
     private static PinListItem Combine(PinListItem earlier, PinListItem later) => later with

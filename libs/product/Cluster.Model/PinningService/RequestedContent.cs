@@ -51,8 +51,25 @@ public static class RequestedContent
     public static Ancestor? FindBase(Metadata? metadata) =>
         metadata?.GetValueOrDefault(Key) is [.. var text, ' ', '0'] ? Lineage.Parse(text)?.Ancestors[0] : null;
 
-    /// <summary>Whether metadata is a result of <see cref="MarkMetered"/> or <see cref="RecordBase"/>.</summary>
-    public static bool IsMetered(IReadOnlyDictionary<string, string> metadata) => metadata.GetValueOrDefault(Key) is [.., ' ', '0'];
+    /// <summary>
+    /// Returns metadata with the mark of a hold that replaces the labels of a pin. It spells the expiry 0 with several digits. Release 2.4
+    /// takes that for the mark of a request without an owner, whose hold names the pin, so its Raft members apply the hold as we do. They
+    /// skip a hold whose name and metadata are the pin's, even if the author differs, so the mark always differs from the present one.
+    /// </summary>
+    public static Metadata MarkRelabeled(IEnumerable<KeyValuePair<string, string>> metadata, Pin present)
+    {
+        ArgumentNullException.ThrowIfNull(present);
+        var expiry = present.Options.Metadata?.GetValueOrDefault(Key) is [.., ' ', '0', '0'] ? "000" : "00";
+        return Metadata.From([.. metadata, KeyValuePair.Create(Key, $"{present.Cid} {expiry}")]);
+    }
+
+    /// <summary>Whether metadata is a result of <see cref="MarkRelabeled"/>.</summary>
+    public static bool IsRelabeled(IReadOnlyDictionary<string, string> metadata) =>
+        metadata.GetValueOrDefault(Key) is [.., ' ', '0', '0'] or [.., ' ', '0', '0', '0'];
+
+    /// <summary>Whether metadata comes from <see cref="MarkMetered"/>, <see cref="MarkRelabeled"/> or <see cref="RecordBase"/>.</summary>
+    public static bool IsMetered(IReadOnlyDictionary<string, string> metadata) =>
+        metadata.GetValueOrDefault(Key) is [.., ' ', '0'] || IsRelabeled(metadata);
 
     /// <summary>
     /// Returns what remains of a marked pin without requests: the pin as it was before them if it has not expired, otherwise null.

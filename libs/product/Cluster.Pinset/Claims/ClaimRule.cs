@@ -56,6 +56,21 @@ public static class ClaimRule
     /// <summary>Returns what the claims for a pin of the pinset add up to, with its present holders; null if no claim is left.</summary>
     public static Pin? GetWanted(Pin shown, RequestTally requests) => GetWanted(GetStored(shown), GetOwn(shown), requests);
 
+    /// <summary>Returns the time at which the last claim for a pin of the pinset expires; zero if one of them never does.</summary>
+    public static GoTime GetExpiry(Pin shown, IEnumerable<PinningRequest> requests)
+    {
+        var latest = GoTime.Zero;
+        var own = GetOwn(shown) is { } claim ? [claim.Options] : (PinOptions[])[];
+        foreach (var options in own.Concat(requests.Select(static request => new PinOptions { ExpireAt = request.ExpireAt })))
+        {
+            if (!options.HasExpiry)
+                return GoTime.Zero;
+            latest = latest < options.ExpireAt ? options.ExpireAt : latest;
+        }
+
+        return latest;
+    }
+
     /// <summary>Returns whether no party wants a pin of the pinset any longer.</summary>
     public static bool IsAbandoned(Pin shown, RequestTally requests) => requests.Count == 0 && GetOwn(shown) is null;
 
@@ -88,7 +103,8 @@ public static class ClaimRule
         // As in v1.1.6, the newest request names the pin, unless that request comes from the role pin or the pin from an administrator.
         var (labels, metadata) = (planned.Options, planned.Options.Metadata ?? Metadata.Empty);
         var isNamed = labels.Name == merged.Options.Name && metadata.Equals(merged.Options.Metadata);
-        if (isNamed || merged.Type != PinType.Data || RequestedContent.IsMetered(metadata) || GetOwn(shown) is not null)
+        var keepsLabels = RequestedContent.IsMetered(metadata) && !RequestedContent.IsRelabeled(metadata);
+        if (isNamed || merged.Type != PinType.Data || keepsLabels || GetOwn(shown) is not null)
             return merged;
         return merged with
         {

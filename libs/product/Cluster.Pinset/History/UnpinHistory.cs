@@ -37,7 +37,7 @@ public sealed class UnpinHistory
     /// <param name="after">The last removal of an earlier list, which this one continues.</param>
     public IEnumerable<IReadOnlyList<RemovedPin>> List(TimeSpan maxAge, (DateTimeOffset Time, Cid Cid)? after = null)
     {
-        var first = after is var (time, cid) && time.UtcTicks >= OldestTicks
+        var first = after is var (time, cid) && time.UtcTicks >= Math.Max(OldestTicks, NowTicks - maxAge.Ticks)
             ? [.. GetTimeKey(time.UtcTicks, cid.Bytes), 0]
             : GetTimeKey(Math.Max(OldestTicks, NowTicks - maxAge.Ticks), []);
         var end = GetTimeKey(NowTicks + 1, []);

@@ -15,10 +15,15 @@ public sealed record AuditedChange(Pin? Before, Pin? After)
     /// <summary>Reads the length of the earlier record, that record, and the later one.</summary>
     public static AuditedChange Parse(ReadOnlySpan<byte> body)
     {
-        var before = body.Slice(sizeof(int), BinaryPrimitives.ReadInt32LittleEndian(body));
-        var after = body[(sizeof(int) + before.Length)..];
+        var before = GetBefore(body);
+        var after = GetAfter(body);
         return new(before.IsEmpty ? null : PinRecord.Read(before), after.IsEmpty ? null : PinRecord.Read(after));
     }
+
+    internal static ReadOnlySpan<byte> GetBefore(ReadOnlySpan<byte> body) =>
+        body.Slice(sizeof(int), BinaryPrimitives.ReadInt32LittleEndian(body));
+
+    internal static ReadOnlySpan<byte> GetAfter(ReadOnlySpan<byte> body) => body[(sizeof(int) + GetBefore(body).Length)..];
 
     internal static byte[] Encode(ReadOnlySpan<byte> before, ReadOnlySpan<byte> after)
     {

@@ -1,4 +1,5 @@
 using Cluster.Model;
+using Cluster.Model.PinningService;
 using Cluster.Pinset.Records;
 
 namespace Cluster.Pinset.Journal;
@@ -21,11 +22,14 @@ internal static class PutClassifier
         if (Differs(old, record, TimestampField) || (isPlain && old.SequenceEqual(record)))
             return JournalKind.Updated;
         if (Differs(old, record, OptionsField))
-            return isPlain || Differs(old, record, AuthorField) ? JournalKind.Updated : JournalKind.Recomputed;
+            return isPlain || (Differs(old, record, AuthorField) && !IsRelabeled(record)) ? JournalKind.Updated : JournalKind.Recomputed;
         if (HaveSameHolders(PinRecord.Read(old), PinRecord.Read(record)))
             return isPlain ? JournalKind.Updated : null;
         return JournalKind.Moved;
     }
+
+    private static bool IsRelabeled(ReadOnlySpan<byte> record) =>
+        RequestedContent.IsRelabeled(PinRecord.Read(record).Options.Metadata ?? Metadata.Empty);
 
     private static bool HaveSameHolders(Pin a, Pin b) => a.Allocations!.SequenceEqual(b.Allocations!)
         && a.LeavingPeers.SequenceEqual(b.LeavingPeers) && a.HasUserAllocations == b.HasUserAllocations;

@@ -24,6 +24,8 @@ public readonly record struct ConditionalWrite(bool Removes = false, Pin? Writte
             return default;
         if (operation.Kind == StateOperationKind.Reallocate)
             return new(Written: operation.Change!.ApplyTo(shown));
+        if (operation.OnlyRelabels)
+            return new(Written: LabelRule.AppliesTo(shown) ? ClaimRule.Hold(shown, operation.Pin!) : null);
 
         var requests = pins.Requests.GetTally(operation.Cid);
         return operation.Kind switch

@@ -164,6 +164,15 @@ public readonly record struct StateOperation(StateOperationKind Kind, Cid Cid, P
     /// <summary>The user behind an unpin or a <see cref="StateOperationKind.Settle"/>, if there is one.</summary>
     public string? Remover { get; init; }
 
+    /// <summary>Whether this hold comes from <see cref="Relabel"/>. The Raft log does not carry that.</summary>
+    public bool OnlyRelabels { get; private init; }
+
+    /// <summary>
+    /// Creates the write of a result of <see cref="Pinset.Claims.LabelRule"/>. It is a hold, because Raft members of release 2.4 know no
+    /// other write that changes labels and spares an administrator's claim. In CRDT mode it is an automatic write, which undoes no unpin.
+    /// </summary>
+    public static StateOperation Relabel(Pin pin) => Hold(pin) with { OnlyRelabels = true };
+
     /// <summary>Creates an automatic write.</summary>
     public static StateOperation Reallocate(AllocationChange change) => new(StateOperationKind.Reallocate, change.Cid, null) { Change = change };
 

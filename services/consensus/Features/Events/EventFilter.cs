@@ -34,6 +34,13 @@ internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = n
     /// <summary>Returns the event of an entry; null if it is not for this reader.</summary>
     public Event? Apply(in JournalEntry entry, PinStore state)
     {
+        // Such an entry is about a removed user who had the same name.
+        if (Owner is not null && entry.Kind != JournalKind.Replaced
+            && entry.Time < state.Access.Current.Users.GetValueOrDefault(Owner)?.Created)
+        {
+            return null;
+        }
+
         var message = entry.Kind switch
         {
             JournalKind.Replaced => new Event { Type = EventTypes.Reset, Reason = "the pinset of this peer was replaced" },
@@ -45,6 +52,8 @@ internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = n
         if (message is null)
             return null;
         (message.Id, message.EventTime) = (entry.Position.ToString(), entry.Time.ToTimestamp());
+        if (message.Author.Length > 0 && entry.Kind is not (JournalKind.Observed or JournalKind.Confirmed))
+            message.AuthorKeyId = KeyAttribution.Read(entry);
         if (message.Reason.Length > 0)
             message.ErrorCause = OlderPeerErrors.RecognizeStatus(message.Reason).ToName();
         return message;

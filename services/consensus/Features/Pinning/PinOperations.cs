@@ -1,5 +1,6 @@
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Replication;
+using Cluster.Hosting.PublicApi;
 using Cluster.Hosting.Telemetry;
 using Cluster.Model;
 using Cluster.Pinset.Claims;
@@ -181,6 +182,15 @@ public sealed class PinOperations
     /// <summary>Unpins; gives the pin as it was.</summary>
     public async ValueTask<Pin> UnpinAsync(PinScope scope, Cid cid, CancellationToken cancellationToken) =>
         await WriteAsync(scope, await PlanUnpinAsync(scope, cid, cancellationToken), cancellationToken);
+
+    /// <summary>Returns the first users who lose a content when a caller unpins it. Their requests stay, and show as failed.</summary>
+    public IEnumerable<string> ListLosingOwners(PinScope scope, Cid cid)
+    {
+        if (scope.Owner is not null || _consensus.State.Requests.GetTally(cid).Count == 0)
+            return [];
+        using var snapshot = _consensus.State.CreateSnapshot();
+        return snapshot.Owned.GetOwners(cid).Order(StringComparer.Ordinal).Take(ApiLimits.MaxLosingOwners);
+    }
 
     /// <summary>Plans an unpin. What this peer does not have may have been pinned through another one a moment ago.</summary>
     public async ValueTask<PlannedWrite> PlanUnpinAsync(PinScope scope, Cid cid, CancellationToken cancellationToken)

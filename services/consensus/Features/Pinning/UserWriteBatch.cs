@@ -1,6 +1,7 @@
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model.PinningService;
+using Cluster.Pinset.Journal;
 using Cluster.Pinset.Records;
 using Cluster.Pinset.SystemRecords;
 using Ipld;
@@ -23,6 +24,7 @@ public sealed class UserWriteBatch
     private List<(Cid Content, IReadOnlyList<PeerId> Receivers)>? _uploads;
     private List<QuotaCharge>? _charges;
     private List<Func<CancellationToken, Task>>? _laterSteps;
+    private List<KeyUse>? _keys;
     private bool _hasHolds;
 
     internal UserWriteBatch(IConsensus consensus, QuotaGuard quotas, IUploadPlacement placement) =>
@@ -41,7 +43,7 @@ public sealed class UserWriteBatch
             ThrowIfDenied(write.Pin.Cid, write.Operations);
             _quotas.Reserve(charge);
             (_charges ??= []).Add(charge);
-            Stage(write.Pin.Cid, traceContext, write.Operations, scope.Author ?? charge.User.Name);
+            Stage(write.Pin.Cid, traceContext, write.Operations, scope.Author ?? charge.User.Name, scope.KeyId);
         }
         else
         {
@@ -63,14 +65,16 @@ public sealed class UserWriteBatch
         ThrowIfRemovingUnasked(scope, operations);
         ThrowIfDenied(content, operations);
         ThrowIfServed(scope, content, operations);
-        Stage(content, traceContext, operations, scope.Author);
+        Stage(content, traceContext, operations, scope.Author, scope.KeyId);
     }
 
     /// <summary>Commits all writes as one, and completes when they are durable. The batch must not be used afterwards.</summary>
     /// <returns>The sequence number of the pinset's last change.</returns>
     public ValueTask<ulong> CommitAsync(CancellationToken cancellationToken)
     {
-        var committing = _hasHolds ? CommitToEndAsync() : _consensus.CommitAsync(_operations, cancellationToken);
+        var committing = _hasHolds || _keys is not null
+            ? CommitToEndAsync()
+            : _consensus.CommitWithLabelsAsync(_operations, cancellationToken);
         return _laterSteps is null ? committing : RunAfterAsync(committing, _laterSteps, cancellationToken);
     }
 
@@ -142,27 +146,30 @@ public sealed class UserWriteBatch
         }
     }
 
-    private void Stage(Cid content, string? traceContext, ReadOnlySpan<StateOperation> operations, string? author)
+    private void Stage(Cid content, string? traceContext, ReadOnlySpan<StateOperation> operations, string? author, string? keyId)
     {
         ChangeTraces.Set(content, traceContext);
         foreach (var operation in operations)
         {
             _hasHolds |= operation.Kind == StateOperationKind.Hold;
             var name = author ?? string.Empty;
+            if (keyId is not null && !PinningRequestId.IsEntry(operation.Cid.Bytes))
+                (_keys ??= []).Add(new(operation.Cid, name, keyId));
             _operations.Add(operation.Pin is not { } pin ? operation with { Remover = author }
                 : pin.Author != name ? operation with { Pin = pin with { Author = name } }
                 : operation);
         }
     }
 
-    // A commit goes on when its caller has left, so its reservations must last too. Each mode has its own timeout.
+    // A commit goes on when its caller has left, so its reservations and its keys must last too. Each mode has its own timeout.
     private async ValueTask<ulong> CommitToEndAsync()
     {
         try
         {
-            if (!await _consensus.SupportsAsync(StateOperationKind.Hold, CancellationToken.None))
+            using var attribution = _keys is null ? null : _consensus.State.Journal.Keys.Announce(_keys);
+            if (_hasHolds && !await _consensus.SupportsAsync(StateOperationKind.Hold, CancellationToken.None))
                 await ReplaceHoldsAsync();
-            var sequence = await _consensus.CommitAsync(_operations, CancellationToken.None);
+            var sequence = await _consensus.CommitWithLabelsAsync(_operations, CancellationToken.None);
             return _uploads is null ? sequence : await PlaceUploadsAsync(sequence);
         }
         finally

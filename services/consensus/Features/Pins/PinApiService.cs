@@ -47,9 +47,11 @@ internal sealed class PinApiService(
     public override async Task<Pin> DeletePin(DeletePinRequest request, ServerCallContext context)
     {
         ApiLimits.ValidateWait(request.Wait);
-        var scope = context.GetScope().WithForce(request.Force);
+        var scope = context.GetScope().WithForce(request.Force).ForOwner(request.Owner);
         var write = await planner.PlanUnpinAsync(scope, request.Cid, context.CancellationToken);
-        return ToApi(await operations.WriteAsync(scope, write, context.CancellationToken));
+        var pin = ToApi(await operations.WriteAsync(scope, write, context.CancellationToken));
+        pin.Owners.Add(operations.ListLosingOwners(scope, write.Pin.Cid));
+        return pin;
     }
 
     public override async Task<PinStatus> RetryPin(RetryPinRequest request, ServerCallContext context)
@@ -70,6 +72,8 @@ internal sealed class PinApiService(
             SearchedCount = page.SearchedCount,
             TotalCount = page.TotalCount,
         };
+        foreach (var pin in response.Pins)
+            pin.Owner = request.Owner;
         if (page.HasSiteContentCount)
             response.SiteContentCount = page.SiteContentCount;
         return response;
@@ -115,14 +119,18 @@ internal sealed class PinApiService(
     {
         ApiLimits.ThrowIfTooMany(request.Cids.Count, "cids");
         ApiLimits.ValidateWait(request.Wait);
-        var scope = context.GetScope().WithForce(request.Force);
+        var scope = context.GetScope().WithForce(request.Force).ForOwner(request.Owner);
         return batches.WriteAsync(scope, request.Cids.Select(CreateWrite), context.CancellationToken);
 
         PinBatchRunner.Write CreateWrite(string cid) => new(cid, cid.Length, token => planner.PlanUnpinAsync(scope, cid, token), Describe);
 
         // The options of a thousand pins may not fit into one message.
-        PinResult Describe(Model.Pin pin) =>
-            new() { Cid = pin.Cid.ToString(), Pin = request.ReturnPins ? ToApi(pin with { Options = new() }) : null };
+        PinResult Describe(Model.Pin pin) => new()
+        {
+            Cid = pin.Cid.ToString(),
+            Pin = request.ReturnPins ? ToApi(pin with { Options = new() }) : null,
+            Owners = { operations.ListLosingOwners(scope, pin.Cid) },
+        };
     }
 
     public override async Task<BatchPinsResponse> BatchRetryPins(BatchRetryPinsRequest request, ServerCallContext context)

@@ -27,7 +27,14 @@ internal sealed class PinCounter(
         {
             var count = counts.GetValueOrDefault(cid);
             if (scope.Owner is not { } owner)
-                return count ?? await CountShardedAsync(snapshot.Find(cid), cancellationToken);
+            {
+                var pin = snapshot.Find(cid);
+                count ??= await CountShardedAsync(pin, cancellationToken);
+                if (pin is { Options.HasExpiry: false })
+                    count.ExpireAt = snapshot.Requests.GetExpiry(pin).ToMessage();
+                return count;
+            }
+
             if (snapshot.Owned.FindReadable(owner, cid) is not { } own)
                 return new();
             if (RequestStatus.GetFailure(own, snapshot.Find(cid)) is var failure && (count is null || failure is not null))

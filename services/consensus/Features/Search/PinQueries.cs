@@ -37,7 +37,7 @@ internal sealed class PinQueries(
     {
         CopyLimits.ThrowIfTooMany(request.Pins.Count);
         await consensus.SynchronizeAsync(cancellationToken);
-        var checks = await unpins.Create().CheckAsync(scope, request.Pins, cancellationToken);
+        var checks = await unpins.Create().CheckAsync(scope, request.Pins, cancellationToken, request.MayStay);
         return new V1.CheckUnpinsResponse { Checks = { checks } };
     }
 }

@@ -54,6 +54,10 @@ public sealed class PinSearch(
 
     private Pin? Find(Cid cid) => HasOwner ? snapshot.Owned.Find(request.Owner, cid) : snapshot.Find(cid);
 
+    /// <summary>The stored pin has no expiry while requests keep it, but it ends when all its claims have expired.</summary>
+    private Pin WithExpiry(Pin pin) =>
+        HasOwner ? pin : pin with { Options = pin.Options with { ExpireAt = snapshot.Requests.GetExpiry(pin) } };
+
     /// <returns>The range that remains; null at the end.</returns>
     private async Task<IndexRange?> ScanAsync(CancellationToken cancellationToken)
     {
@@ -167,7 +171,7 @@ public sealed class PinSearch(
         foreach (var (cid, _) in _found)
         {
             var owners = HasOwner ? [request.Owner] : snapshot.Owned.GetOwners(cid).Order(StringComparer.Ordinal).Take(MaxOwners);
-            var found = new V1.FoundPin { Pin = Find(cid)!.ToMessage(), Owners = { owners } };
+            var found = new V1.FoundPin { Pin = WithExpiry(Find(cid)!).ToMessage(), Owners = { owners } };
             bytes += found.CalculateSize() + (TextBytesPerIdentifier * (found.Pin.Allocations.Count + found.Pin.Options.Origins.Count));
             if (pins.Count == _query.PageSize || (pins.Count > 0 && bytes > MaxPageBytes))
             {

@@ -24,8 +24,9 @@ internal sealed class UnpinChecker(
     // A silent peer costs one timeout, and not one for each pin.
     private readonly ConcurrentDictionary<PeerId, string> _unreachable = new();
 
-    /// <summary>Returns a check for each pin. For one use.</summary>
-    public async Task<V1.UnpinCheck[]> CheckAsync(PinScope scope, IReadOnlyList<V1.Pin> pins, CancellationToken cancellationToken)
+    /// <summary>Returns a check for each pin. For one use. With <c>mayStay</c>, content that is in the pinset needs no wait.</summary>
+    public async Task<V1.UnpinCheck[]> CheckAsync(
+        PinScope scope, IReadOnlyList<V1.Pin> pins, CancellationToken cancellationToken, bool mayStay = false)
     {
         // The result would tell an owner whether others have the same content.
         if (scope.Owner is not null)
@@ -33,7 +34,8 @@ internal sealed class UnpinChecker(
         var members = await consensus.PeersAsync(cancellationToken);
         var checks = new V1.UnpinCheck[pins.Count];
         var options = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentPins, CancellationToken = cancellationToken };
-        await Parallel.ForAsync(0, pins.Count, options, async (i, ended) => checks[i] = await CheckAsync(pins[i], members, ended));
+        await Parallel.ForAsync(0, pins.Count, options, async (i, ended) =>
+            checks[i] = mayStay && consensus.State.Contains(pins[i].Cid.ToCid()) ? new() : await CheckAsync(pins[i], members, ended));
         return checks;
     }
 

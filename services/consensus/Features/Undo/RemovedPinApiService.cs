@@ -14,6 +14,9 @@ internal sealed class RemovedPinApiService(UndoRequests undo, ApiSteps steps) : 
     // Restores that run at the same time share a commit.
     private const int MaxConcurrentRestores = 64;
 
+    // Begins a page token that continues in the history of requests.
+    private const string RequestMark = "r";
+
     public override async Task<ListRemovedPinsResponse> ListRemovedPins(ListRemovedPinsRequest request, ServerCallContext context)
     {
         var selection = request.PageToken.Length > 0 ? ParseToken(request.PageToken) : new();
@@ -21,28 +24,30 @@ internal sealed class RemovedPinApiService(UndoRequests undo, ApiSteps steps) : 
             selection.SinceNanos = OperationFields.ParseNanoseconds(request.MaxAge, "max_age");
         selection.NewestFirst = request.NewestFirst;
         var query = request.Query.Trim();
-        var pins = undo.ListAsync(selection, context.CancellationToken)
-            .SelectMany(ToMessages).Where(removed => Matches(removed.Pin, query));
+        var pins = (await undo.ListAsync(context.GetScope().ForOwner(request.Owner), selection, context.CancellationToken))
+            .Select(item => ToMessage(item, request.Owner)).Where(removed => Matches(removed.Pin, query));
         var response = new ListRemovedPinsResponse();
         var filler = new PageFiller<RemovedPin>(response.RemovedPins, request.PageSize, FormatToken);
-        if (!await pins.AllAsync(filler.TryAdd, context.CancellationToken))
+        if (!pins.All(filler.TryAdd))
             response.NextPageToken = filler.NextToken;
         return response;
     }
 
-    public override async Task<RemovedPin> GetRemovedPin(GetRemovedPinRequest request, ServerCallContext context) =>
-        await undo.ListAsync(Select(request.Cid), context.CancellationToken)
-            .SelectMany(ToMessages).SingleAsync(context.CancellationToken);
+    public override async Task<RemovedPin> GetRemovedPin(GetRemovedPinRequest request, ServerCallContext context)
+    {
+        var found = await undo.ListAsync(context.GetScope().ForOwner(request.Owner), Select(request.Cid), context.CancellationToken);
+        return ToMessage(found.Single(), request.Owner);
+    }
 
     public override async Task<RemovedPin> RestorePin(RestorePinRequest request, ServerCallContext context) =>
-        await RestoreAsync(context.GetScope(), request.Cid, context.CancellationToken);
+        await RestoreAsync(context.GetScope().ForOwner(request.Owner), request.Cid, context.CancellationToken);
 
     public override async Task<BatchPinsResponse> BatchRestorePins(BatchRestorePinsRequest request, ServerCallContext context)
     {
         ApiLimits.ThrowIfTooMany(request.Cids.Count, "cids");
         PinResult[] results = [.. request.Cids.Select(cid => new PinResult { Cid = cid })];
         var options = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentRestores, CancellationToken = context.CancellationToken };
-        var scope = context.GetScope();
+        var scope = context.GetScope().ForOwner(request.Owner);
         await Parallel.ForEachAsync(results, options, async (result, token) =>
         {
             try
@@ -61,8 +66,11 @@ internal sealed class RemovedPinApiService(UndoRequests undo, ApiSteps steps) : 
         RestorePinsRequest request, IServerStreamWriter<RestorePinsResponse> responseStream, ServerCallContext context)
     {
         var selection = new V1.RemovedSelection { SinceNanos = OperationFields.ParseNanoseconds(request.MaxAge, "max_age") };
-        await foreach (var page in undo.RestoreAsync(context.GetScope(), selection, context.CancellationToken))
-            await responseStream.WriteAsync(new() { RemovedPins = { ToMessages(page) } }, context.CancellationToken);
+        await foreach (var page in undo.RestoreAsync(context.GetScope().ForOwner(request.Owner), selection, context.CancellationToken))
+        {
+            var removed = page.Items.Select(item => ToMessage(item, request.Owner));
+            await responseStream.WriteAsync(new() { RemovedPins = { removed } }, context.CancellationToken);
+        }
     }
 
     public override async Task<PurgePinResponse> PurgePin(PurgePinRequest request, ServerCallContext context)
@@ -76,29 +84,41 @@ internal sealed class RemovedPinApiService(UndoRequests undo, ApiSteps steps) : 
 
     // The parts of sharded content precede its root.
     private ValueTask<RemovedPin> RestoreAsync(PinScope scope, string cid, CancellationToken cancellationToken) =>
-        undo.RestoreAsync(scope, Select(cid), cancellationToken).SelectMany(ToMessages).LastAsync(cancellationToken);
+        undo.RestoreAsync(scope, Select(cid), cancellationToken)
+            .Select(page => ToMessage(page.Items[^1], scope.Owner ?? "")).LastAsync(cancellationToken);
 
     private static bool Matches(Pin pin, string query) =>
         pin.Name.Contains(query, StringComparison.OrdinalIgnoreCase) || pin.Cid.StartsWith(query, StringComparison.Ordinal);
 
     private static V1.RemovedSelection Select(string cid) => new() { Cid = ApiFields.ParseCid(cid, "cid") };
 
-    private static IEnumerable<RemovedPin> ToMessages(V1.RemovedPins page) => page.Items.Select(item => new RemovedPin
+    private static RemovedPin ToMessage(V1.RemovedPins.Types.Item item, string owner)
     {
-        Pin = ApiPinMapper.ToApi(item.Pin),
-        RemoveTime = item.RemovedAt.ToApi(),
-        SkipReason = item.Skipped,
-        ContentUnconfirmed = item.Unconfirmed,
-        Remover = item.Pin.RemovedBy,
-    });
+        var pin = ApiPinMapper.ToApi(item.Pin);
+        pin.Owner = owner;
+        pin.Owners.Add(item.Owners);
+        return new()
+        {
+            Pin = pin,
+            RemoveTime = item.RemovedAt.ToApi(),
+            SkipReason = item.Skipped,
+            ContentUnconfirmed = item.Unconfirmed,
+            Remover = item.Pin.RemovedBy,
+            StillPinned = item.StillPinned,
+        };
+    }
 
-    private static string FormatToken(RemovedPin last) =>
-        string.Create(CultureInfo.InvariantCulture, $"{last.RemoveTime.Seconds}.{last.RemoveTime.Nanos}.{last.Pin.Cid}");
+    private static string FormatToken(RemovedPin last) => (last.StillPinned || last.Pin.Owner.Length > 0 ? RequestMark : "")
+        + string.Create(CultureInfo.InvariantCulture, $"{last.RemoveTime.Seconds}.{last.RemoveTime.Nanos}.{last.Pin.Cid}");
 
-    private static V1.RemovedSelection ParseToken(string token) => token.Split('.', 3) is [var first, var second, var third]
-        && long.TryParse(first, CultureInfo.InvariantCulture, out var seconds)
-        && int.TryParse(second, CultureInfo.InvariantCulture, out var nanos)
-        && Cid.TryParse(third, out var cid, out _)
-            ? new() { AfterTime = new() { Seconds = seconds, Nanos = nanos }, AfterCid = cid.ToByteString() }
-            : throw ApiStatus.InvalidPageToken();
+    private static V1.RemovedSelection ParseToken(string token)
+    {
+        var isRequest = token.StartsWith(RequestMark, StringComparison.Ordinal);
+        return token[(isRequest ? RequestMark.Length : 0)..].Split('.', 3) is [var first, var second, var third]
+            && long.TryParse(first, CultureInfo.InvariantCulture, out var seconds)
+            && int.TryParse(second, CultureInfo.InvariantCulture, out var nanos)
+            && Cid.TryParse(third, out var cid, out _)
+                ? new() { AfterTime = new() { Seconds = seconds, Nanos = nanos }, AfterCid = cid.ToByteString(), AfterRequest = isRequest }
+                : throw ApiStatus.InvalidPageToken();
+    }
 }

@@ -16,6 +16,9 @@ public static class RestoreRule
     /// <summary>The reason for skipping content whose requests failed, were replaced or are not recorded.</summary>
     public const string Unclaimed = "no request for it can be restored; restore it by its CID to keep it as a pin of your own";
 
+    /// <summary>The reason for skipping content that an administrator has denied.</summary>
+    public const string Denied = "an administrator has denied this CID";
+
     /// <summary>Plans the restore of a removed pin.</summary>
     /// <param name="removed">The last record of the pin.</param>
     /// <param name="requests">Its removed requests that the restore covers.</param>
@@ -54,9 +57,19 @@ public static class RestoreRule
         return claim with { Timestamp = timestamp, FirstTimestamp = keptSince == timestamp ? default : keptSince };
     }
 
-    /// <summary>Plans the restore of removed requests whose content other claims have kept in the pinset.</summary>
-    public static RestorePlan PlanRequests(Pin present, IReadOnlyList<PinningRequest> requests, GoTime now) =>
-        new(ClaimRule.MarkAsRequested(present), IsClaim: false, Select(requests, now));
+    /// <summary>Plans the restore of removed requests alone. If the CID is named, expired ones return without their expiry.</summary>
+    /// <param name="content">The pin of their content in the pinset, or else its last record.</param>
+    /// <param name="requests">The requests.</param>
+    /// <param name="isNamed">Whether the administrator has named this CID.</param>
+    /// <param name="now">The current time.</param>
+    public static RestorePlan PlanRequests(Pin content, IReadOnlyList<PinningRequest> requests, bool isNamed, GoTime now)
+    {
+        var live = isNamed
+            ? [.. requests.Select(request => HasExpired(request.ExpireAt, now) ? request with { ExpireAt = GoTime.Zero } : request)]
+            : Select(requests, now);
+        var hold = ClaimRule.MarkAsRequested(content) with { Timestamp = now, RemovedBy = string.Empty };
+        return new(hold, IsClaim: false, live) { Skipped = live.Length == 0 ? Expired : null };
+    }
 
     private static PinningRequest[] Select(IReadOnlyList<PinningRequest> requests, GoTime now) =>
         [.. requests.Where(request => !HasExpired(request.ExpireAt, now))];
@@ -74,6 +87,9 @@ public sealed record RestorePlan(Pin Pin, bool IsClaim, IReadOnlyList<PinningReq
 {
     /// <summary>The reason why nothing is written; null if something is.</summary>
     public string? Skipped { get; init; }
+
+    /// <summary>The requests that have stayed although the pin was removed. They get their content back too.</summary>
+    public IReadOnlyList<PinningRequest> Waiting { get; init; } = [];
 
     /// <summary>Returns the operations to commit.</summary>
     public StateOperation[] ToOperations() =>

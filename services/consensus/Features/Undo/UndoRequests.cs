@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model;
-using Cluster.Pinset.History;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Undo;
@@ -12,18 +11,22 @@ public delegate Task PurgeRecorder(Ipld.Cid root, CancellationToken cancellation
 
 /// <summary>Lists, restores and purges removed pins for clients.</summary>
 public sealed class UndoRequests(
-    IConsensus consensus, RemovedPinReader reader, PinRestorer restorer, PinPurger purger, Func<RestoreConfirmer> createConfirmer,
+    IConsensus consensus, PinRestorer restorer, PinPurger purger, Func<RestoreConfirmer> createConfirmer,
     PurgeRecorder recordPurge, ILoggerFactory loggers)
 {
     private readonly ILogger _logger = loggers.CreateLogger("cluster");
 
-    public async IAsyncEnumerable<V1.RemovedPins> ListAsync(
-        V1.RemovedSelection request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    /// <summary>Lists what <see cref="RestoreAsync"/> would restore or skip for the same selection.</summary>
+    public async Task<IEnumerable<V1.RemovedPins.Types.Item>> ListAsync(
+        PinScope scope, V1.RemovedSelection request, CancellationToken cancellationToken)
     {
         await consensus.SynchronizeAsync(cancellationToken);
-        var pages = request.HasCid ? [[reader.Get(request.Cid.ToCid())]] : ListPages(request);
-        foreach (var message in pages.SelectMany(page => ToMessages(page, string.Empty, [], cancellationToken)))
-            yield return message;
+        if (request.HasCid)
+            return [ToMessage(restorer.Plans.Get(scope.Owner, request.Cid.ToCid()))];
+        var maxAge = request.HasSinceNanos ? GetMaxAge(request) : TimeSpan.MaxValue;
+        ((DateTimeOffset, Ipld.Cid), bool)? after =
+            request.AfterTime is { } time ? ((time.ToDateTimeOffset(), request.AfterCid.ToCid()), request.AfterRequest) : null;
+        return restorer.Plans.List(scope.Owner, maxAge, after, request.NewestFirst, cancellationToken).Select(each => ToMessage(each));
     }
 
     public async IAsyncEnumerable<V1.RemovedPins> RestoreAsync(
@@ -33,24 +36,24 @@ public sealed class UndoRequests(
         await consensus.SynchronizeAsync(cancellationToken);
         if (request.HasCid)
         {
-            foreach (var message in await ReportAsync(await restorer.RestoreAsync(scope, request.Cid.ToCid(), cancellationToken)))
+            foreach (var message in await ReportAsync(await restorer.RestoreAsync(scope, request.Cid.ToCid(), cancellationToken), []))
                 yield return message;
             yield break;
         }
 
         await foreach (var (restored, skipped) in restorer.RestoreAsync(scope, GetMaxAge(request), cancellationToken))
         {
-            var reports = await ReportAsync(restored);
-            foreach (var message in reports.Concat(skipped.SelectMany(pins => ToMessages(pins, pins.Key, [], cancellationToken))))
+            foreach (var message in await ReportAsync(restored, skipped))
                 yield return message;
         }
 
-        async Task<IEnumerable<V1.RemovedPins>> ReportAsync(IReadOnlyList<RemovedPin> pins)
+        async Task<IEnumerable<V1.RemovedPins>> ReportAsync(IReadOnlyList<Restoration> restored, IReadOnlyList<Restoration> skipped)
         {
-            foreach (var (pin, _) in pins)
+            foreach (var (_, pin, _) in restored)
                 UndoLog.Restored(_logger, pin.Cid);
-            var unconfirmed = await confirmer.FindUnconfirmedAsync([.. pins.Select(removed => removed.Pin)], cancellationToken);
-            return ToMessages(pins, string.Empty, unconfirmed, cancellationToken);
+            var unconfirmed = await confirmer.FindUnconfirmedAsync([.. restored.Select(each => each.Pin)], cancellationToken);
+            var items = restored.Concat(skipped).Select(each => ToMessage(each, unconfirmed.Contains(each.Pin.Cid)));
+            return MessagePages.Split(items).Select(static chunk => new V1.RemovedPins { Items = { chunk } });
         }
     }
 
@@ -65,28 +68,17 @@ public sealed class UndoRequests(
         return response;
     }
 
-    private IEnumerable<IReadOnlyList<RemovedPin>> ListPages(V1.RemovedSelection request)
-    {
-        var maxAge = request.HasSinceNanos ? GetMaxAge(request) : TimeSpan.MaxValue;
-        (DateTimeOffset, Ipld.Cid)? after = request.AfterTime is { } time ? (time.ToDateTimeOffset(), request.AfterCid.ToCid()) : null;
-        return request.NewestFirst ? consensus.State.History.ListNewest(maxAge, after) : consensus.State.History.List(maxAge, after);
-    }
-
     private static TimeSpan GetMaxAge(V1.RemovedSelection request) => request.SinceNanos > 0
         ? new GoDuration(request.SinceNanos).ToTimeSpan()
         : throw new ClusterException(ClusterErrorKind.InvalidArgument, "give a CID, or a positive duration for 'since'");
 
-    private static IEnumerable<V1.RemovedPins> ToMessages(
-        IEnumerable<RemovedPin> pins, string skipped, HashSet<Ipld.Cid> unconfirmed, CancellationToken cancellationToken)
+    private static V1.RemovedPins.Types.Item ToMessage(Restoration removed, bool isUnconfirmed = false) => new()
     {
-        cancellationToken.ThrowIfCancellationRequested();
-        var items = pins.Select(removed => new V1.RemovedPins.Types.Item
-        {
-            Pin = removed.Pin.ToMessage(),
-            RemovedAt = removed.RemovedAt.ToMessage(),
-            Skipped = skipped,
-            Unconfirmed = unconfirmed.Contains(removed.Pin.Cid),
-        });
-        return MessagePages.Split(items).Select(static chunk => new V1.RemovedPins { Items = { chunk } });
-    }
+        Pin = removed.Pin.ToMessage(),
+        RemovedAt = removed.RemovedAt.ToMessage(),
+        Skipped = removed.Plan.Skipped ?? string.Empty,
+        Unconfirmed = isUnconfirmed,
+        StillPinned = removed.IsStillPinned,
+        Owners = { RestorePlanner.ListOwners(removed.Plan.Requests.Concat(removed.Plan.Waiting)) },
+    };
 }

@@ -24,12 +24,12 @@ public sealed class UserAdministration(
     // All keys travel in one message, and are kept in memory.
     private const int MaxRecords = 10_000;
     private const int MaxLabelBytes = 100;
-    private const int MaxRemovalsPerCommit = 1000;
 
     // The gateway waits a minute for the response.
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(52);
 
     private readonly SemaphoreSlim _lock = new(1);
+    private readonly Leftovers _leftovers = new(consensus, pins);
 
     /// <summary>The keys that this peer has not revoked.</summary>
     public IEnumerable<ApiKey> Keys => Access.Keys.ExceptBy(pending.Current.Ids, static key => key.Id);
@@ -41,14 +41,24 @@ public sealed class UserAdministration(
     public Task<Api.User> CreateUserAsync(
         Caller? caller, Api.CreateUserRequest request, CancellationToken cancellationToken) => ChangeAsync(
         caller,
-        () =>
+        async () =>
         {
             var user = new User(UserMapper.CheckName(request.Name), UserRole.Pin, Now).Apply(request.Role, request.Limits);
             if (Access.Users.ContainsKey(user.Name))
                 throw new ClusterException(ClusterErrorKind.AlreadyExists, $"the user {user.Name} exists: change it with 'users set'");
             if (Access.Users.Count >= MaxRecords)
                 throw Rejected($"a cluster has at most {MaxRecords} users: remove some");
-            return PutAsync(caller, "added", user, cancellationToken);
+            ThrowIfConfusable(user.Name);
+            if (consensus.State.Owners.GetUsage(user.Name).Pins is > 0 and var kept && !request.AdoptPins)
+            {
+                throw Rejected($"a removed user named {user.Name} has left {kept} pins, which the new user could read. Choose another "
+                    + $"name, remove them with 'users rm --unpin {user.Name}', or give them to the new user with --adopt-pins");
+            }
+
+            // Folders outlast kept pins that have expired or were unpinned one by one.
+            if (!request.AdoptPins)
+                await _leftovers.ForgetFoldersAsync(PinScope.FromCaller(caller), user.Name, cancellationToken);
+            return await PutAsync(caller, "added", user, cancellationToken);
         },
         cancellationToken);
 
@@ -70,12 +80,15 @@ public sealed class UserAdministration(
         var owned = await ChangeAsync(caller, () => RemoveUserAsync(caller, request, cancellationToken), cancellationToken);
 
         // Outside the lock: a revocation must not wait for a million unpins.
-        await DiscardUploadsAsync(caller, request.Name, cancellationToken);
-        if (request.Unpin || owned == 0)
-            await ForgetFoldersAsync(caller, request.Name, cancellationToken);
-        return request.Unpin
-            ? new() { RemovedPins = await UnpinAsync(caller, request.Name, cancellationToken) }
-            : new() { KeptPins = owned };
+        var scope = PinScope.FromCaller(caller);
+        await _leftovers.DiscardUploadsAsync(scope, request.Name, cancellationToken);
+        if (!request.Unpin && owned > 0)
+            return new() { KeptPins = owned };
+        await _leftovers.ForgetFoldersAsync(scope, request.Name, cancellationToken);
+
+        // Before the unpins, because an interrupted removal can be repeated only while pins are left.
+        await _leftovers.RelabelAsync(request.Name, cancellationToken);
+        return new() { RemovedPins = request.Unpin ? await _leftovers.UnpinAsync(scope, request.Name, cancellationToken) : 0 };
     }
 
     public Task<Api.CreateKeyResponse> CreateKeyAsync(
@@ -131,9 +144,18 @@ public sealed class UserAdministration(
 
     private static bool IsLastingAdminKey(ApiKey key, User user) => key.Expires is null && user.Role == UserRole.Admin;
 
-    private ApiKey GetRevocableKey(Caller? caller, string id)
+    /// <summary>An administrator who mixes up two such names would give a key or pins to the wrong person.</summary>
+    private void ThrowIfConfusable(string name)
+    {
+        var names = Access.Users.Keys.Concat(UsageReader.ListRemoved(consensus.State).Select(static user => user.Name));
+        if (names.FirstOrDefault(other => other != name && other.Equals(name, StringComparison.OrdinalIgnoreCase)) is { } similar)
+            throw new ClusterException(ClusterErrorKind.AlreadyExists, $"{name} differs from {similar} only in case: choose another name");
+    }
+
+    private ApiKey GetRevocableKey(Caller? caller, string text)
     {
         // The text may be a secret, so it is not repeated.
+        var id = KeySecret.ToId(text);
         var key = Access.Keys.FirstOrDefault(each => each.Id == id)
             ?? throw new ClusterException(ClusterErrorKind.NotFound, "there is no key with this ID: see 'keys ls'");
         ThrowIfLockedOut(caller, each => each == key);
@@ -269,35 +291,6 @@ public sealed class UserAdministration(
         StateOperation[] removals = [.. records.Select(pin => StateOperation.Remove(pin.Cid))];
         await WriteAsync(caller, $"removed the user {user.Name}", removals, cancellationToken);
         return owned;
-    }
-
-    /// <summary>The uploads of a removed user can never be finished, so they go even if the pins stay.</summary>
-    private async Task DiscardUploadsAsync(Caller? caller, string user, CancellationToken cancellationToken)
-    {
-        using var snapshot = consensus.State.CreateSnapshot();
-        foreach (var page in snapshot.Uploads.ListOfUser(user).SelectMany(static upload => upload.Parts).Chunk(MaxRemovalsPerCommit))
-            await pins.WriteAsync(PinScope.FromCaller(caller), page[0].Cid, RequestPlanner.PlanRemoval(page), cancellationToken);
-    }
-
-    /// <summary>A later user of the same name must not see the paths in the records.</summary>
-    private async Task ForgetFoldersAsync(Caller? caller, string owner, CancellationToken cancellationToken)
-    {
-        foreach (var page in consensus.State.Folders.Current.ListRecords(owner).Chunk(MaxRemovalsPerCommit))
-            await pins.WriteAsync(PinScope.FromCaller(caller), page[0], Array.ConvertAll(page, StateOperation.Remove), cancellationToken);
-    }
-
-    private async Task<long> UnpinAsync(Caller? caller, string owner, CancellationToken cancellationToken)
-    {
-        var removed = 0L;
-        using var snapshot = consensus.State.CreateSnapshot();
-        foreach (var page in snapshot.Owned.ListRequests(owner).Chunk(MaxRemovalsPerCommit))
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            await pins.WriteAsync(PinScope.FromCaller(caller), page[0].Cid, RequestPlanner.PlanRemoval(page), cancellationToken);
-            removed += page.Length;
-        }
-
-        return removed;
     }
 
     private void ThrowIfLockedOut(Caller? caller, Func<ApiKey, bool> isLost)

@@ -7,16 +7,25 @@ namespace Cluster.Consensus.Users;
 /// <summary>The contract <c>ipfscluster.api.v1.UserService</c>. The gateway checks the caller's role and relays it.</summary>
 public sealed class UserApiService(UserAdministration users, PinStore state) : UserService.UserServiceBase
 {
-    public override Task<GetCallerResponse> GetCaller(GetCallerRequest request, ServerCallContext context) =>
-        Task.FromResult(new GetCallerResponse { User = Describe(context.GetCaller()) });
+    public override Task<GetCallerResponse> GetCaller(GetCallerRequest request, ServerCallContext context)
+    {
+        var caller = context.GetCaller();
+        var key = users.Keys.FirstOrDefault(each => each.Id == caller?.KeyId);
+        return Task.FromResult(new GetCallerResponse { User = Describe(caller), Key = key?.ToMessage() });
+    }
 
     public override Task<ListUsersResponse> ListUsers(ListUsersRequest request, ServerCallContext context)
     {
         var access = state.Access.Current;
         var all = access.Users.Values.OrderBy(user => user.Name, StringComparer.Ordinal)
             .Select(user => user.ToMessage(state.Owners.GetUsage(user.Name)));
-        return Task.FromResult(new ListUsersResponse { Users = { all }, CredentialsRequired = access.IsClosed });
+        var removed = UsageReader.ListRemoved(state);
+        var response = new ListUsersResponse { Users = { all }, RemovedUsers = { removed }, CredentialsRequired = access.IsClosed };
+        return Task.FromResult(response);
     }
+
+    public override Task<ListUsageResponse> ListUsage(ListUsageRequest request, ServerCallContext context) =>
+        Task.FromResult(new ListUsageResponse { Users = { UsageReader.List(state) } });
 
     public override Task<User> CreateUser(CreateUserRequest request, ServerCallContext context) =>
         users.CreateUserAsync(context.GetCaller(), request, context.CancellationToken);
@@ -28,7 +37,7 @@ public sealed class UserApiService(UserAdministration users, PinStore state) : U
         users.DeleteUserAsync(context.GetCaller(), request, context.CancellationToken);
 
     public override Task<ListKeysResponse> ListKeys(ListKeysRequest request, ServerCallContext context) =>
-        Task.FromResult(new ListKeysResponse { Keys = { GetKeys(request.User) } });
+        Task.FromResult(new ListKeysResponse { Keys = { GetKeys(request.User, Contracts.KeySecret.ToId(request.Id)) } });
 
     public override Task<CreateKeyResponse> CreateKey(CreateKeyRequest request, ServerCallContext context) =>
         users.CreateKeyAsync(context.GetCaller(), request, context.CancellationToken);
@@ -40,10 +49,10 @@ public sealed class UserApiService(UserAdministration users, PinStore state) : U
         ? users.GetUser(caller.User).ToMessage(state.Owners.GetUsage(caller.User))
         : new User { Name = caller?.User ?? string.Empty, Role = UserRole.Admin, Limits = new() };
 
-    private IEnumerable<Key> GetKeys(string name)
+    private IEnumerable<Key> GetKeys(string name, string id)
     {
         var user = name.Length > 0 ? users.GetUser(name) : null;
-        return users.Keys.Where(key => user is null || key.User == user.Name)
+        return users.Keys.Where(key => (user is null || key.User == user.Name) && (id.Length == 0 || key.Id == id))
             .OrderBy(key => key.User, StringComparer.Ordinal).ThenBy(key => key.Created).Select(key => key.ToMessage());
     }
 }

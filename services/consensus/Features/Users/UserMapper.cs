@@ -42,28 +42,30 @@ internal static class UserMapper
             ? name
             : throw Invalid($"a user's name has 1 to {MaxNameLength} ASCII letters, digits and ._-@+, and starts with a letter or digit");
 
-    /// <summary>Returns a user with the role and the limits that are given.</summary>
+    /// <summary>Returns a user with the role and the limits that are given. The other limits stay, whatever the role.</summary>
     public static User Apply(this User user, Api.UserRole role, Api.UserLimits? given)
     {
         if (role is < 0 or > Api.UserRole.Pin)
             throw Invalid("the role must be admin, read or pin");
-        if (role is Api.UserRole.Admin or Api.UserRole.Read)
-            user = new User(user.Name, (UserRole)role, user.Created) { MaxRequestsPerSecond = user.MaxRequestsPerSecond };
         given ??= new();
         if (given is { MaxPins: < 0 } or { MaxBytes: < 0 } or { MaxReplication: < 0 } or { MaxRequestsPerSecond: < 0 })
             throw Invalid("a limit cannot be negative: give 0 for none");
-        user = user with
+        var changed = user with
         {
-            Role = role == Api.UserRole.Pin ? UserRole.Pin : user.Role,
+            Role = role == Api.UserRole.Unspecified ? user.Role : (UserRole)role,
             MaxPins = given.HasMaxPins ? given.MaxPins : user.MaxPins,
             MaxBytes = given.HasMaxBytes ? given.MaxBytes : user.MaxBytes,
             MaxReplication = given.HasMaxReplication ? given.MaxReplication : user.MaxReplication,
             MaxRequestsPerSecond = given.HasMaxRequestsPerSecond ? given.MaxRequestsPerSecond : user.MaxRequestsPerSecond,
             FetchTimeout = given.FetchTimeout is { } timeout ? ToWholeSeconds(timeout, "the fetch timeout") : user.FetchTimeout,
         };
-        return user is { Role: UserRole.Pin } or { MaxPins: 0, MaxBytes: 0, MaxReplication: 0, FetchTimeout.Ticks: 0 }
-            ? user
+        var setsLimit = IsSet(user.MaxPins, changed.MaxPins) || IsSet(user.MaxBytes, changed.MaxBytes)
+            || IsSet(user.MaxReplication, changed.MaxReplication) || IsSet(user.FetchTimeout.Ticks, changed.FetchTimeout.Ticks);
+        return changed.Role == UserRole.Pin || !setsLimit
+            ? changed
             : throw Invalid("only the role pin owns pins: other roles can have a rate, but no other limit");
+
+        static bool IsSet(long before, long after) => after != 0 && after != before;
     }
 
     /// <summary>Rounds a duration up.</summary>

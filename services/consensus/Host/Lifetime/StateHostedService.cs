@@ -41,6 +41,7 @@ internal sealed class StateHostedService : IHostedService, IDisposable
             "ipfscluster_pins", () => _consensus.State.CountListedPins(), description: "Total number of cluster pins");
         PeersetMetrics.Register(_meter, _consensus.State, metrics);
         BackupMetrics.Register(_meter, _consensus.State, TimeProvider.System);
+        Users.UsageMetrics.Register(_meter, _consensus.State);
     }
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

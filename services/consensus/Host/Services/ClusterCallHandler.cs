@@ -133,10 +133,13 @@ internal sealed class ClusterCallHandler(
         results.Add(result);
     }
 
-    private static V1.CallResult AddWrite(UserWriteBatch batch, PinScope scope, ulong id, in PlannedWrite write, string? span)
+    private V1.CallResult AddWrite(UserWriteBatch batch, PinScope scope, ulong id, in PlannedWrite write, string? span)
     {
         batch.Add(scope, write, span);
-        return new V1.CallResult { Id = id, Pin = write.Pin.ToMessage() };
+        var pin = write.Pin.ToMessage();
+        if (write.Operations is [{ Kind: Replication.StateOperationKind.Unpin }])
+            pin.Owners.Add(operations.ListLosingOwners(scope, write.Pin.Cid));
+        return new V1.CallResult { Id = id, Pin = pin };
     }
 
     /// <summary>Commits a write on its own, because its plan was not ready in time for the batch.</summary>

@@ -119,9 +119,8 @@ public class ClusterService(
     }
 
     /// <summary>See the contract.</summary>
-    public override async Task<V1.Pin> Unpin(V1.UnpinRequest request, ServerCallContext context) =>
-        (await operations.UnpinAsync(context.GetScope().WithForce(request.Force), request.Cid.ToCid(), context.CancellationToken))
-            .ToMessage();
+    public override Task<V1.Pin> Unpin(V1.UnpinRequest request, ServerCallContext context) =>
+        UnpinAsync(context.GetScope().WithForce(request.Force), request.Cid.ToCid(), context.CancellationToken);
 
     /// <summary>See the contract.</summary>
     public override async Task<V1.Pin> EditPin(V1.EditPinRequest request, ServerCallContext context) =>
@@ -138,7 +137,14 @@ public class ClusterService(
     public override async Task<V1.Pin> UnpinPath(V1.UnpinPathRequest request, ServerCallContext context)
     {
         var cid = await operations.ResolveAsync(request.Path, context.CancellationToken);
-        return (await operations.UnpinAsync(context.GetScope().WithForce(request.Force), cid, context.CancellationToken)).ToMessage();
+        return await UnpinAsync(context.GetScope().WithForce(request.Force), cid, context.CancellationToken);
+    }
+
+    private async Task<V1.Pin> UnpinAsync(PinScope scope, Ipld.Cid cid, CancellationToken cancellationToken)
+    {
+        var pin = (await operations.UnpinAsync(scope, cid, cancellationToken)).ToMessage();
+        pin.Owners.Add(operations.ListLosingOwners(scope, cid));
+        return pin;
     }
 
     /// <summary>See the contract.</summary>

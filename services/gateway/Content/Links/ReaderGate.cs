@@ -45,6 +45,7 @@ internal sealed class ReaderGate(CallInvoker consensus, KeyRing keys, TimeProvid
 
         // The readers of a link do not count against the rate of its user, because they could then lock that user out of the APIs.
         context.AbortWhenAccessEnds(grant.Ended.Token);
+        context.KeyId = grant.Caller?.KeyId;
         return new(link.Pin, link.Name, path[prefix.Length..], null) { Link = link, IsPrivate = true };
     }
 

@@ -61,7 +61,7 @@ internal sealed class ContentRoutes(ServiceClients peer, ContentLinks links, Can
         var link = links.Find(context.Query.Get("secret"))
             ?? throw ApiStatus.Create(
                 StatusCode.NotFound, ErrorCause.LinkExpired, "this link has expired: open the file again to get a new one");
-        (context.User, CurrentCaller.Value) = (link.Caller?.User, link.Caller);
+        (context.User, context.KeyId, CurrentCaller.Value) = (link.Caller?.User, link.Caller?.KeyId, link.Caller);
         await using var revocation = link.Revoked.Register(context.Abort);
         await SendAsync(context, link.Read, context.Query.Get("download") == "true", cancellationToken);
     }

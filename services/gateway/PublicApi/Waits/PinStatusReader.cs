@@ -64,12 +64,12 @@ internal sealed class PinStatusReader(ServiceClients peer)
     }
 
     /// <summary>Waits until the holders of removed pins have unpinned them, and returns the error of each, if it has one.</summary>
-    public async Task<RpcException?[]> WaitForUnpinsAsync(Pin[] pins, PinWait wait, CancellationToken cancellationToken)
+    public async Task<RpcException?[]> WaitForUnpinsAsync(Pin[] pins, PinWait wait, bool mayStay, CancellationToken cancellationToken)
     {
         var checks = new V1.UnpinCheck[pins.Length];
         await PollAsync([.. Enumerable.Range(0, pins.Length)], wait, async chunk =>
         {
-            var request = new V1.CheckUnpinsRequest { Pins = { chunk.Select(index => ToUnpinned(pins[index])) } };
+            var request = new V1.CheckUnpinsRequest { Pins = { chunk.Select(index => ToUnpinned(pins[index])) }, MayStay = mayStay };
             var response = await peer.UnaryAsync(
                 "CheckUnpins", call => peer.Search.CheckUnpinsAsync(request, call), ServiceClients.CallDeadline, cancellationToken);
             foreach (var (index, check) in chunk.Zip(response.Checks))

@@ -28,8 +28,9 @@ internal sealed class PinWaitHook(ServiceClients peer) : IRelayHook
             case (CreatePinRequest { Wait: { } wait }, Pin pin):
                 pin.Status = await _statuses.ReadAsync(pin.Cid, wait, cancellationToken);
                 break;
-            case (DeletePinRequest { Wait: { } wait }, Pin pin):
-                return await _statuses.WaitForUnpinsAsync([pin], wait, cancellationToken) is [{ } error] ? throw error : pin;
+            case (DeletePinRequest { Wait: { } wait, Owner: var owner }, Pin pin):
+                var errors = await _statuses.WaitForUnpinsAsync([pin], wait, mayStay: owner.Length > 0, cancellationToken);
+                return errors is [{ } error] ? throw error : pin;
             case (RetryPinRequest { Wait: { } wait }, PinStatus status):
                 return await _statuses.ReadAsync(status.Cid, wait, cancellationToken);
             case (BatchCreatePinsRequest { Wait: { } wait }, BatchPinsResponse batch):
@@ -48,7 +49,8 @@ internal sealed class PinWaitHook(ServiceClients peer) : IRelayHook
     {
         var batch = (BatchPinsResponse)await send(new BatchDeletePinsRequest(request) { ReturnPins = true }, context);
         var removed = batch.Results.Where(result => result.Error is null).ToList();
-        var errors = await _statuses.WaitForUnpinsAsync([.. removed.Select(result => result.Pin)], request.Wait, context.CancellationToken);
+        var errors = await _statuses.WaitForUnpinsAsync(
+            [.. removed.Select(result => result.Pin)], request.Wait, mayStay: request.Owner.Length > 0, context.CancellationToken);
         foreach (var (result, error) in removed.Zip(errors))
         {
             result.Error = error is null ? null : ApiStatus.ToPinError(error);

@@ -1,6 +1,8 @@
+using System.Text;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Keys;
+using Cluster.Storage;
 using Ipld;
 
 namespace Cluster.Pinset.SystemRecords;
@@ -11,6 +13,15 @@ public sealed class OwnedPinReader(StateSnapshot snapshot)
     private byte Generation => snapshot.Totals.Generation;
 
     public OwnerUsage GetUsage(string owner) => OwnerUsage.Read(snapshot.Database, Generation, owner, snapshot.Native);
+
+    /// <summary>Lists the names that have requests, in the order of their bytes. A user need not exist any longer.</summary>
+    public IEnumerable<string> ListOwners()
+    {
+        var prefix = OwnerKeys.GetUsage(Generation, string.Empty);
+        using var rows = snapshot.Database.CreateCursor(CursorRange.Prefix(prefix), snapshot.Native);
+        while (rows.MoveNext())
+            yield return Encoding.UTF8.GetString(rows.Key[prefix.Length..]);
+    }
 
     /// <summary>Returns what a user pays for a content; zeros if no request of the user keeps it.</summary>
     public ContentCharge GetCharge(string owner, Cid content) =>
@@ -56,8 +67,7 @@ public sealed class OwnedPinReader(StateSnapshot snapshot)
     {
         if (snapshot.Requests.CountFor(cid.Bytes) == 0)
             return [];
-        var requests = Read(new KeyBuilder().Begin(Generation, RequestKeys.ByContent).AddContent(cid.Bytes).Span.ToArray());
-        return requests.Select(request => request.Owner).Where(owner => owner.Length > 0).ToHashSet();
+        return snapshot.Requests.ListAll(cid).Select(request => request.Owner).Where(owner => owner.Length > 0).ToHashSet();
     }
 
     /// <summary>Lists the requests of a queue, the oldest first.</summary>

@@ -42,6 +42,13 @@ public readonly struct RequestReader(StateSnapshot snapshot)
         Read(new KeyBuilder().Begin(Generation, RequestKeys.ByContent).AddContent(content.Bytes).Span.ToArray(), descending: true)
             .Where(static request => !request.IsHidden);
 
+    /// <summary>Lists all requests that keep a content, the oldest first.</summary>
+    public IEnumerable<PinningRequest> ListAll(Cid content) =>
+        Read(new KeyBuilder().Begin(Generation, RequestKeys.ByContent).AddContent(content.Bytes).Span.ToArray());
+
+    /// <summary>Returns the time at which the last claim for a pin of the pinset expires; zero for never.</summary>
+    public GoTime GetExpiry(Pin pin) => RequestedContent.IsMarked(pin) ? ClaimRule.GetExpiry(pin, ListAll(pin.Cid)) : pin.Options.ExpireAt;
+
     /// <summary>Lists the hidden requests that have this <see cref="PinningRequest.Parent"/>.</summary>
     public IEnumerable<PinningRequest> ListChildren(Cid parent) => Read(new KeyBuilder().BeginParent(Generation, parent).Span.ToArray());
 

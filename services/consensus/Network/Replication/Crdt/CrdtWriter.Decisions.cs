@@ -39,7 +39,7 @@ internal sealed partial class CrdtWriter
                 written[cid] = (pin, IsPlain: pin is not null);
         }
 
-        foreach (var (_, cid, planned) in operations.Where(operation => operation.Kind == StateOperationKind.Hold))
+        foreach (var (_, cid, planned) in operations.Where(each => each is { Kind: StateOperationKind.Hold, OnlyRelabels: false }))
         {
             // A node has one value for a key. An administrator's pin in it protects the request as well as a hold would.
             var (present, isPlain) = written.TryGetValue(cid, out var earlier) ? earlier : (write.Pins.Find(cid), false);

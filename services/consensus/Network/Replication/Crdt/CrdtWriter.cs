@@ -231,10 +231,10 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
                         automatic.Unpin(key, _core, nodes, request.Operations[i].Remover ?? string.Empty);
                         _removals.ApplyLocalRemoval(key, output.Changes);
                         break;
-                    case StateOperationKind.Hold:
+                    case StateOperationKind.Hold when !request.Operations[i].OnlyRelabels:
                         break;
                     case StateOperationKind.Settle or StateOperationKind.Reallocate or StateOperationKind.Recompute
-                        or StateOperationKind.FailRequest or StateOperationKind.Expire:
+                        or StateOperationKind.FailRequest or StateOperationKind.Expire or StateOperationKind.Hold:
                         (conditional ??= []).Add(request.Operations[i]);
                         break;
                     default:

@@ -1,0 +1,71 @@
+using System.Text;
+using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Replication;
+using Cluster.Pinset;
+using Cluster.Pinset.Claims;
+using Cluster.Pinset.Search;
+
+namespace Cluster.Consensus.Users;
+
+/// <summary>Removes what a user who no longer exists has left in the pinset. Each step can be repeated. Thread-safe.</summary>
+internal sealed class Leftovers(IConsensus consensus, PinOperations pins)
+{
+    private const int MaxWritesPerCommit = 1000;
+
+    // The labels of a request have up to 64 KiB.
+    private const int MaxLabelsPerCommit = 32;
+
+    private PinStore State => consensus.State;
+
+    /// <summary>The uploads of a removed user can never be finished, so they go even if the pins stay.</summary>
+    public async Task DiscardUploadsAsync(PinScope scope, string user, CancellationToken cancellationToken)
+    {
+        using var snapshot = State.CreateSnapshot();
+        foreach (var page in snapshot.Uploads.ListOfUser(user).SelectMany(static upload => upload.Parts).Chunk(MaxWritesPerCommit))
+            await pins.WriteAsync(scope, page[0].Cid, RequestPlanner.PlanRemoval(page), cancellationToken);
+    }
+
+    /// <summary>A later user of the same name must not see the paths in the records.</summary>
+    public async Task ForgetFoldersAsync(PinScope scope, string owner, CancellationToken cancellationToken)
+    {
+        foreach (var page in State.Folders.Current.ListRecords(owner).Chunk(MaxWritesPerCommit))
+            await pins.WriteAsync(scope, page[0], Array.ConvertAll(page, StateOperation.Remove), cancellationToken);
+    }
+
+    /// <returns>The number of pins that were removed.</returns>
+    public async Task<long> UnpinAsync(PinScope scope, string owner, CancellationToken cancellationToken)
+    {
+        var removed = 0L;
+        using var snapshot = State.CreateSnapshot();
+        foreach (var page in snapshot.Owned.ListRequests(owner).Chunk(MaxWritesPerCommit))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            await pins.WriteAsync(scope, page[0].Cid, RequestPlanner.PlanRemoval(page), cancellationToken);
+            removed += page.Length;
+        }
+
+        return removed;
+    }
+
+    /// <summary>
+    /// Takes a user's labels off the pins that only others keep. The end of a request normally does that, but not if an earlier release
+    /// has written it, or if two requests have ended at once. No index leads to such pins, so this reads the pinset.
+    /// </summary>
+    public async Task RelabelAsync(string user, CancellationToken cancellationToken)
+    {
+        if (State.Requests.Totals.Requests == 0 || !await consensus.SupportsAsync(StateOperationKind.Hold, cancellationToken))
+            return;
+        var name = Encoding.UTF8.GetBytes(user);
+        using var before = State.CreateSnapshot();
+        var authored = PinIndex.ByCid.Scan(before, IndexRange.All, record => record.IndexOf(name) >= 0).Where(pin => pin.Author == user);
+        foreach (var page in authored.Where(pin => Relabel(before, pin) is not null).Chunk(MaxLabelsPerCommit))
+        {
+            // The scan may be old by now, and a hold must not bring back a pin that was removed since.
+            using var now = State.CreateSnapshot();
+            var relabeled = page.Select(pin => now.Find(pin.Cid) is { } present ? Relabel(now, present) : null).OfType<Model.Pin>();
+            await consensus.CommitAsync([.. relabeled.Select(StateOperation.Relabel)], cancellationToken);
+        }
+
+        static Model.Pin? Relabel(StateSnapshot snapshot, Model.Pin pin) => LabelRule.Relabel(pin, snapshot.Requests.ListAll(pin.Cid));
+    }
+}

@@ -1,0 +1,127 @@
+using Cluster.Consensus.Replication;
+using Cluster.Consensus.Tests.Users;
+using Cluster.Consensus.Undo;
+using Cluster.Model;
+using Cluster.Pinset.Claims;
+using Cluster.Pinset.SystemRecords;
+using static Cluster.Consensus.Tests.TestPeer;
+using static Cluster.Consensus.Tests.Users.UserActions;
+
+namespace Cluster.Consensus.Tests.Undo;
+
+public sealed class OwnerRestoreTests : IAsyncLifetime
+{
+    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+
+    private readonly TestPeer _peer = new(
+        wrap: static inner => new PeerRpc.FakePeersetConsensus(inner, Self) { Kinds = OperationKinds.Current.Understood });
+
+    private PinRestorer Restorer => _peer.Get<PinRestorer>();
+
+    public Task InitializeAsync() => _peer.ForceAsync(Alice.ToPin(), Bob.ToPin()).AsTask();
+
+    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+
+    [Theory]
+    [InlineData("alice", new[] { 1, 2, 3, 5 }, 4, 1)]
+    [InlineData("bob", new[] { 3, 4 }, 0, 3)]
+    [InlineData("", new[] { 1, 2, 3, 4, 5 }, 4, 3)]
+    public async Task The_list_shows_what_the_restore_does(string owner, int[] expected, int pinsOfAlice, int pinsOfBob)
+    {
+        // 1 is hers alone, he keeps 2, both remove 3, 4 is his alone, and an administrator removes 5 after her.
+        foreach (var number in (int[])[1, 2, 3, 5])
+            await Alice.PinAsync(_peer, number, new() { Name = "hers" });
+        foreach (var number in (int[])[2, 3, 4])
+            await Bob.PinAsync(_peer, number, new() { Name = "his" });
+        await _peer.PinAsync(Request(5));
+        foreach (var (user, number) in ((User, int)[])[(Alice, 1), (Alice, 2), (Alice, 3), (Bob, 3), (Bob, 4), (Alice, 5)])
+        {
+            await user.UnpinAsync(_peer, number);
+            _peer.Clock.Advance(TimeSpan.FromSeconds(1));
+        }
+
+        await _peer.UnpinAsync(5);
+        var scope = PinScope.All.ForOwner(owner);
+
+        var listed = List(scope.Owner);
+        var restored = (await Restorer.RestoreAsync(scope, Hour, default).ToListAsync()).SelectMany(page => page.Restored);
+
+        Assert.Equal(expected.Select(Cid), listed.Select(each => each.Pin.Cid));
+        Assert.Equal(expected.Select(Cid).ToHashSet(), restored.Select(each => each.Pin.Cid).ToHashSet());
+        Assert.Equal((pinsOfAlice, pinsOfBob), (CountPins(Alice), CountPins(Bob)));
+        Assert.Empty(List(scope.Owner));
+        if (owner != "alice")
+            return;
+        Assert.All(listed, each => Assert.Equal(("hers", "alice"), (each.Pin.Options.Name, each.Pin.RemovedBy)));
+        Assert.Equal("hers", _peer.State.Find(Cid(3))!.Options.Name);
+        Assert.Null(ClaimRule.GetOwn(_peer.State.Find(Cid(5))!));
+    }
+
+    [Fact]
+    public async Task A_pin_that_others_have_kept_is_restored_only_for_a_named_owner_and_only_once()
+    {
+        await Bob.PinAsync(_peer, 1);
+        foreach (var name in (string[])["first", "last"])
+        {
+            await Alice.PinAsync(_peer, 1, new() { Name = name, ExpireAt = GoTime.Now(_peer.Clock).Add(GoDuration.FromSeconds(60)) });
+            await Alice.UnpinAsync(_peer, 1);
+            _peer.Clock.Advance(TimeSpan.FromMinutes(2));
+        }
+
+        Assert.Equal(RestoreRule.Expired, Assert.Single(List("alice")).Plan.Skipped);
+        await AssertFailsAsync(ClusterErrorKind.NotFound, "of alice, give --owner", Restorer.RestoreAsync(PinScope.All, Cid(1), default));
+
+        await Restorer.RestoreAsync(PinScope.All.ForOwner("alice"), Cid(1), default);
+
+        Assert.True(Alice.FindRequest(_peer, 1) is { Name: "last", ExpireAt.IsZero: true } && CountPins(Alice) == 1);
+        await AssertFailsAsync(ClusterErrorKind.NotFound, "owner", Restorer.RestoreAsync(PinScope.All.ForOwner("alice"), Cid(1), default));
+    }
+
+    [Theory]
+    [InlineData(null, false)]
+    [InlineData(null, true)]
+    [InlineData("alice", false)]
+    [InlineData("alice", true)]
+    public async Task A_list_continues_after_each_of_its_items_without_a_gap(string? owner, bool newestFirst)
+    {
+        // Several removals of both histories share each time.
+        for (var number = 0; number < 24; number++)
+        {
+            if (number % 2 == 0)
+                await Bob.PinAsync(_peer, number);
+            await Alice.PinAsync(_peer, number);
+            await Alice.UnpinAsync(_peer, number);
+            _peer.Clock.Advance(TimeSpan.FromSeconds(number % 6 / 5));
+        }
+
+        var all = Restorer.Plans.List(owner, Hour, null, newestFirst, default).ToList();
+
+        Assert.Equal(24, all.DistinctBy(each => each.Pin.Cid).Count());
+        foreach (var (index, item) in all.Index())
+        {
+            var after = ((item.RemovedAt, item.Pin.Cid), item.IsStillPinned || owner is not null);
+            var rest = Restorer.Plans.List(owner, Hour, after, newestFirst, default);
+            Assert.Equal(all.Skip(index + 1).Select(each => each.Pin.Cid), rest.Select(each => each.Pin.Cid));
+        }
+    }
+
+    [Fact]
+    public async Task Denied_content_is_skipped_and_does_not_stop_the_rest()
+    {
+        foreach (var number in (int[])[1, 2])
+        {
+            await Alice.PinAsync(_peer, number);
+            await Alice.UnpinAsync(_peer, number);
+        }
+
+        await _peer.ForceAsync(new DeniedCid(Cid(1), "court order", "root", _peer.Clock.GetUtcNow()).ToPin());
+
+        var (restored, skipped) = await Restorer.RestoreAsync(PinScope.All.ForOwner("alice"), Hour, default).SingleAsync();
+
+        Assert.Equal((Cid(2), RestoreRule.Denied), (restored.Single().Pin.Cid, skipped.Single().Plan.Skipped));
+    }
+
+    private int CountPins(User user) => (int)_peer.State.Owners.GetUsage(user.Name).Pins;
+
+    private List<Restoration> List(string? owner) => [.. Restorer.Plans.List(owner, Hour, null, newestFirst: false, default)];
+}
