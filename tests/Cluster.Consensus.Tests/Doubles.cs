@@ -14,6 +14,9 @@ internal sealed class FakePinTracker : IPinTracker
 
     public ConcurrentQueue<(Cid Cid, ulong Sequence)> Asked { get; } = new();
 
+    /// <summary>The number of statuses that lists have returned.</summary>
+    public int Listed { get; private set; }
+
     public Exception? Failure { get; set; }
 
     /// <summary>Awaited before each response.</summary>
@@ -47,7 +50,10 @@ internal sealed class FakePinTracker : IPinTracker
         if (Failure is not null)
             throw Failure;
         foreach (var chunk in Known.OrderBy(k => k.Key).Select(k => k.Value).Where(i => statusMask == 0 || ((int)i.Status & statusMask) != 0).Chunk(3))
+        {
+            Listed += chunk.Length;
             yield return Page(chunk);
+        }
     }
 
     public IAsyncEnumerable<PinInfoPage> RecoverAllAsync(ulong atLeastSequence, CancellationToken cancellationToken) =>

@@ -99,6 +99,41 @@ public sealed class RequestListTests : IAsyncLifetime
         Assert.Equal("6: ", await StatesAsync(0));
     }
 
+    [Theory]
+    [InlineData(0, 5000, 0, 0)]
+    [InlineData(10, 5000, 0, 10)]
+    [InlineData(300, 5000, 1203, 300)]
+    [InlineData(300, 20, 21, 0)]
+    public async Task A_list_costs_its_own_entries_or_a_shorter_backlog(int own, int backlog, int listed, int asked)
+    {
+        await _peer.ForceAsync([.. Enumerable.Range(0, own).Select(i => TestPeer.Request(i, TestPeer.Factors(-1, -1)))]);
+        for (var i = 0; i < own + backlog; i++)
+            Report(i, i > 0 && i < own ? V1.TrackerStatus.Pinned : V1.TrackerStatus.PinQueued);
+
+        Assert.Equal($"{Math.Max(0, own - 1)}: ", await StatesAsync(0, V1.PinningState.Pinned));
+        Assert.Equal((listed, asked), (_peer.Tracker.Listed, _peer.Tracker.Asked.Count));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(300)]
+    public async Task A_list_by_status_fails_while_the_only_holder_gives_no_answer(int own)
+    {
+        await _peer.ForceAsync([.. Enumerable.Range(0, own).Select(i => TestPeer.Request(i, TestPeer.Factors(-1, -1)))]);
+        _peer.Tracker.Failure = new ClusterException(ClusterErrorKind.Unavailable, "the tracker is restarting");
+
+        foreach (var state in new[] { V1.PinningState.Pinned, V1.PinningState.Failed })
+            Assert.Contains("is unknown", (await Assert.ThrowsAsync<ClusterException>(() => StatesAsync(10, state))).Message);
+    }
+
+    [Fact]
+    public async Task A_pin_whose_holder_has_left_is_unknown_and_not_pinned()
+    {
+        await _peer.ForceAsync(TestPeer.Request(1, TestPeer.Factors(1, 1)) with { Allocations = [TestPeer.Id(7)] });
+
+        await Assert.ThrowsAsync<ClusterException>(() => StatesAsync(0, V1.PinningState.Pinned));
+    }
+
     [Fact]
     public async Task A_repeated_call_makes_no_second_request()
     {

@@ -92,6 +92,10 @@ public sealed class KnownMembers
     public TimeSpan GetAbsence(PeerId peer) =>
         _absentSince.TryGetValue(peer, out var since) ? _timeProvider.GetElapsedTime(since) : default;
 
+    /// <summary>Returns whether a peer is not expected back, because an operator has removed it, or drained it and it has left.</summary>
+    public bool IsGone(PeerId peer) => !_consensus.IsMember(peer)
+        && (_consensus.HasExplicitPeerset || _consensus.State.Jobs.All.Any(job => job.Peer == peer && IsLastingDrain(job)));
+
     /// <summary>Returns the standing of the local peer while it is in touch with the given peers, which include itself.</summary>
     /// <remarks>In Raft mode no write succeeds without a majority, so a plan may assume one.</remarks>
     public Standing GetStanding(Quorum quorum, IEnumerable<PeerId> peers) =>

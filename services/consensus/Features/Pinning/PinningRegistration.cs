@@ -78,6 +78,7 @@ internal static class PinningRegistration
     {
         services.AddSingleton<PinningRequestIds>();
         services.AddSingleton<PinningRequestOperations>();
+        services.AddSingleton<ContentHolders>();
         services.AddSingleton<UnfinishedContents>();
         services.AddWorker<ListIndexWorker>();
         services.AddSingleton<PinningRequestList>();

@@ -33,8 +33,12 @@ public class PinningApiService(
     }
 
     /// <inheritdoc/>
-    public override async Task<V1.PinningStatus> Get(V1.GetPinningRequest request, ServerCallContext context) =>
-        await ToMessageAsync(await list.DescribeAsync(operations.Find(context.GetScope(), request.RequestId), context.CancellationToken), context.CancellationToken);
+    public override async Task<V1.PinningStatus> Get(V1.GetPinningRequest request, ServerCallContext context)
+    {
+        var item = await list.DescribeAsync(operations.Find(context.GetScope(), request.RequestId), context.CancellationToken);
+        item.Content.ThrowIfUnknown(item.Entry.Cid);
+        return await ToMessageAsync(item, context.CancellationToken);
+    }
 
     /// <inheritdoc/>
     public override async Task<V1.Empty> Remove(V1.RemovePinningRequest request, ServerCallContext context)
@@ -102,7 +106,7 @@ public class PinningApiService(
     {
         var message = ToMessage(item.Entry);
         message.State = item.State;
-        message.Details = item.Failure ?? ContentStatus.Describe(item.Status);
+        message.Details = item.Failure ?? (item.Content.IsUnknown ? "the status is unknown; " : "") + ContentStatus.Describe(item.Status);
         if (item is { State: not V1.PinningState.Pinned, Entry.Request: { } request })
             message.Details += DescribeKeptVersions(request);
         var holders = item.Status.Peers.Where(static peer => peer.Status is not (V1.TrackerStatus.Remote or V1.TrackerStatus.ClusterError))

@@ -10,27 +10,25 @@ namespace Cluster.Consensus.PinningService;
 /// <param name="snapshot">The pinset, with its list index built.</param>
 /// <param name="owner">The user whose requests are listed; empty for all entries.</param>
 /// <param name="filter">The filter.</param>
-/// <param name="states">The states of contents.</param>
 /// <param name="cancellationToken">Cancels a long walk.</param>
-internal sealed class PinningEntryReader(
-    StateSnapshot snapshot, string owner, PinningFilter filter, ContentStates states, CancellationToken cancellationToken)
+internal sealed class PinningEntryReader(StateSnapshot snapshot, string owner, PinningFilter filter, CancellationToken cancellationToken)
 {
     // Of several terms the rarest is walked; beyond these bounds, telling which would cost more than it saves.
     private const int MaxSampledTerms = 8;
     private const int MaxSampledRows = 2000;
 
-    /// <summary>Returns the entries, the newest first, and their number.</summary>
-    public (IEnumerable<PinningEntry> Entries, long Count) Read()
+    /// <summary>Returns the entries, the newest first, and their number. Peers are asked only if the filter names states.</summary>
+    /// <exception cref="ClusterException">The state of an entry matters and is unknown.</exception>
+    public async Task<(IEnumerable<PinningEntry> Entries, long Count)> ReadAsync(UnfinishedContents unfinished)
     {
-        if (filter.Cids.Count > 0)
+        var present = filter.Cids.Count > 0 ? ReadNamed() : ReadIndex(isInPinset: true);
+        if (!filter.WantsAnyState && present.Count > 0)
         {
-            var contents = filter.Cids.Distinct().ToArray();
-            var failed = contents.SelectMany(cid => Read(new ListScope(owner, IsInPinset: false), ListTerm.FromFailedContent(cid)));
-            return Sort(contents.SelectMany(ReadHolding).Concat(failed).Where(entry => Matches(entry) && HasWantedState(entry)));
+            var pins = present.Entries.Select(entry => ContentStates.FindPin(entry, snapshot)).OfType<Pin>();
+            present = SelectByState(present, await unfinished.ReadAsync(snapshot, pins, present.Count, cancellationToken));
         }
 
-        var present = ReadPresent();
-        if (!filter.Wants(V1.PinningState.Failed))
+        if (filter.Cids.Count > 0 || !filter.Wants(V1.PinningState.Failed))
             return present;
         var absent = ReadIndex(isInPinset: false);
         return (Merge(present.Entries, absent.Entries), present.Count + absent.Count);
@@ -57,20 +55,29 @@ internal sealed class PinningEntryReader(
             yield return other.Current;
     }
 
-    /// <summary>Reads the entries whose content is in the pinset. If all peers report, all but the unfinished are pinned.</summary>
-    private (IEnumerable<PinningEntry> Entries, long Count) ReadPresent()
+    private (IEnumerable<PinningEntry> Entries, long Count) ReadNamed()
     {
+        var contents = filter.Cids.Distinct().ToArray();
+        var failed = contents.SelectMany(cid => Read(new ListScope(owner, IsInPinset: false), ListTerm.FromFailedContent(cid)));
+        return Sort(contents.SelectMany(ReadHolding).Concat(failed).Where(Matches));
+    }
+
+    /// <summary>Keeps the entries that have a wanted state. If all peers report, all but the unfinished are pinned.</summary>
+    private (IEnumerable<PinningEntry> Entries, long Count) SelectByState(
+        (IEnumerable<PinningEntry> Entries, long Count) all, ContentStates states)
+    {
+        var wanted = all.Entries.Where(HasWantedState);
+        if (filter.Cids.Count > 0 || !states.IsComplete || all.Count <= states.Unfinished.Count)
+            return (wanted, wanted.LongCount());
         var unfinished = states.Unfinished.Where(cid => snapshot.Find(cid) is { Type: PinType.Data })
             .SelectMany(ReadHolding).Where(Matches);
-        if (states.IsComplete && !filter.Wants(V1.PinningState.Pinned) && states.Unfinished.Count <= MaxSampledRows)
-            return Sort(unfinished.Where(HasWantedState));
-        var (all, count) = ReadIndex(isInPinset: true);
-        var wanted = all.Where(HasWantedState);
-        if (!states.IsComplete || count <= states.Unfinished.Count)
-            return (wanted, wanted.LongCount());
-        return filter.Wants(V1.PinningState.Pinned)
-            ? (wanted, count - unfinished.LongCount(entry => !HasWantedState(entry)))
+        if (filter.Wants(V1.PinningState.Pinned))
+            return (wanted, all.Count - unfinished.LongCount(entry => !HasWantedState(entry)));
+        return states.Unfinished.Count <= MaxSampledRows
+            ? Sort(unfinished.Where(HasWantedState))
             : (wanted, unfinished.LongCount(HasWantedState));
+
+        bool HasWantedState(PinningEntry entry) => states.Of(entry, snapshot).Passes(filter, entry.Cid);
     }
 
     private (IEnumerable<PinningEntry> Entries, long Count) ReadIndex(bool isInPinset)
@@ -112,6 +119,4 @@ internal sealed class PinningEntryReader(
         cancellationToken.ThrowIfCancellationRequested();
         return entry.Microseconds >= filter.From && entry.Microseconds < filter.To && filter.Matches(entry);
     }
-
-    private bool HasWantedState(PinningEntry entry) => filter.WantsAnyState || filter.Wants(states.Of(entry, snapshot));
 }

@@ -65,15 +65,20 @@ public sealed record PinningFilter
 /// <summary>An entry with the status of its content.</summary>
 /// <param name="Entry">The entry.</param>
 /// <param name="Status">Its content on all peers.</param>
-/// <param name="State">Both in one word.</param>
+/// <param name="Content">Both in one word.</param>
 /// <param name="Failure">Why the cluster does not keep the content of a request; null if it does.</param>
-public readonly record struct PinningItem(PinningEntry Entry, V1.GlobalPinInfo Status, V1.PinningState State, string? Failure = null);
+public readonly record struct PinningItem(PinningEntry Entry, V1.GlobalPinInfo Status, ContentState Content, string? Failure = null)
+{
+    /// <summary>The state in the words of the API.</summary>
+    public V1.PinningState State => Content.Shown;
+}
 
 /// <summary>
 /// Lists the entries of the Pinning Service API, the newest first. The page is read from the index of times, and each of its entries gets the
 /// status that all peers report now. Entries beyond the page are only counted. Thread-safe.
 /// </summary>
-public sealed class PinningRequestList(IConsensus consensus, GlobalStatus statuses, UnfinishedContents unfinished, ListIndexWorker index)
+public sealed class PinningRequestList(
+    IConsensus consensus, GlobalStatus statuses, UnfinishedContents unfinished, ContentHolders holders, ListIndexWorker index)
 {
     private const int StatusesAtOnce = 64;
 
@@ -81,14 +86,13 @@ public sealed class PinningRequestList(IConsensus consensus, GlobalStatus status
     private const int MaxPageBytes = 3 << 19;
 
     /// <summary>The newest entries that match, and the number of all that do.</summary>
+    /// <exception cref="ClusterException">The filter names states, and that of an entry is unknown.</exception>
     public async Task<(ulong Count, IReadOnlyList<PinningItem> Items)> ListAsync(
         PinScope scope, PinningFilter filter, int limit, CancellationToken cancellationToken)
     {
-        // A list that has to wait for the index fails before it asks any other peer.
-        (await index.CreateSnapshotAsync(cancellationToken)).Dispose();
-        var states = filter.WantsAnyState ? ContentStates.AllPinned : await unfinished.ReadAsync(cancellationToken);
         using var snapshot = await index.CreateSnapshotAsync(cancellationToken);
-        var (entries, count) = new PinningEntryReader(snapshot, scope.Owner ?? string.Empty, filter, states, cancellationToken).Read();
+        var reader = new PinningEntryReader(snapshot, scope.Owner ?? string.Empty, filter, cancellationToken);
+        var (entries, count) = await reader.ReadAsync(unfinished);
         var items = new List<PinningItem>();
         var candidates = new List<PinningEntry>();
         var bytes = 0;
@@ -120,13 +124,14 @@ public sealed class PinningRequestList(IConsensus consensus, GlobalStatus status
         {
             // A request that was given up has no delegates. After an unpin, any peer may be the next to fetch.
             var peers = request.Failure.Length > 0 ? new() : await statuses.GetSharedAsync(entry.Cid, local: false, cancellationToken);
-            return new PinningItem(entry, peers, V1.PinningState.Failed, failure);
+            return new PinningItem(entry, peers, new(V1.PinningState.Failed), failure);
         }
 
         var status = await statuses.GetSharedAsync(entry.Cid, local: false, cancellationToken);
-        var holders = status.Peers.Select(peer => ((TrackerStatus)(int)peer.Status, consensus.IsTrusted(peer.Peer.ToPeerId())));
-        var pin = status.InPinset ? consensus.State.Find(entry.Cid) : null;
-        return new PinningItem(entry, status, pin is null ? V1.PinningState.Failed : ContentStatus.GetProgress(pin, holders));
+        var state = status.InPinset && consensus.State.Find(entry.Cid) is { } pin
+            ? holders.GetState(pin, [.. status.Peers.Select(static peer => (peer.Peer.ToPeerId(), (TrackerStatus)(int)peer.Status))])
+            : new(V1.PinningState.Failed);
+        return new PinningItem(entry, status, state);
     }
 
     /// <summary>Asks for the statuses of candidates and takes over those that are as wanted.</summary>
@@ -136,7 +141,7 @@ public sealed class PinningRequestList(IConsensus consensus, GlobalStatus status
     {
         var described = await Task.WhenAll(candidates.Select(entry => DescribeAsync(entry, cancellationToken)));
         candidates.Clear();
-        var wanted = described.Where(item => filter.Wants(item.State)).ToList();
+        var wanted = described.Where(item => item.Content.Passes(filter, item.Entry.Cid)).ToList();
         items.AddRange(wanted);
         return described.Length - wanted.Count;
     }
