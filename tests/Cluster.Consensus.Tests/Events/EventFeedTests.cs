@@ -21,7 +21,7 @@ public sealed class EventFeedTests : IDisposable
 
     public EventFeedTests() => _state = Open("first");
 
-    private EventFeed Feed => new(_state, new(_state, _time), _time);
+    private EventFeed Feed => new(_state, new(_state, _time), new(_state), _time);
 
     public void Dispose()
     {

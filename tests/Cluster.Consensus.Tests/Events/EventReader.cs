@@ -9,7 +9,8 @@ internal static class EventReader
     /// <summary>Returns the events from a cursor to the end of the journal.</summary>
     public static List<Event> ReadEvents(this PinStore state, EventFilter filter, string cursor = "oldest")
     {
-        var feed = new EventFeed(state, new(state, TimeProvider.System), TimeProvider.System);
+        using var index = new OwnerEventIndex(state);
+        var feed = new EventFeed(state, new(state, TimeProvider.System), index, TimeProvider.System);
         var events = new List<Event>();
         for (var position = feed.Locate(cursor); position != state.Journal.End;)
         {

@@ -168,7 +168,7 @@ public sealed class WebhookTests : IAsyncLifetime
     private Task StartAsync()
     {
         var demand = new CopyDemand(_peer.State, _peer.Clock);
-        var feed = new EventFeed(_peer.State, demand, _peer.Clock);
+        var feed = new EventFeed(_peer.State, demand, _peer.Get<OwnerEventIndex>(), _peer.Clock);
         _webhooks = new(new(_peer.State, feed, demand, _sender, _peer.Get<WorkerRunner>(), _peer.Clock, NullLoggerFactory.Instance));
         return _webhooks.StartAsync(default);
     }

@@ -10,10 +10,11 @@ namespace Cluster.Pinset.Journal;
 /// </summary>
 public sealed class EventJournal
 {
+    /// <summary>The bytes of entries after which a row and a page end.</summary>
+    public const int PageBytes = 32 << 10;
+
     /// <summary>Prefix of: offset of the end of a row → <see cref="JournalRowCodec"/>.</summary>
     private const byte Prefix = 0x45;
-
-    private const int PageBytes = 32 << 10;
 
     private readonly PinStore _store;
     private readonly Lock _lock = new();
@@ -73,14 +74,22 @@ public sealed class EventJournal
         using var rows = _store.Database.CreateCursor(CursorRange.FromRange(GetKey(position.Offset), [Prefix + 1]), fillCache: false);
         if (!rows.MoveNext())
             return false;
-        var start = ReadEnd(rows) - (ulong)rows.Value.Length;
-        var isTrimmed = start > 0 && start >= position.Offset;
-        if (!isTrimmed && position != default && JournalRowCodec.ReadRun(rows.Value) != position.Run)
+        var (start, isTrimmed) = (ReadStart(rows), IsTrimmed(position, rows));
+        if (!isTrimmed && !IsOfRun(position, rows))
             return false;
         do
             page.AddRange(ReadRow(rows).Where(entry => entry.Position.Offset > position.Offset));
         while (ReadEnd(rows) - Math.Max(start, position.Offset) < PageBytes && rows.MoveNext());
         return !isTrimmed;
+    }
+
+    /// <summary>Returns whether a position is one of this journal, and all entries after it are still kept.</summary>
+    public bool Contains(JournalPosition position)
+    {
+        if (position == End)
+            return true;
+        using var rows = _store.Database.CreateCursor(CursorRange.FromRange(GetKey(position.Offset), [Prefix + 1]), fillCache: false);
+        return rows.MoveNext() && !IsTrimmed(position, rows) && IsOfRun(position, rows);
     }
 
     /// <summary>Returns whether a position is one of another journal.</summary>
@@ -98,6 +107,27 @@ public sealed class EventJournal
                 yield return entry;
         }
         while (rows.MovePrevious());
+    }
+
+    /// <summary>Lists the entries that end at the given offsets, in their order. It leaves out those that are no longer kept.</summary>
+    public IEnumerable<JournalEntry> ListAt(IEnumerable<ulong> offsets)
+    {
+        using var rows = _store.Database.CreateCursor(CursorRange.Prefix([Prefix]), fillCache: false);
+        var row = new Dictionary<ulong, JournalEntry>();
+        foreach (var offset in offsets)
+        {
+            if (!row.ContainsKey(offset) && rows.Seek(GetKey(offset)) && ReadStart(rows) < offset)
+                row = ReadRow(rows).ToDictionary(static entry => entry.Position.Offset);
+            if (row.TryGetValue(offset, out var found))
+                yield return found;
+        }
+    }
+
+    /// <summary>Returns the number of bytes at the start of the journal that are no longer kept.</summary>
+    public ulong GetTrimmedBytes()
+    {
+        using var rows = _store.Database.CreateCursor(CursorRange.Prefix([Prefix]), fillCache: false);
+        return rows.MoveNext() ? ReadStart(rows) : 0;
     }
 
     /// <summary>Adds entries to a batch and returns their end. The caller holds the write lock until <see cref="Publish"/>.</summary>
@@ -137,6 +167,13 @@ public sealed class EventJournal
     }
 
     private static IEnumerable<JournalEntry> ReadRow(Cursor row) => JournalRowCodec.Read(row.Value.ToArray(), ReadEnd(row));
+
+    private static bool IsTrimmed(JournalPosition position, Cursor row) => ReadStart(row) is > 0 and var start && start >= position.Offset;
+
+    private static bool IsOfRun(JournalPosition position, Cursor row) =>
+        position == default || JournalRowCodec.ReadRun(row.Value) == position.Run;
+
+    private static ulong ReadStart(Cursor row) => ReadEnd(row) - (ulong)row.Value.Length;
 
     private static ulong ReadEnd(Cursor row) => BinaryPrimitives.ReadUInt64BigEndian(row.Key[1..]);
 

@@ -7,18 +7,18 @@ namespace Cluster.Consensus.Events;
 
 /// <summary>The contract <c>EventService</c>.</summary>
 internal sealed class EventApiService(
-    PinStore state, EventFeed feed, CopyDemand demand, WatchRunner watches, TimeProvider timeProvider)
+    PinStore state, EventFeed feed, OwnerEventIndex index, CopyDemand demand, WatchRunner watches, TimeProvider timeProvider)
     : EventService.EventServiceBase
 {
     private const int MaxEventsPerSummary = 256;
 
     private static readonly TimeSpan SummaryInterval = TimeSpan.FromSeconds(1);
 
-    public override Task<ListEventsResponse> ListEvents(ListEventsRequest request, ServerCallContext context)
+    public override async Task<ListEventsResponse> ListEvents(ListEventsRequest request, ServerCallContext context)
     {
         var filter = CreateFilter(context, request.Types_, request.Cid);
         using var interest = filter.NeedsCopies ? demand.Hold() : null;
-        return Task.FromResult(EventLister.List(state, request, filter, context.CancellationToken));
+        return await EventLister.ListAsync(state, index, request, filter, context.CancellationToken);
     }
 
     public override Task WatchEvents(
@@ -48,14 +48,14 @@ internal sealed class EventApiService(
         var position = feed.Locate(cursor);
         using var interest = filter.NeedsCopies ? demand.Hold() : null;
         await stream.WriteAsync(new() { Cursor = position.ToString() }, cancellationToken);
-        for (; ; await state.Journal.WaitAsync(position, cancellationToken))
+        for (; ; await feed.WaitAsync(position, filter, cancellationToken))
         {
             await Task.Delay(SummaryInterval, timeProvider, cancellationToken);
             var (summary, end) = (new WatchEventsResponse(), state.Journal.End);
             do
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                (var items, position) = feed.Read(position, filter);
+                (var items, position) = await feed.ReadAsync(position, filter, cancellationToken);
                 foreach (var (message, _) in items)
                 {
                     summary.Counts[message.Type] = summary.Counts.GetValueOrDefault(message.Type) + 1;

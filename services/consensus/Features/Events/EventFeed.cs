@@ -11,12 +11,12 @@ namespace Cluster.Consensus.Events;
 internal sealed record EventPage(List<(Event Event, JournalEntry Entry)> Items, JournalPosition Position);
 
 /// <summary>The one source of events for watchers, Dapr and webhooks. A reader costs one page of memory. Thread-safe.</summary>
-internal sealed class EventFeed(PinStore state, CopyDemand demand, TimeProvider timeProvider)
+internal sealed class EventFeed(PinStore state, CopyDemand demand, OwnerEventIndex index, TimeProvider timeProvider)
 {
     private const string Oldest = "oldest";
 
     /// <summary>A reader whose filter passes nothing gets a new cursor after so many bytes, before its own is trimmed away.</summary>
-    private const ulong MaxSkippedBytes = 1 << 20;
+    internal const ulong MaxSkippedBytes = 1 << 20;
 
     /// <summary>Returns the next page after a position. It starts with a reset if the journal does not have the position.</summary>
     public EventPage Read(JournalPosition position, EventFilter filter)
@@ -47,6 +47,32 @@ internal sealed class EventFeed(PinStore state, CopyDemand demand, TimeProvider 
         return new(items, position);
     }
 
+    /// <summary>Returns the next page as <see cref="Read"/> does. For a user, it passes over the entries of others unread.</summary>
+    public async ValueTask<EventPage> ReadAsync(JournalPosition position, EventFilter filter, CancellationToken cancellationToken)
+    {
+        if (filter.Owner is not { } owner)
+            return Read(position, filter);
+        await index.CatchUpAsync(cancellationToken);
+        var (offsets, end) = index.ListAfter(owner, position);
+        var (items, bytes, reached) = (new List<(Event, JournalEntry)>(), 0, position);
+        foreach (var entry in state.Journal.ListAt(offsets).TakeWhile(_ => bytes < EventJournal.PageBytes))
+        {
+            (bytes, reached) = (bytes + entry.Body.Length, entry.Position);
+            if (filter.Apply(entry, state) is { } message)
+                items.Add((message, entry));
+        }
+
+        // The position is checked last, because the journal may have been trimmed while the entries were read.
+        if (!state.Journal.Contains(position))
+            return Read(position, filter);
+        return new(items, bytes < EventJournal.PageBytes ? end ?? reached : reached);
+    }
+
+    /// <summary>Completes when a reader may have something to read after a position, or needs a new cursor.</summary>
+    public Task WaitAsync(JournalPosition position, EventFilter filter, CancellationToken cancellationToken) => filter.Owner is { } owner
+        ? index.WaitForOwnerAsync(owner, position, cancellationToken)
+        : state.Journal.WaitAsync(position, cancellationToken);
+
     /// <summary>Returns an empty page at once, then pages until it is cancelled.</summary>
     public async IAsyncEnumerable<EventPage> WatchAsync(
         string cursor, EventFilter filter, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -54,10 +80,10 @@ internal sealed class EventFeed(PinStore state, CopyDemand demand, TimeProvider 
         var position = Locate(cursor);
         using var interest = filter.NeedsCopies ? demand.Hold() : null;
         yield return new([], position);
-        for (var sent = position; ; await state.Journal.WaitAsync(position, cancellationToken))
+        for (var sent = position; ; await WaitAsync(position, filter, cancellationToken))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var page = Read(position, filter);
+            var page = await ReadAsync(position, filter, cancellationToken);
             position = page.Position;
             if (page.Items.Count == 0 && position.Offset - sent.Offset < MaxSkippedBytes)
                 continue;

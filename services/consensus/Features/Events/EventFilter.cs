@@ -31,6 +31,17 @@ internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = n
         return new(scope.MayWritePinset && names.Count == 0 ? types.Concat(AuditTypes.All).ToHashSet() : types, scope.Owner, cid);
     }
 
+    /// <summary>Returns the users with the role <c>pin</c> to whom <see cref="Apply"/> may show an entry, unless it is a reset.</summary>
+    public static IEnumerable<string> ListOwners(in JournalEntry entry, StateSnapshot snapshot)
+    {
+        if (entry.Kind != JournalKind.Observed)
+            return entry.Owner.Length > 0 ? [entry.Owner] : [];
+        var message = Event.Parser.ParseFrom(entry.Body.Span);
+        if (message.Site.Length > 0)
+            return message.Owner.Length > 0 ? [message.Owner] : [];
+        return IsOfPin(message) ? snapshot.Owned.GetOwners(Cid.Parse(message.Cid)) : [];
+    }
+
     /// <summary>Returns the event of an entry; null if it is not for this reader.</summary>
     public Event? Apply(in JournalEntry entry, PinStore state)
     {
@@ -58,6 +69,8 @@ internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = n
             message.ErrorCause = OlderPeerErrors.RecognizeStatus(message.Reason).ToName();
         return message;
     }
+
+    private static bool IsOfPin(Event message) => message.Type.StartsWith("pin.", StringComparison.Ordinal);
 
     private bool IsSelected(Event message) => Types.Contains(message.Type) && (!Cid.IsDefined || message.Cid == Cid.ToString());
 
@@ -96,7 +109,7 @@ internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = n
             return message;
         if (message.Site.Length > 0)
             return message.Owner == Owner ? message : null;
-        if (!message.Type.StartsWith("pin.", StringComparison.Ordinal))
+        if (!IsOfPin(message))
             return null;
 
         // Labels and earlier events of the shared pin would reveal other users.

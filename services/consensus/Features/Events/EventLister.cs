@@ -5,7 +5,7 @@ using Cluster.Pinset.Journal;
 
 namespace Cluster.Consensus.Events;
 
-/// <summary>Makes pages of past events. The size of the journal bounds the work for one.</summary>
+/// <summary>Makes pages of past events. The size of the journal bounds the work for one, and a user's costs only its own entries.</summary>
 internal static class EventLister
 {
     private const int DefaultPageSize = 100;
@@ -17,10 +17,29 @@ internal static class EventLister
     public static bool IsAboutPin(this Event message) =>
         message.Cid.Length > 0 && message.Type != EventTypes.JobEnded && !AuditTypes.All.Contains(message.Type);
 
+    /// <summary>Makes a page from all entries of the journal.</summary>
     public static ListEventsResponse List(
-        PinStore state, ListEventsRequest request, EventFilter filter, CancellationToken cancellationToken)
+        PinStore state, ListEventsRequest request, EventFilter filter, CancellationToken cancellationToken) =>
+        List(state, request, filter, state.Journal.End, state.Journal.ListBackFrom, cancellationToken);
+
+    /// <summary>Makes a page. For a reader with the role <c>pin</c>, it reads only the entries that the index has for it.</summary>
+    public static async Task<ListEventsResponse> ListAsync(
+        PinStore state, OwnerEventIndex index, ListEventsRequest request, EventFilter filter, CancellationToken cancellationToken)
     {
-        var start = state.Journal.End;
+        if (filter.Owner is not { } owner)
+            return List(state, request, filter, cancellationToken);
+        var end = await index.CatchUpAsync(cancellationToken);
+        return List(state, request, filter, end, from => state.Journal.ListAt(index.ListBackFrom(owner, from)), cancellationToken);
+    }
+
+    private static ListEventsResponse List(
+        PinStore state,
+        ListEventsRequest request,
+        EventFilter filter,
+        JournalPosition start,
+        Func<JournalPosition, IEnumerable<JournalEntry>> listBackFrom,
+        CancellationToken cancellationToken)
+    {
         if (request.PageSize < 0)
             throw new ClusterException(ClusterErrorKind.InvalidArgument, "page_size must not be negative");
         if (request.PageToken.Length > 0 && !(JournalPosition.TryParse(request.PageToken, out start) && !state.Journal.IsForeign(start)))
@@ -29,7 +48,7 @@ internal static class EventLister
         var response = new ListEventsResponse { Cursor = start.ToString() };
         var groups = new Dictionary<(string Type, string Change, string Author, long Minute), (int Count, Event Last)>();
         var bytes = 0;
-        foreach (var entry in state.Journal.ListBackFrom(start))
+        foreach (var entry in listBackFrom(start))
         {
             cancellationToken.ThrowIfCancellationRequested();
             if (filter.Apply(entry, state) is not { } message || (request.Author.Length > 0 && message.Author != request.Author))

@@ -14,6 +14,7 @@ internal static class EventsRegistration
     public static void AddEvents(this IServiceCollection services, Identity identity)
     {
         services.AddSingleton<CopyDemand>();
+        services.AddWorker<OwnerEventIndex>();
         services.AddSingleton<EventFeed>();
         services.AddSingleton<WatchRunner>();
         services.AddWorker<CopyObserver>();
