@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Workers;
 
 namespace Cluster.Gateway.Access;
 
@@ -13,7 +15,13 @@ public sealed class KeyRing(TimeProvider timeProvider) : IDisposable
 
     private readonly Lock _lock = new();
     private readonly TaskCompletionSource _known = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile Dictionary<string, KeyGrant> _grants = [];
+    private readonly ConcurrentDictionary<string, KeyGrant> _grants = [];
+
+    /// <summary>The rate that the keys of a user share, and the number of these keys.</summary>
+    private readonly Dictionary<(string? User, int PerSecond), (RequestRate Rate, int Keys)> _rates = [];
+
+    private TaskCompletionSource _applied = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private DateTimeOffset _nextExpiry = DateTimeOffset.MaxValue;
     private (long Run, long Number) _version;
     private ITimer? _expiry;
 
@@ -23,7 +31,7 @@ public sealed class KeyRing(TimeProvider timeProvider) : IDisposable
     /// <summary>The access without credentials; null while the APIs are closed.</summary>
     internal KeyGrant? OpenGrant => _grants.GetValueOrDefault(Anonymous);
 
-    /// <summary>Takes over a list unless it is outdated, and ends the requests that it no longer allows.</summary>
+    /// <summary>Takes over a list or the changes of one unless it is outdated, and ends the requests that it no longer allows.</summary>
     public void Apply(WatchAccessResponse access)
     {
         ArgumentNullException.ThrowIfNull(access);
@@ -32,21 +40,18 @@ public sealed class KeyRing(TimeProvider timeProvider) : IDisposable
             if (access.Run == _version.Run && access.Version < _version.Number)
                 return;
             _version = (access.Run, access.Version);
-            var (old, grants) = (_grants, new Dictionary<string, KeyGrant>());
-            var rates = old.Values.DistinctBy(grant => grant.Rate)
-                .ToDictionary(grant => (grant.Caller?.User, grant.Rate.PerSecond), grant => grant.Rate);
-            foreach (var key in access.Closed ? access.Grants : access.Grants.Append(new() { Hash = Anonymous }))
-            {
-                var limit = (key.Caller?.User, key.MaxRequestsPerSecond);
-                var rate = rates[limit] = rates.GetValueOrDefault(limit) ?? new RequestRate(key.MaxRequestsPerSecond, timeProvider);
-                var ended = old.TryGetValue(key.Hash, out var before) && Equals(before.Caller, key.Caller) ? before.Ended : new();
-                grants[key.Hash] = new KeyGrant(key.Caller, key.Expires?.ToDateTimeOffset() ?? DateTimeOffset.MaxValue, rate, ended);
-            }
 
-            _grants = grants;
-            foreach (var (_, grant) in old.Where(pair => grants.GetValueOrDefault(pair.Key)?.Ended != pair.Value.Ended))
-                grant.Ended.Cancel();
+            // Requests are decided meanwhile, so access is taken away before any is given.
+            var listed = access.Grants.Select(static key => key.Hash);
+            foreach (var hash in access.Partial ? access.Removed : _grants.Keys.Except(listed.Append(Anonymous)))
+                Remove(hash);
+            if (access.Closed)
+                Remove(Anonymous);
+            foreach (var key in access.Closed ? access.Grants : access.Grants.Append(new() { Hash = Anonymous }))
+                Put(key);
             EndExpired();
+            _applied.SetResult();
+            _applied = new(TaskCreationOptions.RunContinuationsAsynchronously);
         }
 
         _known.TrySetResult();
@@ -62,6 +67,24 @@ public sealed class KeyRing(TimeProvider timeProvider) : IDisposable
         return WhenKnown.IsCompleted;
     }
 
+    /// <summary>Waits until a version of the keys has been applied, or until a timeout has passed.</summary>
+    internal async Task WaitForVersionAsync(long run, long number, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(timeout, timeProvider, cancellationToken);
+        while (!deadline.Token.IsCancellationRequested)
+        {
+            Task applied;
+            lock (_lock)
+            {
+                if (_version.Run == run && _version.Number >= number)
+                    return;
+                applied = _applied.Task;
+            }
+
+            await applied.WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
     /// <summary>Returns null for a key that is unknown or has expired.</summary>
     internal KeyGrant? Find(string secret) => FindByHash(KeySecret.Hash(secret));
 
@@ -69,23 +92,59 @@ public sealed class KeyRing(TimeProvider timeProvider) : IDisposable
     internal KeyGrant? FindByHash(string hash) => _grants.TryGetValue(hash, out var grant)
         && timeProvider.GetUtcNow() < grant.Expires && !grant.Ended.IsCancellationRequested ? grant : null;
 
+    private void Put(WatchAccessResponse.Types.Grant key)
+    {
+        var limit = (key.Caller?.User, key.MaxRequestsPerSecond);
+        var (rate, keys) = _rates.TryGetValue(limit, out var shared) ? shared : (new(key.MaxRequestsPerSecond, timeProvider), 0);
+        _rates[limit] = (rate, keys + 1);
+
+        var before = _grants.GetValueOrDefault(key.Hash);
+        var ended = before is not null && Equals(before.Caller, key.Caller) ? before.Ended : new();
+        var grant = _grants[key.Hash] = new KeyGrant(key.Caller, key.Expires?.ToDateTimeOffset() ?? DateTimeOffset.MaxValue, rate, ended);
+        _nextExpiry = grant.Expires < _nextExpiry ? grant.Expires : _nextExpiry;
+        if (before is null)
+            return;
+        ReleaseRate(before);
+        if (before.Ended != ended)
+            before.Ended.Cancel();
+    }
+
+    private void Remove(string hash)
+    {
+        if (!_grants.TryRemove(hash, out var grant))
+            return;
+        ReleaseRate(grant);
+        grant.Ended.Cancel();
+    }
+
+    private void ReleaseRate(KeyGrant grant)
+    {
+        var limit = (grant.Caller?.User, grant.Rate.PerSecond);
+        if (_rates.Remove(limit, out var shared) && shared.Keys > 1)
+            _rates[limit] = (shared.Rate, shared.Keys - 1);
+    }
+
     private void EndExpired()
     {
         lock (_lock)
         {
-            var (now, next) = (timeProvider.GetUtcNow(), DateTimeOffset.MaxValue);
-            foreach (var grant in _grants.Values)
+            var now = timeProvider.GetUtcNow();
+            if (_nextExpiry <= now)
             {
-                if (grant.Expires <= now)
-                    grant.Ended.Cancel();
-                else if (grant.Expires < next)
-                    next = grant.Expires;
+                _nextExpiry = DateTimeOffset.MaxValue;
+                foreach (var (_, grant) in _grants)
+                {
+                    if (grant.Expires <= now)
+                        grant.Ended.Cancel();
+                    else if (grant.Expires < _nextExpiry)
+                        _nextExpiry = grant.Expires;
+                }
             }
 
-            if (next == DateTimeOffset.MaxValue)
+            if (_nextExpiry == DateTimeOffset.MaxValue)
                 return;
             _expiry ??= timeProvider.CreateTimer(_ => EndExpired(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-            _expiry.Change(next - now < MaxExpiryDelay ? next - now : MaxExpiryDelay, Timeout.InfiniteTimeSpan);
+            _expiry.Change(_nextExpiry - now < MaxExpiryDelay ? _nextExpiry - now : MaxExpiryDelay, Timeout.InfiniteTimeSpan);
         }
     }
 }

@@ -11,7 +11,10 @@ public static class SystemRecordKinds
     [
         new RequestKind(),
         new CachedRecordKind((byte)'k', ClusterJob.CidPrefix, LoadJobs),
-        new CachedRecordKind((byte)'y', AccessRecordCodec.CidPrefix, static (store, records) => store.Access.Load(records)),
+        new CachedRecordKind((byte)'y', AccessRecordCodec.CidPrefix, static (store, records) => store.Access.Load(records))
+        {
+            Apply = static (store, changes) => store.Access.Apply(changes),
+        },
         new SiteKind(),
         new CachedRecordKind((byte)'N', NameEntryCodec.CidPrefix, static (store, records) => store.Names.Load(records)),
         new CachedRecordKind((byte)'F', FolderRecordCodec.CidPrefix, static (store, records) => store.Folders.Load(records))

@@ -105,7 +105,7 @@ internal sealed class SavedRecordRule(PinStore state, StateSnapshot snapshot, Ap
 
     private Api.RestoreResult DecideKey(ApiKey key, Pin record)
     {
-        if (Select(key.User, _access.Keys.Any(each => each.Hash == key.Hash)) is { } result)
+        if (Select(key.User, _access.Keys.Contains(key)) is { } result)
             return result;
         if (!options.Keys)
             return RestoreResults.Skipped("keys are restored only with --keys");

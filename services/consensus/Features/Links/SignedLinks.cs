@@ -91,7 +91,7 @@ internal sealed class SignedLinks(UrlSigner signer, ReadablePins pins, PinStore 
     private (ApiKey Key, string? Owner)? FindKey(string? id)
     {
         var access = state.Access.Current;
-        return access.Keys.FirstOrDefault(each => each.Id == id) is { } key
+        return id is not null && access.FindKey(id) is { } key
             ? (key, access.Users[key.User].Role == UserRole.Pin ? key.User : null)
             : null;
     }

@@ -33,7 +33,7 @@ public sealed class AccessApiService(
         {
             await WaitForContactAsync(cancellationToken);
             await GetCatchUp().WaitAsync(cancellationToken);
-            while (true)
+            for ((long Keys, long Revocations)? sent = null; ;)
             {
                 // A pending revocation is read before the keys, because it is forgotten when its key has left the pinset.
                 var revoked = pending.Current;
@@ -42,12 +42,24 @@ public sealed class AccessApiService(
                 var (changed, lacksKeys, access) = (closure.WhenChanged, closure.LacksKeys, state.Access.Current);
                 var response = new WatchAccessResponse { Closed = access.IsClosed || lacksKeys, Run = _run };
                 response.Version = access.Version + revoked.Version;
-                var valid = access.Keys.Where(key => !revoked.Ids.Contains(key.Id));
-                response.Grants.Add(valid.Select(key => ToMessage(key, access.Users[key.User])));
+                var changes = sent?.Revocations == revoked.Version ? access.ListKeysChangedAfter(sent.Value.Keys) : null;
+                response.Partial = changes is not null;
+                foreach (var key in changes ?? access.Keys)
+                {
+                    if (access.Keys.TryGetValue(key, out var valid) && !revoked.Ids.Contains(key.Id))
+                        response.Grants.Add(ToMessage(valid, access.Users[valid.User]));
+                    else if (response.Partial)
+                        response.Removed.Add(key.Hash);
+                }
+
+                sent = (access.Version, revoked.Version);
                 await responseStream.WriteAsync(response, cancellationToken);
                 await Task.WhenAny(access.WhenReplaced, changed, revoked.WhenAdded).WaitAsync(cancellationToken);
             }
         });
+
+    public override Task<WatchAccessResponse> GetAccessVersion(WatchAccessRequest request, ServerCallContext context) =>
+        Task.FromResult(new WatchAccessResponse { Run = _run, Version = state.Access.Current.Version + pending.Current.Version });
 
     /// <summary>Delays the first list of an empty peer until another one can have announced that the cluster has keys.</summary>
     private async Task WaitForContactAsync(CancellationToken cancellationToken)

@@ -67,8 +67,9 @@ public sealed class UserAdministration(
         caller,
         () =>
         {
-            var user = GetUser(request.Name).Apply(request.Role, request.Limits);
-            if (user.Role != UserRole.Admin)
+            var before = GetUser(request.Name);
+            var user = before.Apply(request.Role, request.Limits);
+            if (before.Role == UserRole.Admin && user.Role != UserRole.Admin)
                 ThrowIfLockedOut(caller, key => key.User == user.Name);
             return PutAsync(caller, "changed", user, cancellationToken);
         },
@@ -156,9 +157,10 @@ public sealed class UserAdministration(
     {
         // The text may be a secret, so it is not repeated.
         var id = KeySecret.ToId(text);
-        var key = Access.Keys.FirstOrDefault(each => each.Id == id)
+        var key = Access.FindKey(id)
             ?? throw new ClusterException(ClusterErrorKind.NotFound, "there is no key with this ID: see 'keys ls'");
-        ThrowIfLockedOut(caller, each => each == key);
+        if (Access.Users.GetValueOrDefault(key.User)?.Role == UserRole.Admin)
+            ThrowIfLockedOut(caller, each => each == key);
         return key;
     }
 
@@ -216,11 +218,11 @@ public sealed class UserAdministration(
     /// <summary>Checks the caller again, because the gateway has admitted it by the keys from before the peer caught up.</summary>
     private void ThrowIfAccessEnded(Caller? caller, bool wasClosed)
     {
-        var access = Access;
+        var (revoked, access) = (pending.Current.Ids, Access);
         if (caller is null && access.IsClosed && !wasClosed)
             throw new ClusterException(ClusterErrorKind.Denied, $"{Denials.Forbidden}the cluster requires credentials now");
         if (caller is { KeyId.Length: > 0 }
-            && !Keys.Any(key => key.Id == caller.KeyId && access.Users.GetValueOrDefault(key.User)?.Role == UserRole.Admin))
+            && (access.FindKey(caller.KeyId) is not { } key || access.Users[key.User].Role != UserRole.Admin || revoked.Contains(key.Id)))
         {
             throw new ClusterException(ClusterErrorKind.Denied, $"{Denials.Forbidden}the key is revoked, or no longer an administrator's");
         }

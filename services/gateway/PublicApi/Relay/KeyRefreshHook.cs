@@ -7,7 +7,7 @@ using Grpc.Core;
 
 namespace Cluster.Gateway.PublicApi.Relay;
 
-/// <summary>Refreshes the key ring after a change of users or keys, so that the change applies to the client's next request.</summary>
+/// <summary>Waits until the key ring has a change of users or keys, so that the change applies to the client's next request.</summary>
 internal sealed class KeyRefreshHook(ServiceClients peer, KeyRing keys) : IRelayHook
 {
     private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(10);
@@ -23,13 +23,9 @@ internal sealed class KeyRefreshHook(ServiceClients peer, KeyRing keys) : IRelay
     {
         try
         {
-            var (watch, hasMessage) = await peer.OpenAsync(
-                "WatchAccess", options => peer.Access.WatchAccess(new(), options), RefreshTimeout, context.CancellationToken);
-            using (watch)
-            {
-                if (hasMessage)
-                    keys.Apply(watch.ResponseStream.Current);
-            }
+            var latest = await peer.UnaryAsync(
+                "GetAccessVersion", call => peer.Access.GetAccessVersionAsync(new(), call), RefreshTimeout, context.CancellationToken);
+            await keys.WaitForVersionAsync(latest.Run, latest.Version, RefreshTimeout, context.CancellationToken);
         }
         catch (RpcException) when (!context.CancellationToken.IsCancellationRequested)
         {
