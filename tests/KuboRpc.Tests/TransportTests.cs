@@ -48,6 +48,24 @@ public sealed class TransportTests
     }
 
     [Fact]
+    public async Task No_request_waits_for_a_connection_behind_the_reads_of_files()
+    {
+        await using var daemon = new FakeIpfsDaemon(request =>
+            request.Target.Contains("/cat?", StringComparison.Ordinal) ? [new Step.Hang()] : Step.Answer(200, Stat));
+        var address = KuboEndpoint.Parse($"/ip4/127.0.0.1/tcp/{daemon.Port}");
+        await using var client = new KuboClient(new KuboOptions { Address = address, MaxConnections = 1 });
+        using var ended = new CancellationTokenSource();
+
+        var reads = Task.WhenAll(BlockStreamTests.Blocks(2, "files")
+            .Select(block => client.ReadFileAsync(block.Cid, "", 0, 0, static _ => Task.CompletedTask, ended.Token)));
+        await Eventually.HoldsAsync(() => daemon.Received.Count == 2);
+
+        Assert.Equal(new RepoStat(1, 2), await client.RepoStatAsync());
+        await ended.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reads);
+    }
+
+    [Fact]
     public async Task A_host_that_drops_packets_counts_as_an_unavailable_IPFS_daemon()
     {
         // A listener that accepts nothing: when its queue is full, further connections get no response.

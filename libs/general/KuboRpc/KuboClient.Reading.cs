@@ -43,7 +43,7 @@ public sealed partial class KuboClient
         Cid root, string path, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
-        using var response = await _transport.PostAsync($"ls?arg={EscapePath(root, path)}&stream=true", timeout);
+        using var response = await _readerTransport.PostAsync($"ls?arg={EscapePath(root, path)}&stream=true", timeout);
         await foreach (var value in response.ReadValuesAsync())
         {
             timeout.Pause();
@@ -101,7 +101,7 @@ public sealed partial class KuboClient
     private async Task ReadPartsAsync(string target, Func<ReadOnlyMemory<byte>, Task> onRead, CancellationToken cancellationToken)
     {
         using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
-        using var response = await _transport.PostAsync(target, timeout);
+        using var response = await _readerTransport.PostAsync(target, timeout);
 
         // Kubo flushes every few kilobytes, and each part may become a message through four processes.
         await response.ReadPartsAsync(onRead, minBytes: 60 << 10);

@@ -25,6 +25,7 @@ public sealed partial class KuboClient : IKuboStore, IKuboImporter, IAsyncDispos
     private readonly TimeProvider _time;
     private readonly KuboTransport _transport;
     private readonly KuboTransport _originTransport;
+    private readonly KuboTransport _readerTransport;
     private readonly DirectPinLookups _directPins;
     private readonly OriginDialer _origins;
     private readonly GarbageCollectionGate _collection = new();
@@ -46,6 +47,9 @@ public sealed partial class KuboClient : IKuboStore, IKuboImporter, IAsyncDispos
         var dialOptions = options with { MaxConnections = OriginDialer.MaxFirstDials + OriginDialer.MaxRedials };
         _originTransport = new KuboTransport(dialOptions, _observer, _time, Gate);
         _origins = new OriginDialer((origin, token) => SwarmConnectAsync(_originTransport, origin, token), _observer, _time);
+
+        // A client that reads content keeps a connection for as long as it likes, which must not hold up pins. The callers limit the reads.
+        _readerTransport = new KuboTransport(options with { MaxConnections = int.MaxValue }, _observer, _time, Gate);
     }
 
     /// <summary>Limits requests while the IPFS daemon is down.</summary>
@@ -102,6 +106,7 @@ public sealed partial class KuboClient : IKuboStore, IKuboImporter, IAsyncDispos
     {
         await _origins.DisposeAsync();
         _originTransport.Dispose();
+        _readerTransport.Dispose();
         _transport.Dispose();
     }
 }

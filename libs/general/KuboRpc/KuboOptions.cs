@@ -32,7 +32,7 @@ public sealed record KuboOptions
     /// <summary>Timeout for connecting, for a host that is off or drops packets.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Maximum number of connections to the IPFS daemon; further requests wait. The dials of origins do not count.</summary>
+    /// <summary>Maximum number of connections to the IPFS daemon; further requests wait. Dials and reads of files do not count.</summary>
     public int MaxConnections { get; init; } = 512;
 
     /// <summary>A <c>block/put</c> request ends when no block arrives for this time, so that its blocks are acknowledged.</summary>

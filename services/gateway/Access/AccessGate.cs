@@ -35,6 +35,7 @@ internal sealed class AccessGate(Authentication? passwords, KeyRing? keys, TimeP
     }
 
     /// <summary>Sets the <see cref="CurrentCaller"/> of a known key and returns null, or returns the error for the client.</summary>
+    /// <remarks>An admitted request must await <see cref="RequestContext.WaitForRateAsync"/> before it does any work.</remarks>
     public static (int Status, string Message)? Admit(RequestContext context, KeyGrant grant, Permission permission)
     {
         if (grant.Caller is { } caller)
@@ -46,12 +47,14 @@ internal sealed class AccessGate(Authentication? passwords, KeyRing? keys, TimeP
                 return (403, $"{Denials.Forbidden}the role {caller.Role.ToString().ToLowerInvariant()} does not allow this request");
             }
 
-            if (!grant.Rate.TryTake())
+            if (grant.Rate.TryTake() is not { } delay)
             {
                 context.SetCause(ErrorCause.RateLimited);
                 context.ResponseHeaders.RetryAfter = "1";
                 return (429, $"too many requests: {caller.User} may send {grant.Rate.PerSecond} a second");
             }
+
+            context.RateDelay = delay;
         }
 
         context.AbortWhenAccessEnds(grant.Ended.Token);

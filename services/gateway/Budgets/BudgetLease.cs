@@ -22,11 +22,20 @@ internal sealed class BudgetLease(RequestBudgets budgets, TimeProvider timeProvi
     private bool _hasFolder;
     private bool _isDisposed;
 
-    /// <summary>Whether the request counts as a list or an upload, which covers its buffers.</summary>
+    /// <summary>Whether the request counts as a list, an upload or a read, which covers its buffers.</summary>
     public bool HasSlot { get; private set; }
 
     /// <summary>The user of the request, if its role is <c>pin</c>.</summary>
     public string? Owner { get; init; }
+
+    /// <summary>The user of the request, whatever its role. Requests without credentials are one party.</summary>
+    public string Party { get => field ?? Owner ?? string.Empty; init; }
+
+    /// <summary>Whether the request is known to transfer little, so that it will soon return its slot.</summary>
+    public bool IsShort { get; set; }
+
+    /// <summary>The reading of a monotonic clock.</summary>
+    public TimeSpan Now => timeProvider.GetElapsedTime(0);
 
     public bool IsStalled => Volatile.Read(ref _waits) > 0 && timeProvider.GetElapsedTime(Volatile.Read(ref _progressTime)) >= StallTimeout;
 
@@ -113,6 +122,7 @@ internal sealed class BudgetLease(RequestBudgets budgets, TimeProvider timeProvi
         budgets.Lists.Release(this);
         budgets.UploadBytes.Release(this);
         budgets.Uploads.Release(this);
+        budgets.Reads.Release(this);
         budgets.Downloads.Release(this);
     }
 

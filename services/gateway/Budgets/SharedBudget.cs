@@ -1,10 +1,11 @@
 using Cluster.Gateway.Http;
+using Cluster.Hosting.Sharing;
 
 namespace Cluster.Gateway.Budgets;
 
 /// <summary>
-/// An amount that concurrent requests share. When it runs out, stalled clients lose their part. A user with the role <c>pin</c> gets a
-/// quarter of it and of its queue at most. Thread-safe.
+/// An amount that concurrent requests share. When it runs out, stalled clients lose their part, and what becomes free goes to the user who
+/// holds the least. A user with the role <c>pin</c> gets a quarter of it and of its queue at most. Thread-safe.
 /// </summary>
 /// <param name="capacity">The whole amount.</param>
 /// <param name="unit">The plural of the counted thing, for errors.</param>
@@ -19,12 +20,18 @@ internal sealed class SharedBudget(long capacity, string unit)
     private static readonly TimeSpan EvictionInterval = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<BudgetLease, long> _held = [];
-    private readonly Dictionary<string, long> _owned = [];
-    private readonly LinkedList<(BudgetLease Lease, long Amount, TaskCompletionSource Admitted)> _queue = [];
+    private readonly FairShare<string> _share = new();
+    private readonly Dictionary<string, LinkedList<Waiter>> _queues = [];
     private readonly Lock _lock = new();
-    private long _used;
+    private int _queued;
 
     public long Capacity => capacity;
+
+    /// <summary>
+    /// The amount beyond the capacity for users who hold nothing. A crowd of such users can fill that too, so there is as much again for
+    /// their short requests.
+    /// </summary>
+    public long Reserve { get; init; }
 
     /// <summary>Returns the amount that all requests of a lease's user may hold.</summary>
     public long GetLimit(BudgetLease lease) => lease.Owner is null ? capacity : Math.Max(1, capacity / Shares);
@@ -64,19 +71,16 @@ internal sealed class SharedBudget(long capacity, string unit)
         }
     }
 
-    /// <summary>Takes an amount in the order of arrival. One free unit suffices, so that small requests cannot starve large ones.</summary>
+    /// <summary>Takes an amount in the user's turn. One free unit suffices, so that small requests cannot starve large ones.</summary>
     /// <exception cref="LimitException">The queue is full, or no unit became free in time.</exception>
     public async ValueTask EnterAsync(BudgetLease lease, long amount, TimeProvider timeProvider, CancellationToken cancellationToken)
     {
-        LinkedListNode<(BudgetLease Lease, long Amount, TaskCompletionSource Admitted)> entry;
+        LinkedListNode<Waiter> entry;
         lock (_lock)
         {
             if (_held.ContainsKey(lease) || TryAdd(lease, amount, needed: 1))
                 return;
-            int ofOwner = lease.Owner is null ? 0 : _queue.Count(queued => queued.Lease.Owner == lease.Owner);
-            if (_queue.Count == MaxQueued || ofOwner == MaxQueued / Shares)
-                throw CreateError(lease, 1);
-            entry = _queue.AddLast((lease, amount, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)));
+            entry = Enqueue(lease, amount);
         }
 
         try
@@ -96,7 +100,7 @@ internal sealed class SharedBudget(long capacity, string unit)
         finally
         {
             lock (_lock)
-                entry.List?.Remove(entry);
+                Dequeue(entry);
         }
     }
 
@@ -105,22 +109,48 @@ internal sealed class SharedBudget(long capacity, string unit)
     {
         lock (_lock)
         {
-            if (_held.Remove(lease, out long amount))
-                Count(lease, -amount);
-            for (var next = _queue.First; next is { } entry && _used < capacity;)
+            if (!_held.Remove(lease, out long amount))
+                return;
+            _share.Release(lease.Party, amount, lease.Now);
+            while (_share.Waiting.Select(party => _queues[party].First!).FirstOrDefault(first => Fits(first.Value.Lease, 1)) is { } next)
             {
-                next = entry.Next;
-                if (!TryAdd(entry.Value.Lease, entry.Value.Amount, needed: 1))
-                    continue;
-                _queue.Remove(entry);
-                entry.Value.Admitted.SetResult();
+                Add(next.Value.Lease, next.Value.Amount);
+                Dequeue(next);
+                next.Value.Admitted.SetResult();
             }
         }
     }
 
+    private LinkedListNode<Waiter> Enqueue(BudgetLease lease, long amount)
+    {
+        // A few users can fill the queue, so there is as much room again for those who have no request in it.
+        var queue = _queues.GetValueOrDefault(lease.Party) ?? [];
+        if (_queued >= (queue.Count == 0 ? 2 * MaxQueued : MaxQueued) || (lease.Owner is not null && queue.Count == MaxQueued / Shares))
+            throw CreateError(lease, 1);
+        _queues[lease.Party] = queue;
+        _queued++;
+        _share.SetWaiting(lease.Party, true, lease.Now);
+        return queue.AddLast(new Waiter(lease, amount, new(TaskCreationOptions.RunContinuationsAsynchronously)));
+    }
+
+    private void Dequeue(LinkedListNode<Waiter> entry)
+    {
+        if (entry is not { List: { } queue, Value.Lease: var lease })
+            return;
+        queue.Remove(entry);
+        _queued--;
+        if (queue.Count > 0)
+            return;
+        _queues.Remove(lease.Party);
+        _share.SetWaiting(lease.Party, false, lease.Now);
+    }
+
+    private bool Fits(BudgetLease lease, long needed) =>
+        _share.Fits(lease.Party, needed, capacity, lease.IsShort ? 2 * Reserve : Reserve) && !PassesShare(lease, needed);
+
     private bool TryAdd(BudgetLease lease, long amount, long needed)
     {
-        if (_used + needed > capacity || PassesShare(lease, needed))
+        if (!Fits(lease, needed))
             return false;
         Add(lease, amount);
         return true;
@@ -141,19 +171,12 @@ internal sealed class SharedBudget(long capacity, string unit)
 
     private void Add(BudgetLease lease, long amount)
     {
-        Count(lease, amount);
+        _share.Take(lease.Party, amount, lease.Now);
         _held[lease] = _held.GetValueOrDefault(lease) + amount;
     }
 
-    private void Count(BudgetLease lease, long amount)
-    {
-        _used += amount;
-        if (lease.Owner is { } owner && (_owned[owner] = _owned.GetValueOrDefault(owner) + amount) == 0)
-            _owned.Remove(owner);
-    }
-
     private bool PassesShare(BudgetLease lease, long amount) =>
-        lease.Owner is { } owner && _owned.GetValueOrDefault(owner) + amount > GetLimit(lease);
+        lease.Owner is not null && _share.HeldBy(lease.Party) + amount > GetLimit(lease);
 
     private bool TryEvict(BudgetLease wanting, long amount)
     {
@@ -180,4 +203,6 @@ internal sealed class SharedBudget(long capacity, string unit)
                 : new(503, $"this peer is busy with its limit of {capacity} {unit}: try again later");
         }
     }
+
+    private sealed record Waiter(BudgetLease Lease, long Amount, TaskCompletionSource Admitted);
 }

@@ -55,7 +55,7 @@ public sealed class ServiceClients
         Cluster = new(WithCaller(channels, ServiceName.Consensus));
         PinningService = new(WithCaller(channels, ServiceName.Consensus));
         Search = new(WithCaller(channels, ServiceName.Consensus));
-        Files = new(WithCaller(channels, ServiceName.Connector));
+        Files = new(WithCaller(bulkChannels, ServiceName.Connector));
         StoredBlocks = new(channels(ServiceName.Connector));
         Monitor = new(WithCaller(channels, ServiceName.Monitor));
         RemovedPins = new(WithCaller(channels, ServiceName.Consensus));
@@ -92,7 +92,7 @@ public sealed class ServiceClients
     /// <summary>Client for the progress of unpins.</summary>
     public SearchService.SearchServiceClient Search { get; }
 
-    /// <summary>Client for reading content.</summary>
+    /// <summary>Client for reading content. Its streams buffer little, because each slow reader fills its own.</summary>
     public FileService.FileServiceClient Files { get; }
 
     /// <summary>The blocks of the local IPFS daemon.</summary>

@@ -289,15 +289,24 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         {
             case Router.RouteMatch.Found:
                 exchange.Parameters = parameters;
-                return route!.Handler(exchange);
+                return RunAsync(route!.Handler, exchange);
             case var _ when options.Fallback is { } fallback:
-                return fallback(exchange);
+                return RunAsync(fallback, exchange);
             case Router.RouteMatch.MethodNotAllowed:
                 exchange.SendEmpty(405, json: false);
                 return ValueTask.CompletedTask;
             default:
                 return exchange.SendErrorAsync(404, ErrorCause.UnknownMethod, "not found");
         }
+    }
+
+    private static ValueTask RunAsync(RequestHandler handler, RequestContext exchange) =>
+        exchange.RateDelay > TimeSpan.Zero ? RunLaterAsync(handler, exchange) : handler(exchange);
+
+    private static async ValueTask RunLaterAsync(RequestHandler handler, RequestContext exchange)
+    {
+        await exchange.WaitForRateAsync().ConfigureAwait(false);
+        await handler(exchange).ConfigureAwait(false);
     }
 
     private async ValueTask HandleWithKeysAsync(RequestContext exchange)

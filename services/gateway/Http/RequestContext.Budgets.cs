@@ -9,6 +9,8 @@ public sealed partial class RequestContext
     // Even a short upload needs the buffers of its parser and of one chunk.
     private const long UploadBufferBytes = 512 << 10;
 
+    private const long MaxShortBytes = 1 << 20;
+
     private BudgetLease? _lease;
     private BudgetedOutput? _output;
 
@@ -16,7 +18,21 @@ public sealed partial class RequestContext
 
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 
-    private BudgetLease Lease => _lease ??= new BudgetLease(Budgets, Time, Abort) { Owner = CurrentCaller.Owner };
+    /// <summary>The time for which this request has to wait, because its user has exceeded its rate.</summary>
+    internal TimeSpan RateDelay { get; set; }
+
+    private BudgetLease Lease => _lease ??= new BudgetLease(Budgets, Time, Abort)
+    {
+        Owner = CurrentCaller.Owner,
+        Party = CurrentCaller.Value?.User ?? string.Empty,
+    };
+
+    /// <summary>Waits until the rate of the user allows this request.</summary>
+    internal Task WaitForRateAsync()
+    {
+        (var delay, RateDelay) = (RateDelay, TimeSpan.Zero);
+        return delay > TimeSpan.Zero ? Task.Delay(delay, Time, Aborted) : Task.CompletedTask;
+    }
 
     /// <inheritdoc cref="BudgetLease.Reserve"/>
     internal void Reserve(long bytes) => Lease.Reserve(bytes);
@@ -36,12 +52,18 @@ public sealed partial class RequestContext
     internal ValueTask BeginUploadAsync()
     {
         long queued = Math.Min(RequestHeaders.ContentLength ?? long.MaxValue, MemoryBudget.BytesPerUpload - UploadBufferBytes);
+        Lease.IsShort = RequestHeaders.ContentLength <= MaxShortBytes;
         return Lease.EnterUploadAsync(UploadBufferBytes + queued, Aborted);
     }
 
-    /// <summary>Waits until this request may read content through the public API, which counts among the uploads.</summary>
+    /// <summary>Waits until this request may run as one of the concurrent reads of content through the public API.</summary>
+    /// <param name="length">The number of bytes to read; 0 if it is unknown.</param>
     /// <exception cref="LimitException">The peer stays busy.</exception>
-    internal ValueTask BeginReadAsync() => Lease.EnterUploadAsync(MemoryBudget.BytesPerRead, Aborted);
+    internal ValueTask BeginReadAsync(long length = 0)
+    {
+        Lease.IsShort = length is > 0 and <= MaxShortBytes;
+        return Lease.EnterAsync(Budgets.Reads, Aborted);
+    }
 
     /// <summary>
     /// Reserves memory for a large folder until the request ends. A response that has begun can no longer ask the client to come back
@@ -64,7 +86,7 @@ public sealed partial class RequestContext
     {
         EndRevocation();
         _lease?.Dispose();
-        (_lease, _output) = (null, null);
+        (_lease, _output, RateDelay) = (null, null, TimeSpan.Zero);
         if (buffer.Capacity > MaxRetainedBufferSize)
             buffer = new PooledBufferWriter(1024);
     }

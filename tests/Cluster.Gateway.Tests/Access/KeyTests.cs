@@ -82,18 +82,59 @@ public sealed class KeyTests : IDisposable
             server.Get("/version", $"Authorization: Basic {Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(login))}").Status;
     }
 
+    [Theory]
+    [InlineData(2, 10)]
+    [InlineData(1000, 128)]
+    public void A_rate_delays_a_bounded_number_of_requests_and_recovers_with_time(int perSecond, int delayed)
+    {
+        var rate = new RequestRate(perSecond, _timeProvider);
+        var expected = Enumerable.Range(1 - perSecond, perSecond + delayed).Select(place => (double)Math.Max(0, place) / perSecond);
+        Assert.All(expected, seconds => Assert.Equal(TimeSpan.FromSeconds(seconds), rate.TryTake()));
+        Assert.Null(rate.TryTake());
+        _timeProvider.Advance(TimeSpan.FromSeconds(6));
+        Assert.Equal(TimeSpan.Zero, rate.TryTake());
+    }
+
     [Fact]
-    public async Task A_rate_outlasts_other_changes_and_recovers_with_time()
+    public async Task A_request_beyond_the_rate_waits_and_one_beyond_the_queue_is_refused()
     {
         await using var server = await StartAsync();
-        _keys.Apply(CreateAccess(rate: 2));
-        Assert.Equal([200, 200, 429], Send(3));
-        _keys.Apply(CreateAccess(rate: 2));
-        Assert.Equal("1", server.Get("/version", WithKey)["Retry-After"]);
-        _timeProvider.Advance(TimeSpan.FromSeconds(0.5));
-        Assert.Equal([200, 429], Send(2));
+        _keys.Apply(CreateAccess(rate: 1));
+        Assert.Equal(200, server.Get("/version", WithKey).Status);
+        var rate = _keys.Find(Secret)!.Rate;
+        Assert.All(Enumerable.Range(0, 5), _ => Assert.NotNull(rate.TryTake()));
+        _keys.Apply(CreateAccess(rate: 1));
+        var refused = server.Get("/version", WithKey);
+        Assert.Equal((429, "1"), (refused.Status, refused["Retry-After"]));
 
-        List<int> Send(int count) => [.. Enumerable.Range(0, count).Select(_ => server.Get("/version", WithKey).Status)];
+        _timeProvider.Advance(TimeSpan.FromSeconds(1));
+        var delayed = Task.Run(() => server.Get("/version", WithKey));
+        await Eventually.HoldsAsync(() => _timeProvider.TimersIn(TimeSpan.FromSeconds(5)) == 1);
+        Assert.False(delayed.IsCompleted);
+        _timeProvider.Advance(TimeSpan.FromSeconds(5));
+        Assert.Equal(200, (await delayed).Status);
+    }
+
+    [Fact]
+    public async Task A_partial_list_changes_only_the_keys_that_it_names()
+    {
+        _keys.Apply(CreateAccess(rate: 2));
+        var (first, second) = (_keys.Find(Secret)!, CreateAccess(rate: 2));
+        (second.Partial, second.Version, second.Grants[0].Hash) = (true, 1, KeySecret.Hash("cmk_2"));
+        var applied = _keys.WaitForVersionAsync(0, 2, Limit, default);
+        _keys.Apply(second);
+        Assert.Same(first, _keys.Find(Secret));
+        Assert.Same(first.Rate, _keys.Find("cmk_2")!.Rate);
+        Assert.False(applied.IsCompleted);
+
+        _keys.Apply(new() { Closed = true, Partial = true, Version = 2, Removed = { KeySecret.Hash(Secret) } });
+        await applied.WaitAsync(Limit);
+        Assert.True(first.Ended.IsCancellationRequested);
+        Assert.Null(_keys.Find(Secret));
+        Assert.Null(_keys.OpenGrant);
+        var ended = _keys.Find("cmk_2")!.Ended;
+        _timeProvider.Advance(TimeSpan.FromHours(1));
+        Assert.True(ended.IsCancellationRequested);
     }
 
     [Fact]

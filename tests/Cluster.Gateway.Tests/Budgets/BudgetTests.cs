@@ -71,7 +71,7 @@ public sealed class BudgetTests
     [Theory]
     [InlineData(1, MemoryBudget.BytesPerUpload, 22)]
     [InlineData(1, 600_000, 128)]
-    [InlineData(16, MemoryBudget.BytesPerUpload, 128)]
+    [InlineData(16, MemoryBudget.BytesPerUpload, 192)]
     public async Task The_memory_of_the_machine_decides_how_many_uploads_run(long gibibytes, long bytes, int expected)
     {
         var budgets = new RequestBudgets(new(gibibytes << 30));
@@ -84,6 +84,45 @@ public sealed class BudgetTests
         await _timeProvider.PassUntilAsync(entering[^1], SharedBudget.QueueTimeout);
 
         Assert.Equal(503, (await Assert.ThrowsAsync<LimitException>(() => entering[^1])).Status);
+    }
+
+    [Fact]
+    public async Task What_becomes_free_goes_to_the_user_who_holds_the_least()
+    {
+        var slots = new SharedBudget(8, "slots");
+        BudgetLease[] running = [.. "aabbccde".Select(user => CreateLease($"{user}"))];
+        await Task.WhenAll(running.Select(lease => lease.EnterAsync(slots, default).AsTask()));
+        Task[] waiting = [.. "def".Select(user => CreateLease($"{user}").EnterAsync(slots, default).AsTask())];
+
+        slots.Release(running[0]);
+
+        Assert.Same(waiting[2], await Task.WhenAny(waiting).WaitAsync(TimeSpan.FromMinutes(1)));
+    }
+
+    [Theory]
+    [InlineData(1, 4, 32, false)]
+    [InlineData(1, 40, 32, true)]
+    [InlineData(1, 1300, 1, true)]
+    [InlineData(24, 8, 160, false)]
+    [InlineData(24, 1300, 1, true)]
+    public async Task A_crowd_of_slow_transfers_leaves_room_for_a_user_who_has_none(long gibibytes, int users, int each, bool onlyShort)
+    {
+        var budgets = new RequestBudgets(new(gibibytes << 30));
+        using var ended = new CancellationTokenSource();
+        Task[] crowd = [.. Enumerable.Range(0, users * each).SelectMany(i => Enter($"u{i / each}", isShort: false))];
+        Assert.Contains(crowd, static request => !request.IsCompleted);
+
+        Assert.All(Enter("bob", onlyShort), static request => Assert.True(request.IsCompletedSuccessfully));
+        await ended.CancelAsync();
+        await Task.WhenAll(crowd).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+        BudgetLease Create(string user, bool isShort) => new(budgets, _timeProvider, () => { }) { Owner = user, IsShort = isShort };
+
+        Task[] Enter(string user, bool isShort) =>
+        [
+            Create(user, isShort).EnterUploadAsync(isShort ? 600_000 : MemoryBudget.BytesPerUpload, ended.Token).AsTask(),
+            Create(user, isShort).EnterAsync(budgets.Reads, ended.Token).AsTask(),
+        ];
     }
 
     [Fact]

@@ -46,6 +46,18 @@ public sealed class ServiceChannels : IDisposable
         this.clock = clock ?? TimeProvider.System;
     }
 
+    /// <summary>
+    /// Keeps the windows of all streams at their initial sizes if every service is on this machine. .NET would widen them up to 16 MiB,
+    /// which only a link with a long round trip needs, and which each slow reader would fill beyond its budget. The switch applies to the
+    /// whole process, and is read when the first HTTP client is created.
+    /// </summary>
+    public static void FixWindowsIfLocal(ServiceEndpoints endpoints)
+    {
+        ArgumentNullException.ThrowIfNull(endpoints);
+        if (ServiceName.All.All(service => endpoints.GetTarget(service) is ServiceEndpoint.Socket))
+            AppContext.SetSwitch("System.Net.SocketsHttpHandler.Http2FlowControl.DisableDynamicWindowSizing", true);
+    }
+
     /// <summary>Returns the call invoker for generated clients: <c>new Tracker.TrackerClient(channels.For(ServiceName.Tracker))</c>.</summary>
     /// <remarks>A unary call without a deadline gets <see cref="DeadlineInterceptor.Default"/>.</remarks>
     public CallInvoker For(ServiceName service) => GetInvoker(service, isBulk: false);

@@ -22,8 +22,10 @@ public sealed record MemoryBudget(long MachineBytes)
     /// <summary>The bytes of large requests and responses. They decide which requests are too large, so all peers have the same.</summary>
     public const long MessageBytes = 32 * MiB;
 
-    /// <summary>The most uploads that a peer accepts at once, however much memory it has.</summary>
-    public const int MaxUploads = 128;
+    /// <summary>Each upload takes a stream to its destinations. With the reserves, they must fit into the 256 of a small peer.</summary>
+    private const int MaxUploads = 192;
+
+    private const int MaxImports = 128;
 
     private const long KiB = 1 << 10;
     private const long MiB = 1 << 20;
@@ -33,8 +35,14 @@ public sealed record MemoryBudget(long MachineBytes)
     /// <summary>The budget of this process. A service sets it at its start, as soon as it has read its configuration.</summary>
     public static MemoryBudget Current { get; internal set; } = Measure(new());
 
-    /// <summary>The bytes of the uploads that clients send to this peer, and of their reads through the public API.</summary>
+    /// <summary>The bytes of the uploads that clients send to this peer.</summary>
     public long UploadBytes => Math.Clamp(MachineBytes / 8, 8 * BytesPerUpload, MaxUploads * BytesPerUpload);
+
+    /// <summary>The number of concurrent uploads, however short they are.</summary>
+    public int Uploads => (int)Math.Max(128, UploadBytes / BytesPerUpload);
+
+    /// <summary>The number of concurrent reads of content through the public API.</summary>
+    public int Reads => (int)Math.Clamp(MachineBytes / 8 / BytesPerRead, 32, 1024);
 
     /// <summary>The bytes that downloads keep about very wide folders. One download at a time may take more.</summary>
     public long FolderBytes => Math.Clamp(MachineBytes / 32, 16 * MiB, 64 * MiB);
@@ -73,6 +81,6 @@ public sealed record MemoryBudget(long MachineBytes)
     {
         // Go frees a written batch only later, and the blocks also pass through buffers of this peer.
         var cost = batchBytes + (batchBytes / 4) + BytesPerUpload;
-        return (int)Math.Clamp(MachineBytes / 4 / cost, 2, MaxUploads);
+        return (int)Math.Clamp(MachineBytes / 4 / cost, 2, MaxImports);
     }
 }

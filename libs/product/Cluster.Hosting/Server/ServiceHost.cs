@@ -132,6 +132,9 @@ public static class ServiceHost
         builder.Logging.AddFilter("Microsoft.Extensions.Hosting.Internal.Host", LogLevel.None);
         // The loggers are needed before the container exists; the same provider serves both.
         var loggers = LoggerFactory.Create(logging => logging.SetMinimumLevel(LogLevel.Trace).AddProvider(new FacilityLoggerProvider(levels, output)));
+        var endpoints = new ServiceEndpoints(options.Folder, options.Variable);
+        // This must precede the first HTTP client, and a follower fetches its configuration with one.
+        ServiceChannels.FixWindowsIfLocal(endpoints);
         // The supervisor has logged the messages about the configuration.
         var (configuration, _) = await ConfigurationFile.LoadAsync(
             options.Folder,
@@ -139,7 +142,6 @@ public static class ServiceHost
             checkTlsFiles: options.Service == ServiceName.Gateway,
             line => ConfigurationLogWriter.Write(loggers, line, options.Supervised),
             cancellationToken);
-        var endpoints = new ServiceEndpoints(options.Folder, options.Variable);
         var consul = ConsulAgent.FromEnvironment(options.Variable, configuration.Cluster.PeerName);
         var endpoint = endpoints.Get(options.Service);
         // Others learn from Consul which port the system has chosen.

@@ -65,6 +65,7 @@ internal sealed class ReaderGate(CallInvoker consensus, KeyRing keys, TimeProvid
 
         if (AccessGate.Admit(context, grant, Permission.ReadOwnPins) is var (status, message))
             throw new ContentException(status, message);
+        await context.WaitForRateAsync();
         if (caller.Role != Role.Pin || _owners.TryGet((caller.User, root), out _))
             return true;
         var started = timeProvider.GetTimestamp();

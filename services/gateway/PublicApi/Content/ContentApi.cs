@@ -48,7 +48,7 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
     {
         ContentReader.Validate(request);
         var target = await _reader.FindAsync(request.Cid, request.Path, context.CancellationToken);
-        await context.GetRequest().BeginReadAsync();
+        await context.GetRequest().BeginReadAsync(request.Length);
         await foreach (var part in _reader.ReadAsync(target, request, context.CancellationToken))
             await responseStream.WriteAsync(new() { Data = part.Data }, context.CancellationToken);
     }

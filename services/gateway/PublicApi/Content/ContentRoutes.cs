@@ -126,7 +126,7 @@ internal sealed class ContentRoutes(ServiceClients peer, ContentLinks links, Can
     private async Task SendBodyAsync(
         RequestContext context, ContentTarget target, ReadContentRequest form, Action setHeaders, CancellationToken cancellationToken)
     {
-        await context.BeginReadAsync();
+        await context.BeginReadAsync(form.Length);
         await using var parts = _reader.ReadAsync(target, form, cancellationToken).GetAsyncEnumerator(cancellationToken);
         var hasPart = await parts.MoveNextAsync();
         setHeaders();

@@ -69,6 +69,8 @@ internal sealed class UploadEndpoint(ServiceClients peer, KeyRing keys, ApiMetho
             return;
         }
 
+        await context.WaitForRateAsync();
+
         // A visitor who knows the bytes of a pin must not be able to erase its labels, nor find out unasked that it exists.
         var options = AddOptions.Parser.ParseFrom(upload.Terms.Options);
         context.Features.Set(new Visitor(SeesExistingPins: options.Merge));
