@@ -17,6 +17,7 @@ public sealed class BenchmarkTests(ITestOutputHelper output)
         ["compare"] = "ROUNDS=1 LISTED=100 PINS=1000 MIB=1 LARGE_MIB=4 FILES=100 BLOCKS=100 bench/compare \"$CLUSTER_OUT\"{,}",
         ["console"] = "bench/console 5000",
         ["copies"] = "PINS=1000 FILES=8 MIB=1 IDLE=1 CLUSTER_REPLICAS_RELEASEDELAY=0s bench/copies",
+        ["crowd"] = "SCALE=0.02 bench/crowd",
         ["deltas"] = "bench/deltas 100",
         ["folders"] = "bench/folders 300 3 2",
         ["far-peers"] = "bench/far-peers 10 1",
