@@ -15,6 +15,7 @@ export const links = {
   peer: (id: string) => `/console/peers/${encodeURIComponent(id)}`,
   activity: (query?: Query) => withQuery('/console/activity', query),
   users: '/console/users',
+  ownKeys: '/console/keys',
   usage: '/console/usage',
   sites: '/console/sites',
   site: (id: string) => `/console/sites/${encodeURIComponent(id)}`,

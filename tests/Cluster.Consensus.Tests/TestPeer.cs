@@ -190,5 +190,7 @@ internal sealed class TestPeer : IAsyncDisposable
         public Task<bool> NamesPeers => Task.FromResult(false);
 
         public bool HasAnnounced(PeerId member, StateOperationKind kind) => true;
+
+        public bool HasAnnounced(PeerId member, string protocol) => !peer.Holders.Older.Contains(member);
     }
 }

@@ -69,6 +69,34 @@ public sealed class OwnerCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_rotation_warns_of_the_links_first_and_renews_the_login()
+    {
+        var old = KeySecret.Create();
+        await using var peer = new StubPeer(StubPeer.Json($$"""{"key":{"previousId":"{{KeySecret.ToId(old)}}"},"secret":"cmk_new"}"""));
+        await File.WriteAllTextAsync(_list, $$"""{"url":"http://127.0.0.1:{{peer.Host.Split('/')[4]}}","key":"{{old}}"}""");
+        var environment = new Dictionary<string, string> { ["IPFS_CLUSTER_LOGIN"] = _list };
+
+        var refused = await CtlResult.OfAsync(["keys", "rotate"], environment);
+        Assert.Contains("share links", refused.Error);
+        Assert.Equal((1, 0), (refused.Exit, peer.Requests.Count));
+
+        Assert.Equal("cmk_new\n", (await CtlResult.OfAsync(["keys", "rotate", "--force"], environment)).Output);
+        Assert.Contains("cmk_new", await File.ReadAllTextAsync(_list));
+    }
+
+    [Fact]
+    public async Task A_restore_that_exceeds_the_quota_fails()
+    {
+        await using var peer = new StubPeer(
+            StubPeer.Json($$$"""{"result":{"removedPins":[{"pin":{"cid":"{{{Cid}}}"},"skipReason":"full","overQuota":true}]}}"""));
+
+        var run = await RunAsync(peer, "pin restore --since 1h");
+
+        Assert.Contains("exceed your limits: 1", run.Error);
+        Assert.Equal(1, run.Exit);
+    }
+
+    [Fact]
     public async Task The_usage_has_exact_numbers_and_no_formula()
     {
         await using var peer = new StubPeer(StubPeer.Json("""

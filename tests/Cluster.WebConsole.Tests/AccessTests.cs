@@ -121,6 +121,49 @@ public sealed class AccessTests(BrowserFixture browser)
     }
 
     [BrowserFact]
+    [Trait("Category", "Long")]
+    public async Task A_user_is_suspended_and_resumed_and_then_restores_a_pin_and_rotates_the_key()
+    {
+        await using var cluster = await ClusterBuilder.DefaultPeers().StartAsync();
+        var (peer, cid) = (cluster.Peer, InlineCids.Create(1, 9));
+        var root = await peer.CreateUserAsync("root", "admin");
+        peer.Http.DefaultRequestHeaders.Authorization = new("Bearer", root);
+        var key = await peer.CreateUserAsync("alice", "pin");
+        peer.Http.DefaultRequestHeaders.Authorization = new("Bearer", key);
+        await peer.PinAsync(cid, "name=draft&expire-in=48h");
+        await using var tab = await browser.OpenAsync(peer);
+        tab.ExpectedErrors.AddRange(["status of 401", "net::ERR_"]);
+        await tab.LoadAsync("/users?name=alice");
+        await tab.SignInAsync(root);
+
+        await tab.PressAsync("Suspend");
+        await tab.SeeAsync("The expiry of 1 pin still applies.");
+        await tab.AuditAsync();
+        await tab.ConfirmAsync("Suspend");
+        await tab.SeeAsync("Suspended");
+        await tab.PressAsync("Resume");
+        await Expect(tab.Control("Suspend")).ToBeVisibleAsync();
+
+        await peer.UnpinAsync(cid);
+        await SwitchUserAsync(tab, "root", key);
+        await tab.PressAsync("Removed pins");
+        await tab.PressAsync(tab.Field("Select draft"), "Space");
+        await tab.PressAsync("Restore 1 pin");
+        await tab.SeeAsync("No pins were removed recently.");
+
+        await tab.PressAsync("alice", tab.Page.GetByRole(AriaRole.Banner));
+        await tab.PressAsync("Your keys");
+        await tab.PressAsync("Rotate");
+        await tab.SeeAsync("so do the share links");
+        await tab.PressAsync("Rotate", tab.Page.GetByRole(AriaRole.Dialog));
+        await tab.SeeAsync("Copy this key now.");
+        await tab.LoadAsync("/pins");
+        await Expect(tab.PinNames).ToHaveTextAsync(["draft"]);
+        using var refused = await peer.Http.GetAsync(new Uri(peer.Rest, "version"));
+        Assert.Equal(401, (int)refused.StatusCode);
+    }
+
+    [BrowserFact]
     public async Task A_password_gives_a_token_whose_end_keeps_what_was_typed()
     {
         await using var cluster = await ClusterBuilder.DefaultPeers()

@@ -22,7 +22,8 @@ internal static class UndoCommands
         Description = """
             Pins removed items again, with their options and on their former peers.
             'pin ls --removed' takes the same arguments and shows them beforehand.
-            With --owner, only the removed pins of that user come back.
+            With --owner, only the removed pins of that user come back. With the role pin
+            you restore what you have removed yourself, as far as your quota allows.
 
             The peers keep the content for replicas.unpin_grace. After that it lasts
             until their IPFS daemons collect garbage. If no peer shows a copy, the
@@ -103,11 +104,12 @@ internal static class UndoCommands
                 .SelectMany(page => page.RemovedPins),
             _ => throw new CommandException("parsing arguments", "give a CID, or --since with a time such as 10m"),
         };
-        var (restored, unconfirmed) = (0L, 0L);
+        var (restored, unconfirmed, overQuota) = (0L, 0L, 0L);
         await foreach (var removed in results)
         {
             restored += removed is { SkipReason: "", ContentUnconfirmed: false } ? 1 : 0;
             unconfirmed += removed.ContentUnconfirmed ? 1 : 0;
+            overQuota += removed.OverQuota ? 1 : 0;
             var result = removed.SkipReason.Length > 0 ? $"skipped: {removed.SkipReason}"
                 : removed.ContentUnconfirmed ? "listed again, but no peer has shown a copy"
                 : "restored";
@@ -116,9 +118,11 @@ internal static class UndoCommands
 
         if (!context.Json)
             await invocation.Output.WriteAsync($"Pins restored: {restored}\n");
+        await invocation.Output.FlushAsync(cancellationToken);
+        if (overQuota > 0)
+            throw new CommandException("restoring", $"pins that exceed your limits: {overQuota}. Make room, and run the command again.");
         if (unconfirmed > 0)
         {
-            await invocation.Output.FlushAsync(cancellationToken);
             throw new CommandException(
                 "restoring",
                 $"pins listed again without a copy: {unconfirmed}. The peers keep searching for their content. "

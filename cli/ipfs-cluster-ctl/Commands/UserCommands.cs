@@ -89,6 +89,8 @@ internal static class UserCommands
                 ],
                 Action = CtlContext.Command(RemoveAsync),
             },
+            SuspensionCommands.Suspend,
+            SuspensionCommands.Resume,
         ],
     };
 

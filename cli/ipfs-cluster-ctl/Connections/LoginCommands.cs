@@ -38,7 +38,7 @@ internal static class LoginCommands
     public static Command Logout { get; } = new("logout", "Forget the URL and the key of the login")
     {
         Description = """
-            The key itself stays valid until an administrator revokes it.
+            The key itself stays valid until it is revoked with 'keys revoke'.
 
             Example:
               ipfs-cluster-ctl logout

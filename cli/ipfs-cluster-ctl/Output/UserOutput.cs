@@ -13,13 +13,18 @@ internal static class UserOutput
         FormatTable([["USER", "ROLE", "PINS", "BYTES", "MAX COPIES", "RATE", "FETCH TIMEOUT"], .. users.Select(GetCells)]);
 
     public static string Format(IEnumerable<Key> keys, DateTimeOffset now) =>
-        FormatTable([["ID", "USER", "CREATED", "EXPIRES", "LABEL"], .. keys.Select(key => GetCells(key, now))]);
+        FormatTable([["ID", "USER", "CREATED", "EXPIRES", "LAST USED", "LABEL"], .. keys.Select(key => GetCells(key, now))]);
 
     public static string Format(IEnumerable<PendingUpload> uploads) =>
         FormatTable([["ID", "USER", "PIECES", "BYTES", "UPDATED"], .. uploads.Select(GetCells)]);
 
+    public static string Format(IEnumerable<ExpiringPin> pins) => FormatTable([["EXPIRES", "CID", "NAME"], .. pins.Select(GetCells)]);
+
     /// <summary>Returns the role of a user, or the word for a removed one who still has pins.</summary>
     public static string FormatRole(User user) => user.Role == UserRole.Unspecified ? "removed" : user.Role.ToString().ToLowerInvariant();
+
+    private static string[] GetCells(ExpiringPin pin) =>
+        [FormatTime(pin.ExpireTime), TerminalText.Escape(pin.Cid), TerminalText.Escape(pin.Name)];
 
     private static string[] GetCells(PendingUpload upload) =>
     [
@@ -33,7 +38,7 @@ internal static class UserOutput
     private static string[] GetCells(User user) =>
     [
         TerminalText.Escape(user.Name),
-        FormatRole(user),
+        FormatRole(user) + (user.SuspendTime is null ? "" : " (suspended)"),
         $"{user.UsedPins}" + (user.Limits.MaxPins > 0 ? $" of {user.Limits.MaxPins}" : ""),
         FormatBytes(user.UsedBytes) + (user.Limits.MaxBytes > 0 ? $" of {FormatBytes(user.Limits.MaxBytes)}" : ""),
         user.Limits.MaxReplication > 0 ? $"{user.Limits.MaxReplication}" : "-",
@@ -47,6 +52,7 @@ internal static class UserOutput
         TerminalText.Escape(key.User),
         FormatTime(key.CreateTime),
         key.ExpireTime is not { } end ? "never" : end.ToDateTimeOffset() <= now ? "expired" : FormatTime(end),
+        key.LastUseTime is { } used ? FormatTime(used) : "-",
         TerminalText.Escape(key.Label),
     ];
 

@@ -75,12 +75,10 @@ export function PinsPage() {
               {text.pins.showNew(added)}
             </Button>
           )}
-          {seesCluster.value && (
-            <a class="button" href={links.removedPins}>
-              <Icon shape={ArchiveRestore} />
-              {text.restore.title}
-            </a>
-          )}
+          <a class="button" href={links.removedPins}>
+            <Icon shape={ArchiveRestore} />
+            {text.restore.title}
+          </a>
         </>
       }
     >

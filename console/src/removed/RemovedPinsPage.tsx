@@ -2,7 +2,7 @@ import { ArchiveRestore, Undo2 } from 'lucide';
 import { useState } from 'preact/hooks';
 import type { Pin, RemovedPin } from '../api/schema';
 import { shortId, visible } from '../format';
-import { mayManage, seesCluster } from '../state/cluster';
+import { mayPin, seesCluster } from '../state/cluster';
 import { useCall } from '../state/useCall';
 import { useUrlQuery } from '../state/useUrlQuery';
 import { text } from '../text';
@@ -46,7 +46,7 @@ const RemovedTable = ({ rows, chosen, onChoose }: TableProps) => (
         title: text.columns.name,
         cell: (row) => (
           <div class="choosable">
-            {mayManage.value && toRemovals(row).length > 0 && (
+            {mayPin.value && toRemovals(row).length > 0 && (
               <Checkbox
                 hidesLabel
                 label={text.pins.select(visible(row.pin.name.slice(0, 200)) || row.pin.cid)}
@@ -106,21 +106,23 @@ export function RemovedPinsPage() {
     <Page
       title={text.restore.title}
       actions={
-        mayManage.value && <Button onClick={() => openDialog(<RestoreRecentDialog owner={owner.trim()} />)}>{text.restore.open}</Button>
+        mayPin.value && <Button onClick={() => openDialog(<RestoreRecentDialog owner={owner.trim()} />)}>{text.restore.open}</Button>
       }
     >
       <p class="muted">{text.restore.meaning}</p>
       <div class="card">
         <div class="toolbar row apart">
           <TextField hidesLabel label={text.restore.filter} placeholder={text.restore.filter} value={filter} onChange={search} />
-          <TextField
-            hidesLabel
-            label={text.restore.ownerFilter}
-            placeholder={text.restore.ownerFilter}
-            value={owner}
-            onChange={selectOwner}
-          />
-          {mayManage.value && (
+          {seesCluster.value && (
+            <TextField
+              hidesLabel
+              label={text.restore.ownerFilter}
+              placeholder={text.restore.ownerFilter}
+              value={owner}
+              onChange={selectOwner}
+            />
+          )}
+          {mayPin.value && (
             <div class="row">
               <Checkbox
                 label={text.restore.selectPage}

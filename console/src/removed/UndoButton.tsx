@@ -10,7 +10,7 @@ import { restorePins } from './restorePins';
 
 interface Props {
   cids: string[];
-  /** The pins as they were. Only administrators may restore, so other users pin their content again with these options. */
+  /** The pins as they were. A user pins the content again with these options, which needs no record of the removal. */
   known: ReadonlyMap<string, Pin>;
   /** The user whose pins alone an administrator has removed. */
   owner?: string;

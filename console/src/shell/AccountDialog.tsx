@@ -1,15 +1,18 @@
 import { LogOut } from 'lucide';
 import { signOut, token } from '../api/session';
+import { links } from '../links';
 import { mayPin, settings } from '../state/cluster';
 import { shortcuts, theme } from '../state/preferences';
+import { useCall } from '../state/useCall';
 import { text } from '../text';
 import { Button } from '../ui/Button';
-import { InfoDialog } from '../ui/Dialog';
+import { closeDialog, InfoDialog } from '../ui/Dialog';
 import { Checkbox, Select } from '../ui/fields';
 import { sections } from './Navigation';
 
 export function AccountDialog() {
   const { user = '', role = '' } = settings.value?.caller ?? {};
+  const hasKey = useCall('UserService/GetCaller', {}).data?.key !== undefined;
   const keys = [
     ['/', text.account.search],
     ...(mayPin.value ? [['a', text.add.title]] : []),
@@ -42,6 +45,11 @@ export function AccountDialog() {
       </ul>
       <div class="row apart">
         <p>{user ? text.account.signedIn(user, role) : text.users.open}</p>
+        {hasKey && (
+          <a class="button" href={links.ownKeys} onClick={closeDialog}>
+            {text.keys.own}
+          </a>
+        )}
         {token.value && (
           <Button icon={LogOut} onClick={signOut}>
             {text.account.signOut}

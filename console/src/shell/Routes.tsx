@@ -15,6 +15,7 @@ import { SitesPage } from '../sites/SitesPage';
 import { mayManage, mayPin, seesCluster } from '../state/cluster';
 import { text } from '../text';
 import { Empty, Page } from '../ui/layout';
+import { OwnKeysPage } from '../users/OwnKeysPage';
 import { UsagePage } from '../users/UsagePage';
 import { UsersPage } from '../users/UsersPage';
 
@@ -39,7 +40,7 @@ export const Routes = () => (
   <Router>
     <Route path={links.overview} component={seesCluster.value ? OverviewPage : PinsPage} />
     <Route path={links.pins()} component={PinsPage} />
-    <Route path={links.removedPins} component={seesCluster.value ? RemovedPinsPage : NoPage} />
+    <Route path={links.removedPins} component={RemovedPinsPage} />
     <Route path={`${links.pins()}/:cid`} component={PinPage} />
     <Route path={links.problems} component={seesCluster.value ? ProblemsPage : NoPage} />
     <Route path={links.peers} component={seesCluster.value ? PeersPage : NoPage} />
@@ -47,6 +48,7 @@ export const Routes = () => (
     <Route path={links.activity()} component={ActivityPage} />
     <Route path={links.add()} component={mayPin.value ? AddPage : NoPage} />
     <Route path={links.users} component={mayManage.value ? UsersPage : NoPage} />
+    <Route path={links.ownKeys} component={OwnKeysPage} />
     <Route path={links.usage} component={seesCluster.value ? UsagePage : NoPage} />
     <Route path={links.sites} component={SitesPage} />
     <Route path={`${links.sites}/:id`} component={SitePage} />

@@ -1,7 +1,8 @@
 import { KeyRound } from 'lucide';
 import { call } from '../api/client';
 import type { Key } from '../api/schema';
-import { secondsSince } from '../state/cluster';
+import { mayManage, peerName, secondsSince } from '../state/cluster';
+import { useCall } from '../state/useCall';
 import { text } from '../text';
 import { Button } from '../ui/Button';
 import { openDialog } from '../ui/Dialog';
@@ -11,6 +12,7 @@ import { Status } from '../ui/Status';
 import { Table } from '../ui/Table';
 import { UserText } from '../ui/UserText';
 import { Time } from '../ui/values';
+import { RotateDialog } from './RotateDialog';
 
 const RevokeDialog = ({ id, label, user }: Key) => (
   <FormDialog
@@ -24,7 +26,11 @@ const RevokeDialog = ({ id, label, user }: Key) => (
   </FormDialog>
 );
 
+export const UnknownUses = ({ peers = [] }: { peers?: string[] }) =>
+  peers.length > 0 ? <p class="toolbar muted">{text.keys.unknownUses(peers.map((id) => peerName(id)))}</p> : null;
+
 export function KeyTable({ keys }: { keys: Key[] }) {
+  const inUse = useCall('UserService/GetCaller', {}).data?.key?.id;
   if (keys.length === 0) return <Empty icon={KeyRound}>{text.keys.none}</Empty>;
   return (
     <Table
@@ -42,6 +48,7 @@ export function KeyTable({ keys }: { keys: Key[] }) {
         { title: text.keys.label, cell: (key) => <UserText>{key.label}</UserText> },
         { title: text.keys.id, cell: (key) => <code>{key.id}</code> },
         { title: text.columns.added, cell: (key) => <Time isInList value={key.createTime} /> },
+        { title: text.keys.lastUsed, cell: (key) => <Time isInList value={key.lastUseTime} absent={text.keys.noUse} /> },
         {
           title: text.columns.expires,
           cell: ({ expireTime }) =>
@@ -54,7 +61,14 @@ export function KeyTable({ keys }: { keys: Key[] }) {
         {
           title: text.columns.actions,
           kind: 'actions',
-          cell: (key) => <Button onClick={() => openDialog(<RevokeDialog {...key} />)}>{text.keys.revoke}</Button>,
+          cell: (key) => (
+            <>
+              {(mayManage.value || key.id === inUse) && (
+                <Button onClick={() => openDialog(<RotateDialog old={key} isInUse={key.id === inUse} />)}>{text.keys.rotate}</Button>
+              )}
+              <Button onClick={() => openDialog(<RevokeDialog {...key} />)}>{text.keys.revoke}</Button>
+            </>
+          ),
         },
       ]}
     />

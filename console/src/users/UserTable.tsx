@@ -1,14 +1,18 @@
+import { call } from '../api/client';
 import type { User } from '../api/schema';
 import { bytes, number } from '../format';
 import { links } from '../links';
 import { mayManage } from '../state/cluster';
 import { text } from '../text';
+import { ActionButton } from '../ui/ActionButton';
 import { Button } from '../ui/Button';
 import { openDialog } from '../ui/Dialog';
+import { Status } from '../ui/Status';
 import { Table } from '../ui/Table';
 import { UserText } from '../ui/UserText';
 import { KeyDialog } from './KeyDialog';
 import { RemoveUserDialog, UnpinKeptDialog } from './RemoveUserDialog';
+import { SuspendDialog } from './SuspendDialog';
 import { Quota } from './Usage';
 import { UserDialog } from './UserDialog';
 
@@ -20,6 +24,13 @@ export function UserTable({ users, isFirstKey }: { users: User[]; isFirstKey: bo
     <>
       <Button onClick={() => openDialog(<KeyDialog user={user.name} isFirst={isFirstKey} />)}>{text.keys.create}</Button>
       <Button onClick={() => openDialog(<UserDialog user={user} />)}>{text.edit}</Button>
+      {user.suspendTime ? (
+        <ActionButton attempt={text.attempts.resume} action={() => call('UserService/ResumeUser', { name: user.name })}>
+          {text.users.resume}
+        </ActionButton>
+      ) : (
+        !isFirstKey && <Button onClick={() => openDialog(<SuspendDialog name={user.name} />)}>{text.users.suspend}</Button>
+      )}
       <Button onClick={() => openDialog(<RemoveUserDialog user={user} />)}>{text.users.remove}</Button>
     </>
   );
@@ -37,7 +48,15 @@ export function UserTable({ users, isFirstKey }: { users: User[]; isFirstKey: bo
             </a>
           ),
         },
-        { title: text.users.role, cell: (user) => <span class="tag">{text.users.roles[user.role] ?? text.users.removed}</span> },
+        {
+          title: text.users.role,
+          cell: ({ role, suspendTime }) => (
+            <>
+              <span class="tag">{text.users.roles[role] ?? text.users.removed}</span>{' '}
+              {suspendTime && <Status tone="warning">{text.users.suspended}</Status>}
+            </>
+          ),
+        },
         {
           title: text.pins.title,
           cell: (user) => ownsPins(user) && <Quota used={user.usedPins} max={user.limits?.maxPins} format={number} />,
@@ -46,7 +65,11 @@ export function UserTable({ users, isFirstKey }: { users: User[]; isFirstKey: bo
           title: text.users.storage,
           cell: (user) => ownsPins(user) && <Quota used={user.usedBytes} max={user.limits?.maxBytes} format={bytes} />,
         },
-        mayManage.value && { title: text.columns.actions, kind: 'actions', cell: (user) => (isRemoved(user) ? unpin(user) : actions(user)) },
+        mayManage.value && {
+          title: text.columns.actions,
+          kind: 'actions',
+          cell: (user) => (isRemoved(user) ? unpin(user) : actions(user)),
+        },
       ]}
     />
   );

@@ -10,7 +10,7 @@ import { Loaded } from '../ui/Loaded';
 import { Card, Empty, Page } from '../ui/layout';
 import { Paged } from '../ui/Pager';
 import { Notice } from '../ui/Status';
-import { KeyTable } from './KeyTable';
+import { KeyTable, UnknownUses } from './KeyTable';
 import { LeakedKeyDialog } from './LeakedKeyDialog';
 import { UsageButton } from './UsageButton';
 import { UserDialog } from './UserDialog';
@@ -75,6 +75,7 @@ export function UsersPage() {
               </Paged>
             )}
           </Loaded>
+          <UnknownUses peers={keys.data?.unansweredPeers} />
         </Card>
       )}
     </Page>

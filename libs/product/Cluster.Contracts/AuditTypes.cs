@@ -12,10 +12,16 @@ public static class AuditTypes
     /// <summary>A user was removed.</summary>
     public const string UserRemoved = "audit.user.removed";
 
-    /// <summary>A key was created.</summary>
+    /// <summary>A user was suspended.</summary>
+    public const string UserSuspended = "audit.user.suspended";
+
+    /// <summary>A suspension has ended, because its user was resumed or removed.</summary>
+    public const string SuspensionEnded = "audit.user.suspension_ended";
+
+    /// <summary>A key was created, also by a rotation.</summary>
     public const string KeyCreated = "audit.key.created";
 
-    /// <summary>A key was revoked, or removed with its user.</summary>
+    /// <summary>A key was revoked, rotated, or removed with its user.</summary>
     public const string KeyRevoked = "audit.key.revoked";
 
     /// <summary>The first key has made all APIs require credentials.</summary>
@@ -45,7 +51,7 @@ public static class AuditTypes
     /// <summary>All types of the group.</summary>
     public static IReadOnlyList<string> All { get; } =
     [
-        UserAdded, UserChanged, UserRemoved, KeyCreated, KeyRevoked, ApisClosed, ApisOpened,
+        UserAdded, UserChanged, UserRemoved, UserSuspended, SuspensionEnded, KeyCreated, KeyRevoked, ApisClosed, ApisOpened,
         SiteAdded, SiteChanged, SiteRemoved, VersionRemoved, DenialAdded, DenialRemoved,
     ];
 }

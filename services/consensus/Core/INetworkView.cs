@@ -20,4 +20,7 @@ public interface INetworkView
 
     /// <summary>Returns whether a peer has announced that it understands a kind of operation. The local peer understands all.</summary>
     bool HasAnnounced(PeerId peer, StateOperationKind kind);
+
+    /// <summary>Returns whether another peer had a protocol when this process last saw it.</summary>
+    bool HasAnnounced(PeerId peer, string protocol);
 }

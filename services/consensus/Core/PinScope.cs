@@ -27,6 +27,9 @@ public sealed record PinScope
     /// <summary>The user whose pins alone are reached: a caller with the role <c>pin</c>, or one that a caller has named.</summary>
     public string? Owner { get; private init; }
 
+    /// <summary>Whether the caller has the role <c>pin</c>, so that it is the owner and must learn nothing of others.</summary>
+    public bool IsConfined { get; private init; }
+
     /// <summary>The user who is recorded as the author of the caller's writes; null if there is none.</summary>
     public string? Author { get; private init; }
 
@@ -43,6 +46,7 @@ public sealed record PinScope
     public static PinScope FromCaller(Caller? caller) => caller is null ? All : new()
     {
         Owner = caller.Role == Role.Pin ? caller.User : null,
+        IsConfined = caller.Role == Role.Pin,
         Author = caller.HasAdministrator ? caller.Administrator : caller.User,
         IsDelegated = caller.HasAdministrator,
         KeyId = caller.KeyId.Length > 0 ? caller.KeyId : null,

@@ -86,7 +86,9 @@ internal sealed class AccessGate(Authentication? passwords, KeyRing? keys, TimeP
         if (verdict.Refusal is not null)
         {
             context.ResponseHeaders["Www-Authenticate"] = verdict.Challenges;
-            return (401, ReadKey(context) is null ? verdict.Refusal : "unauthorized: the key is unknown, revoked or expired");
+            return (401, ReadKey(context) is not { } key ? verdict.Refusal
+                : keys?.IsSuspended(key) == true ? "unauthorized: the user of this key is suspended; ask an administrator"
+                : "unauthorized: the key is unknown, revoked or expired");
         }
 
         (context.User, CurrentCaller.Value) = (verdict.User, new Caller { User = verdict.User });

@@ -18,6 +18,8 @@ internal static class AccessRegistration
                 GatewayNeedsKey = service.Configuration.ContentNeedsKey,
                 IsFollower = service.Configuration.Cluster.FollowerMode,
             });
+        service.Services.AddHostedService(provider => new KeyUseReporter(
+            provider.GetRequiredService<ServiceClients>(), provider.GetRequiredService<KeyRing>().Uses, service.Logger("restapi")));
     }
 
     /// <summary>Returns null unless one running API has passwords and another has none.</summary>

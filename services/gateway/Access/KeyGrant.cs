@@ -7,4 +7,8 @@ namespace Cluster.Gateway.Access;
 /// <param name="Expires">Its expiry.</param>
 /// <param name="Rate">The rate of its user.</param>
 /// <param name="Ended">Cancelled when the key is revoked or expires, or when its role changes. It has nothing to dispose.</param>
-internal sealed record KeyGrant(Caller? Caller, DateTimeOffset Expires, RequestRate Rate, CancellationTokenSource Ended);
+internal sealed record KeyGrant(Caller? Caller, DateTimeOffset Expires, RequestRate Rate, CancellationTokenSource Ended)
+{
+    /// <summary>Whether its user is suspended. <see cref="Ended"/> is then cancelled from the start.</summary>
+    public bool IsSuspended { get; init; }
+}

@@ -11,6 +11,9 @@ internal static partial class KeyLog
     [LoggerMessage(3061, LogLevel.Warning, "{Apis}. Set basic_auth_credentials there too, remove the section, or create a key")]
     internal static partial void PartlyOpen(ILogger logger, string apis);
 
+    [LoggerMessage(3062, LogLevel.Information, "could not record the last use of {Count} keys: {Reason}")]
+    internal static partial void UsesNotReported(ILogger logger, int count, string reason);
+
     [LoggerMessage(5540, LogLevel.Error,
         "api.content.access is keys, but the cluster has no keys, so the content gateway refuses every pin. Create one with 'keys create'")]
     internal static partial void NoKeysForContent(ILogger logger);

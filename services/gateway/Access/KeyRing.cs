@@ -28,6 +28,9 @@ public sealed class KeyRing(TimeProvider timeProvider) : IDisposable
     /// <summary>A task that completes with the first list. Until then it is unknown whether the APIs are open.</summary>
     public Task WhenKnown => _known.Task;
 
+    /// <summary>The keys that clients have sent.</summary>
+    internal KeyUseLog Uses { get; } = new(timeProvider);
+
     /// <summary>The access without credentials; null while the APIs are closed.</summary>
     internal KeyGrant? OpenGrant => _grants.GetValueOrDefault(Anonymous);
 
@@ -85,10 +88,19 @@ public sealed class KeyRing(TimeProvider timeProvider) : IDisposable
         }
     }
 
-    /// <summary>Returns null for a key that is unknown or has expired.</summary>
-    internal KeyGrant? Find(string secret) => FindByHash(KeySecret.Hash(secret));
+    /// <summary>Returns the access of a key that a client has sent, as <see cref="FindByHash"/> does, and notes the use.</summary>
+    internal KeyGrant? Find(string secret)
+    {
+        var grant = FindByHash(KeySecret.Hash(secret));
+        if (grant?.Caller is { KeyId: [_, ..] id })
+            Uses.Note(id);
+        return grant;
+    }
 
-    /// <inheritdoc cref="Find"/>
+    /// <summary>Returns whether a key fails because its user is suspended.</summary>
+    internal bool IsSuspended(string secret) => _grants.GetValueOrDefault(KeySecret.Hash(secret)) is { IsSuspended: true };
+
+    /// <summary>Returns null for a key that is unknown or has expired, or whose user is suspended.</summary>
     internal KeyGrant? FindByHash(string hash) => _grants.TryGetValue(hash, out var grant)
         && timeProvider.GetUtcNow() < grant.Expires && !grant.Ended.IsCancellationRequested ? grant : null;
 
@@ -99,8 +111,11 @@ public sealed class KeyRing(TimeProvider timeProvider) : IDisposable
         _rates[limit] = (rate, keys + 1);
 
         var before = _grants.GetValueOrDefault(key.Hash);
-        var ended = before is not null && Equals(before.Caller, key.Caller) ? before.Ended : new();
-        var grant = _grants[key.Hash] = new KeyGrant(key.Caller, key.Expires?.ToDateTimeOffset() ?? DateTimeOffset.MaxValue, rate, ended);
+        var ended = before is { IsSuspended: false } && Equals(before.Caller, key.Caller) ? before.Ended : new();
+        if (key.Suspended)
+            ended.Cancel();
+        var expires = key.Expires?.ToDateTimeOffset() ?? DateTimeOffset.MaxValue;
+        var grant = _grants[key.Hash] = new KeyGrant(key.Caller, expires, rate, ended) { IsSuspended = key.Suspended };
         _nextExpiry = grant.Expires < _nextExpiry ? grant.Expires : _nextExpiry;
         if (before is null)
             return;
@@ -114,6 +129,7 @@ public sealed class KeyRing(TimeProvider timeProvider) : IDisposable
         if (!_grants.TryRemove(hash, out var grant))
             return;
         ReleaseRate(grant);
+        Uses.Forget(grant.Caller?.KeyId ?? string.Empty);
         grant.Ended.Cancel();
     }
 

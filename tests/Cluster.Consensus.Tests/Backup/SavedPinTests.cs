@@ -269,6 +269,22 @@ public sealed class SavedPinTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_suspension_returns_only_with_its_user_and_a_void_key_stays_void()
+    {
+        var (anna, ben) = (CreateUser("anna"), CreateUser("ben"));
+        var successor = new ApiKey(new('a', 64), anna.Name, anna.Created, anna.Created) { Predecessors = new('b', 16) };
+        await _old.ForceAsync(successor.ToPin(), new KeyRevocation(successor.FirstId, anna.Name, anna.Created).ToPin());
+        await _old.ForceAsync([.. ((User[])[anna, ben]).Select(user => new Suspension(user.Name, user.Created, user.Created).ToPin())]);
+        await _new.ForceAsync(ben.ToPin());
+
+        await new SavedCluster(_old).RestoreRecordsAsync(_new, new() { Keys = true });
+
+        var access = _new.State.Access.Current;
+        Assert.Equal((anna.Created, null), (access.Users["anna"].Suspended, access.Users["ben"].Suspended));
+        Assert.Empty(access.Keys);
+    }
+
+    [Fact]
     public async Task A_failed_request_is_saved_but_neither_a_job_nor_the_record_of_a_backup()
     {
         var failed = new PinningRequest { Id = PinningRequestId.Create(1), Cid = TestPeer.Cid(1), Owner = "anna", Failure = "over quota" };

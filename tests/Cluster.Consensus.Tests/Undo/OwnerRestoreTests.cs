@@ -4,6 +4,7 @@ using Cluster.Consensus.Undo;
 using Cluster.Model;
 using Cluster.Pinset.Claims;
 using Cluster.Pinset.SystemRecords;
+using Microsoft.Extensions.Logging.Abstractions;
 using static Cluster.Consensus.Tests.TestPeer;
 using static Cluster.Consensus.Tests.Users.UserActions;
 
@@ -43,13 +44,13 @@ public sealed class OwnerRestoreTests : IAsyncLifetime
         await _peer.UnpinAsync(5);
         var scope = PinScope.All.ForOwner(owner);
 
-        var listed = List(scope.Owner);
+        var listed = List(scope);
         var restored = (await Restorer.RestoreAsync(scope, Hour, default).ToListAsync()).SelectMany(page => page.Restored);
 
         Assert.Equal(expected.Select(Cid), listed.Select(each => each.Pin.Cid));
         Assert.Equal(expected.Select(Cid).ToHashSet(), restored.Select(each => each.Pin.Cid).ToHashSet());
         Assert.Equal((pinsOfAlice, pinsOfBob), (CountPins(Alice), CountPins(Bob)));
-        Assert.Empty(List(scope.Owner));
+        Assert.Empty(List(scope));
         if (owner != "alice")
             return;
         Assert.All(listed, each => Assert.Equal(("hers", "alice"), (each.Pin.Options.Name, each.Pin.RemovedBy)));
@@ -68,7 +69,7 @@ public sealed class OwnerRestoreTests : IAsyncLifetime
             _peer.Clock.Advance(TimeSpan.FromMinutes(2));
         }
 
-        Assert.Equal(RestoreRule.Expired, Assert.Single(List("alice")).Plan.Skipped);
+        Assert.Equal(RestoreRule.Expired, Assert.Single(List(PinScope.All.ForOwner("alice"))).Plan.Skipped);
         await AssertFailsAsync(ClusterErrorKind.NotFound, "of alice, give --owner", Restorer.RestoreAsync(PinScope.All, Cid(1), default));
 
         await Restorer.RestoreAsync(PinScope.All.ForOwner("alice"), Cid(1), default);
@@ -94,13 +95,14 @@ public sealed class OwnerRestoreTests : IAsyncLifetime
             _peer.Clock.Advance(TimeSpan.FromSeconds(number % 6 / 5));
         }
 
-        var all = Restorer.Plans.List(owner, Hour, null, newestFirst, default).ToList();
+        var scope = PinScope.All.ForOwner(owner ?? "");
+        var all = Restorer.Plans.List(scope, Hour, null, newestFirst, default).ToList();
 
         Assert.Equal(24, all.DistinctBy(each => each.Pin.Cid).Count());
         foreach (var (index, item) in all.Index())
         {
             var after = ((item.RemovedAt, item.Pin.Cid), item.IsStillPinned || owner is not null);
-            var rest = Restorer.Plans.List(owner, Hour, after, newestFirst, default);
+            var rest = Restorer.Plans.List(scope, Hour, after, newestFirst, default);
             Assert.Equal(all.Skip(index + 1).Select(each => each.Pin.Cid), rest.Select(each => each.Pin.Cid));
         }
     }
@@ -121,7 +123,59 @@ public sealed class OwnerRestoreTests : IAsyncLifetime
         Assert.Equal((Cid(2), RestoreRule.Denied), (restored.Single().Pin.Cid, skipped.Single().Plan.Skipped));
     }
 
+    [Fact]
+    public async Task A_user_restores_only_what_the_account_has_removed_itself()
+    {
+        // A namesake has removed 1, an administrator 2, Bob 3 and she 4. The removal of 5 by her namesake arrives late.
+        foreach (var number in (int[])[1, 5])
+            await Alice.PinAsync(_peer, number);
+        await Alice.UnpinAsync(_peer, 1);
+        _peer.Clock.Advance(TimeSpan.FromSeconds(1));
+        var account = Alice with { Created = _peer.Clock.GetUtcNow(), FollowsNamesake = true };
+        await _peer.ForceAsync(account.ToPin());
+        await Alice.UnpinAsync(_peer, 5);
+        foreach (var (user, number) in ((User, int)[])[(Alice, 2), (Bob, 3), (Bob, 4), (Alice, 4)])
+            await user.PinAsync(_peer, number, new() { Name = user.Name });
+        await _peer.Operations.UnpinAsync(PinScope.FromCaller(new() { User = "root" }).ForOwner("alice"), Cid(2), default);
+        await Bob.UnpinAsync(_peer, 3);
+        await Alice.UnpinAsync(_peer, 4);
+
+        var undo = new UndoRequests(_peer.Consensus, Restorer, null!, null!, null!, NullLoggerFactory.Instance);
+        var listed = Assert.Single(await undo.ListAsync(Alice.GetScope(), new(), default));
+        Assert.True(listed is { Pin.Options.Name: "alice", StillPinned: false, Owners.Count: 0 });
+        foreach (var number in (int[])[1, 2, 3, 5])
+            await AssertFailsAsync(ClusterErrorKind.NotFound, "not removed", Restorer.RestoreAsync(Alice.GetScope(), Cid(number), default));
+        await Restorer.RestoreAsync(Alice.GetScope(), Hour, default).ToListAsync();
+        Assert.Equal((1, "alice"), (CountPins(Alice), Alice.FindRequest(_peer, 4)?.Name));
+
+        // Without a namesake, a pin that is older than the account was given to it.
+        await _peer.ForceAsync((account with { FollowsNamesake = false }).ToPin());
+        Assert.Equal(Cid(5), Assert.Single(List(Alice.GetScope())).Pin.Cid);
+    }
+
+    [Theory]
+    [InlineData(2, 0, 0, 2)]
+    [InlineData(0, 150, 0, 1)]
+    [InlineData(0, 0, 1, 0)]
+    public async Task A_restore_by_the_user_stays_within_the_limits(int maxPins, int maxBytes, int maxReplication, int fitting)
+    {
+        foreach (var number in (int[])[1, 2, 3])
+        {
+            await Alice.UploadAsync(_peer, number, bytes: 100, Factors(-1, -1));
+            await Alice.UnpinAsync(_peer, number);
+        }
+
+        await _peer.ForceAsync((Alice with { MaxPins = maxPins, MaxBytes = maxBytes, MaxReplication = maxReplication }).ToPin());
+
+        var (restored, skipped) = await Restorer.RestoreAsync(Alice.GetScope(), Hour, default).SingleAsync();
+
+        Assert.Equal((fitting, fitting, 3 - fitting), (restored.Count, CountPins(Alice), skipped.Count(each => each.IsOverQuota)));
+        await AssertFailsAsync(ClusterErrorKind.Denied, "quota", Restorer.RestoreAsync(Alice.GetScope(), skipped[0].Pin.Cid, default));
+        await Restorer.RestoreAsync(PinScope.All.ForOwner("alice"), Hour, default).ToListAsync();
+        Assert.Equal(3, CountPins(Alice));
+    }
+
     private int CountPins(User user) => (int)_peer.State.Owners.GetUsage(user.Name).Pins;
 
-    private List<Restoration> List(string? owner) => [.. Restorer.Plans.List(owner, Hour, null, newestFirst: false, default)];
+    private List<Restoration> List(PinScope scope) => [.. Restorer.Plans.List(scope, Hour, null, newestFirst: false, default)];
 }

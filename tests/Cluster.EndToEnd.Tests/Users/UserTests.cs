@@ -139,25 +139,72 @@ public sealed partial class UserTests(UsersFixture fixture) : IClassFixture<User
     [Fact]
     public async Task The_pins_of_one_owner_are_removed_and_restored_alone_and_the_key_is_on_record()
     {
-        var (heidi, ivan, shared) = (await AddUserAsync("heidi"), await AddUserAsync("ivan"), InlineCids.Create(30, 71));
-        var list = Path.Combine(First.Folder, "pins-of-heidi");
-        await First.RunAsAsync(heidi, $"pin add --no-status --name hers --expire-in 48h {InlineCids.Create(30, 72)}");
-        await First.RunAsAsync(heidi, $"pin add --no-status --name hers {shared}");
-        await First.RunAsAsync(ivan, $"pin add --no-status --name his {shared}");
+        var (nina, otto, shared) = (await AddUserAsync("nina"), await AddUserAsync("otto"), InlineCids.Create(30, 71));
+        var list = Path.Combine(First.Folder, "pins-of-nina");
+        await First.RunAsAsync(nina, $"pin add --no-status --name hers --expire-in 48h {InlineCids.Create(30, 72)}");
+        await First.RunAsAsync(nina, $"pin add --no-status --name hers {shared}");
+        await First.RunAsAsync(otto, $"pin add --no-status --name his {shared}");
         await WaitAsync(Root, $"{Second.Rest}api/v1/pins/{InlineCids.Create(30, 72)}", "expireTime\": ?\"2");
-        await File.WriteAllTextAsync(list, await First.RunAsAsync(Root, "--enc json pin ls --owner heidi"));
+        await File.WriteAllTextAsync(list, await First.RunAsAsync(Root, "--enc json pin ls --owner nina"));
 
         Assert.Equal("Unpinned: 2 of 2", await First.RunAsAsync(Root, $"pin rm --wait --from {list}"));
 
         await WaitAsync(Root, $"{Second.Rest}allocations/{shared}", "^200.*\"name\":\"his\"");
-        Assert.Matches($@"{shared} \| hers .* Still pinned", await First.RunAsAsync(Root, "pin ls --removed --owner heidi"));
-        Assert.Contains("Pins restored: 2", await First.RunAsAsync(Root, "pin restore --since 5m --owner heidi"));
-        Assert.Contains("users: heidi, ivan.", await First.RunAsAsync(Root, $"pin rm --no-status {shared}"));
+        Assert.Matches($@"{shared} \| hers .* Still pinned", await First.RunAsAsync(Root, "pin ls --removed --owner nina"));
+        Assert.Contains("Pins restored: 2", await First.RunAsAsync(Root, "pin restore --since 5m --owner nina"));
+        Assert.Contains("users: nina, otto.", await First.RunAsAsync(Root, $"pin rm --no-status {shared}"));
 
-        await First.RunAsAsync(ivan, $"pin rm --no-status {shared}");
-        var id = (await First.RunAsAsync(Root, $"keys ls {ivan}")).Split('\n')[1].Split(' ')[0];
-        Assert.Contains($"by ivan | with the key {id}", await First.RunAsAsync(Root, $"events --last 1 --type request.removed {shared}"));
-        Assert.Contains(id, await First.RunAsAsync(ivan, "users ls --me"));
+        await First.RunAsAsync(otto, $"pin rm --no-status {shared}");
+        var id = (await First.RunAsAsync(Root, $"keys ls {otto}")).Split('\n')[1].Split(' ')[0];
+        Assert.Contains($"by otto | with the key {id}", await First.RunAsAsync(Root, $"events --last 1 --type request.removed {shared}"));
+        Assert.Contains(id, await First.RunAsAsync(otto, "users ls --me"));
+    }
+
+    [Fact]
+    public async Task A_suspension_stops_keys_and_upload_urls_on_all_peers_until_it_ends()
+    {
+        var (judy, cid) = (await AddUserAsync("judy"), InlineCids.Create(30, 81));
+        await First.RunAsAsync(judy, $"pin add --no-status --name draft --expire-in 48h {cid}");
+        var created = await SendAsync(judy, "POST", $"{First.Rest}api/v1/uploadUrls", """{"maxBytes":"1000"}""");
+        var url = new Uri(First.Rest, (string)JsonNode.Parse(created[4..])!["url"]!);
+
+        Assert.Matches($"(?s)Suspended judy.*{cid}  draft", await First.RunAsAsync(Root, "users suspend judy"));
+
+        await WaitAsync(judy, $"{Second.Rest}allocations", "^401.*suspended");
+        Assert.Equal(401, await UploadAsync());
+        Assert.Matches(@"judy +pin \(suspended\) +1 ", await Second.RunAsAsync(Root, "users ls"));
+        await First.RunAsAsync(Root, "users resume judy");
+        await WaitAsync(judy, $"{Second.Rest}allocations", "^200.*draft");
+        Assert.Equal(200, await UploadAsync());
+
+        async Task<int> UploadAsync()
+        {
+            using var form = new MultipartFormDataContent { { new StringContent("visit"), "file", "file" } };
+            using var response = await First.Http.PostAsync(url, form);
+            return (int)response.StatusCode;
+        }
+    }
+
+    [Fact]
+    public async Task A_user_sees_where_a_stolen_key_has_gone_revokes_it_and_restores_the_pins()
+    {
+        var (stolen, cid) = (await AddUserAsync("karl"), InlineCids.Create(30, 82));
+        var created = await SendAsync(Root, "POST", $"{First.Rest}api/v1/keys", """{"user":"karl"}""");
+        var spare = (string)JsonNode.Parse(created[4..])!["secret"]!;
+        await First.RunAsAsync(stolen, $"pin add --no-status --name his {cid}");
+        await First.RunAsAsync(stolen, $"pin rm --no-status {cid}");
+        var rotated = JsonNode.Parse((await SendAsync(stolen, "POST", $"{First.Rest}api/v1/keys:rotate", "{}"))[4..])!;
+        var (thief, id) = ((string)rotated["secret"]!, (string)rotated["key"]!["id"]!);
+        await WaitAsync(thief, $"{Second.Rest}version", "^200");
+
+        await WaitAsync(spare, $"{First.Rest}api/v1/keys?id={id}", "lastUseTime");
+        Assert.DoesNotContain("root", await First.RunAsAsync(spare, "keys ls"));
+        Assert.StartsWith("403", await SendAsync(spare, "GET", $"{First.Rest}api/v1/keys?user=root"));
+        Assert.Contains($"its successor {id}", await First.RunAsAsync(spare, $"keys revoke {stolen}"));
+
+        await WaitAsync(thief, $"{Second.Rest}version", "^401");
+        Assert.StartsWith($"{cid} | his", await First.RunAsAsync(spare, "pin ls --removed"));
+        Assert.Contains("Pins restored: 1", await First.RunAsAsync(spare, "pin restore --since 5m"));
     }
 
     private Task<string> AddBlocksAsync() => Ipfs.AddFileAsync(IpfsContent.CreateFile(), "pin=false");

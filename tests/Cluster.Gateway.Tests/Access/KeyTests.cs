@@ -55,6 +55,42 @@ public sealed class KeyTests : IDisposable
     }
 
     [Fact]
+    public async Task A_suspension_ends_running_requests_and_says_why_until_it_is_over()
+    {
+        await using var server = await StartAsync();
+        _keys.Apply(CreateAccess());
+        using var client = new RawHttp(server.Endpoint);
+        client.Send($"GET /stream HTTP/1.1\r\nHost: localhost\r\n{WithKey}\r\n\r\n");
+        var aborted = await _streaming.Task.WaitAsync(Limit);
+        var suspended = CreateAccess();
+        suspended.Grants[0].Suspended = true;
+
+        _keys.Apply(suspended);
+
+        await Assert.ThrowsAsync<TaskCanceledException>(() => Task.Delay(Limit, aborted));
+        Assert.Equal((401, true), (server.Get("/version", WithKey).Status, _keys.IsSuspended(Secret)));
+        Assert.Null(_keys.FindByHash(KeySecret.Hash(Secret)));
+        _keys.Apply(CreateAccess());
+        Assert.Equal(200, server.Get("/version", WithKey).Status);
+    }
+
+    [Fact]
+    public void A_key_in_use_is_reported_once_a_minute()
+    {
+        var access = CreateAccess();
+        access.Grants[0].Caller.KeyId = "1d";
+        _keys.Apply(access);
+
+        for (var second = 0; second < 150; second++)
+        {
+            Assert.NotNull(_keys.Find(Secret));
+            _timeProvider.Advance(TimeSpan.FromSeconds(1));
+        }
+
+        Assert.Equal(3, _keys.Uses.Unreported.Count);
+    }
+
+    [Fact]
     public async Task Nothing_is_open_before_the_keys_are_known_nor_to_an_unknown_key()
     {
         await using var server = await StartAsync();
@@ -163,7 +199,7 @@ public sealed class KeyTests : IDisposable
         await using var peer = await FakePeer.StartAsync();
         var users = new MethodRelay(peer.Client).CreateService(UserService.Descriptor);
         await using var api = await PublicApiFixture.StartAsync([users], o => o with { Keys = _keys });
-        using var call = new UserService.UserServiceClient(api.Channel).ListKeysAsync(new(), [new("authorization", $"Bearer {key}")]);
+        using var call = new UserService.UserServiceClient(api.Channel).ListUsersAsync(new(), [new("authorization", $"Bearer {key}")]);
         Assert.Equal(code, (await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync)).StatusCode);
     }
 

@@ -150,6 +150,8 @@ async function callUsers(call, each) {
   const { key, secret } = await call('CreateKey', { user: 'anna', ttl: '600s' });
   await callUploads(call, secret);
   await each('GetCaller ListUsers ListUsage ListKeys');
+  await each('SuspendUser ResumeUser', { name: 'anna' });
+  await call('RotateKey', { id: key.id });
   await call('RevokeKey', { id: key.id });
   await call('DeleteUser', { name: 'anna', unpin: true });
 }

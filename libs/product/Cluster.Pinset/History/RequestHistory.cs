@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
@@ -37,6 +38,24 @@ public sealed class RequestHistory(PinStore store)
         }
 
         return found;
+    }
+
+    /// <summary>Returns false if the history has no request of a user. No index has the owners, so a long history gives true.</summary>
+    public bool MayHaveOwner(string owner)
+    {
+        const int MaxRows = 50_000;
+        var name = Encoding.UTF8.GetBytes(owner);
+        using var rows = store.Database.CreateCursor(CursorRange.Prefix(StateKeys.RequestHistory), fillCache: false);
+        for (var count = 0; rows.MoveNext(); count++)
+        {
+            if (count == MaxRows || (rows.Value.IndexOf(name) >= 0
+                && PinningRequest.TryFromPin(PinRecord.Read(rows.Value[sizeof(long)..]), out var request) && request!.Owner == owner))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     /// <summary>Lists in pages the times at which contents have lost requests. Each pair comes once, and a page may be empty.</summary>

@@ -96,7 +96,10 @@ public static class BackupLines
         if (records.Exists(static record => AccessRecordCodec.IsClosing(record) || AccessRecordCodec.ReadKey(record) is not null))
             yield return AccessRecordCodec.CreateClosingPin();
         var others = records.Where(static record => !AccessRecordCodec.IsClosing(record) && SiteRecordCodec.ReadVersion(record) is null);
-        foreach (var record in others.OrderByDescending(IsReferredTo))
+
+        // A suspension precedes its user, because it is restored only while that user is missing.
+        var ordered = others.OrderBy(static record => AccessRecordCodec.ReadSuspension(record) is null).ThenByDescending(IsReferredTo);
+        foreach (var record in ordered)
             yield return record;
 
         if (snapshot.Requests.Totals.Unpinned > 0)
@@ -119,7 +122,7 @@ public static class BackupLines
         bool IsPinned(PinningRequest? request) => request is not null && snapshot.Find(request.HeldCid) is not null;
 
         static bool IsReferredTo(Pin record) => SiteRecordCodec.IsSite(record.Cid) || AccessRecordCodec.ReadUser(record) is not null
-            || FolderRecordCodec.ReadLimits(record) is not null;
+            || FolderRecordCodec.ReadLimits(record) is not null || AccessRecordCodec.ReadRevocation(record) is not null;
     }
 
     /// <summary>Lists the pins. A replaced version comes after its successor, because its request ends as soon as it has none.</summary>

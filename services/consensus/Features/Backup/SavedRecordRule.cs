@@ -39,6 +39,12 @@ internal sealed class SavedRecordRule(PinStore state, StateSnapshot snapshot, Ap
             return ("user", user.Name, DecideUser(user, record));
         if (AccessRecordCodec.ReadKey(record) is { } key)
             return ("key", $"{key.Id} of {key.User}{(key.Label.Length > 0 ? $" ({key.Label})" : "")}", DecideKey(key, record));
+
+        // A user who exists may have been resumed since.
+        if (AccessRecordCodec.ReadSuspension(record) is { User: var name })
+            return ("other", $"the suspension of {name}", Select(name, _access.Users.ContainsKey(name)) ?? Write(record));
+        if (AccessRecordCodec.ReadRevocation(record) is { } revocation)
+            return ("other", $"the revocation of the key {revocation.FirstId}", DecideRevocation(revocation, record));
         if (SiteRecordCodec.ReadSite(record) is { } site)
             return ("site", site.Name, DecideSite(site, record));
         if (SiteRecordCodec.ReadDenial(record) is { } denial)
@@ -103,12 +109,18 @@ internal sealed class SavedRecordRule(PinStore state, StateSnapshot snapshot, Ap
         return Write(record);
     }
 
+    private Api.RestoreResult DecideRevocation(KeyRevocation revocation, Pin record) =>
+        Select(revocation.User, _access.Revocations.ContainsKey(revocation.FirstId))
+        ?? (options.Keys ? Write(record) : RestoreResults.NotSelected);
+
     private Api.RestoreResult DecideKey(ApiKey key, Pin record)
     {
         if (Select(key.User, _access.Keys.Contains(key)) is { } result)
             return result;
         if (!options.Keys)
             return RestoreResults.Skipped("keys are restored only with --keys");
+        if (key.Rotations > 0 && _access.Revocations.ContainsKey(key.FirstId))
+            return RestoreResults.Skipped("it descends from a key that was revoked");
         if (key.Expires <= now.ToDateTimeOffset())
             return RestoreResults.Skipped("it has expired");
         if (!_users.TryGetValue(key.User, out var user))

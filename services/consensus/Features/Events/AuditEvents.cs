@@ -10,7 +10,7 @@ namespace Cluster.Consensus.Events;
 /// <summary>Turns the journal's changes of users, keys, sites and denials into events. Does no I/O.</summary>
 internal static class AuditEvents
 {
-    /// <summary>Returns the event of an entry; null if this release cannot read its record.</summary>
+    /// <summary>Returns the event of an entry; null if its record has none, or this release cannot read it.</summary>
     public static Event? Create(in JournalEntry entry)
     {
         var change = AuditedChange.Parse(entry.Body.Span);
@@ -36,6 +36,8 @@ internal static class AuditEvents
             return new() { Type = Choose(AuditTypes.UserAdded, AuditTypes.UserChanged, AuditTypes.UserRemoved), User = user.Name };
         if (AccessRecordCodec.ReadKey(record) is { } key)
             return new() { Type = change.After is null ? AuditTypes.KeyRevoked : AuditTypes.KeyCreated, User = key.User, KeyId = key.Id };
+        if (AccessRecordCodec.ReadSuspension(record) is { } suspension)
+            return new() { Type = change.After is null ? AuditTypes.SuspensionEnded : AuditTypes.UserSuspended, User = suspension.User };
         if (AccessRecordCodec.IsClosing(record))
             return new() { Type = change.After is null ? AuditTypes.ApisOpened : AuditTypes.ApisClosed };
         if (SiteRecordCodec.ReadSite(record) is { } site)
@@ -86,7 +88,11 @@ internal static class AuditEvents
         }
 
         if (AccessRecordCodec.ReadKey(record) is { } key)
-            return [("label", key.Label), ("expire_time", key.Expires?.ToString("u", CultureInfo.InvariantCulture) ?? "")];
+        {
+            var expiry = key.Expires?.ToString("u", CultureInfo.InvariantCulture) ?? "";
+            return [("label", key.Label), ("expire_time", expiry), ("previous_key_id", key.PreviousId)];
+        }
+
         return SiteRecordCodec.ReadDenial(record) is { } denial ? [("reason", denial.Reason)] : [];
     }
 

@@ -80,6 +80,20 @@ public sealed class OwnedPinPlanner
         return write with { Charge = write.Charge! with { Growth = write.Charge.Growth with { Pins = 0 } } };
     }
 
+    /// <summary>Returns what it costs a user to get removed requests for one content back.</summary>
+    /// <exception cref="ClusterException">The requests ask for more copies than the user may have now.</exception>
+    public QuotaCharge ChargeRestore(string owner, IReadOnlyList<PinningRequest> requests)
+    {
+        var user = GetUser(owner);
+        foreach (var request in requests)
+            Confine(user, request.ToOwnedPin(null));
+
+        // As with a pin by CID, a size that is not known yet is judged when a holder has measured it.
+        var paid = _state.Owners.GetCharge(owner, requests[0].Cid);
+        var bytes = Math.Max(0, requests.Max(static each => Math.Max(each.Size, each.RetainedSize)) - paid.WholeBytes);
+        return new(user, requests[0], Replaced: null, new OwnerUsage(requests.Count, bytes), IsNewContent: paid.Requests == 0);
+    }
+
     /// <summary>Plans the removal of all requests of a user for a CID.</summary>
     public PlannedWrite PlanUnpin(string owner, Cid cid)
     {

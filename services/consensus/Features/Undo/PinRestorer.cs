@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Cluster.Consensus.Pinning;
+using Cluster.Contracts;
 using Cluster.Hosting.Clocks;
 using Cluster.Model;
 using Cluster.Model.PinningService;
@@ -11,7 +12,7 @@ namespace Cluster.Consensus.Undo;
 
 /// <summary>
 /// Writes removed claims again, as a user's writes: an administrator's pins, and requests with their owners. A scope with an owner
-/// restores only that user's requests. Thread-safe.
+/// restores only that user's requests, and only the role <c>pin</c> is held to its limits. Thread-safe.
 /// </summary>
 public sealed class PinRestorer(PinStore state, RemovedPinReader reader, PinOperations pins, PinPlanner planner, ClockGuard clock)
 {
@@ -23,11 +24,11 @@ public sealed class PinRestorer(PinStore state, RemovedPinReader reader, PinOper
     public async Task<IReadOnlyList<Restoration>> RestoreAsync(PinScope scope, Cid cid, CancellationToken cancellationToken)
     {
         planner.ThrowIfFollower();
-        var root = Plans.Get(scope.Owner, cid);
+        var root = Plans.Get(scope, cid);
         if (root.Pin.Type is PinType.Shard or PinType.ClusterDag)
             throw new ClusterException(ClusterErrorKind.InvalidArgument, $"{cid} is a part of sharded content; restore its root CID");
         var parts = (await reader.GetPartsAsync(new(root.Pin, root.RemovedAt), cancellationToken)).SkipLast(1);
-        return await CommitAsync(scope, [.. parts.Select(part => Plans.Plan(part, maxAge: null)), root], cancellationToken);
+        return await CommitAsync(scope, [.. parts.Select(part => Plans.Plan(part, maxAge: null)), root], skipped: null, cancellationToken);
     }
 
     /// <summary>
@@ -38,11 +39,11 @@ public sealed class PinRestorer(PinStore state, RemovedPinReader reader, PinOper
         PinScope scope, TimeSpan maxAge, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         planner.ThrowIfFollower();
-        foreach (var page in Plans.ListPins(scope.Owner, maxAge).Concat(Plans.ListRequests(scope.Owner, maxAge)))
+        foreach (var page in Plans.ListPins(scope, maxAge).Concat(Plans.ListRequests(scope, maxAge)))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var restored = await CommitAsync(scope, page.FindAll(each => each.Plan.Skipped is null), cancellationToken);
-            yield return (restored, page.FindAll(each => each.Plan.Skipped is not null));
+            var skipped = page.FindAll(each => each.Plan.Skipped is not null);
+            yield return (await CommitAsync(scope, page.FindAll(each => each.Plan.Skipped is null), skipped, cancellationToken), skipped);
         }
     }
 
@@ -58,15 +59,54 @@ public sealed class PinRestorer(PinStore state, RemovedPinReader reader, PinOper
         return lacksHolders ? plan with { Pin = planner.Place(plan.Pin, existing: null) } : plan;
     }
 
-    private async Task<IReadOnlyList<Restoration>> CommitAsync(PinScope scope, List<Restoration> page, CancellationToken cancellationToken)
+    private void Add(UserWriteBatch batch, PinScope scope, RestorePlan plan)
     {
-        if (page.Count == 0)
-            return [];
-        var batch = pins.BeginBatch();
-        foreach (var plan in page.Select(Prepare))
+        if (!scope.IsConfined)
+        {
             batch.Add(scope, plan.Pin.Cid, null, plan.ToOperations());
-        await batch.CommitAsync(cancellationToken);
-        var restored = page.ConvertAll(each => each with { Pin = pins.Find(scope, each.Pin.Cid) ?? each.Plan.Pin });
+            return;
+        }
+
+        // The last record may be that of another party, whose content the holders would pin without measuring it.
+        if (plan.Pin.Options is var options && !RequestedContent.IsMetered(options.Metadata ?? Metadata.Empty))
+        {
+            var metadata = RequestedContent.MarkMetered(options.Metadata, plan.Pin.Cid);
+            plan = plan with { Pin = plan.Pin with { Options = options with { Metadata = metadata, PinUpdate = default } } };
+        }
+
+        var charge = pins.Owned.ChargeRestore(scope.Owner!, plan.Requests);
+        batch.Add(scope, new PlannedWrite(plan.Pin, plan.ToOperations()) { Charge = charge }, null);
+    }
+
+    /// <summary>Writes a page. What exceeds a user's limits is added to the skipped items, and is an error without such a list.</summary>
+    private async Task<IReadOnlyList<Restoration>> CommitAsync(
+        PinScope scope, List<Restoration> page, List<Restoration>? skipped, CancellationToken cancellationToken)
+    {
+        var (batch, written) = (pins.BeginBatch(), new List<Restoration>());
+        try
+        {
+            foreach (var each in page)
+            {
+                try
+                {
+                    Add(batch, scope, Prepare(each));
+                    written.Add(each);
+                }
+                catch (ClusterException error) when (skipped is not null && error.Cause == ErrorCause.QuotaExceeded)
+                {
+                    skipped.Add(each with { Plan = each.Plan with { Skipped = error.Message }, IsOverQuota = true });
+                }
+            }
+
+            if (written.Count > 0)
+                await batch.CommitAsync(cancellationToken);
+        }
+        finally
+        {
+            batch.Discard();
+        }
+
+        var restored = written.ConvertAll(each => each with { Pin = pins.Find(scope, each.Pin.Cid) ?? each.Plan.Pin });
 
         // The shards of a root may be on a later page, which then no longer lists them.
         foreach (var root in restored.Select(each => each.Pin).Where(pin => pin.Type == PinType.Meta))

@@ -23,9 +23,9 @@ internal sealed class RemovedPinApiService(UndoRequests undo, ApiSteps steps) : 
         if (request.MaxAge is not null)
             selection.SinceNanos = OperationFields.ParseNanoseconds(request.MaxAge, "max_age");
         selection.NewestFirst = request.NewestFirst;
-        var query = request.Query.Trim();
-        var pins = (await undo.ListAsync(context.GetScope().ForOwner(request.Owner), selection, context.CancellationToken))
-            .Select(item => ToMessage(item, request.Owner)).Where(removed => Matches(removed.Pin, query));
+        var (query, scope) = (request.Query.Trim(), context.GetScope().ForOwner(request.Owner));
+        var pins = (await undo.ListAsync(scope, selection, context.CancellationToken))
+            .Select(item => ToMessage(item, scope)).Where(removed => Matches(removed.Pin, query));
         var response = new ListRemovedPinsResponse();
         var filler = new PageFiller<RemovedPin>(response.RemovedPins, request.PageSize, FormatToken);
         if (!pins.All(filler.TryAdd))
@@ -35,8 +35,8 @@ internal sealed class RemovedPinApiService(UndoRequests undo, ApiSteps steps) : 
 
     public override async Task<RemovedPin> GetRemovedPin(GetRemovedPinRequest request, ServerCallContext context)
     {
-        var found = await undo.ListAsync(context.GetScope().ForOwner(request.Owner), Select(request.Cid), context.CancellationToken);
-        return ToMessage(found.Single(), request.Owner);
+        var scope = context.GetScope().ForOwner(request.Owner);
+        return ToMessage((await undo.ListAsync(scope, Select(request.Cid), context.CancellationToken)).Single(), scope);
     }
 
     public override async Task<RemovedPin> RestorePin(RestorePinRequest request, ServerCallContext context) =>
@@ -66,9 +66,10 @@ internal sealed class RemovedPinApiService(UndoRequests undo, ApiSteps steps) : 
         RestorePinsRequest request, IServerStreamWriter<RestorePinsResponse> responseStream, ServerCallContext context)
     {
         var selection = new V1.RemovedSelection { SinceNanos = OperationFields.ParseNanoseconds(request.MaxAge, "max_age") };
-        await foreach (var page in undo.RestoreAsync(context.GetScope().ForOwner(request.Owner), selection, context.CancellationToken))
+        var scope = context.GetScope().ForOwner(request.Owner);
+        await foreach (var page in undo.RestoreAsync(scope, selection, context.CancellationToken))
         {
-            var removed = page.Items.Select(item => ToMessage(item, request.Owner));
+            var removed = page.Items.Select(item => ToMessage(item, scope));
             await responseStream.WriteAsync(new() { RemovedPins = { removed } }, context.CancellationToken);
         }
     }
@@ -85,17 +86,17 @@ internal sealed class RemovedPinApiService(UndoRequests undo, ApiSteps steps) : 
     // The parts of sharded content precede its root.
     private ValueTask<RemovedPin> RestoreAsync(PinScope scope, string cid, CancellationToken cancellationToken) =>
         undo.RestoreAsync(scope, Select(cid), cancellationToken)
-            .Select(page => ToMessage(page.Items[^1], scope.Owner ?? "")).LastAsync(cancellationToken);
+            .Select(page => ToMessage(page.Items[^1], scope)).LastAsync(cancellationToken);
 
     private static bool Matches(Pin pin, string query) =>
         pin.Name.Contains(query, StringComparison.OrdinalIgnoreCase) || pin.Cid.StartsWith(query, StringComparison.Ordinal);
 
     private static V1.RemovedSelection Select(string cid) => new() { Cid = ApiFields.ParseCid(cid, "cid") };
 
-    private static RemovedPin ToMessage(V1.RemovedPins.Types.Item item, string owner)
+    private static RemovedPin ToMessage(V1.RemovedPins.Types.Item item, PinScope scope)
     {
         var pin = ApiPinMapper.ToApi(item.Pin);
-        pin.Owner = owner;
+        pin.Owner = scope.Owner ?? string.Empty;
         pin.Owners.Add(item.Owners);
         return new()
         {
@@ -105,6 +106,7 @@ internal sealed class RemovedPinApiService(UndoRequests undo, ApiSteps steps) : 
             ContentUnconfirmed = item.Unconfirmed,
             Remover = item.Pin.RemovedBy,
             StillPinned = item.StillPinned,
+            OverQuota = item.OverQuota,
         };
     }
 

@@ -10,4 +10,7 @@ public sealed record Restoration(RestorePlan Plan, Pin Pin, DateTimeOffset Remov
 {
     /// <summary>Whether the content has stayed in the pinset, so that only requests were removed.</summary>
     public bool IsStillPinned { get; init; }
+
+    /// <summary>Whether it was skipped because it exceeds the limits of the user who restores it.</summary>
+    public bool IsOverQuota { get; init; }
 }

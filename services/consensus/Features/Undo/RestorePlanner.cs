@@ -20,20 +20,23 @@ public sealed class RestorePlanner(PinStore state, RemovedPinReader reader, Cloc
     /// <summary>A clock that has jumped ahead must not make claims look expired.</summary>
     internal GoTime Now => GoTime.FromDateTimeOffset(clock.GetSafeTime());
 
-    /// <summary>Plans the restore of a CID that the administrator has named.</summary>
+    /// <summary>Plans the restore of a CID that the caller has named.</summary>
     /// <exception cref="ClusterException">The history has no such removal.</exception>
-    public Restoration Get(string? owner, Cid cid)
+    public Restoration Get(PinScope scope, Cid cid)
     {
-        if (owner is not null)
+        if (scope.Owner is not null)
         {
-            return PlanRequests(owner, cid, maxAge: null) ?? throw new ClusterException(
+            return PlanRequests(scope, cid, maxAge: null) ?? throw new ClusterException(
                 ClusterErrorKind.NotFound,
-                $"this peer has no removed pin {cid} of this owner: the owner has it, or it was purged, or it is older than "
-                + "replicas.unpin_history. If an administrator has unpinned it for all, give no owner");
+                scope.IsConfined
+                    ? $"you have not removed a pin of {cid} lately. Pin it again, or ask an administrator if somebody else has removed it"
+                    : $"this peer has no removed pin {cid} of this owner: the owner has it, or it was purged, or it is older than "
+                        + "replicas.unpin_history. If an administrator has unpinned it for all, give no owner");
         }
 
         // The removal that was meant is not known, and a repeated call must not bring back one user's pin after another.
-        if (state.Contains(cid) && ListOwners(FindMissing(null, cid, TimeSpan.MaxValue).Select(each => each.Request)) is [_, ..] owners)
+        if (state.Contains(cid)
+            && ListOwners(FindMissing(PinScope.All, cid, TimeSpan.MaxValue).Select(each => each.Request)) is [_, ..] owners)
         {
             throw new ClusterException(
                 ClusterErrorKind.NotFound, $"{cid} is in the pinset. To restore the pin of {string.Join(" or ", owners)}, give --owner");
@@ -43,21 +46,21 @@ public sealed class RestorePlanner(PinStore state, RemovedPinReader reader, Cloc
     }
 
     /// <summary>Lists the removals within a time, in the order of their times.</summary>
-    /// <param name="owner">The user whose removals alone are listed; null for all.</param>
+    /// <param name="scope">The caller. With an owner, only the removals of that user are listed.</param>
     /// <param name="maxAge">The maximum age of the removals.</param>
     /// <param name="after">The last removal of an earlier list, and whether it came from <see cref="ListRequests"/>.</param>
     /// <param name="newestFirst">Whether to reverse the order.</param>
     /// <param name="cancellationToken">Ends a long search.</param>
     public IEnumerable<Restoration> List(
-        string? owner, TimeSpan maxAge, (Position Position, bool IsRequest)? after, bool newestFirst, CancellationToken cancellationToken)
+        PinScope scope, TimeSpan maxAge, (Position Position, bool IsRequest)? after, bool newestFirst, CancellationToken cancellationToken)
     {
         // The two histories sort CIDs differently, so at equal times all pins count as older than all requests.
         Position? afterPin = after is ((var time, _), true) && time < DateTimeOffset.MaxValue
             ? (time.AddTicks(1), default(Cid))
             : after?.Position;
         Position? afterRequest = after is ((var pinTime, _), false) ? (pinTime, default(Cid)) : after?.Position;
-        using var pins = Flatten(ListPins(owner, maxAge, afterPin, newestFirst));
-        using var requests = Flatten(ListRequests(owner, maxAge, afterRequest, newestFirst));
+        using var pins = Flatten(ListPins(scope, maxAge, afterPin, newestFirst));
+        using var requests = Flatten(ListRequests(scope, maxAge, afterRequest, newestFirst));
         for (var (hasPin, hasRequest) = (pins.MoveNext(), requests.MoveNext()); hasPin || hasRequest;)
         {
             var takesPin = !hasRequest || (hasPin && (pins.Current.RemovedAt <= requests.Current.RemovedAt) != newestFirst);
@@ -77,19 +80,19 @@ public sealed class RestorePlanner(PinStore state, RemovedPinReader reader, Cloc
         [.. requests.Select(static each => each.Owner).Except([""]).Order(StringComparer.Ordinal).Take(MaxOwners)];
 
     /// <summary>Plans, page by page, the restore of the pins that have left the pinset. An owner has only requests.</summary>
-    internal IEnumerable<List<Restoration>> ListPins(string? owner, TimeSpan maxAge, Position? after = null, bool newestFirst = false) =>
-        (owner is not null ? [] : newestFirst ? state.History.ListNewest(maxAge, after) : state.History.List(maxAge, after))
+    internal IEnumerable<List<Restoration>> ListPins(PinScope scope, TimeSpan maxAge, Position? after = null, bool newestFirst = false) =>
+        (scope.Owner is not null ? [] : newestFirst ? state.History.ListNewest(maxAge, after) : state.History.List(maxAge, after))
             .Select(page => page.Select(removed => Plan(removed, maxAge)).ToList());
 
     /// <summary>Plans, page by page, the restore of an owner's requests, or else of those whose content has stayed in the pinset.</summary>
-    internal IEnumerable<List<Restoration>> ListRequests(string? owner, TimeSpan maxAge, Position? after = null, bool newestFirst = false)
+    internal IEnumerable<List<Restoration>> ListRequests(PinScope scope, TimeSpan maxAge, Position? after = null, bool newestFirst = false)
     {
         return state.History.Requests.ListContents(maxAge, after, newestFirst)
             .Select(page => page.Select(PlanAt).OfType<Restoration>().ToList());
 
         // A content that has lost requests at several times is listed at the last one.
         Restoration? PlanAt((DateTimeOffset Time, Cid Content) removal) =>
-            PlanRequests(owner, removal.Content, maxAge) is { } planned && planned.RemovedAt == removal.Time ? planned : null;
+            PlanRequests(scope, removal.Content, maxAge) is { } planned && planned.RemovedAt == removal.Time ? planned : null;
     }
 
     /// <summary>Plans the restore of a removed pin.</summary>
@@ -99,7 +102,7 @@ public sealed class RestorePlanner(PinStore state, RemovedPinReader reader, Cloc
     {
         var cid = removed.Pin.Cid;
         var isRequested = state.Requests.GetTally(cid).Count > 0;
-        var requests = FindMissing(null, cid, maxAge ?? TimeSpan.MaxValue);
+        var requests = FindMissing(PinScope.All, cid, maxAge ?? TimeSpan.MaxValue);
         if (maxAge is null)
         {
             // Only the removal that has taken the pin along is undone. Other owners had given up their requests before.
@@ -113,19 +116,19 @@ public sealed class RestorePlanner(PinStore state, RemovedPinReader reader, Cloc
     }
 
     /// <summary>Plans the restore of removed requests alone, without an administrator's claim. Returns null if there are none.</summary>
-    private Restoration? PlanRequests(string? owner, Cid cid, TimeSpan? maxAge)
+    private Restoration? PlanRequests(PinScope scope, Cid cid, TimeSpan? maxAge)
     {
-        if (FindMissing(owner, cid, maxAge ?? TimeSpan.MaxValue) is not [_, ..] removed)
+        if (FindMissing(scope, cid, maxAge ?? TimeSpan.MaxValue) is not [_, ..] removed)
             return null;
         var present = state.Find(cid);
-        var content = present ?? (owner is null ? null : state.History.Find(cid)?.Pin);
+        var content = present ?? (scope.Owner is null ? null : state.History.Find(cid)?.Pin);
         if (content is null || !ClaimRule.CanBeRequested(content.Type))
             return null;
         var plan = RestoreRule.PlanRequests(content, removed.ConvertAll(each => each.Request), isNamed: maxAge is null, Now);
-        if (owner is null && plan.Skipped is not null)
+        if (scope.Owner is null && plan.Skipped is not null)
             return null;
         var last = removed.MaxBy(each => each.RemovedAt)!;
-        var shown = (owner is null ? content : last.Request.ToOwnedPin(content)) with { RemovedBy = last.RemovedBy };
+        var shown = (scope.Owner is null ? content : last.Request.ToOwnedPin(content)) with { RemovedBy = last.RemovedBy };
         return new(Complete(plan, present is not null, maxAge), shown, last.RemovedAt) { IsStillPinned = present is not null };
     }
 
@@ -154,14 +157,16 @@ public sealed class RestorePlanner(PinStore state, RemovedPinReader reader, Cloc
     /// Returns the removed requests for a content, except those that are back and those whose owner has made a new one. Of a user who has
     /// removed the content more than once, only the last removal counts.
     /// </summary>
-    private List<RemovedRequest> FindMissing(string? owner, Cid content, TimeSpan maxAge)
+    private List<RemovedRequest> FindMissing(PinScope scope, Cid content, TimeSpan maxAge)
     {
-        var removed = state.History.Requests.Find(content, maxAge).Where(each => owner is null || each.Request.Owner == owner).ToList();
+        var removed = state.History.Requests.Find(content, maxAge)
+            .Where(each => scope.Owner is null || each.Request.Owner == scope.Owner).ToList();
         if (removed.Count == 0)
             return removed;
         using var snapshot = state.CreateSnapshot();
         var last = removed.GroupBy(each => each.Request.Owner).ToDictionary(own => own.Key, own => own.Max(each => each.RemovedAt));
         return removed.FindAll(each => snapshot.Requests.Find(each.Request.Id) is null && (each.Request.Owner is not [_, ..] name
-            || (each.RemovedAt == last[name] && snapshot.Owned.FindNewest(name, content) is null)));
+            || (each.RemovedAt == last[name] && snapshot.Owned.FindNewest(name, content) is null))
+            && (!scope.IsConfined || RestoreRule.MayUndo(state.Access.Current.Users.GetValueOrDefault(scope.Owner!), each)));
     }
 }

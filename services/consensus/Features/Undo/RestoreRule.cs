@@ -2,6 +2,8 @@ using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Claims;
+using Cluster.Pinset.History;
+using Cluster.Pinset.SystemRecords;
 
 namespace Cluster.Consensus.Undo;
 
@@ -70,6 +72,15 @@ public static class RestoreRule
         var hold = ClaimRule.MarkAsRequested(content) with { Timestamp = now, RemovedBy = string.Empty };
         return new(hold, IsClaim: false, live) { Skipped = live.Length == 0 ? Expired : null };
     }
+
+    /// <summary>Returns whether a user may undo a removal without an administrator: it must be the work of this very account.</summary>
+    /// <remarks>
+    /// A peer that was down dates a removal to its return, when another person may have got the name. For such a person, the request
+    /// must therefore be younger than the account too.
+    /// </remarks>
+    public static bool MayUndo(User? user, RemovedRequest removed) =>
+        user is not null && removed.RemovedBy == user.Name && removed.RemovedAt >= user.Created
+        && (!user.FollowsNamesake || removed.Request.Id.Created.ToDateTimeOffset() >= user.Created);
 
     private static PinningRequest[] Select(IReadOnlyList<PinningRequest> requests, GoTime now) =>
         [.. requests.Where(request => !HasExpired(request.ExpireAt, now))];

@@ -22,11 +22,11 @@ public sealed class UndoRequests(
     {
         await consensus.SynchronizeAsync(cancellationToken);
         if (request.HasCid)
-            return [ToMessage(restorer.Plans.Get(scope.Owner, request.Cid.ToCid()))];
+            return [ToMessage(scope, restorer.Plans.Get(scope, request.Cid.ToCid()))];
         var maxAge = request.HasSinceNanos ? GetMaxAge(request) : TimeSpan.MaxValue;
         ((DateTimeOffset, Ipld.Cid), bool)? after =
             request.AfterTime is { } time ? ((time.ToDateTimeOffset(), request.AfterCid.ToCid()), request.AfterRequest) : null;
-        return restorer.Plans.List(scope.Owner, maxAge, after, request.NewestFirst, cancellationToken).Select(each => ToMessage(each));
+        return restorer.Plans.List(scope, maxAge, after, request.NewestFirst, cancellationToken).Select(each => ToMessage(scope, each));
     }
 
     public async IAsyncEnumerable<V1.RemovedPins> RestoreAsync(
@@ -52,7 +52,7 @@ public sealed class UndoRequests(
             foreach (var (_, pin, _) in restored)
                 UndoLog.Restored(_logger, pin.Cid);
             var unconfirmed = await confirmer.FindUnconfirmedAsync([.. restored.Select(each => each.Pin)], cancellationToken);
-            var items = restored.Concat(skipped).Select(each => ToMessage(each, unconfirmed.Contains(each.Pin.Cid)));
+            var items = restored.Concat(skipped).Select(each => ToMessage(scope, each, unconfirmed.Contains(each.Pin.Cid)));
             return MessagePages.Split(items).Select(static chunk => new V1.RemovedPins { Items = { chunk } });
         }
     }
@@ -72,13 +72,16 @@ public sealed class UndoRequests(
         ? new GoDuration(request.SinceNanos).ToTimeSpan()
         : throw new ClusterException(ClusterErrorKind.InvalidArgument, "give a CID, or a positive duration for 'since'");
 
-    private static V1.RemovedPins.Types.Item ToMessage(Restoration removed, bool isUnconfirmed = false) => new()
+    private static V1.RemovedPins.Types.Item ToMessage(PinScope scope, Restoration removed, bool isUnconfirmed = false) => new()
     {
         Pin = removed.Pin.ToMessage(),
         RemovedAt = removed.RemovedAt.ToMessage(),
         Skipped = removed.Plan.Skipped ?? string.Empty,
         Unconfirmed = isUnconfirmed,
-        StillPinned = removed.IsStillPinned,
-        Owners = { RestorePlanner.ListOwners(removed.Plan.Requests.Concat(removed.Plan.Waiting)) },
+        OverQuota = removed.IsOverQuota,
+
+        // Users must not learn what others keep.
+        StillPinned = removed.IsStillPinned && !scope.IsConfined,
+        Owners = { scope.IsConfined ? [] : RestorePlanner.ListOwners(removed.Plan.Requests.Concat(removed.Plan.Waiting)) },
     };
 }

@@ -12,6 +12,7 @@ public sealed class AccessApiService(
     IConsensus consensus,
     PinStore state,
     PendingRevocations pending,
+    KeyUses uses,
     IClosureWatcher closure,
     INetworkView network,
     IHostApplicationLifetime lifetime,
@@ -46,7 +47,7 @@ public sealed class AccessApiService(
                 response.Partial = changes is not null;
                 foreach (var key in changes ?? access.Keys)
                 {
-                    if (access.Keys.TryGetValue(key, out var valid) && !revoked.Ids.Contains(key.Id))
+                    if (access.Keys.TryGetValue(key, out var valid) && !revoked.Ids.Contains(key.FirstId))
                         response.Grants.Add(ToMessage(valid, access.Users[valid.User]));
                     else if (response.Partial)
                         response.Removed.Add(key.Hash);
@@ -60,6 +61,12 @@ public sealed class AccessApiService(
 
     public override Task<WatchAccessResponse> GetAccessVersion(WatchAccessRequest request, ServerCallContext context) =>
         Task.FromResult(new WatchAccessResponse { Run = _run, Version = state.Access.Current.Version + pending.Current.Version });
+
+    public override Task<ReportKeyUsesResponse> ReportKeyUses(ReportKeyUsesRequest request, ServerCallContext context)
+    {
+        uses.Record(request.KeyIds);
+        return Task.FromResult(new ReportKeyUsesResponse());
+    }
 
     /// <summary>Delays the first list of an empty peer until another one can have announced that the cluster has keys.</summary>
     private async Task WaitForContactAsync(CancellationToken cancellationToken)
@@ -99,5 +106,6 @@ public sealed class AccessApiService(
         Caller = new Caller { User = user.Name, Role = (Role)user.Role, KeyId = key.Id },
         Expires = key.Expires?.ToMessage(),
         MaxRequestsPerSecond = user.MaxRequestsPerSecond,
+        Suspended = user.Suspended is not null,
     };
 }

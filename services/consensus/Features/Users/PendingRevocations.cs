@@ -7,7 +7,8 @@ namespace Cluster.Consensus.Users;
 
 /// <summary>
 /// The keys that were revoked on this peer while Raft had no leader. The peer rejects them from then on, also after a restart, and
-/// <see cref="RevocationWorker"/> commits the revocations when there is a leader again. Thread-safe.
+/// <see cref="RevocationWorker"/> commits the revocations when there is a leader again. A key is named by its
+/// <see cref="Pinset.SystemRecords.ApiKey.FirstId"/>, so that its successors are rejected too. Thread-safe.
 /// </summary>
 public sealed class PendingRevocations(PinStore state)
 {

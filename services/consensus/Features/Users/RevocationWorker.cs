@@ -22,11 +22,16 @@ internal sealed class RevocationWorker(IConsensus consensus, PendingRevocations 
             return Pace.Idle;
         var permit = await gate.TryGetPermitAsync(cancellationToken) ?? throw new ClusterException(
             ClusterErrorKind.Unavailable, $"{ids.Count} keys are revoked only on this peer, because it reaches no majority of the members");
-        var removals = FindKeys(ids).Select(key => StateOperation.Remove(key.ToPin().Cid) with { Remover = pending.FindRevoker(key.Id) });
-        await permit.TryCommitAsync([.. removals], cancellationToken);
+        foreach (var key in FindKeys(ids).DistinctBy(static key => key.FirstId))
+        {
+            var revoker = pending.FindRevoker(key.FirstId);
+            var plan = RevocationRule.Plan(consensus.State.Access.Current, key, permit.Time.ToDateTimeOffset());
+            var signed = plan.Select(each => each.Pin is null ? each with { Remover = revoker } : each);
+            await permit.TryCommitAsync([.. signed], cancellationToken);
+        }
 
         // A peer that is not the leader may apply the commit a moment later, and finds that in its next step.
-        foreach (var id in ids.Except(FindKeys(ids).Select(static key => key.Id)))
+        foreach (var id in ids.Except(FindKeys(ids).Select(static key => key.FirstId)))
         {
             pending.Remove(id);
             UsersLog.RevocationCommitted(logger, id);
@@ -38,5 +43,5 @@ internal sealed class RevocationWorker(IConsensus consensus, PendingRevocations 
     public Task WaitAsync(CancellationToken cancellationToken) => _added.WaitAsync(cancellationToken);
 
     private IEnumerable<ApiKey> FindKeys(ImmutableHashSet<string> ids) =>
-        consensus.State.Access.Current.Keys.Where(key => ids.Contains(key.Id));
+        consensus.State.Access.Current.Keys.Where(key => ids.Contains(key.FirstId));
 }

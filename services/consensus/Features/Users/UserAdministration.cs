@@ -1,8 +1,10 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Hosting.Workers;
+using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
 using Libp2p;
 using Api = Cluster.Contracts.Api.V1;
@@ -25,6 +27,9 @@ public sealed class UserAdministration(
     private const int MaxRecords = 10_000;
     private const int MaxLabelBytes = 100;
 
+    // A key records all its predecessors. If it forgot some, a thief could escape a revocation by rotating often enough.
+    private const int MaxRotations = 500;
+
     // The gateway waits a minute for the response.
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(52);
 
@@ -32,11 +37,14 @@ public sealed class UserAdministration(
     private readonly Leftovers _leftovers = new(consensus, pins);
 
     /// <summary>The keys that this peer has not revoked.</summary>
-    public IEnumerable<ApiKey> Keys => Access.Keys.ExceptBy(pending.Current.Ids, static key => key.Id);
+    public IEnumerable<ApiKey> Keys => Access.Keys.Where(IsInForce);
 
     private AccessList Access => consensus.State.Access.Current;
 
     private DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(timeProvider.GetUtcNow().ToUnixTimeMilliseconds());
+
+    /// <summary>Returns whether a caller may act on all users. So may one with a password, and anybody on an open API.</summary>
+    public static bool IsAdministrator([NotNullWhen(false)] Caller? caller) => PinScope.FromCaller(caller).MayWritePinset;
 
     public Task<Api.User> CreateUserAsync(
         Caller? caller, Api.CreateUserRequest request, CancellationToken cancellationToken) => ChangeAsync(
@@ -58,7 +66,8 @@ public sealed class UserAdministration(
             // Folders outlast kept pins that have expired or were unpinned one by one.
             if (!request.AdoptPins)
                 await _leftovers.ForgetFoldersAsync(PinScope.FromCaller(caller), user.Name, cancellationToken);
-            return await PutAsync(caller, "added", user, cancellationToken);
+            var follows = !request.AdoptPins && consensus.State.History.Requests.MayHaveOwner(user.Name);
+            return await PutAsync(caller, "added", user with { FollowsNamesake = follows }, cancellationToken);
         },
         cancellationToken);
 
@@ -72,6 +81,36 @@ public sealed class UserAdministration(
             if (before.Role == UserRole.Admin && user.Role != UserRole.Admin)
                 ThrowIfLockedOut(caller, key => key.User == user.Name);
             return PutAsync(caller, "changed", user, cancellationToken);
+        },
+        cancellationToken);
+
+    /// <summary>Suspends a user, unless that is done already. <see cref="Suspender"/> has checked the other peers.</summary>
+    public Task<Api.User> SuspendAsync(Caller? caller, string name, bool validateOnly, CancellationToken cancellationToken) => ChangeAsync(
+        caller,
+        async () =>
+        {
+            var user = GetUser(name);
+            if (!Access.IsClosed)
+                throw Rejected("the APIs are open to everybody, so a suspension would stop nobody: create an administrator's key first");
+            ThrowIfLockedOut(caller, key => key.User == user.Name);
+            if (user.Suspended is null && !validateOnly)
+            {
+                user = user with { Suspended = Now };
+                await WriteAsync(caller, $"suspended the user {user.Name}", [StateOperation.Put(GetSuspension(user))], cancellationToken);
+            }
+
+            return user.ToMessage(consensus.State.Owners.GetUsage(user.Name));
+        },
+        cancellationToken);
+
+    public Task<Api.User> ResumeAsync(Caller? caller, string name, CancellationToken cancellationToken) => ChangeAsync(
+        caller,
+        async () =>
+        {
+            var user = GetUser(name);
+            if (user.Suspended is not null)
+                await WriteAsync(caller, $"resumed the user {name}", [StateOperation.Remove(GetSuspension(user).Cid)], cancellationToken);
+            return (user with { Suspended = null }).ToMessage(consensus.State.Owners.GetUsage(user.Name));
         },
         cancellationToken);
 
@@ -96,7 +135,20 @@ public sealed class UserAdministration(
         Caller? caller, Api.CreateKeyRequest request, CancellationToken cancellationToken) =>
         ChangeAsync(caller, () => AddKeyAsync(caller, request, cancellationToken), cancellationToken);
 
-    /// <summary>Revokes a key. That only takes rights away, so it needs no other peer.</summary>
+    /// <summary>Replaces a key; with an empty ID, that of the caller.</summary>
+    public Task<Api.RotateKeyResponse> RotateKeyAsync(Caller? caller, string id, CancellationToken cancellationToken) => ChangeAsync(
+        caller,
+        async () =>
+        {
+            var (old, secret) = (GetRotatableKey(caller, id.Length > 0 ? KeySecret.ToId(id) : caller?.KeyId), KeySecret.Create());
+            var key = old with { Hash = KeySecret.Hash(secret), Created = Now, Predecessors = old.Predecessors + old.Id };
+            StateOperation[] operations = [StateOperation.Put(key.ToPin()), StateOperation.Remove(old.ToPin().Cid)];
+            await WriteAsync(caller, $"rotated the key {old.Id} of {key.User} to {key.Id}", operations, cancellationToken);
+            return new Api.RotateKeyResponse { Key = key.ToMessage(), Secret = secret };
+        },
+        cancellationToken);
+
+    /// <summary>Revokes a key with its successors. That only takes rights away, so it needs no other peer.</summary>
     public async Task<Api.Key> RevokeKeyAsync(Caller? caller, string id, CancellationToken cancellationToken)
     {
         planner.ThrowIfFollower();
@@ -117,15 +169,14 @@ public sealed class UserAdministration(
         async Task<Api.Key> CommitAsync()
         {
             var key = GetRevocableKey(caller, id);
-            StateOperation[] removal = [StateOperation.Remove(key.ToPin().Cid)];
-            await WriteAsync(caller, $"revoked the key {key.Id} of {key.User}", removal, cancellationToken);
+            await WriteAsync(caller, $"revoked the key {key.Id} of {key.User}", RevocationRule.Plan(Access, key, Now), cancellationToken);
             return key.ToMessage();
         }
 
         Task<Api.Key> RevokeLocallyAsync()
         {
             var key = GetRevocableKey(caller, id);
-            pending.Add(key.Id, caller?.User);
+            pending.Add(key.FirstId, caller?.User);
             LogChange(caller, $"revoked the key {key.Id} of {key.User} on this peer");
             var message = key.ToMessage();
             message.RevocationPending = true;
@@ -143,7 +194,14 @@ public sealed class UserAdministration(
 
     private static ClusterException Rejected(string text) => new(ClusterErrorKind.FailedPrecondition, text);
 
-    private static bool IsLastingAdminKey(ApiKey key, User user) => key.Expires is null && user.Role == UserRole.Admin;
+    private static bool IsLastingAdminKey(ApiKey key, User user) =>
+        key.Expires is null && user is { Role: UserRole.Admin, Suspended: null };
+
+    private static Pin GetSuspension(User user) => new Suspension(user.Name, user.Created, user.Suspended!.Value).ToPin();
+
+    private static ClusterException UnknownKey() => new(ClusterErrorKind.NotFound, "there is no key with this ID: see 'keys ls'");
+
+    private bool IsInForce(ApiKey key) => !pending.Current.Ids.Contains(key.FirstId);
 
     /// <summary>An administrator who mixes up two such names would give a key or pins to the wrong person.</summary>
     private void ThrowIfConfusable(string name)
@@ -157,11 +215,27 @@ public sealed class UserAdministration(
     {
         // The text may be a secret, so it is not repeated.
         var id = KeySecret.ToId(text);
-        var key = Access.FindKey(id)
-            ?? throw new ClusterException(ClusterErrorKind.NotFound, "there is no key with this ID: see 'keys ls'");
+        var key = Access.FindKeyOrSuccessors(id).FirstOrDefault(each => IsAdministrator(caller) || each.User == caller.User)
+            ?? throw UnknownKey();
         if (Access.Users.GetValueOrDefault(key.User)?.Role == UserRole.Admin)
-            ThrowIfLockedOut(caller, each => each == key);
+            ThrowIfLockedOut(caller, each => each.FirstId == key.FirstId);
         return key;
+    }
+
+    private ApiKey GetRotatableKey(Caller? caller, string? id)
+    {
+        if (string.IsNullOrEmpty(id))
+            throw UserMapper.Invalid("this call was made without a key: give the ID of the key to rotate");
+
+        // A thief would otherwise get the successor of another key, which outlasts the revocation of the stolen one.
+        if (!IsAdministrator(caller) && id != caller.KeyId)
+            throw new ClusterException(ClusterErrorKind.Denied, $"{Denials.Forbidden}you can rotate only the key that you are using");
+        var key = Access.FindKey(id) is { } found && IsInForce(found) ? found : throw UnknownKey();
+        var obstacle = key.Expires <= Now ? "has expired"
+            : key.Rotations >= MaxRotations ? $"was rotated {MaxRotations} times"
+            : Access.Revocations.ContainsKey(key.FirstId) ? "was revoked, and then restored from a backup"
+            : null;
+        return obstacle is null ? key : throw Rejected($"this key {obstacle}: an administrator can make a new one with 'keys create'");
     }
 
     private async Task<T> ChangeAsync<T>(Caller? caller, Func<Task<T>> change, CancellationToken cancellationToken)
@@ -221,11 +295,13 @@ public sealed class UserAdministration(
         var (revoked, access) = (pending.Current.Ids, Access);
         if (caller is null && access.IsClosed && !wasClosed)
             throw new ClusterException(ClusterErrorKind.Denied, $"{Denials.Forbidden}the cluster requires credentials now");
-        if (caller is { KeyId.Length: > 0 }
-            && (access.FindKey(caller.KeyId) is not { } key || access.Users[key.User].Role != UserRole.Admin || revoked.Contains(key.Id)))
-        {
+        if (caller is not { KeyId.Length: > 0 })
+            return;
+        var user = access.FindKey(caller.KeyId) is { } key && !revoked.Contains(key.FirstId) ? access.Users[key.User] : null;
+        if (user is null || (IsAdministrator(caller) && user.Role != UserRole.Admin))
             throw new ClusterException(ClusterErrorKind.Denied, $"{Denials.Forbidden}the key is revoked, or no longer an administrator's");
-        }
+        if (user.Suspended is not null)
+            throw new ClusterException(ClusterErrorKind.Denied, $"{Denials.Forbidden}{user.Name} is suspended");
     }
 
     private async Task<Api.User> PutAsync(Caller? caller, string verb, User user, CancellationToken cancellationToken)
@@ -288,7 +364,10 @@ public sealed class UserAdministration(
             ThrowIfLockedOut(caller, key => key.User == user.Name);
         else if (Access.Users.Count > 1)
             throw Rejected("the APIs can be opened only with the last user: remove the others first");
-        var records = Access.Keys.Where(key => key.User == user.Name).Select(key => key.ToPin()).Append(user.ToPin())
+        var records = Access.Keys.Concat(Access.VoidKeys).Where(key => key.User == user.Name).Select(key => key.ToPin())
+            .Concat(Access.Revocations.Values.Where(each => each.User == user.Name).Select(each => each.ToPin()))
+            .Append(user.ToPin())
+            .Concat(user.Suspended is null ? [] : [GetSuspension(user)])
             .Concat(request.OpenApis ? [AccessRecordCodec.CreateClosingPin()] : []);
         StateOperation[] removals = [.. records.Select(pin => StateOperation.Remove(pin.Cid))];
         await WriteAsync(caller, $"removed the user {user.Name}", removals, cancellationToken);
@@ -305,7 +384,7 @@ public sealed class UserAdministration(
 
     private async Task WriteAsync(Caller? caller, string change, StateOperation[] operations, CancellationToken cancellationToken)
     {
-        await pins.WriteAsync(PinScope.FromCaller(caller), operations[0].Cid, operations, cancellationToken);
+        await pins.WriteAsync(PinScope.FromCaller(caller).ForCheckedRecord(), operations[0].Cid, operations, cancellationToken);
         LogChange(caller, change);
     }
 

@@ -24,6 +24,7 @@ internal static class UserMapper
         UsedPins = usage.Pins,
         UsedBytes = usage.Bytes,
         CreateTime = user.Created.ToTimestamp(),
+        SuspendTime = user.Suspended?.ToTimestamp(),
     };
 
     public static Api.Key ToMessage(this ApiKey key) => new()
@@ -33,6 +34,7 @@ internal static class UserMapper
         Label = key.Label,
         CreateTime = key.Created.ToTimestamp(),
         ExpireTime = key.Expires?.ToTimestamp(),
+        PreviousId = key.PreviousId,
     };
 
     /// <summary>Returns a name that is safe in paths, logs and terminals.</summary>

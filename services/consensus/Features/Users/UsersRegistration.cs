@@ -1,3 +1,4 @@
+using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
 using Cluster.Hosting;
 using Cluster.Hosting.Workers;
@@ -15,6 +16,9 @@ internal static class UsersRegistration
         services.AddSingleton(static provider => ActivatorUtilities.CreateInstance<UserAdministration>(
             provider, (PeerId peer) => provider.GetRequiredService<INetworkView>().HasAnnounced(peer, StateOperationKind.Hold)));
         services.AddSingleton<PendingRevocations>();
+        services.AddSingleton<KeyUses>();
+        services.AddSingleton<Suspender>();
+        services.AddPeerHandler(KeyUses.Method, static provider => provider.GetRequiredService<KeyUses>().HandleAsync);
         services.AddGrpcService<AccessApiService>();
         services.AddGrpcService<UserApiService>();
         if (options.FollowerMode)

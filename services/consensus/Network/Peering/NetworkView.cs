@@ -23,4 +23,6 @@ internal sealed class NetworkView(PeeringManager peering) : INetworkView
         var host = peering.Network.Host;
         return peer == host.Id || host.Peerstore.Protocols(peer).Contains(PeerCapabilities.GetProtocol(kind));
     }
+
+    public bool HasAnnounced(PeerId peer, string protocol) => peering.Network.Host.Peerstore.Protocols(peer).Contains(protocol);
 }

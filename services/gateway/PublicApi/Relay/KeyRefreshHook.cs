@@ -13,7 +13,8 @@ internal sealed class KeyRefreshHook(ServiceClients peer, KeyRing keys) : IRelay
     private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(10);
 
     public bool AppliesTo(MethodDescriptor method) => method.Service == UserService.Descriptor
-        ? method.Name is "CreateUser" or "UpdateUser" or "DeleteUser" or "CreateKey" or "RevokeKey"
+        ? method.Name is "CreateUser" or "UpdateUser" or "DeleteUser" or "SuspendUser" or "ResumeUser" or "CreateKey" or "RotateKey"
+            or "RevokeKey"
         : method.InputType == RestoreRecordsRequest.Descriptor;
 
     // The change may end the caller's own access, as the first key does. The response must still arrive.

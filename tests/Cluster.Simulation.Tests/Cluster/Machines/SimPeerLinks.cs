@@ -31,6 +31,8 @@ internal sealed class SimPeerLinks(PeerProcess process) : IPeerTransport, IRemot
 
     public bool HasAnnounced(PeerId peer, StateOperationKind kind) => true;
 
+    public bool HasAnnounced(PeerId peer, string protocol) => true;
+
     public bool IsConnected(PeerId peer) => _network.FindNeighbor(process, peer) is not null;
 
     public async IAsyncEnumerable<byte[]> ExchangeAsync(

@@ -80,6 +80,7 @@ public enum Script
     DeadPartnerIsDrained,
     CrowdHasShortBacklog,
     CrowdHasLongBacklog,
+    KeysChangeInPartition,
     UserUnpinsNeededBase,
     AdministratorUnpinsNeededBase,
     DrainedPeerAcceptsUpload,

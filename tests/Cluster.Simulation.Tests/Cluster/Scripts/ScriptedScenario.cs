@@ -66,7 +66,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
     private static int CountPeers(Script script) => script switch
     {
         // The peers that are left after the drain must be a majority.
-        Script.DeadSenderIsDrained or Script.WitnessPassesRecordOn => 4,
+        Script.DeadSenderIsDrained or Script.WitnessPassesRecordOn or Script.KeysChangeInPartition => 4,
         Script.DeadPartnerIsDrained => 2,
         _ => 3,
     };
@@ -169,6 +169,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.DeadPartnerIsDrained => DrainDeadPartnerAsync(),
             Script.CrowdHasShortBacklog => PinBesideCrowdAsync(pinsOfEach: 2),
             Script.CrowdHasLongBacklog => PinBesideCrowdAsync(pinsOfEach: 20),
+            Script.KeysChangeInPartition => ChangeKeysInPartitionAsync(),
             Script.UserUnpinsNeededBase => UnpinBaseDuringWalkAsync(Bob),
             Script.AdministratorUnpinsNeededBase => UnpinBaseDuringWalkAsync(caller: null),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),

@@ -11,6 +11,12 @@ namespace Cluster.Pinset.SystemRecords;
 public sealed record AccessList(
     IReadOnlyDictionary<string, User> Users, ImmutableSortedSet<ApiKey> Keys, bool IsClosed, long Version, Task WhenReplaced)
 {
+    /// <summary>The recent revocations by their <see cref="KeyRevocation.FirstId"/>.</summary>
+    public ImmutableDictionary<string, KeyRevocation> Revocations { get; internal init; } = [];
+
+    /// <summary>The keys that still have a record, but are not among <see cref="Keys"/> because of such a revocation.</summary>
+    public ImmutableHashSet<ApiKey> VoidKeys { get; internal init; } = [];
+
     /// <summary>For each of the latest versions, the keys that it has added or removed, or whose user it has changed.</summary>
     internal ImmutableList<ApiKey[]> Changes { get; init; } = [];
 
@@ -21,6 +27,9 @@ public sealed record AccessList(
         var next = ~Keys.IndexOf(new ApiKey(id, string.Empty, default, default));
         return next >= 0 && next < Keys.Count && Keys[next] is var key && key.Id == id ? key : null;
     }
+
+    /// <summary>Lists the key that has an ID, and the keys that descend from it by rotation.</summary>
+    public IEnumerable<ApiKey> FindKeyOrSuccessors(string id) => Keys.Where(key => key.Id == id || key.Succeeds(id));
 
     /// <summary>Returns the keys whose access may differ from that in an earlier version; null if that version is too old.</summary>
     public IEnumerable<ApiKey>? ListKeysChangedAfter(long version) => Version - version <= Changes.Count

@@ -19,21 +19,33 @@ public static class AccessRecordCodec
         'u',
         user.Name,
         user.Created,
-        ("role", (int)user.Role),
-        ("pins", user.MaxPins),
-        ("bytes", user.MaxBytes),
-        ("replication", user.MaxReplication),
-        ("rate", user.MaxRequestsPerSecond),
-        ("timeout", (long)user.FetchTimeout.TotalSeconds));
+        [
+            ("role", (int)user.Role),
+            ("pins", user.MaxPins),
+            ("bytes", user.MaxBytes),
+            ("replication", user.MaxReplication),
+            ("rate", user.MaxRequestsPerSecond),
+            ("timeout", (long)user.FetchTimeout.TotalSeconds),
+            .. Optional("namesake", user.FollowsNamesake ? "1" : string.Empty),
+        ]);
 
     public static Pin ToPin(this ApiKey key) => Create(
         'k',
         key.Hash,
         key.Created,
-        ("user", key.User),
-        ("user-since", key.UserCreated.ToUnixTimeMilliseconds()),
-        ("label", key.Label),
-        ("until", key.Expires?.ToUnixTimeMilliseconds() ?? 0));
+        [
+            ("user", key.User),
+            ("user-since", key.UserCreated.ToUnixTimeMilliseconds()),
+            ("label", key.Label),
+            ("until", key.Expires?.ToUnixTimeMilliseconds() ?? 0),
+            .. Optional("after", key.Predecessors),
+        ]);
+
+    public static Pin ToPin(this Suspension suspension) =>
+        Create('s', suspension.User, suspension.Created, ("user-since", suspension.UserCreated.ToUnixTimeMilliseconds()));
+
+    public static Pin ToPin(this KeyRevocation revocation) =>
+        Create('r', revocation.FirstId, revocation.Created, ("user", revocation.User));
 
     /// <summary>Returns null if the pin is no valid record of a user.</summary>
     public static User? ReadUser(Pin pin) =>
@@ -50,6 +62,7 @@ public static class AccessRecordCodec
                 MaxReplication = (int)replication,
                 MaxRequestsPerSecond = (int)rate,
                 FetchTimeout = TimeSpan.FromSeconds(timeout),
+                FollowsNamesake = ReadText(pin, "namesake").Length > 0,
             }
             : null;
 
@@ -62,13 +75,26 @@ public static class AccessRecordCodec
             {
                 Label = metadata.GetValueOrDefault("label", string.Empty),
                 Expires = until == DateTimeOffset.UnixEpoch ? null : until,
+                Predecessors = ReadText(pin, "after"),
             }
             : null;
+
+    /// <summary>Returns null if the pin is no valid record of a suspension.</summary>
+    public static Suspension? ReadSuspension(Pin pin) =>
+        IsType(pin, 's') && ReadTime(pin, "user-since") is { } userSince && ReadTime(pin, "since") is { } since
+            ? new(pin.Options.Name, userSince, since)
+            : null;
+
+    /// <summary>Returns null if the pin is no valid record of a revocation.</summary>
+    public static KeyRevocation? ReadRevocation(Pin pin) =>
+        IsType(pin, 'r') && ReadTime(pin, "since") is { } since ? new(pin.Options.Name, ReadText(pin, "user"), since) : null;
 
     /// <summary>Returns whether a pin is the record that closes the APIs.</summary>
     public static bool IsClosing(Pin pin) => IsType(pin, 'c');
 
     private static bool IsType(Pin pin, char type) => pin.Type == PinType.Meta && pin.Cid == GetCid(type, pin.Options.Name);
+
+    private static (string, IConvertible)[] Optional(string key, string value) => value.Length > 0 ? [(key, value)] : [];
 
     private static Cid GetCid(char type, string name) =>
         Cid.FromBytes([.. CidPrefix, (byte)type, .. SHA256.HashData(Encoding.UTF8.GetBytes(name)).AsSpan(0, 16)]);

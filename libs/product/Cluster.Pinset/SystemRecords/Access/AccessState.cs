@@ -21,6 +21,12 @@ public sealed class AccessState
     private readonly Dictionary<Cid, User> _userRecords = [];
     private readonly Dictionary<Cid, ApiKey> _keyRecords = [];
     private readonly HashSet<Cid> _closingRecords = [];
+    private readonly Dictionary<Cid, Suspension> _suspensionRecords = [];
+    private readonly Dictionary<Cid, KeyRevocation> _revocationRecords = [];
+    private readonly Dictionary<string, Suspension> _suspensions = [];
+    private readonly ImmutableHashSet<ApiKey>.Builder _voidKeys = ImmutableHashSet.CreateBuilder<ApiKey>();
+    private readonly ImmutableDictionary<string, KeyRevocation>.Builder _revocations =
+        ImmutableDictionary.CreateBuilder<string, KeyRevocation>();
 
     /// <summary>All keys by the names of their users. In CRDT mode, a key can arrive before its user.</summary>
     private readonly Dictionary<string, HashSet<ApiKey>> _keysByUser = [];
@@ -33,7 +39,8 @@ public sealed class AccessState
     /// <summary>Replaces all records.</summary>
     internal void Load(IReadOnlyList<Pin> records)
     {
-        var changes = _userRecords.Keys.Concat(_keyRecords.Keys).Concat(_closingRecords).ToDictionary(static cid => cid, _ => (Pin?)null);
+        var changes = _userRecords.Keys.Concat(_keyRecords.Keys).Concat(_closingRecords).Concat(_suspensionRecords.Keys)
+            .Concat(_revocationRecords.Keys).ToDictionary(static cid => cid, _ => (Pin?)null);
         foreach (var record in records)
             changes[record.Cid] = record;
         Apply(changes);
@@ -51,13 +58,35 @@ public sealed class AccessState
         }
 
         foreach (var key in touched)
+        {
             _validKeys.Remove(key);
+            _voidKeys.Remove(key);
+        }
 
-        // Another peer may have created a key while its user was removed.
-        _validKeys.UnionWith(touched.Where(key => _keysByUser.GetValueOrDefault(key.User)?.Contains(key) == true
-            && _users.GetValueOrDefault(key.User)?.Created == key.UserCreated));
+        foreach (var key in touched.Where(key => _keysByUser.GetValueOrDefault(key.User)?.Contains(key) == true))
+        {
+            // Another peer may have rotated a key while it was revoked, or created one while its user was removed.
+            if (key.Rotations > 0 && _revocations.ContainsKey(key.FirstId))
+                _voidKeys.Add(key);
+            else if (_users.GetValueOrDefault(key.User)?.Created == key.UserCreated)
+                _validKeys.Add(key);
+        }
+
         Publish([.. touched]);
     }
+
+    /// <summary>Gives a user the state of its suspension, and has its keys judged again.</summary>
+    private void Refresh(string name, HashSet<ApiKey> touched)
+    {
+        touched.UnionWith(_keysByUser.GetValueOrDefault(name) ?? []);
+        if (!_users.TryGetValue(name, out var user))
+            return;
+        var suspension = _suspensions.GetValueOrDefault(name);
+        _users[name] = user with { Suspended = suspension?.UserCreated == user.Created ? suspension.Created : null };
+    }
+
+    private void TouchSuccessors(KeyRevocation revocation, HashSet<ApiKey> touched) =>
+        touched.UnionWith(_keysByUser.GetValueOrDefault(revocation.User)?.Where(key => key.FirstId == revocation.FirstId) ?? []);
 
     private void Remove(Cid cid, HashSet<ApiKey> touched)
     {
@@ -65,7 +94,17 @@ public sealed class AccessState
         if (_userRecords.Remove(cid, out var user))
         {
             _users.Remove(user.Name);
-            touched.UnionWith(_keysByUser.GetValueOrDefault(user.Name) ?? []);
+            Refresh(user.Name, touched);
+        }
+        else if (_suspensionRecords.Remove(cid, out var suspension))
+        {
+            _suspensions.Remove(suspension.User);
+            Refresh(suspension.User, touched);
+        }
+        else if (_revocationRecords.Remove(cid, out var revocation))
+        {
+            _revocations.Remove(revocation.FirstId);
+            TouchSuccessors(revocation, touched);
         }
         else if (_keyRecords.Remove(cid, out var key))
         {
@@ -80,7 +119,7 @@ public sealed class AccessState
         if (AccessRecordCodec.ReadUser(record) is { } user)
         {
             _users[user.Name] = _userRecords[record.Cid] = user;
-            touched.UnionWith(_keysByUser.GetValueOrDefault(user.Name) ?? []);
+            Refresh(user.Name, touched);
         }
         else if (AccessRecordCodec.ReadKey(record) is { } key)
         {
@@ -88,6 +127,16 @@ public sealed class AccessState
             if (!_keysByUser.TryGetValue(key.User, out var keys))
                 _keysByUser[key.User] = keys = [];
             keys.Add(key);
+        }
+        else if (AccessRecordCodec.ReadSuspension(record) is { } suspension)
+        {
+            _suspensions[suspension.User] = _suspensionRecords[record.Cid] = suspension;
+            Refresh(suspension.User, touched);
+        }
+        else if (AccessRecordCodec.ReadRevocation(record) is { } revocation)
+        {
+            _revocations[revocation.FirstId] = _revocationRecords[record.Cid] = revocation;
+            TouchSuccessors(revocation, touched);
         }
         else if (AccessRecordCodec.IsClosing(record))
         {
@@ -98,11 +147,13 @@ public sealed class AccessState
     private void Publish(ApiKey[] touched)
     {
         var (before, replaced) = (_current, _replaced);
-        var isClosed = _validKeys.Count > 0 || _closingRecords.Count > 0;
+        var isClosed = _validKeys.Count > 0 || _voidKeys.Count > 0 || _closingRecords.Count > 0;
         _replaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
         _current = new(_users.ToImmutable(), _validKeys.ToImmutable(), isClosed, before.Version + 1, _replaced.Task)
         {
             Changes = (before.Changes.Count < MaxKeptVersions ? before.Changes : before.Changes.RemoveAt(0)).Add(touched),
+            Revocations = _revocations.ToImmutable(),
+            VoidKeys = _voidKeys.ToImmutable(),
         };
         replaced?.SetResult();
     }

@@ -24,4 +24,10 @@ public sealed record User(string Name, UserRole Role, DateTimeOffset Created)
 
     /// <summary>Time after which a request fails if its content cannot be fetched, in whole seconds.</summary>
     public TimeSpan FetchTimeout { get; init; }
+
+    /// <summary>Whether another person with the same name may have removed pins shortly before this user was created.</summary>
+    public bool FollowsNamesake { get; init; }
+
+    /// <summary>The start of the user's <see cref="Suspension"/>, which is a record of its own; null without one.</summary>
+    public DateTimeOffset? Suspended { get; init; }
 }

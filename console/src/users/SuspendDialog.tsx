@@ -1,0 +1,48 @@
+import { useState } from 'preact/hooks';
+import { call } from '../api/client';
+import { peerName } from '../state/cluster';
+import { useCall } from '../state/useCall';
+import { text } from '../text';
+import { FormDialog } from '../ui/FormDialog';
+import { Checkbox } from '../ui/fields';
+import { Loaded } from '../ui/Loaded';
+import { Notice } from '../ui/Status';
+import { PinLink, Time } from '../ui/values';
+
+/** Shows which pins of a user expire during a suspension, and then starts it. */
+export function SuspendDialog({ name }: { name: string }) {
+  const [force, setForce] = useState(false);
+  const preview = useCall('UserService/SuspendUser', { name, force, validateOnly: true });
+  return (
+    <FormDialog
+      isDangerous
+      isBlocked={!preview.data}
+      title={text.users.suspendTitle(name)}
+      attempt={text.attempts.suspend}
+      confirm={text.users.suspend}
+      action={() => call('UserService/SuspendUser', { name, force })}
+    >
+      <p>{text.users.suspendMeaning}</p>
+      <Loaded query={preview}>
+        {({ expiringCount, expiringPins, unconfirmedPeers }) => (
+          <>
+            <p>{text.users.expiring(expiringCount, expiringPins.length)}</p>
+            {expiringPins.length > 0 && (
+              <ul class="examples">
+                {expiringPins.map((pin) => (
+                  <li key={pin.cid}>
+                    <PinLink cid={pin.cid} name={pin.name} /> <Time value={pin.expireTime} />
+                  </li>
+                ))}
+              </ul>
+            )}
+            {unconfirmedPeers.length > 0 && (
+              <Notice tone="warning">{text.users.unconfirmed(unconfirmedPeers.map((id) => peerName(id)))}</Notice>
+            )}
+          </>
+        )}
+      </Loaded>
+      {(force || preview.error) && <Checkbox label={text.users.forceSuspension} value={force} onChange={setForce} />}
+    </FormDialog>
+  );
+}

@@ -1,0 +1,69 @@
+using Cluster.Consensus.PeerCalls;
+using Cluster.Consensus.Replication;
+using Cluster.Pinset;
+using Libp2p;
+using Api = Cluster.Contracts.Api.V1;
+using Caller = Cluster.Contracts.V1.Caller;
+
+namespace Cluster.Consensus.Users;
+
+/// <summary>Suspends a user if the other peers will enforce that, and tells which pins expire meanwhile. Thread-safe.</summary>
+public sealed class Suspender(UserAdministration users, KeyUses uses, IPeerCalls calls, INetworkView network, PinStore state)
+{
+    private const int MaxListedPins = 20;
+
+    /// <exception cref="ClusterException">A peer would let the user in, or no administrator would be left.</exception>
+    public async Task<Api.SuspendUserResponse> SuspendAsync(
+        Caller? caller, Api.SuspendUserRequest request, CancellationToken cancellationToken)
+    {
+        var unconfirmed = await CheckPeersAsync(UserMapper.CheckName(request.Name), request.Force, cancellationToken);
+        var user = await users.SuspendAsync(caller, request.Name, request.ValidateOnly, cancellationToken);
+        var response = new Api.SuspendUserResponse { User = user, UnconfirmedPeers = { unconfirmed.Select(static peer => $"{peer}") } };
+        AddExpiring(response, cancellationToken);
+        return response;
+    }
+
+    private static ClusterException Refuse(string problem, IEnumerable<PeerId> peers) =>
+        new(ClusterErrorKind.FailedPrecondition, $"{problem}: {string.Join(", ", peers)}");
+
+    /// <summary>Returns the trusted members that have not answered, of which there can be some only by force.</summary>
+    private async Task<List<PeerId>> CheckPeersAsync(string name, bool force, CancellationToken cancellationToken)
+    {
+        var others = await uses.ListOthersAsync(cancellationToken);
+        var results = await calls.CallAllAsync(others, KeyUses.Method, new() { User = name }, cancellationToken);
+        var silent = results.Where(static each => !each.Result.Succeeded).Select(static each => each.Peer).ToList();
+        if (silent.FindAll(AcceptsSuspendedKeys) is [_, ..] older)
+            throw Refuse($"some peers are too old for a suspension, and would let {name} in. Upgrade them, or revoke the keys", older);
+        if (silent.Count > 0 && !force)
+        {
+            throw Refuse(
+                $"some peers may let {name} in, because they do not answer or are too old to check keys. If they are upgraded and only "
+                + "switched off, or if passwords protect their APIs, use --force",
+                silent);
+        }
+
+        return silent;
+    }
+
+    /// <summary>Judges a peer as it was last seen. Keys and holds came with the same version.</summary>
+    private bool AcceptsSuspendedKeys(PeerId peer) =>
+        network.HasAnnounced(peer, StateOperationKind.Hold) && !network.HasAnnounced(peer, KeyUses.Method.Protocol);
+
+    private void AddExpiring(Api.SuspendUserResponse response, CancellationToken cancellationToken)
+    {
+        // The queue drops its latest item, so that the memory does not grow with the number of pins.
+        var first = new PriorityQueue<Api.ExpiringPin, long>();
+        using var snapshot = state.CreateSnapshot();
+        foreach (var request in snapshot.Owned.ListRequests(response.User.Name))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            if (request is not { IsHidden: false, Failure.Length: 0, ExpireAt: { IsZero: false, UnixSeconds: var seconds } })
+                continue;
+            first.Enqueue(new() { Cid = $"{request.Cid}", Name = request.Name, ExpireTime = new() { Seconds = seconds } }, -seconds);
+            if (++response.ExpiringCount > MaxListedPins)
+                first.Dequeue();
+        }
+
+        response.ExpiringPins.Add(first.UnorderedItems.Select(static each => each.Element).OrderBy(static pin => pin.ExpireTime.Seconds));
+    }
+}
