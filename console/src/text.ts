@@ -158,6 +158,7 @@ export const text = {
       stale: 'These numbers are out of date',
       unavailable: (count: Count) => `${counted(count, 'pin has', 'pins have')} no available copy`,
       degraded: (count: Count) => `${counted(count, 'pin has', 'pins have')} too few copies`,
+      unfetched: (count: Count) => `${counted(count, 'pin')} of users could not be fetched`,
       lastCopy: (count: Count) => `${counted(count, 'pin is', 'pins are')} down to one copy`,
       refused: 'Changes are refused',
       pending: (count: Count) => `${counted(count, 'pin is', 'pins are')} still being fetched`,
@@ -182,6 +183,7 @@ export const text = {
     lastCopy: { title: 'Last copy', meaning: 'with one copy while peers are missing' },
     degraded: { title: 'Degraded', meaning: 'with too few copies' },
     unavailable: { title: 'Unavailable', meaning: 'with no available copy' },
+    unfetched: { title: 'Unfetched', meaning: 'requested by users, and never stored' },
     pending: { title: 'Pending', meaning: 'still being fetched' },
   },
 
@@ -271,6 +273,7 @@ export const text = {
     statuses: { pin_error: 'Failed', unpin_error: 'Removal failed', unexpectedly_unpinned: 'Missing' } as Names,
     unavailable: 'Pins with no available copy',
     degraded: 'Pins with too few copies',
+    unfetched: 'Pins of users that could not be fetched',
     fault: (peer: string, fault: string) => rich`${peer}: ${fault}`,
     faults: {
       COPY_HEALTH_WAITING: 'waiting',

@@ -39,7 +39,11 @@ public sealed partial class PinTracker
     internal void Expedite(IEnumerable<Cid> cids) => ApplyInput(now =>
     {
         foreach (var cid in cids)
+        {
+            // The upload may be that of another user than the one whose fetch is paused.
+            _core.Pauses.Resume(cid, now);
             _core.Scheduler.Expedite(cid, now);
+        }
     });
 
     /// <summary>Reads from the core under its lock. Returns the default value after the tracker was disposed.</summary>

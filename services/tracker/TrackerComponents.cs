@@ -80,7 +80,7 @@ public sealed class TrackerComponents : IDisposable
         var leftovers = new LeftoverPins(Tracker, oldBlocks, findings, new Connector.ConnectorClient(connector), time, _stopping.Token);
         Spare = new SpareApiService(Tracker, findings, holds, leftovers, time);
         Copies = new CopyApiService(Tracker, _link, _verifier, time);
-        Removed = new RemovedContent(Tracker, new Connector.ConnectorClient(connector), _link, time);
+        Removed = new RemovedContent(Tracker, new Connector.ConnectorClient(connector), _link, new(consensus), time);
     }
 
     public PinTracker Tracker { get; }

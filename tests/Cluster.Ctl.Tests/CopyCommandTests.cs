@@ -16,6 +16,7 @@ public sealed class CopyCommandTests
     [InlineData("pending", 0)]
     [InlineData("degraded", 1)]
     [InlineData("unavailable", 1)]
+    [InlineData("unfetched", 1)]
     public async Task The_exit_code_tells_whether_copies_are_missing(string state, int exit)
     {
         var summary = $$"""{"pins":{"{{state}}":"2"},"peers":[{"peer":{"name":"old"},"good":"2","state":"PEER_STATE_LEGACY"}]}""";

@@ -29,8 +29,9 @@ internal static class CopyCommands
               degraded     there are fewer
               unavailable  there is none
               pending      there has never been one, and the peers are fetching
+              unfetched    there has never been one, and a user's fetch has failed
 
-            Exits with 1 if a pin is degraded or unavailable.
+            Exits with 1 if a pin is degraded, unavailable or unfetched.
 
             Example:
               ipfs-cluster-ctl health copies --list
@@ -86,7 +87,7 @@ internal static class CopyCommands
             var summary = await context.Client.CallAsync<CountCopiesResponse>(new CountCopiesRequest(), cancellationToken);
             RequireCounts(summary.Pins is not null);
             await PrintAsync(invocation, context, summary, CopyOutput.FormatSummary);
-            lacking = summary.Pins!.Degraded + summary.Pins.Unavailable;
+            lacking = summary.Pins!.Degraded + summary.Pins.Unavailable + summary.Pins.Unfetched;
             advice = ". Add --list to see which";
         }
 
@@ -146,7 +147,7 @@ internal static class CopyCommands
 
     private static string FormatSubject(long pins) => pins == 1 ? "1 pin has" : $"{pins} pins have";
 
-    private static bool LacksCopies(CountedPin pin) => pin.Health is PinHealth.Degraded or PinHealth.Unavailable;
+    private static bool LacksCopies(CountedPin pin) => pin.Health is PinHealth.Degraded or PinHealth.Unavailable or PinHealth.Unfetched;
 
     // The response of another server must not pass for "nothing is missing".
     private static void RequireCounts(bool hasCounts)

@@ -15,7 +15,7 @@ internal static class CopyOutput
         degraded    {summary.Pins.Degraded,9}
         unavailable {summary.Pins.Unavailable,9}
         pending     {summary.Pins.Pending,9}
-        {FormatLastCopies(summary.Pins)}{FormatRules(summary.Pins)}{FormatVolunteers(summary.Volunteers)}
+        {FormatUnfetched(summary.Pins)}{FormatLastCopies(summary.Pins)}{FormatRules(summary.Pins)}{FormatVolunteers(summary.Volunteers)}
         Copies by peer:
         {Sort(summary.Peers.Select(FormatPeer))}
         """;
@@ -32,6 +32,10 @@ internal static class CopyOutput
 
     public static string FormatCount(int good, int needed) =>
         good > needed ? $"{good} copies (min {needed})" : $"{good} of {needed} copies";
+
+    // Only a cluster with users can have such pins.
+    private static string FormatUnfetched(PinHealthCounts pins) =>
+        pins.Unfetched == 0 ? string.Empty : $"unfetched   {pins.Unfetched,9}\n";
 
     private static string FormatLastCopies(PinHealthCounts pins) =>
         pins.LastCopy == 0 ? string.Empty : $"\nPins that are down to one copy while peers are missing: {pins.LastCopy}\n";

@@ -26,7 +26,7 @@ internal static class OverviewOutput
         foreach (var note in overview.Notes)
             text.Append("\nNote   ").Append(TerminalText.Escape(note));
         text.Append("\n\n").Append(PeerTables.FormatPeers(overview.Peers, now, width, withIds: false));
-        if (overview.Pins is { } pins && pins.Degraded + pins.Unavailable > 0)
+        if (overview.Pins is { } pins && pins.Degraded + pins.Unavailable + pins.Unfetched > 0)
             text.Append("\n\"health copies --list\" shows the pins that lack copies.\n");
         return text.ToString();
     }
@@ -49,7 +49,7 @@ internal static class OverviewOutput
         (long Count, string Name)[] states = overview.Pins is not { } pins ? [] :
         [
             (pins.Healthy, "healthy"), (pins.Misplaced, "misplaced"), (pins.Pending, "pending"), (pins.Degraded, "degraded"),
-            (pins.Unavailable, "unavailable"),
+            (pins.Unavailable, "unavailable"), (pins.Unfetched, "unfetched"),
         ];
         var counts = string.Join(", ", states.Where(state => state.Count > 0).Select(state => $"{state.Count} {state.Name}"));
         var lastCopies = overview.Pins is { LastCopy: > 0 and var last } ? $" ({last} down to one copy)" : "";

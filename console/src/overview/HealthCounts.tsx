@@ -12,9 +12,10 @@ export function HealthCounts({ cluster: { pins } }: { cluster: Overview }) {
     { tone: 'warning', words: text.health.lastCopy, count: lastCopies },
     { tone: 'warning', words: text.health.degraded, count: Number(pins.degraded) },
     { tone: 'bad', words: text.health.unavailable, count: Number(pins.unavailable) },
+    { tone: 'warning', words: text.health.unfetched, count: Number(pins.unfetched) },
     { tone: 'busy', words: text.health.pending, count: Number(pins.pending) },
   ] as const;
-  const parts = all.filter(({ words, count }) => count > 0 || words !== text.health.lastCopy);
+  const parts = all.filter(({ words, count }) => count > 0 || (words !== text.health.lastCopy && words !== text.health.unfetched));
   return (
     <div class={isCountOutdated.value ? 'health outdated' : 'health'}>
       <div class="shares">

@@ -50,6 +50,6 @@ export function toFilter(parameters: Record<string, string>): PinFilter {
     owner,
     omitSiteContent: !showsSites(parameters),
     states: STATES.get(status),
-    health: status === 'degraded' ? ['PIN_HEALTH_DEGRADED', 'PIN_HEALTH_UNAVAILABLE'] : undefined,
+    health: status === 'degraded' ? ['PIN_HEALTH_DEGRADED', 'PIN_HEALTH_UNAVAILABLE', 'PIN_HEALTH_UNFETCHED'] : undefined,
   };
 }

@@ -41,7 +41,7 @@ export function PinsAtRisk({ health, title }: { health: PinHealth; title: string
   // A page can cost the peers a pass over the pinset.
   const interval = Number(overview.value?.pinCount) > 10_000 ? 60_000 : 5000;
   const list = useCall('CopyService/ListCopies', { health, pageSize: 10, pageToken: pages.token }, interval);
-  const mayRepair = mayManage.value && health !== 'PIN_HEALTH_UNAVAILABLE';
+  const mayRepair = mayManage.value && health !== 'PIN_HEALTH_UNAVAILABLE' && health !== 'PIN_HEALTH_UNFETCHED';
   const actions = (
     <>
       {health !== 'PIN_HEALTH_MISPLACED' && (

@@ -9,6 +9,7 @@ import { RepairState } from './RepairState';
 const PROBLEMS_OF_PINS: Problem['type'][] = [
   'PROBLEM_TYPE_PINS_UNAVAILABLE',
   'PROBLEM_TYPE_PINS_DEGRADED',
+  'PROBLEM_TYPE_PINS_UNFETCHED',
   'PROBLEM_TYPE_COPIES_FAILED',
   'PROBLEM_TYPE_RULE_BROKEN',
   'PROBLEM_TYPE_RULE_LIMITS',
@@ -27,6 +28,7 @@ function describe({ type, count, message, peer: subject }: Problem) {
   if (type === 'PROBLEM_TYPE_PEER_FULL') return text.problems.nearlyFull(name, count);
   if (type === 'PROBLEM_TYPE_PINS_UNAVAILABLE') return `${text.overview.verdicts.unavailable(count)}.`;
   if (type === 'PROBLEM_TYPE_PINS_DEGRADED') return `${text.overview.verdicts.degraded(count)}.`;
+  if (type === 'PROBLEM_TYPE_PINS_UNFETCHED') return `${text.overview.verdicts.unfetched(count)}.`;
   if (type === 'PROBLEM_TYPE_TOO_FEW_PEERS') return text.problems.tooFewPeers(count);
   return <UserText>{message}</UserText>;
 }

@@ -26,6 +26,7 @@ export function ProblemsPage() {
           {cluster.problems.some(({ type }) => type === 'PROBLEM_TYPE_COPIES_FAILED') && <FailedCopies />}
           {Number(cluster.pins?.unavailable) > 0 && <PinsAtRisk health="PIN_HEALTH_UNAVAILABLE" title={text.problems.unavailable} />}
           {Number(cluster.pins?.degraded) > 0 && <PinsAtRisk health="PIN_HEALTH_DEGRADED" title={text.problems.degraded} />}
+          {Number(cluster.pins?.unfetched) > 0 && <PinsAtRisk health="PIN_HEALTH_UNFETCHED" title={text.problems.unfetched} />}
           {Number(cluster.pins?.breakingRule) > 0 && Number(cluster.pins?.misplaced) > 0 && (
             <PinsAtRisk health="PIN_HEALTH_MISPLACED" title={text.problems.misplaced} />
           )}

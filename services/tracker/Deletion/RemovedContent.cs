@@ -1,16 +1,16 @@
+using System.Collections.Concurrent;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
-using Cluster.Hosting.Workers;
 using Cluster.Tracker.Clients;
 using Cluster.Tracker.Operations;
-using Grpc.Core;
 using Ipld;
 
 namespace Cluster.Tracker.Deletion;
 
 /// <summary>The content that this peer keeps after its removal, as a source of space. Thread-safe.</summary>
 public sealed class RemovedContent(
-    PinTracker tracker, Connector.ConnectorClient connector, ConnectorConnection connection, TimeProvider timeProvider)
+    PinTracker tracker, Connector.ConnectorClient connector, ConnectorConnection connection,
+    FormerOwnerService.FormerOwnerServiceClient owners, TimeProvider timeProvider)
 {
     // Other inputs of the tracker wait while a page is handled.
     private const int PageSize = 500;
@@ -20,13 +20,9 @@ public sealed class RemovedContent(
 
     private static readonly TimeSpan PurgeTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan PurgePollInterval = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan MeasureTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>The time that one listing may spend on requests to the IPFS daemon. The next one measures further items.</summary>
-    private static readonly TimeSpan MaxMeasuringTime = TimeSpan.FromSeconds(10);
-
-    /// <summary>The sizes that were requested from the IPFS daemon, for the items of the last listing.</summary>
-    private volatile Dictionary<Measurement, long> _measured = [];
+    /// <summary>The sizes that were requested from the IPFS daemon. Each listing drops those of the items that have gone.</summary>
+    private readonly ConcurrentDictionary<Cid, RemovedSizes.Measurement> _measured = [];
 
     /// <summary>Purges items. It waits briefly, because a garbage collection usually follows.</summary>
     public async Task<EndGraceResponse> PurgeAsync(IReadOnlyList<Cid> cids, CancellationToken cancellationToken)
@@ -51,7 +47,7 @@ public sealed class RemovedContent(
     /// <param name="cancellationToken">Stops the requests to the IPFS daemon.</param>
     public async Task<long> MeasureAsync(long enough, long repoSize, CancellationToken cancellationToken)
     {
-        var items = await ListOldestAsync(enough, repoSize, cancellationToken);
+        var items = await TakeAsync(ListOldest(), enough, BeginMeasuring(repoSize, cancellationToken));
         var sum = items.Sum(static item => item.Bytes);
         var unlisted = items.Count < MaxListed ? 0 : Math.Max(0, tracker.Count(TrackedPinState.InGrace) - items.Count);
         return sum + (sum / MaxListed * unlisted);
@@ -59,14 +55,41 @@ public sealed class RemovedContent(
 
     /// <summary>Ends the grace of the items that were removed first, until their sizes reach a sum or none is left.</summary>
     /// <returns>The number of items and the sum of their sizes.</returns>
-    public async Task<(long Count, long Bytes)> EndOldestAsync(long bytes, long repoSize, CancellationToken cancellationToken)
+    public async Task<(long Count, long Bytes)> EndOldestAsync(long bytes, long repoSize, CancellationToken cancellationToken) =>
+        End(await TakeAsync(ListOldest(), bytes, BeginMeasuring(repoSize, cancellationToken)), bytes);
+
+    /// <summary>Ends graces like <see cref="EndOldestAsync"/>, but begins with what users have removed beyond their quotas.</summary>
+    /// <param name="bytes">The sum to reach.</param>
+    /// <param name="neededBytes">
+    /// The part of it that the peer lacks. The caller asks for more after a round that has not ended the shortage. A user who goes on
+    /// removing can be the cause of that, so the others give no more than this.
+    /// </param>
+    /// <param name="repoSize">The size of the repository.</param>
+    /// <param name="cancellationToken">Stops the calls to other services.</param>
+    public async Task<(long Count, long Bytes)> EndExcessFirstAsync(
+        long bytes, long neededBytes, long repoSize, CancellationToken cancellationToken)
     {
-        var needed = DropSurplus(await ListOldestAsync(bytes, repoSize, cancellationToken), bytes);
+        // An item is listed twice if it changes its state meanwhile.
+        var (removed, sizes) = (ListOldest().DistinctBy(static pin => pin.Cid).ToList(), BeginMeasuring(repoSize, cancellationToken));
+        var excess = await ListExcessAsync(removed, sizes, cancellationToken);
+        if (excess.Count == 0)
+            return End(await TakeAsync(removed, bytes, sizes), bytes);
+
+        List<TrackedPin> first = [.. removed.Where(static pin => !pin.IsInGrace), .. excess];
+        var items = await TakeAsync(first, bytes, sizes);
+        var lacking = neededBytes - items.Sum(static item => item.Bytes);
+        var others = removed.ExceptBy(first.Select(static pin => pin.Cid), static pin => pin.Cid);
+        return lacking > 0 ? End([.. items, .. await TakeAsync(others, lacking, sizes)], neededBytes) : End(items, bytes);
+    }
+
+    private (long Count, long Bytes) End(List<Item> items, long bytes)
+    {
+        var needed = DropSurplus(items, bytes);
         var count = needed.Chunk(PageSize).Sum(page => tracker.Apply((core, _) => page.LongCount(item => core.Marks.Reclaim(item.Cid))));
         return (count, needed.Sum(static item => item.Bytes));
     }
 
-    /// <summary>Spares the items without which the others still reach the sum, the newest first. One large item can spare many.</summary>
+    /// <summary>Spares the items without which the others still reach the sum, the last first. One large item can spare many.</summary>
     private static List<Item> DropSurplus(List<Item> items, long bytes)
     {
         var surplus = Math.Max(0, items.Sum(static item => item.Bytes) - bytes);
@@ -82,38 +105,58 @@ public sealed class RemovedContent(
         return needed;
     }
 
-    private async Task<List<Item>> ListOldestAsync(long enough, long repoSize, CancellationToken cancellationToken)
+    /// <summary>Lists the items whose grace is over, but which the deletion rule has kept, and then the others, the oldest first.</summary>
+    private IEnumerable<TrackedPin> ListOldest() =>
+        ListReclaimable(TrackedPinState.Deferred).Concat(ListReclaimable(TrackedPinState.InGrace)).Take(MaxListed);
+
+    /// <summary>Lists the items in their grace that go first, because their owners have removed more than their quotas.</summary>
+    private async Task<List<TrackedPin>> ListExcessAsync(List<TrackedPin> removed, RemovedSizes sizes, CancellationToken cancellationToken)
     {
-        // An item that cannot be measured is taken to have an equal share of the repository.
-        var (started, estimate) = (timeProvider.GetTimestamp(), Math.Max(1, repoSize / Math.Max(1, tracker.Total)));
-        var (earlier, measured) = (_measured, new Dictionary<Measurement, long>());
-        var ipfsUpSince = connection.Health?.Since?.ToDateTimeOffset();
+        var byCid = removed.ToDictionary(static pin => pin.Cid);
+        var owned = new List<OwnedRemoval>();
+        foreach (var page in removed.Where(static pin => pin.IsInGrace).Chunk(CopyLimits.MaxCids))
+        {
+            var request = new FindFormerOwnersRequest { Cids = { page.Select(static pin => pin.Cid.ToByteString()) } };
+            foreach (var item in (await owners.FindFormerOwnersAsync(request, cancellationToken: cancellationToken)).Items)
+            {
+                // An estimate must not put a user over the quota.
+                var pin = byCid[item.Cid.ToCid()];
+                var bytes = item.UploadedBytes > 0 ? long.CreateSaturating(item.UploadedBytes) : await sizes.FindAsync(pin) ?? 0;
+                owned.Add(new(pin.Cid, item.Owner, long.CreateSaturating(item.MaxBytes), bytes));
+            }
+        }
+
+        return [.. QuotaExcess.List(owned).Select(cid => byCid[cid])];
+    }
+
+    /// <summary>Returns the first items whose sizes reach a sum, or all of them.</summary>
+    private static async Task<List<Item>> TakeAsync(IEnumerable<TrackedPin> pins, long enough, RemovedSizes sizes)
+    {
         var items = new List<Item>();
         long sum = 0;
-        var removed = ListReclaimable(TrackedPinState.Deferred).Concat(ListReclaimable(TrackedPinState.InGrace));
-        foreach (var pin in removed.Take(MaxListed).TakeWhile(_ => sum < enough))
+        foreach (var pin in pins.TakeWhile(_ => sum < enough))
         {
-            // A stated size is chosen by the author of the content.
-            var bytes = Math.Min(repoSize, await GetSizeAsync(pin));
-            items.Add(new(pin.Cid, bytes));
-            sum += bytes;
+            items.Add(new(pin.Cid, await sizes.GetAsync(pin)));
+            sum += items[^1].Bytes;
         }
 
-        _measured = measured;
         return items;
+    }
 
-        async ValueTask<long> GetSizeAsync(TrackedPin pin)
+    private RemovedSizes BeginMeasuring(long repoSize, CancellationToken cancellationToken)
+    {
+        foreach (var (cid, measured) in _measured)
         {
-            // An IPFS daemon may have restarted with another disk, and no comparison with its pins looks at removed content.
-            if (pin is { Size: > 0, IsDamaged: false } && pin.CheckedAt >= ipfsUpSince)
-                return pin.Size;
-            var (key, assumed) = (new Measurement(pin.Cid, pin.Since, ipfsUpSince), pin.Size > 0 ? pin.Size : estimate);
-            if (earlier.TryGetValue(key, out var known))
-                return measured[key] = known;
-            if (timeProvider.GetElapsedTime(started) >= MaxMeasuringTime)
-                return assumed;
-            return measured[key] = await RequestSizeAsync(pin.Cid, cancellationToken) ?? assumed;
+            if (tracker.View(cid).Pin is not { InPinset: false } pin || pin.Since != measured.RemovedAt)
+                _measured.TryRemove(cid, out _);
         }
+
+        return new(connector, _measured, timeProvider, cancellationToken)
+        {
+            RepoSize = repoSize,
+            Estimate = Math.Max(1, repoSize / Math.Max(1, tracker.Total)),
+            IpfsUpSince = connection.Health?.Since?.ToDateTimeOffset(),
+        };
     }
 
     private IEnumerable<TrackedPin> ListReclaimable(TrackedPinState state)
@@ -125,25 +168,5 @@ public sealed class RemovedContent(
         }
     }
 
-    /// <summary>Returns null if the content cannot be measured, or not in time.</summary>
-    /// <exception cref="RpcException">The IPFS daemon is away.</exception>
-    private async Task<long?> RequestSizeAsync(Cid cid, CancellationToken cancellationToken)
-    {
-        using var deadline = new Deadline(MeasureTimeout, timeProvider, cancellationToken);
-        try
-        {
-            var response = await connector.MeasurePinAsync(new() { Cid = cid.ToByteString() }, cancellationToken: deadline.Token);
-            return long.CreateSaturating(response.Bytes);
-        }
-        catch (Exception error) when (error is RpcException { StatusCode: not StatusCode.Unavailable } or OperationCanceledException)
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            return null;
-        }
-    }
-
     private readonly record struct Item(Cid Cid, long Bytes);
-
-    /// <summary>A measured size holds for one removal of a CID and for one run of the IPFS daemon.</summary>
-    private readonly record struct Measurement(Cid Cid, DateTimeOffset RemovedAt, DateTimeOffset? IpfsUpSince);
 }

@@ -30,9 +30,10 @@ internal static class TrackedPinCodec
     // for a version that it does not hold, and so a peer can go back to that release.
     private const ulong AncestryCodec = 0x300001;
 
-    // The facts of the queue are stored in the same way: the owner, the source, the time of the search and a byte of flags.
+    // The facts of the queue are stored in the same way: the owner, the source, the time of the search, a byte of flags,
+    // and the bytes of a paused fetch.
     private const ulong QueueingCodec = 0x300010;
-    private const int QueueingLength = 8 + 4 + 8 + 1;
+    private const int QueueingLength = 8 + 4 + 8 + 1 + 8;
     private const byte RepairFlag = 1;
     private const byte BetweenSearchesFlag = 2;
 
@@ -216,6 +217,7 @@ internal static class TrackedPinCodec
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[8..], facts.Source);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[12..], facts.SearchTime.Ticks);
         bytes[20] = (byte)((facts.IsRepair ? RepairFlag : 0) | (facts.IsBetweenSearches ? BetweenSearchesFlag : 0));
+        BinaryPrimitives.WriteInt64LittleEndian(bytes[21..], facts.PausedBytes);
         return Cid.CreateV1(QueueingCodec, Multihash.Create(MultihashCode.Identity, bytes));
     }
 
@@ -226,6 +228,7 @@ internal static class TrackedPinCodec
         SearchTime = TimeSpan.FromTicks(BinaryPrimitives.ReadInt64LittleEndian(bytes[12..])),
         IsRepair = (bytes[20] & RepairFlag) != 0,
         IsBetweenSearches = (bytes[20] & BetweenSearchesFlag) != 0,
+        PausedBytes = BinaryPrimitives.ReadInt64LittleEndian(bytes[21..]),
     };
 
     private static DateTimeOffset Time(ReadOnlySpan<byte> bytes) => new(BinaryPrimitives.ReadInt64LittleEndian(bytes), TimeSpan.Zero);

@@ -33,6 +33,8 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
 
     public OmittedPins Omitted => field ??= new(index, Snapshot);
 
+    public FetchPauses Pauses => field ??= new(index, this);
+
     public bool InSnapshot => Snapshot.IsRunning;
 
     private OperationResults Results => field ??= new(index, settings, Marks, Deletions, Checks, Omitted);
@@ -43,7 +45,11 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
         Checks.Restarted(now);
         List<(Cid Cid, DateTimeOffset Since, int Attempts, bool Priority, QueueFacts Facts)> found = [];
         for (Cid? after = null; index.Page(TrackedPinState.PinQueued, after, 1000) is { Count: > 0 } page; after = page[^1].Cid)
-            found.AddRange(page.Select(static pin => (pin.Cid, pin.Since, pin.Attempts, pin.Priority, pin.Queueing)));
+        {
+            found.AddRange(page.Where(static pin => !pin.IsPaused)
+                .Select(static pin => (pin.Cid, pin.Since, pin.Attempts, pin.Priority, pin.Queueing)));
+        }
+
         found.Sort(static (a, b) => a.Since.CompareTo(b.Since));
         foreach (var (cid, since, attempts, priority, facts) in found)
             Scheduler.Add(OperationType.Pin, cid, since, attempts, priority, facts);
@@ -145,7 +151,7 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
     /// <summary>Queues a failed or missing item again, also a failed unpin, which v1.1.6 cannot. Returns false if there is nothing to do.</summary>
     public bool Recover(Cid cid, DateTimeOffset now)
     {
-        if (Scheduler.IsBusy(cid) || !index.TryGet(cid, out var pin) || !Requeue(pin, now))
+        if (Scheduler.IsBusy(cid) || !index.TryGet(cid, out var pin) || pin.IsPaused || !Requeue(pin, now))
             return false;
         Scheduler.StartNext(now);
         return true;
@@ -168,6 +174,10 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
             Scheduler.StartNext(now);
             return;
         }
+
+        // The fetch may have completed just as it was paused.
+        if (pin.IsPaused && pin.IsSatisfiedBy(kind))
+            Pauses.Resume(cid, now);
 
         // A retained copy counts only while it is pinned. The lookup that becomes due also finds a pin of another type.
         if (pin is { State: TrackedPinState.Retained, IsDamaged: false } && pin.IsSatisfiedBy(kind) != pin.HasCopy)
@@ -236,8 +246,8 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
             return;
         }
 
-        if (operation is null && before is not null && IsUnchanged(before, wanted)
-            && (InSnapshot || before.IsDamaged || IsReallocation(before, wanted)))
+        if (operation is null && before is not null && (FetchPauses.Continues(before, row)
+            || (IsUnchanged(before, wanted) && (InSnapshot || before.IsDamaged || IsReallocation(before, wanted)))))
         {
             index.Replace(before, row with
             {
@@ -333,13 +343,14 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
     }, before);
 
     /// <summary>Queues a row again by what it failed at.</summary>
-    private bool Requeue(TrackedPin pin, DateTimeOffset now)
+    internal bool Requeue(TrackedPin pin, DateTimeOffset now)
     {
         switch (pin.State)
         {
             case TrackedPinState.PinError when pin.IsDamaged:
                 return Checks.RequestCheck(pin.Cid);
             case TrackedPinState.PinError:
+            case TrackedPinState.PinQueued when pin.IsPaused:
                 QueuePin(pin, pin, pin.Attempts, now);
                 return true;
             case TrackedPinState.UnexpectedlyUnpinned:
@@ -360,8 +371,8 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
 
     private void QueuePin(TrackedPin? before, TrackedPin row, int attempts, DateTimeOffset now)
     {
-        var searchTime = before is { State: TrackedPinState.PinError } ? before.GetSearchTime(now) : TimeSpan.Zero;
-        var facts = row.Queueing with { SearchTime = searchTime, IsBetweenSearches = false };
+        var searchTime = before is { State: TrackedPinState.PinError } or { IsPaused: true } ? before.GetSearchTime(now) : TimeSpan.Zero;
+        var facts = row.Queueing with { SearchTime = searchTime, IsBetweenSearches = false, PausedBytes = 0 };
         var priority = now - row.Created < settings.PriorityPinMaxAge && attempts <= settings.PriorityPinMaxRetries;
         var queued = row with
         {

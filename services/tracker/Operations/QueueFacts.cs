@@ -17,4 +17,7 @@ public readonly record struct QueueFacts
 
     /// <summary>The time for which this peer has tried to get the content, without the time in a queue.</summary>
     public TimeSpan SearchTime { get; init; }
+
+    /// <summary>The bytes that a paused fetch had received; 0 for any other.</summary>
+    public long PausedBytes { get; init; }
 }

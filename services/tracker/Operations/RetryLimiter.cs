@@ -13,7 +13,7 @@ internal sealed class RetryLimiter(IPinIndex index, TrackerOptions settings)
     private static readonly TrackedPinState[] RetriedStates =
     [
         TrackedPinState.UnexpectedlyUnpinned, TrackedPinState.PinError, TrackedPinState.UnpinError, TrackedPinState.Retained,
-        TrackedPinState.Remote,
+        TrackedPinState.Remote, TrackedPinState.PinQueued,
     ];
 
     private int _state;

@@ -11,6 +11,7 @@ namespace Cluster.Tracker.Operations;
 /// <code>
 /// State                 With                  Meaning                                          RetryAt
 /// PinQueued             -                     waits for its pin, or is being pinned            null
+/// PinQueued             RetryAt               paused for a quota, without an operation         the end of the pause
 /// PinError              -                     the pin has failed; see Error and LacksSpace     the next attempt
 /// PinError              IsDamaged             is pinned, and waits for healing                 usually null
 /// Pinned                -                     a good copy                                      null
@@ -108,6 +109,9 @@ public sealed record TrackedPin
     /// <summary>Whether the item has a complete pin that is scrubbed, whole or damaged.</summary>
     public bool HasCopy => this is { State: TrackedPinState.Pinned } or { State: TrackedPinState.Retained, MayBeLost: false }
         or { State: TrackedPinState.PinError, IsDamaged: true };
+
+    /// <summary>Whether <see cref="FetchPauses"/> has stopped the fetch.</summary>
+    public bool IsPaused => this is { State: TrackedPinState.PinQueued, RetryAt: not null };
 
     /// <summary>Whether the item is allocated to others, and only this row may keep its blocks from a garbage collection.</summary>
     public bool IsKeptWithoutPin => this is { State: TrackedPinState.Remote or TrackedPinState.Retained, MayBeLost: true };

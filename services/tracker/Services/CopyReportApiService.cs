@@ -27,9 +27,10 @@ public sealed class CopyReportApiService(
     public override async Task ReportCopies(
         ReportCopiesRequest request, IServerStreamWriter<ReportCopiesResponse> responseStream, ServerCallContext context)
     {
-        CopyLimits.ThrowIfTooMany(request.Cids.Count);
+        CopyLimits.ThrowIfTooMany(Math.Max(request.Cids.Count, request.Pause.Count + request.Resume.Count));
         var cancellationToken = context.CancellationToken;
         Cid[] cids = [.. request.Cids.Select(cid => cid.ToCid())];
+        ApplyPauses(request);
         var (presence, error) = await PrepareAsync(request, cids, cancellationToken);
         if (request.Expedite)
             tracker.Expedite(cids);
@@ -68,6 +69,19 @@ public sealed class CopyReportApiService(
 
         page.Complete = true;
         await responseStream.WriteAsync(page, cancellationToken);
+    }
+
+    private void ApplyPauses(ReportCopiesRequest request)
+    {
+        // A volunteer has a budget of its own, and a paused fetch would take one of its few places.
+        if (tracker.IsVolunteer || request.Pause.Count + request.Resume.Count == 0)
+            return;
+        var (paused, resumed) = (request.Pause.Select(cid => cid.ToCid()).ToList(), request.Resume.Select(cid => cid.ToCid()).ToList());
+        tracker.Apply((core, now) =>
+        {
+            paused.ForEach(cid => core.Pauses.Pause(cid, now));
+            resumed.ForEach(cid => core.Pauses.Resume(cid, now));
+        });
     }
 
     private IEnumerable<TrackedPin> Find(Cid[] cids) => cids.Select(cid => tracker.View(cid).Pin).OfType<TrackedPin>();

@@ -54,6 +54,7 @@ public static class CopyReportMapper
                 ? null
                 : new() { Bytes = running.Bytes, Blocks = running.Blocks, ProgressAt = running.ProgressAt.ToMessage() },
             FetchRoute = running?.Route ?? (state == CopyState.Good ? pin.Route : default),
+            PausedBytes = pin.IsPaused ? pin.Queueing.PausedBytes : 0,
             Size = (ulong)pin.Size,
             CheckedAt = pin.Verification?.StartedAt.ToMessage(),
             Verified = state is CopyState.Good or CopyState.Retained

@@ -26,7 +26,10 @@ public sealed class GraceApiService(PinTracker tracker, RemovedContent removed) 
     /// <inheritdoc/>
     public override async Task<EndOldestGraceResponse> EndOldestGrace(EndOldestGraceRequest request, ServerCallContext context)
     {
-        var (count, bytes) = await removed.EndOldestAsync(ToBytes(request.Bytes), ToBytes(request.RepoSize), context.CancellationToken);
+        var (wanted, repoSize) = (ToBytes(request.Bytes), ToBytes(request.RepoSize));
+        var (count, bytes) = request.HasQuotas
+            ? await removed.EndExcessFirstAsync(wanted, ToBytes(request.NeededBytes), repoSize, context.CancellationToken)
+            : await removed.EndOldestAsync(wanted, repoSize, context.CancellationToken);
         return new EndOldestGraceResponse { Ended = (ulong)count, Bytes = (ulong)bytes };
     }
 

@@ -282,6 +282,34 @@ public sealed class StopCheckTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_peer_that_was_silent_is_asked_again_when_it_sends_pings(bool sendsPings)
+    {
+        await PinAsync(1);
+        _peer.HaveFreeSpace(sendsPings ? [0, 1, 2] : [0, 2]);
+        var summary = await Census.TakeAsync(new() { SilentUnlessPinging = [Id(1)] }, null, default);
+        Assert.Equal(sendsPings, summary.Peers.Single(peer => peer.Peer == Id(1)).Presence == PeerPresence.Present);
+    }
+
+    [Theory]
+    [InlineData("", PinHealth.Unfetched)]
+    [InlineData("a holder does not vouch", PinHealth.Unavailable)]
+    [InlineData("a holder may have lost it", PinHealth.Unavailable)]
+    [InlineData("a holder is silent", PinHealth.Unavailable)]
+    [InlineData("another member is silent", PinHealth.Unavailable)]
+    public async Task A_failed_first_fetch_of_users_is_a_loss_in_any_doubt(string doubt, PinHealth expected)
+    {
+        await PinAsync(0, 1);
+        var copies = Array.ConvertAll([0, 1], peer => _reports.Set(peer, (1, Failed))[1].Copies[0]);
+        (copies[0].FirstFetch, copies[1].FirstFetch) = (true, doubt != "a holder does not vouch");
+        copies[1].MayBeLost = doubt == "a holder may have lost it";
+        if (doubt.EndsWith("silent", StringComparison.Ordinal))
+            _reports.Errors[Id(doubt == "a holder is silent" ? 1 : 2)] = new PeerError(PeerFailure.Unreachable, "down").ToException();
+        Assert.Equal(expected, await GetHealthAsync());
+    }
+
+    [Theory]
     [InlineData(PeerFailure.Busy, true, Unknown)]
     [InlineData(PeerFailure.TimedOut, true, Unknown)]
     [InlineData(PeerFailure.TimedOut, false, Absent)]

@@ -35,6 +35,7 @@ public sealed class OverviewTests
     [InlineData("'pins':{'healthy':1},'countOutdated':true", "Unknown")]
     [InlineData("'pins':{},'problems':[{'type':'PROBLEM_TYPE_NOT_JOINED','severity':'VERDICT_WARNING'}]", "Warning NotJoined:0")]
     [InlineData("'pins':{'degraded':2,'unavailable':1}", "Critical PinsUnavailable:1 PinsDegraded:2")]
+    [InlineData("'pins':{'healthy':3,'unfetched':2}", "Warning PinsUnfetched:2")]
     [InlineData("'pins':{'healthy':3,'lastCopy':2}", "Warning PinsOnLastCopy:2")]
     [InlineData("'pins':{},'peers':[{'space':{'usedBytes':899,'capacityBytes':1000}}]", "Healthy")]
     [InlineData("'peers':[{'space':{'usedBytes':900,'capacityBytes':1000},'counts':{'failed':3}}]", "Warning CopiesFailed:3 PeerFull:90")]

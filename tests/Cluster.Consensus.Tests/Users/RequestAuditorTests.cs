@@ -17,6 +17,8 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
 
     private readonly TestPeer _peer = new();
     private readonly Dictionary<Cid, PeerCopy> _copies = [];
+    private readonly HashSet<Cid> _paused = [];
+    private bool _isMemberOff;
     private bool _isHolderTrusted = true;
     private bool _mayBeLost;
     private RequestAuditor _auditor = null!;
@@ -281,9 +283,83 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
         Assert.Equal(5, FetchState.FromCopies([good, new(TestPeer.Id(2), CopyState.Absent)], _ => false).Bytes);
     }
 
-    Task<CensusSummary> ICopyCensus.TakeAsync(
-        CensusQuery query, Func<PinCensus, ValueTask<bool>>? visit, CancellationToken cancellationToken) =>
-        _peer.Copies.TakeAsync(query, counted => visit!(WithReportedCopy(counted)), cancellationToken);
+    [Theory]
+    [InlineData("the quota is raised")]
+    [InlineData("the largest pin is removed")]
+    [InlineData("the member returns")]
+    public async Task While_a_member_is_off_all_fetches_of_a_user_over_the_quota_pause_until(string change)
+    {
+        _isMemberOff = true;
+        await Alice.PinAsync(_peer, 2);
+        await Bob.PinAsync(_peer, 3);
+        await ReportAsync(Waiting with { FetchedBytes = 1000 });
+        Assert.Empty(_paused);
+        Assert.Empty(await ReportAsync(Waiting with { FetchedBytes = 1001 }));
+
+        // A paused fetch reports no progress.
+        Assert.Empty(await ReportAsync(Waiting));
+        Assert.Equal([TestPeer.Cid(1), TestPeer.Cid(2)], _paused.Order());
+
+        _isMemberOff = change != "the member returns";
+        if (change == "the quota is raised")
+            await _peer.ForceAsync((Alice with { MaxBytes = 2000 }).ToPin());
+        else if (_isMemberOff)
+            await Alice.UnpinAsync(_peer, 1);
+        for (var pass = 0; pass < 2; pass++)
+            await _auditor.MeasureAsync(SizeQueue.Fetching, _peer.Clock.GetUtcNow(), default);
+        Assert.Empty(_paused);
+        Assert.Equal(change == "the quota is raised", _peer.State.Contains(TestPeer.Cid(1)));
+        Assert.True(_peer.State.Contains(TestPeer.Cid(2)));
+    }
+
+    [Theory]
+    [InlineData("another user wants it")]
+    [InlineData("an administrator wants it")]
+    [InlineData("a copy appears")]
+    [InlineData("it is moved")]
+    public async Task A_paused_fetch_goes_on_if(string change)
+    {
+        _isMemberOff = true;
+        await Alice.PinAsync(_peer, 2);
+        await ReportAsync(Waiting with { FetchedBytes = 1001 });
+        Assert.Contains(TestPeer.Cid(1), _paused);
+
+        var pin = _peer.State.Find(TestPeer.Cid(1))!;
+        if (change == "another user wants it")
+            await Bob.PinAsync(_peer, 1);
+        else if (change == "an administrator wants it")
+            await _peer.Operations.PinAsync(PinScope.All, TestPeer.Request(1), default);
+        else if (change == "it is moved")
+            await _peer.ForceAsync(pin with { Allocations = [TestPeer.Self, TestPeer.Id(1)], LeavingPeers = [TestPeer.Self] });
+        await ReportAsync(change == "a copy appears" ? Waiting with { State = CopyState.Good, Size = 5000 } : Waiting);
+
+        Assert.Equal([TestPeer.Cid(2)], _paused);
+    }
+
+    [Fact]
+    public async Task Neither_an_upload_nor_a_fetch_that_frees_its_old_version_pauses()
+    {
+        _isMemberOff = true;
+        await Alice.UnpinAsync(_peer, 1);
+        await Alice.UploadAsync(_peer, 2, 900);
+        _copies[TestPeer.Cid(2)] = Waiting with { State = CopyState.Good, Size = 900 };
+        await Alice.UploadAsync(_peer, 3, 50);
+        await ReplaceAsync(2, 1);
+        await ReportAsync(Waiting with { FetchedBytes = 950 });
+        Assert.Empty(_paused);
+        await ReportAsync(Waiting with { FetchedBytes = 951 });
+        Assert.Equal([TestPeer.Cid(1)], _paused);
+    }
+
+    async Task<CensusSummary> ICopyCensus.TakeAsync(
+        CensusQuery query, Func<PinCensus, ValueTask<bool>>? visit, CancellationToken cancellationToken)
+    {
+        _paused.UnionWith(query.Pause);
+        _paused.ExceptWith(query.Resume);
+        var summary = await _peer.Copies.TakeAsync(
+            query, counted => visit?.Invoke(WithReportedCopy(counted)) ?? new(true), cancellationToken);
+        return _isMemberOff ? summary with { Unheard = [TestPeer.Id(1)] } : summary;
+    }
 
     private PinCensus WithReportedCopy(PinCensus counted)
     {

@@ -115,7 +115,8 @@ internal sealed class ClaimPeer : TimeProvider, IPeerCalls, ICopyCensus, IPinTra
             var copy = new PeerCopy(LocalPeer, hasCopies ? V1.CopyState.Good : V1.CopyState.Waiting) { IsReliable = hasCopies };
             var count = default(CopyCount) with { Good = hasCopies ? needed : 0, Needed = needed };
             var measured = hasCopies && query.Measure ? copy with { Size = ContentBytes } : copy;
-            await visit!(new PinCensus(pin, count, [measured]) { NeverHadCopy = !hasCopies });
+            if (visit is not null)
+                await visit(new PinCensus(pin, count, [measured]) { NeverHadCopy = !hasCopies });
         }
 
         return new CensusSummary(new Dictionary<V1.PinHealth, long>(), 0, []);

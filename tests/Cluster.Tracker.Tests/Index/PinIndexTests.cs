@@ -303,6 +303,7 @@ public sealed class PinIndexTests : IDisposable
                 IsRepair = random.Next(2) == 0,
                 IsBetweenSearches = random.Next(2) == 0,
                 SearchTime = TimeSpan.FromTicks(random.NextInt64(1L << 40)),
+                PausedBytes = random.NextInt64(),
             },
             Ancestry = random.Next(2) == 0 ? null : new(OperationTrackerFixture.CidOf(1), OperationTrackerFixture.CidOf(2), 9),
             NeededVersions = [.. Enumerable.Range(random.Next(5), random.Next(3)).Select(OperationTrackerFixture.CidOf)],

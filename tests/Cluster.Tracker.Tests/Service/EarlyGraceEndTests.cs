@@ -52,6 +52,29 @@ public sealed class EarlyGraceEndTests
     }
 
     [Theory]
+    [InlineData(80, 80, new[] { 0, 1, 3, 4 })]
+    [InlineData(1000, 160, new[] { 0, 1, 4 })]
+    [InlineData(1000, 200, new[] { 1, 4 })]
+    public async Task A_user_over_the_quota_gives_first_and_the_others_only_what_is_still_needed(long bytes, long needed, int[] kept)
+    {
+        await using var fixture = await TrackerFixture.OpenAsync(new TrackerOptions { UnpinGrace = TimeSpan.FromDays(1) });
+        var cids = Enumerable.Range(0, 5).Select(OperationTrackerFixture.CidOf).ToArray();
+        foreach (var (cid, owner) in cids.Zip(["bob", "carol", "alice", "alice", "alice"]))
+        {
+            (fixture.Connector.Sizes[cid], fixture.FormerOwners.Owners[cid]) = (80, owner);
+            fixture.State.Put(FakeState.PinOf(cid));
+            await fixture.UntilAsync(cid, TrackerStatus.Pinned);
+            fixture.State.Remove(cid);
+            await fixture.UntilAsync(cid, TrackerStatus.Unpinned);
+        }
+
+        await Eventually.HoldsAsync(async () => await fixture.Removed.MeasureAsync(long.MaxValue, repoSize: 500, default) == 400);
+        await fixture.Removed.EndExcessFirstAsync(bytes, needed, repoSize: 500, default);
+        await TrackerFixture.UntilAsync(() => fixture.Tracker.Count(TrackedPinState.UnpinQueued) == 0);
+        Assert.Equal(kept.Select(at => cids[at]), fixture.Connector.Pins.Keys.Order());
+    }
+
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Removed_content_that_was_lost_with_a_disk_is_no_source_of_space(bool hasFetchCountedIt)

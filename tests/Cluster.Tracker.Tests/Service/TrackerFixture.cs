@@ -28,7 +28,11 @@ internal sealed class TrackerFixture : IAsyncDisposable
     public TrackerFixture(TrackerOptions? settings = null)
     {
         Settings = settings ?? new TrackerOptions();
-        _state = Server("state", s => s.AddSingleton(State), FakeRounds.MapWithState);
+        _state = Server("state", s => s.AddSingleton(State).AddSingleton(FormerOwners), a =>
+        {
+            FakeRounds.MapWithState(a);
+            a.MapGrpcService<FakeFormerOwners>();
+        });
         _connector = Server("connector", s => s.AddSingleton(Connector), a => a.MapGrpcService<FakeConnector>());
         _tracker = Server("tracker", s => s.AddSingleton(_parts!.Service).AddSingleton(_parts.Reports).AddSingleton(_parts.Copies).AddSingleton(_parts.Space)
             .AddSingleton(_parts.KeptRoots), a =>
@@ -48,6 +52,8 @@ internal sealed class TrackerFixture : IAsyncDisposable
     public ILogger Logger { get; init; } = NullLogger.Instance;
 
     public FakeState State { get; } = new();
+
+    public FakeFormerOwners FormerOwners { get; } = new();
 
     public FakeConnector Connector { get; } = new();
 

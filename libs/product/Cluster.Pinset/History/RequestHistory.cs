@@ -142,6 +142,10 @@ public sealed class RequestHistory(PinStore store)
         }
     }
 
+    /// <summary>Returns whether a request has been removed before.</summary>
+    internal static bool Contains(Database database, PinningRequest request) =>
+        database.Contains(BeginKey(request.Cid).AddId(request.Id).Span);
+
     private static KeyBuilder BeginKey(Cid content) => new KeyBuilder().Add(StateKeys.RequestHistory).AddContent(content.Bytes);
 
     private static byte[] GetTimeKey(long ticks) =>

@@ -16,6 +16,7 @@ internal static class CopyMapper
             Degraded = count.Pins.GetValueOrDefault((int)V1.PinHealth.Degraded),
             Unavailable = count.Pins.GetValueOrDefault((int)V1.PinHealth.Unavailable),
             Pending = count.Pins.GetValueOrDefault((int)V1.PinHealth.Pending),
+            Unfetched = count.Pins.GetValueOrDefault((int)V1.PinHealth.Unfetched),
         },
         Peers = { count.Peers.Select(ToMessage) },
     };

@@ -9,7 +9,10 @@ namespace Cluster.Consensus.Copies;
 public static class ShardedCopies
 {
     private static readonly V1.PinHealth[] WorstFirst =
-        [V1.PinHealth.Unavailable, V1.PinHealth.Pending, V1.PinHealth.Degraded, V1.PinHealth.Misplaced, V1.PinHealth.Healthy];
+    [
+        V1.PinHealth.Unavailable, V1.PinHealth.Unfetched, V1.PinHealth.Pending, V1.PinHealth.Degraded, V1.PinHealth.Misplaced,
+        V1.PinHealth.Healthy,
+    ];
 
     /// <summary>Returns the count of the worst shard under the name of the root, because the file is only as safe as that shard.</summary>
     /// <param name="root">The meta pin.</param>

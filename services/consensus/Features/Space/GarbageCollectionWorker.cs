@@ -141,7 +141,8 @@ public sealed class GarbageCollectionWorker(
         _nextMeasuring = Now + ((Now - began) * MeasuringRestFactor);
         if (_planner.PlanGraceRound(space, removedBytes) is > 0 and var bytes)
         {
-            var ended = await room.EndGraceAsync(space, bytes, cancellationToken);
+            var neededBytes = GraceRule.GetBytesToFree(space, removedBytes);
+            var ended = await room.EndGraceAsync(space, bytes, neededBytes, reader.HasQuotas, cancellationToken);
             _planner.OnGraceEnded(space, ended.Count, ended.Bytes, Now);
         }
     }

@@ -51,10 +51,22 @@ public sealed class RoomMaker(
     }
 
     /// <summary>Gives up so many bytes of removed content, and returns the number of items and the sum of their sizes.</summary>
-    public async Task<(long Count, long Bytes)> EndGraceAsync(RepoSpace space, long bytes, CancellationToken cancellationToken)
+    /// <param name="space">The current space.</param>
+    /// <param name="bytes">The bytes to give up.</param>
+    /// <param name="neededBytes">The part of them that the peer lacks. The rest allows for shared blocks.</param>
+    /// <param name="hasQuotas">Whether any user has a quota of bytes.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public async Task<(long Count, long Bytes)> EndGraceAsync(
+        RepoSpace space, long bytes, long neededBytes, bool hasQuotas, CancellationToken cancellationToken)
     {
         using var deadline = new Deadline(CallTimeout, timeProvider, cancellationToken);
-        var request = new V1.EndOldestGraceRequest { Bytes = (ulong)bytes, RepoSize = (ulong)space.Size };
+        var request = new V1.EndOldestGraceRequest
+        {
+            Bytes = (ulong)bytes,
+            RepoSize = (ulong)space.Size,
+            HasQuotas = hasQuotas,
+            NeededBytes = (ulong)neededBytes,
+        };
         var response = await grace.EndOldestGraceAsync(request, cancellationToken: deadline.Token);
         if (response.Ended > 0)
             SpaceLog.GraceEnded(logger, space.Room, response.Ended);

@@ -20,6 +20,7 @@ internal static class SpaceRegistration
         services.AddServiceClient(ServiceName.Connector, static channel => new V1.Connector.ConnectorClient(channel));
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.GraceService.GraceServiceClient(channel));
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.Tracker.TrackerClient(channel));
+        services.AddGrpcService<FormerOwnerApiService>();
         services.AddSingleton<SpaceReader>();
         services.AddSingleton<CollectionRunner>();
         services.AddSingleton<RoomMaker>();

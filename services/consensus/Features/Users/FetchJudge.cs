@@ -5,7 +5,7 @@ using Ipld;
 
 namespace Cluster.Consensus.Users;
 
-/// <summary>Decides which of one user's running fetches are given up. It only reads the snapshot.</summary>
+/// <summary>Decides which of one user's running fetches are given up or paused. It only reads the snapshot.</summary>
 internal sealed class FetchJudge(StateSnapshot snapshot, User user)
 {
     /// <summary>Returns the requests that must end, each with its failure.</summary>
@@ -22,10 +22,7 @@ internal sealed class FetchJudge(StateSnapshot snapshot, User user)
         // The user may have removed a request, or uploaded its content, while the holders reported.
         PinningRequest[] present = [.. requests.Select(Reread).OfType<PinningRequest>()];
         var contents = present.GroupBy(request => request.Cid).Select(same => (Requests: same, Bytes: GetFetchedBytes(same))).ToList();
-
-        // A replaced version keeps further pins out, but must not end the fetch that would free it.
-        var used = usage - GetReplacedBytes(present)
-            - contents.Sum(content => Math.Max(0, snapshot.Owned.GetCharge(user.Name, content.Requests.Key).Bytes - content.Bytes));
+        var used = GetUsedBytes(usage, present);
 
         // The largest content comes first, because the others may fit without it.
         var failed = new List<PinningRequest>();
@@ -44,6 +41,27 @@ internal sealed class FetchJudge(StateSnapshot snapshot, User user)
 
         return failed;
     }
+
+    /// <summary>
+    /// Returns the requests whose fetches pause while none can be given up. A paused fetch keeps its blocks, so the others do not fit
+    /// without it, and all of them pause.
+    /// </summary>
+    /// <param name="requests">Requests of the user whose content has no copy yet.</param>
+    public IEnumerable<PinningRequest> FindPauses(IEnumerable<PinningRequest> requests)
+    {
+        var usage = snapshot.Owned.GetUsage(user.Name).Bytes;
+        PinningRequest[] present = FetchState.IsOverQuota(user, usage) ? [.. requests.Select(Reread).OfType<PinningRequest>()] : [];
+        return FetchState.IsOverQuota(user, GetUsedBytes(usage, present)) ? present.Where(request => MayPause(request.Cid)) : [];
+    }
+
+    /// <summary>A pause must hold up no other party, and no repair or move.</summary>
+    private bool MayPause(Cid cid) =>
+        snapshot.Owned.IsFirstFetch(cid) && snapshot.Find(cid) is { LeavingPeers.Count: 0 } && snapshot.Owned.GetOwners(cid).Count == 1;
+
+    /// <summary>A replaced version keeps further pins out, but must not stop the fetch that would free it.</summary>
+    private long GetUsedBytes(long usage, PinningRequest[] fetching) => usage - GetReplacedBytes(fetching)
+        - fetching.GroupBy(request => request.Cid)
+            .Sum(same => Math.Max(0, snapshot.Owned.GetCharge(user.Name, same.Key).Bytes - GetFetchedBytes(same)));
 
     private PinningRequest? Reread(PinningRequest request) =>
         snapshot.Requests.FindRequest(request.Id) is { Failure.Length: 0 } present && present.Size == request.Size ? present : null;

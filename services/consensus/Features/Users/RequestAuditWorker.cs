@@ -32,10 +32,10 @@ internal sealed class RequestAuditWorker(
         var started = timeProvider.GetTimestamp();
 
         // A clock that is ahead of most peers' gives up no fetch early.
-        await auditor.MeasureAsync(queue, timeProvider.GetUtcNow() - network.ClockLead, cancellationToken);
+        var hasWaited = await auditor.MeasureAsync(queue, timeProvider.GetUtcNow() - network.ClockLead, cancellationToken);
         if (!auditor.HasRequests(queue))
             return Pace.Idle.NotBefore(MinDelay);
-        var pause = timeProvider.GetElapsedTime(started) * DelayFactor;
+        var pause = hasWaited ? TimeSpan.Zero : timeProvider.GetElapsedTime(started) * DelayFactor;
         return queue == SizeQueue.Fetching
             ? Pace.After(Min(pause, MaxFetchDelay)).NotBefore(MinDelay)
             : Pace.IdleFor(_backoff).NotBefore(MinDelay).NotBefore(Min(pause, TimeSpan.FromHours(1)));

@@ -8,14 +8,17 @@ using Ipld;
 namespace Cluster.Consensus.Users;
 
 /// <summary>
-/// Measures the content that users have requested, and gives up the fetches that pass a quota or find nothing. Sizes are not replicated,
-/// so every peer that accepts writes measures for itself. Thread-safe.
+/// Measures the content that users have requested, and gives up the fetches that pass a quota or find nothing. While it may give up none,
+/// it pauses those beyond a quota. Sizes are not replicated, so every peer that accepts writes measures for itself. Each queue may be
+/// measured by one caller at a time.
 /// </summary>
 public sealed class RequestAuditor(IConsensus consensus, RemovalGate gate, ICopyCensus census, TimeProvider timeProvider, ILogger logger)
 {
     private const int PageSize = 256;
 
     private readonly long _startedAt = timeProvider.GetTimestamp();
+    private readonly FetchPauser _pauser = new(census, logger);
+    private readonly SilentPeers _silent = new(timeProvider);
 
     /// <summary>Whether the last attempt to give up fetches had to wait for other peers. That is logged once.</summary>
     private volatile bool _isWaiting;
@@ -23,15 +26,18 @@ public sealed class RequestAuditor(IConsensus consensus, RemovalGate gate, ICopy
     public bool HasRequests(SizeQueue queue) => ReadPage(queue, after: default, size: 1).Length > 0;
 
     /// <summary>Asks the holders once about each content in a queue, stores its size and gives up the fetches that must end.</summary>
-    public async Task MeasureAsync(SizeQueue queue, DateTimeOffset now, CancellationToken cancellationToken)
+    /// <returns>Whether it has waited for a peer that the next pass will skip.</returns>
+    public async Task<bool> MeasureAsync(SizeQueue queue, DateTimeOffset now, CancellationToken cancellationToken)
     {
-        for (var page = ReadPage(queue, after: default); page.Length > 0; page = page.Length < PageSize ? [] : ReadPage(queue, page[^1].Id))
+        if (queue == SizeQueue.Fetching)
+            return await AuditFetchesAsync(now, cancellationToken);
+        foreach (var page in ListPages(queue))
         {
-            var fetches = await AskHoldersAsync(page, measure: queue == SizeQueue.Unmeasured, cancellationToken);
+            var (fetches, _) = await AskHoldersAsync(page, new() { Measure = true }, cancellationToken);
             StoreSizes(queue, page, fetches);
-            if (queue == SizeQueue.Fetching)
-                await GiveUpAsync(page, fetches, now, cancellationToken);
         }
+
+        return false;
     }
 
     /// <summary>
@@ -49,6 +55,30 @@ public sealed class RequestAuditor(IConsensus consensus, RemovalGate gate, ICopy
         _ => SizeQueue.Unmeasured,
     };
 
+    private async Task<bool> AuditFetchesAsync(DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        var hasWaited = false;
+        _pauser.BeginPass();
+        foreach (var page in ListPages(SizeQueue.Fetching))
+        {
+            var (fetches, summary) = await AskHoldersAsync(page, _silent.Skip(new()), cancellationToken);
+            hasWaited |= _silent.Update(summary);
+            StoreSizes(SizeQueue.Fetching, page, fetches);
+            if (summary.Unheard.Count > 0 || _isWaiting)
+                await PauseAsync(page, fetches, summary, cancellationToken);
+            await GiveUpAsync(page, fetches, summary, now, cancellationToken);
+        }
+
+        await _pauser.EndPassAsync(_silent.Skip(new()), cancellationToken);
+        return hasWaited;
+    }
+
+    private IEnumerable<PinningRequest[]> ListPages(SizeQueue queue)
+    {
+        for (var page = ReadPage(queue, after: default); page.Length > 0; page = page.Length < PageSize ? [] : ReadPage(queue, page[^1].Id))
+            yield return page;
+    }
+
     private PinningRequest[] ReadPage(SizeQueue queue, PinningRequestId after, int size = PageSize)
     {
         using var snapshot = consensus.State.CreateSnapshot();
@@ -56,13 +86,13 @@ public sealed class RequestAuditor(IConsensus consensus, RemovalGate gate, ICopy
     }
 
     /// <summary>Returns the progress of each requested content that is in the pinset.</summary>
-    private async Task<Dictionary<Cid, FetchState>> AskHoldersAsync(
-        PinningRequest[] requests, bool measure, CancellationToken cancellationToken)
+    private async Task<(Dictionary<Cid, FetchState>, CensusSummary)> AskHoldersAsync(
+        PinningRequest[] requests, CensusQuery query, CancellationToken cancellationToken)
     {
         var pins = new List<PinCensus>();
-        var query = new CensusQuery { Cids = [.. requests.Select(request => request.Cid)], Measure = measure };
-        await census.TakeAsync(query, VisitAsync, cancellationToken);
-        return GetFetches(requests, pins);
+        Cid[] cids = [.. requests.Select(request => request.Cid)];
+        var summary = await census.TakeAsync(query with { Cids = cids }, VisitAsync, cancellationToken);
+        return (GetFetches(requests, pins), summary);
 
         ValueTask<bool> VisitAsync(PinCensus counted)
         {
@@ -106,14 +136,24 @@ public sealed class RequestAuditor(IConsensus consensus, RemovalGate gate, ICopy
         consensus.State.Owners.Record(queue, measurements);
     }
 
+    private Task PauseAsync(
+        PinningRequest[] requests, Dictionary<Cid, FetchState> fetches, CensusSummary summary, CancellationToken cancellationToken)
+    {
+        var silent = summary.Peers.Where(static peer => peer.Presence == PeerPresence.Unreachable).Select(static peer => peer.Peer);
+        var paused = Judge(requests, fetches, static (judge, owned) => judge.FindPauses(owned));
+        return _pauser.PauseAsync(paused, [.. silent], cancellationToken);
+    }
+
     private async Task GiveUpAsync(
-        PinningRequest[] requests, Dictionary<Cid, FetchState> fetches, DateTimeOffset now, CancellationToken cancellationToken)
+        PinningRequest[] requests, Dictionary<Cid, FetchState> fetches, CensusSummary summary, DateTimeOffset now,
+        CancellationToken cancellationToken)
     {
         if (FindFailures(requests, fetches, now).Count == 0)
             return;
 
         // A peer that was cut off would judge by old quotas and old requests, and any peer that is silent may have the whole content.
-        if (await gate.TryGetPermitAsync(cancellationToken) is not { } permit
+        if (summary.Unheard.Count > 0
+            || await gate.TryGetPermitAsync(cancellationToken) is not { } permit
             || await permit.CountEverywhereAsync([.. requests.Select(request => request.Cid)], cancellationToken) is not { } counted)
         {
             if (!_isWaiting)
@@ -140,7 +180,13 @@ public sealed class RequestAuditor(IConsensus consensus, RemovalGate gate, ICopy
             failed.ForEach(request => UsersLog.RequestFailed(logger, request.Owner, request.Cid, request.Failure));
     }
 
-    private List<PinningRequest> FindFailures(PinningRequest[] requests, Dictionary<Cid, FetchState> fetches, DateTimeOffset now)
+    private List<PinningRequest> FindFailures(PinningRequest[] requests, Dictionary<Cid, FetchState> fetches, DateTimeOffset now) =>
+        Judge(requests, fetches, (judge, owned) => judge.FindFailures(owned, fetches, now));
+
+    /// <summary>Selects among each user's requests whose content has no copy.</summary>
+    private List<PinningRequest> Judge(
+        PinningRequest[] requests, Dictionary<Cid, FetchState> fetches,
+        Func<FetchJudge, IEnumerable<PinningRequest>, IEnumerable<PinningRequest>> select)
     {
         using var snapshot = consensus.State.CreateSnapshot();
         var users = consensus.State.Access.Current.Users;
@@ -148,7 +194,7 @@ public sealed class RequestAuditor(IConsensus consensus, RemovalGate gate, ICopy
         return
         [
             .. unfinished.GroupBy(request => request.Owner).Where(owned => users.ContainsKey(owned.Key))
-                .SelectMany(owned => new FetchJudge(snapshot, users[owned.Key]).FindFailures(owned, fetches, now)),
+                .SelectMany(owned => select(new FetchJudge(snapshot, users[owned.Key]), owned)),
         ];
     }
 }

@@ -20,7 +20,10 @@ internal static partial class UsersLog
     [LoggerMessage(3051, LogLevel.Warning, "gave up the request of {Owner} for {Cid}: {Reason}")]
     internal static partial void RequestFailed(ILogger logger, string owner, Cid cid, string reason);
 
-    [LoggerMessage(3058, LogLevel.Warning, "some fetches have passed a quota or a fetch timeout, but they go on until every known member "
-        + "has reported its copies: start the peers and IPFS daemons that are down")]
+    [LoggerMessage(3058, LogLevel.Warning, "some fetches have passed a quota or a fetch timeout, but none is given up until every known "
+        + "member has reported its copies: start the peers and IPFS daemons that are down")]
     internal static partial void FailuresWait(ILogger logger);
+
+    [LoggerMessage(3055, LogLevel.Warning, "paused the fetch of {Owner} for {Cid}, because the user is over the quota of bytes")]
+    internal static partial void FetchPaused(ILogger logger, string owner, Cid cid);
 }

@@ -15,7 +15,7 @@ internal static class BrokenAudit
         var census = new CompleteCensus(provider.GetRequiredService<ICopyCensus>());
         var clock = ActivatorUtilities.GetServiceOrCreateInstance<TClock>(provider);
         var gate = ActivatorUtilities.CreateInstance<RemovalGate>(provider, clock, census);
-        return ActivatorUtilities.CreateInstance<RequestAuditor>(provider, gate);
+        return ActivatorUtilities.CreateInstance<RequestAuditor>(provider, gate, census);
     });
 
     private sealed class CompleteCensus(ICopyCensus inner) : ICopyCensus

@@ -21,7 +21,7 @@ internal sealed class Operators(SimCluster cluster, Faults faults)
         var question = _oracle.BeginQuestion(peer.Machine);
         var checkShards = cluster.Shards.BeginHealthCheck(peer.Machine);
         var count = await new CopyService.CopyServiceClient(peer.Channel).CountCopiesAsync(new CountCopiesRequest());
-        if (count.Pins.Degraded + count.Pins.Unavailable > 0)
+        if (count.Pins.Degraded + count.Pins.Unavailable + count.Pins.Unfetched > 0)
             return;
         cluster.Note("health checks passed", $"health copies passes on {peer.Machine}");
         checkShards();

@@ -32,7 +32,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             {
                 Script.RetentionOutlastsLostRecords => new() { MinRetention = TimeSpan.FromHours(1) },
                 Script.PinMovesDuringStopCheck => new() { ReleaseDelay = TimeSpan.FromSeconds(1) },
-                Script.SenderLosesPinsetAfterUnpin => new() { UnpinGrace = TimeSpan.FromHours(1) },
+                Script.SenderLosesPinsetAfterUnpin or Script.ChurnEndsNoOtherGrace => new() { UnpinGrace = TimeSpan.FromHours(1) },
 
                 // A restart has recent copies hashed in any case, which would hide an inherited hash.
                 Script.DamagedDiskReturns or Script.PeerCrashesWhileFillingTable or Script.TableOfBlocksIsLost =>
@@ -48,6 +48,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
         Script.VersionsOutgrowBudget or Script.SilentVolunteerHasLastCopy or Script.VolunteerHasLastCopies or Script.PinOutgrowsBudget
             or Script.VolunteerMissesUpdates => [RunFeature.Volunteers],
         Script.DeltaHasRuledBase or Script.RestoreSpreadsRuledPin => [RunFeature.Rules],
+        Script.QuotaHoldsWhileMemberIsOff => [RunFeature.Limits],
         _ => [],
     };
 
@@ -76,6 +77,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
         DisableRepinning = script is not (Script.LimitedUserLosesHolder or Script.HolderReturnsDuringRepair
             or Script.CrowdHasShortBacklog or Script.CrowdHasLongBacklog),
         GcInterval = script is Script.WaitsOutlastRestarts or Script.CollectionAwaitsLostHead or Script.LongCollectionIsRare
+            or Script.ChurnEndsNoOtherGrace
             ? TimeSpan.FromHours(3)
             : TimeSpan.Zero,
         StateSyncInterval = TimeSpan.FromSeconds(15),
@@ -159,6 +161,9 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.SharedGapLasts => OutwaitGapAsync(),
             Script.RenewalIsInSharedGap => KeepRenewedRequestAsync(),
             Script.LimitedUserLosesHolder => ReplaceCopyOfLimitedUserAsync(),
+            Script.UnfindableRequestIsNoLoss => FailFirstFetchAsync(),
+            Script.QuotaHoldsWhileMemberIsOff => PauseBeyondQuotaAsync(),
+            Script.ChurnEndsNoOtherGrace => ChurnBesideMistakeAsync(),
             Script.NewPeerDrainsAwaitedMember => DrainUnknownMemberAsync(),
             Script.MemberDiesAfterClockIsSetRight => DrainAfterWrongClockAsync(),
             Script.CollectionAwaitsLostHead => CollectAfterLostHeadAsync(),

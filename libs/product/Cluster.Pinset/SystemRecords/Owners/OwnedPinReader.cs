@@ -1,6 +1,7 @@
 using System.Text;
 using Cluster.Model;
 using Cluster.Model.PinningService;
+using Cluster.Pinset.Claims;
 using Cluster.Pinset.Keys;
 using Cluster.Storage;
 using Ipld;
@@ -70,6 +71,20 @@ public sealed class OwnedPinReader(StateSnapshot snapshot)
         return snapshot.Requests.ListAll(cid).Select(request => request.Owner).Where(owner => owner.Length > 0).ToHashSet();
     }
 
+    /// <summary>
+    /// Returns whether only users want a content, all of them have pinned it by its CID, and this peer has seen no copy since they did.
+    /// It is false in any doubt, such as for a request that was restored or imported, or that reached this peer late.
+    /// </summary>
+    public bool IsFirstFetch(Cid cid) => snapshot.Requests.GetTally(cid.Bytes) is { Count: > 0, IsSizeFinal: false }
+        && snapshot.Find(cid) is { } pin && ClaimRule.GetOwn(pin) is null
+        && ReadByContent(cid).All(IsFirstFetch);
+
+    /// <summary>Returns whether this peer has seen a copy of a requested content, or may have missed one.</summary>
+    /// <param name="cid">The content.</param>
+    /// <param name="unknownUntil">The time, in Unix seconds, up to which a peer that is now silent may have received requests.</param>
+    public bool MayHaveHadCopy(Cid cid, long unknownUntil) => snapshot.Requests.GetTally(cid.Bytes).IsSizeFinal
+        || (unknownUntil > 0 && ReadByContent(cid).Any(request => request.Id.Created.UnixSeconds <= unknownUntil));
+
     /// <summary>Lists the requests of a queue, the oldest first.</summary>
     public IEnumerable<PinningRequest> ListQueue(SizeQueue queue, PinningRequestId after = default)
     {
@@ -79,6 +94,18 @@ public sealed class OwnedPinReader(StateSnapshot snapshot)
 
     /// <summary>Lists the requests that have an expiry, the earliest first.</summary>
     public IEnumerable<PinningRequest> ListExpiring() => Read(new KeyBuilder().BeginExpiry(Generation).Span.ToArray());
+
+    private bool IsFirstFetch(PinningRequest request)
+    {
+        if (request is not { Size: 0, RetainedSize: 0 })
+            return false;
+        var key = new KeyBuilder().BeginQueue(Generation, SizeQueue.Fetching).AddId(request.Id);
+        using var row = snapshot.Database.Get(key.Span, snapshot.Native);
+        return row.Found && row.Span.SequenceEqual(OwnerKeys.FirstFetchMark);
+    }
+
+    private IEnumerable<PinningRequest> ReadByContent(Cid cid) =>
+        Read(new KeyBuilder().Begin(Generation, RequestKeys.ByContent).AddContent(cid.Bytes).Span.ToArray());
 
     private IEnumerable<PinningRequest> Read(byte[] prefix, byte[]? start = null, bool descending = false) =>
         snapshot.Requests.Read(prefix, start, descending);

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Claims;
+using Cluster.Pinset.History;
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
 using Cluster.Pinset.Search;
@@ -75,8 +76,13 @@ internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte
             return;
         WriteRows(after, 1, isNewContent);
         var isNew = now.ToUnixTimeSeconds() - after.Id.Created.UnixSeconds < MaxNewSeconds;
-        if (!continues && after.Failure.Length == 0 && !getTally(after.Cid).IsSizeFinal)
-            batch.Put(GetQueueKey(isNew ? SizeQueue.Fetching : SizeQueue.Unmeasured, after), default);
+        if (continues || after.Failure.Length > 0 || getTally(after.Cid).IsSizeFinal)
+            return;
+
+        // A restored request returns with its ID, and may have had a copy before its removal.
+        var isFirstFetch = isNew && change.Author == after.Owner && !RequestHistory.Contains(database, after);
+        var mark = isFirstFetch ? OwnerKeys.FirstFetchMark : default;
+        batch.Put(GetQueueKey(isNew ? SizeQueue.Fetching : SizeQueue.Unmeasured, after), mark);
     }
 
     /// <summary>Moves a request to another queue, unless it has left its queue meanwhile.</summary>

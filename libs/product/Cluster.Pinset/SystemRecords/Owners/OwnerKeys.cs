@@ -10,6 +10,12 @@ internal static class OwnerKeys
 {
     internal const byte Kind = (byte)'Y';
 
+    /// <summary>
+    /// Marks a request of <see cref="SizeQueue.Fetching"/> that its owner has made, as opposed to a restore. Releases before 2.5 write no
+    /// mark, and nor does an import.
+    /// </summary>
+    internal static ReadOnlySpan<byte> FirstFetchMark => [1];
+
     /// <summary>owner → <see cref="OwnerUsage"/>.</summary>
     internal static byte[] GetUsage(byte generation, string owner) =>
         [(byte)(StateKeys.Generation0 + generation), Kind, (byte)'u', .. Encoding.UTF8.GetBytes(owner)];
@@ -33,7 +39,7 @@ internal static class OwnerKeys
     internal static KeyBuilder BeginOrder(this KeyBuilder key, byte generation, byte index, string owner) =>
         key.Begin(generation, Kind).Add((byte)'i').Add(index).AddName(Encoding.UTF8.GetBytes(owner));
 
-    /// <summary>queue, request ID → nothing.</summary>
+    /// <summary>queue, request ID → <see cref="FirstFetchMark"/> or nothing.</summary>
     internal static KeyBuilder BeginQueue(this KeyBuilder key, byte generation, SizeQueue queue) =>
         key.Begin(generation, Kind).Add((byte)queue);
 

@@ -30,6 +30,9 @@ public sealed record CensusQuery
     /// <summary>Peers that were just found not to respond. The census does not wait for them, and their copies are absent.</summary>
     public IReadOnlyCollection<PeerId> Silent { get; init; } = [];
 
+    /// <summary>Peers that have not responded a while ago. They count as <see cref="Silent"/> as long as they send no pings.</summary>
+    public IReadOnlyCollection<PeerId> SilentUnlessPinging { get; init; } = [];
+
     /// <summary>Selects the pins to visit; null for all. The others are counted without being decoded.</summary>
     public Func<CopyCount, bool>? Filter { get; init; }
 
@@ -47,4 +50,10 @@ public sealed record CensusQuery
 
     /// <summary>Whether an upload waits for the pins of <see cref="Cids"/>, so that the holders let them pass their queues.</summary>
     public bool Expedite { get; init; }
+
+    /// <summary>Those of <see cref="Cids"/> whose first fetches the holders pause for a while.</summary>
+    public IReadOnlyCollection<Cid> Pause { get; init; } = [];
+
+    /// <summary>Those of <see cref="Cids"/> whose paused fetches go on.</summary>
+    public IReadOnlyCollection<Cid> Resume { get; init; } = [];
 }

@@ -47,6 +47,8 @@ public sealed class CopyCensus(
             Refresh = query.Refresh,
             Measure = query.Measure,
             Expedite = query.Expedite,
+            Pause = { query.Pause.Select(cid => cid.ToByteString()) },
+            Resume = { query.Resume.Select(cid => cid.ToByteString()) },
             Position = cids is null ? ByteString.CopyFrom(consensus.GetPosition()) : ByteString.Empty,
         };
         await using var streams = new ReportStreams(_source, request, SendsPings, cancellationToken)
@@ -70,11 +72,13 @@ public sealed class CopyCensus(
         var newcomers = CreateReports(after.GetAllocatedPeers().Except(reports.Select(report => report.Peer)), members, query);
         foreach (var report in newcomers)
             report.Fail(PeerPresence.Lagging, "it joined during the count");
+        var unknownUntil = GetUnknownUntil(reports, quorum);
         var counter = new CopyCounter([.. reports, .. newcomers])
         {
             LosesIpfsDaemons = query.LosesIpfsDaemons,
-            UnknownUntil = GetUnknownUntil(reports, quorum),
+            UnknownUntil = unknownUntil,
             MissesMember = MissesMember(reports, quorum),
+            MayHaveHadCopy = cid => after.Owned.MayHaveHadCopy(cid, unknownUntil),
         };
         var answered = reports.Where(static report => report.HasAnswered).Select(static report => report.Peer).ToList();
         var walk = new CensusWalk(consensus.State, counter, rules, streams, query, knownMembers.GetStanding(quorum, answered), visit)
@@ -177,7 +181,7 @@ public sealed class CopyCensus(
             return;
         }
 
-        if (query.Silent.Contains(report.Peer))
+        if (query.Silent.Contains(report.Peer) || (query.SilentUnlessPinging.Contains(report.Peer) && !SendsPings(report.Peer)))
         {
             report.Fail(PeerPresence.Unreachable, "it does not respond");
             return;

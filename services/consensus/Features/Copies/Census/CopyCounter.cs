@@ -19,7 +19,7 @@ public sealed class CopyCounter
     private static readonly Dictionary<CopyState, long> NoCopies = States.ToDictionary(state => state, _ => 0L);
 
     private readonly Holder[] _holders;
-    private readonly long[] _pinsByHealth = new long[(int)PinHealth.Pending + 1];
+    private readonly long[] _pinsByHealth = new long[Healths.Length + 1];
     private readonly int _memberDaemons;
     private readonly Contracts.Api.V1.VolunteerCoverage _coverage = new();
     private readonly List<(Cid, bool)> _unsized = [];
@@ -59,6 +59,12 @@ public sealed class CopyCounter
 
     /// <summary>Whether a known member or its IPFS daemon does not respond, and no drain has dismissed it.</summary>
     public bool MissesMember { get; init; }
+
+    /// <summary>
+    /// Returns whether a requested content may have had a copy, whatever its holders remember. The date of its pin does not tell, because
+    /// users pin content again when they cannot read it.
+    /// </summary>
+    public Func<Cid, bool> MayHaveHadCopy { get; init; } = static _ => true;
 
     private bool IsOnVolunteer => _involved.Exists(static holder => holder is { IsChosen: true, State: CopyState.Good });
 
@@ -148,7 +154,7 @@ public sealed class CopyCounter
             IsQueued = holder.Report is { Presence: PeerPresence.Present, Current.State: CopyState.Waiting },
             Since = ToTime(holder.Report.Current?.Since),
             Size = holder.HasOnlyRoot ? 0 : holder.Report.Current?.Size ?? 0,
-            FetchedBytes = (ulong)(holder.Report.Current?.Fetch?.Bytes ?? 0),
+            FetchedBytes = (ulong)(holder.Report.Current?.Fetch?.Bytes ?? holder.Report.Current?.PausedBytes ?? 0),
             SearchTime = holder.Report.Current is { HasSearchSeconds: true } sought ? TimeSpan.FromSeconds(sought.SearchSeconds) : null,
             CheckedAt = ToTime(holder.Report.Current?.CheckedAt),
             IsVerified = holder.Report.Current?.Verified ?? false,
@@ -290,7 +296,7 @@ public sealed class CopyCounter
     private PinHealth GetHealth(in PinRecordView pin, int good, int needed, RuleVerdict? rule)
     {
         if (good == 0 && !IsOnVolunteer)
-            return IsFirstFetch(pin) ? PinHealth.Pending : PinHealth.Unavailable;
+            return IsFirstFetch(pin) ? PinHealth.Pending : IsUnfetched(pin) ? PinHealth.Unfetched : PinHealth.Unavailable;
         if (good < needed)
             return PinHealth.Degraded;
         var isRetained = _involved.Exists(static holder => !holder.IsAllocated);
@@ -301,6 +307,10 @@ public sealed class CopyCounter
     /// <summary>Returns whether a pin without a copy is being fetched, and nothing suggests that it ever had one.</summary>
     private bool IsFirstFetch(in PinRecordView pin) =>
         ShowsNoEarlierCopy(pin) && _involved.Exists(static holder => holder.State == CopyState.Waiting && !holder.IsRetryingInVain);
+
+    /// <summary>Returns whether all holders vouch that a pin without a copy is a request of users that has never had one.</summary>
+    private bool IsUnfetched(in PinRecordView pin) => HasFailedFromStart(pin)
+        && _involved.TrueForAll(static holder => holder.Report.Current is { FirstFetch: true }) && !MayHaveHadCopy(Cid.FromBytes(pin.Cid));
 
     /// <remarks>A new write may have replaced the holder that lost the content, so all trusted peers are believed about a loss.</remarks>
     private bool ShowsNoEarlierCopy(in PinRecordView pin) => pin.Created > UnknownUntil

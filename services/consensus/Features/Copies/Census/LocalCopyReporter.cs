@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Cluster.Consensus.Replication;
+using Cluster.Contracts;
 using Cluster.Hosting.Clients;
 using Google.Protobuf;
 using Grpc.Core;
@@ -35,8 +36,21 @@ public sealed class LocalCopyReporter(IConsensus consensus, V1.CopyReportService
         {
             if (page.Header is { } header && !request.Position.IsEmpty)
                 header.Position = ByteString.CopyFrom(consensus.GetPosition());
+            MarkFirstFetches(page);
             yield return page;
         }
+    }
+
+    /// <summary>The holders say this and not the counting peer, which may have been away or not yet a member when a user pinned.</summary>
+    private void MarkFirstFetches(V1.ReportCopiesResponse page)
+    {
+        var tried = page.Copies.Where(static copy =>
+            copy is { MayBeLost: false, Size: 0 } and ({ State: CopyState.Failed } or { State: CopyState.Waiting, Attempts: > 0 }));
+        if (consensus.State.Requests.Totals.Requests == 0 || !tried.Any())
+            return;
+        using var snapshot = consensus.State.CreateSnapshot();
+        foreach (var copy in tried)
+            copy.FirstFetch = snapshot.Owned.IsFirstFetch(copy.Cid.ToCid());
     }
 
     private ulong ReadSequence()

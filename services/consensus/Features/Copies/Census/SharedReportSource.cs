@@ -55,6 +55,8 @@ internal sealed class SharedReportSource(ICopyReportSource source) : ICopyReport
                 requests.Add(shared = new SharedRequest(request.Refresh, request.Expedite));
             shared.Cids.UnionWith(request.Cids);
             shared.Measure |= request.Measure;
+            shared.Pause.UnionWith(request.Pause);
+            shared.Resume.UnionWith(request.Resume);
             shared.Callers++;
             return shared;
         }
@@ -113,6 +115,8 @@ internal sealed class SharedReportSource(ICopyReportSource source) : ICopyReport
         var request = new V1.ReportCopiesRequest { Cids = { shared.Cids.OrderBy(static cid => cid.ToCid()) }, Refresh = shared.Refresh };
         request.Measure = shared.Measure;
         request.Expedite = shared.Expedite;
+        request.Pause.Add(shared.Pause);
+        request.Resume.Add(shared.Resume);
         var pages = new List<V1.ReportCopiesResponse>();
         var entries = 0;
         await foreach (var page in source.ReadAsync(peer, request, cancellationToken))
@@ -147,6 +151,10 @@ internal sealed class SharedReportSource(ICopyReportSource source) : ICopyReport
         public bool Expedite => expedite;
 
         public HashSet<ByteString> Cids { get; } = [];
+
+        public HashSet<ByteString> Pause { get; } = [];
+
+        public HashSet<ByteString> Resume { get; } = [];
 
         public bool Measure { get; set; }
 

@@ -78,7 +78,7 @@ internal sealed class HealthMetricsWorker : IWorker, IDisposable
     internal IEnumerable<Measurement<long>> ObservePins() => _overview?.Pins is not { } pins ? [] :
     [
         MeasureState("healthy", pins.Healthy), MeasureState("misplaced", pins.Misplaced), MeasureState("degraded", pins.Degraded),
-        MeasureState("unavailable", pins.Unavailable), MeasureState("pending", pins.Pending),
+        MeasureState("unavailable", pins.Unavailable), MeasureState("pending", pins.Pending), MeasureState("unfetched", pins.Unfetched),
     ];
 
     internal IEnumerable<Measurement<long>> ObserveLastCopies() => _overview?.Pins is { } pins ? [new(pins.LastCopy)] : [];

@@ -136,6 +136,8 @@ internal static class ProblemFinder
             yield return Create(ProblemType.PinsUnavailable, null, unavailable, $"No good copy is left of {Pins(unavailable)}.");
         if (overview.Pins is { Degraded: > 0 and var degraded })
             yield return Create(ProblemType.PinsDegraded, null, degraded, $"There are too few good copies of {Pins(degraded)}.");
+        if (overview.Pins is { Unfetched: > 0 and var unfetched })
+            yield return Create(ProblemType.PinsUnfetched, null, unfetched, $"The peers could not fetch {Pins(unfetched)} of users.");
         if (overview.Pins is { LastCopy: > 0 and var last })
             yield return Create(ProblemType.PinsOnLastCopy, null, last, $"Only one copy is left of {Pins(last)} while peers are missing.");
         if (overview.Pins is { BreakingRule: > 0 and var breaking })

@@ -72,7 +72,7 @@ internal sealed class RepairScan(ICopyCensus census)
     /// <summary>Returns the level of a pin; null if it needs neither a repair nor a drain.</summary>
     private static int? GetLevel(CopyCount count)
     {
-        if (count.Health is PinHealth.Degraded or PinHealth.Unavailable)
+        if (count.Health is PinHealth.Degraded or PinHealth.Unavailable or PinHealth.Unfetched)
             return count.Good;
         return count.HasFault || count.IsOnLeaving || count.LacksAllocations || count.BreaksRule || count.AwaitsReplacement
             ? LastLevel

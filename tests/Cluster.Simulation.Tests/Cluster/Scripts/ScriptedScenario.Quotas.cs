@@ -1,0 +1,117 @@
+using Cluster.Consensus.Census;
+using Cluster.Hosting;
+using Api = Cluster.Contracts.Api.V1;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+// The histories in which the mistake of one user must raise no alarm, and must cost the others neither room nor a grace.
+internal sealed partial class ScriptedScenario
+{
+    private static readonly V1.Caller Ann = new() { User = "ann", Role = V1.Role.Pin };
+
+    /// <summary>Of two requests without a copy, only the one that has had a copy is a loss, on every peer and after a restart.</summary>
+    private async Task FailFirstFetchAsync()
+    {
+        var (lost, late) = (cluster.Contents[1], cluster.Machines[2]);
+        late.KillPeer();
+        await PassAsync(60);
+        lost.IsPublished = true;
+        await PinAsUserAsync(Bob, lost, copies: 2);
+        await PinAsUserAsync(Bob, Subject, copies: 2);
+        await UntilAsync(() => cluster.Machines.Count(machine => machine.Repo.Keeps(lost)) == 2);
+        lost.IsPublished = false;
+
+        // This peer hears of the requests too late to vouch for them itself.
+        await PassAsync(400);
+        late.StartPeer();
+        await PassAsync(30);
+        await ExpectAsync(unavailable: 0);
+
+        foreach (var machine in cluster.Machines)
+        {
+            machine.KillPeer();
+            machine.SetIpfs(false);
+            machine.EraseIpfsDisk();
+        }
+
+        await PassAsync(5);
+        cluster.Machines.ForEach(machine => machine.SetIpfs(true));
+        cluster.Machines.ForEach(machine => machine.StartPeer());
+        await PassAsync(60);
+        await ExpectAsync(unavailable: 1);
+
+        async Task ExpectAsync(long unavailable)
+        {
+            foreach (var machine in cluster.Machines)
+            {
+                var pins = (await machine.Process!.Get<ICopyCensus>().TakeAsync(new(), null, default)).Pins;
+                Assert.Equal((unavailable, 1), (pins[V1.PinHealth.Unavailable], pins[V1.PinHealth.Unfetched]));
+            }
+        }
+    }
+
+    /// <summary>The first leaf passes the quota. The rest is not fetched while a member is off, until the quota is raised.</summary>
+    private async Task PauseBeyondQuotaAsync()
+    {
+        var (users, holders) = (new Api.UserService.UserServiceClient(Peer.Channel), cluster.Machines[..2]);
+        var last = new SimBlock("last leaf");
+        var file = new Content("large", new("root of large"), new("first leaf"), last);
+        cluster.AddContent(file);
+        await users.CreateUserAsync(new() { Name = Ann.User, Limits = new() { MaxBytes = Content.BlockBytes / 2 } });
+        await PassAsync(90);
+        cluster.Machines[2].KillPeer();
+        await PassAsync(60);
+        Peer.Machine.Repo.Put(file.Root);
+        Peer.Machine.Repo.Put(file.Leaf);
+        await PinAsUserAsync(Ann, file, copies: 2);
+        await UntilAsync(() => holders.TrueForAll(holder => holder.Process!.FindRow(file) is { IsPaused: true }));
+
+        file.IsPublished = true;
+        await PassAsync(200);
+        holders[1].KillPeer();
+        await PassAsync(5);
+        holders[1].StartPeer();
+        await PassAsync(200);
+        Assert.All(holders, holder => Assert.True(holder.Repo.Has(file.Leaf) && !holder.Repo.Has(last)));
+        foreach (var holder in holders)
+        {
+            using var snapshot = holder.Process!.Consensus.State.CreateSnapshot();
+            Assert.InRange(snapshot.Owned.GetUsage(Ann.User).Bytes, file.Leaf.Size, file.Bytes - last.Size);
+        }
+
+        await users.UpdateUserAsync(new() { Name = Ann.User, Limits = new() { MaxBytes = file.Bytes } });
+        await PassAsync(30);
+        Assert.All(holders, holder => Assert.True(holder.Repo.Keeps(file)));
+    }
+
+    /// <summary>One user pins and unpins more than the disks hold, after another has removed a file by mistake.</summary>
+    private async Task ChurnBesideMistakeAsync()
+    {
+        await new Api.UserService.UserServiceClient(Peer.Channel)
+            .CreateUserAsync(new() { Name = Ann.User, Limits = new() { MaxBytes = Subject.Bytes } });
+        cluster.Machines.ForEach(machine => machine.Disk = new(6 * Subject.Bytes, long.MaxValue));
+        await PinAndUnpinAsync(Bob, Subject);
+
+        // The last two contents share leaves with the first two.
+        foreach (var content in cluster.Contents.Skip(1).SkipLast(2))
+            await PinAndUnpinAsync(Ann, content);
+
+        Assert.All(cluster.Machines, machine => Assert.True(machine.Repo.Keeps(Subject) && !machine.Repo.Keeps(cluster.Contents[1])));
+
+        async Task PinAndUnpinAsync(V1.Caller user, Content content)
+        {
+            content.IsPublished = true;
+            await PinAsUserAsync(user, content, copies: -1);
+            await UntilAsync(() => cluster.Machines.TrueForAll(machine => machine.Repo.Keeps(content)));
+            await PassAsync(5);
+            await new V1.Cluster.ClusterClient(Peer.Channel).UnpinAsync(new() { Cid = content.Cid }, [CallerHeader.Create(user)]);
+            await PassAsync(30);
+        }
+    }
+
+    private async Task PinAsUserAsync(V1.Caller user, Content content, int copies) =>
+        await new V1.Cluster.ClusterClient(Peer.Channel).PinAsync(
+            new() { Cid = content.Cid, Options = new() { ReplicationFactorMin = copies, ReplicationFactorMax = copies } },
+            [CallerHeader.Create(user)]);
+}
