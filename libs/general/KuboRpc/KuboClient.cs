@@ -49,7 +49,11 @@ public sealed partial class KuboClient : IKuboStore, IKuboImporter, IAsyncDispos
         _origins = new OriginDialer((origin, token) => SwarmConnectAsync(_originTransport, origin, token), _observer, _time);
 
         // A client that reads content keeps a connection for as long as it likes, which must not hold up pins. The callers limit the reads.
-        _readerTransport = new KuboTransport(options with { MaxConnections = int.MaxValue }, _observer, _time, Gate);
+        _readerTransport = new KuboTransport(options with { MaxConnections = int.MaxValue }, _observer, _time, Gate)
+        {
+            // The system would widen it to many megabytes, which the IPFS daemon would fill at full speed for each slow reader.
+            LoopbackBufferBytes = 128 << 10,
+        };
     }
 
     /// <summary>Limits requests while the IPFS daemon is down.</summary>

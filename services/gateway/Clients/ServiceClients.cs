@@ -35,6 +35,7 @@ public sealed class ServiceClients
     private static readonly Backoff RetryDelays = new(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(500));
 
     private readonly IBatchedClusterClient _calls;
+    private readonly FileService.FileServiceClient _bulkFiles;
     private readonly TimeProvider _timeProvider;
     private readonly ILogger _logger;
     private readonly Lazy<HolderFinder> _holders;
@@ -55,7 +56,8 @@ public sealed class ServiceClients
         Cluster = new(WithCaller(channels, ServiceName.Consensus));
         PinningService = new(WithCaller(channels, ServiceName.Consensus));
         Search = new(WithCaller(channels, ServiceName.Consensus));
-        Files = new(WithCaller(bulkChannels, ServiceName.Connector));
+        Files = new(WithCaller(channels, ServiceName.Connector));
+        _bulkFiles = new(WithCaller(bulkChannels, ServiceName.Connector));
         StoredBlocks = new(channels(ServiceName.Connector));
         Monitor = new(WithCaller(channels, ServiceName.Monitor));
         RemovedPins = new(WithCaller(channels, ServiceName.Consensus));
@@ -92,7 +94,7 @@ public sealed class ServiceClients
     /// <summary>Client for the progress of unpins.</summary>
     public SearchService.SearchServiceClient Search { get; }
 
-    /// <summary>Client for reading content. Its streams buffer little, because each slow reader fills its own.</summary>
+    /// <summary>Client for listing and describing content.</summary>
     public FileService.FileServiceClient Files { get; }
 
     /// <summary>The blocks of the local IPFS daemon.</summary>
@@ -261,6 +263,13 @@ public sealed class ServiceClients
     /// Whether the service could not be reached, in contrast to an error that it returned. Only connection errors have a cause.
     /// </summary>
     public static bool IsConnectionError(RpcException error) => ServiceErrors.IsConnectionError(error);
+
+    /// <summary>
+    /// Starts to read a file of the local IPFS daemon. A long read uses the connection whose streams buffer little, because a slow client
+    /// fills its buffer. A short one uses the ordinary connection, where it does not queue behind the data of all downloads.
+    /// </summary>
+    internal AsyncServerStreamingCall<ReadFileResponse> ReadFile(ReadFileRequest request, CallOptions options) =>
+        (request.Length is > 0 and <= ServiceChannels.BulkWindowBytes ? Files : _bulkFiles).ReadFile(request, options);
 
     private static CallInvoker WithCaller(Func<ServiceName, CallInvoker> channels, ServiceName service) =>
         channels(service).Intercept(static headers => CurrentCaller.Value is { } caller ? [.. headers, CallerHeader.Create(caller)] : headers);

@@ -8,10 +8,13 @@ namespace Cluster.Gateway.Tests.Clients;
 
 public sealed class BulkChannelTests
 {
-    [Fact]
-    public async Task A_local_file_is_read_over_the_connection_whose_streams_buffer_little()
+    [Theory]
+    [InlineData(0, 7)]
+    [InlineData(1 << 20, 7)]
+    [InlineData(5000, 1)]
+    public async Task Only_a_long_read_uses_the_connection_whose_streams_buffer_little(long length, byte expected)
     {
-        await using var ordinary = await GrpcTestServer.StartAsync(new FakeFileService());
+        await using var ordinary = await GrpcTestServer.StartAsync(new FakeFileService { Contents = { ["note"] = [1] } });
         await using var bulk = await GrpcTestServer.StartAsync(new FakeFileService { Contents = { ["note"] = [7] } });
         var clients = new ServiceClients(
             _ => ordinary.Channel.CreateCallInvoker(),
@@ -20,8 +23,8 @@ public sealed class BulkChannelTests
             TimeProvider.System,
             NullLogger.Instance);
 
-        using var read = clients.Files.ReadFile(new() { Path = "note" });
+        using var read = clients.ReadFile(new() { Path = "note", Length = length }, default);
 
-        Assert.Equal(7, Assert.Single(Assert.Single(await read.ResponseStream.ReadAllAsync().ToListAsync()).Data));
+        Assert.Equal(expected, Assert.Single(Assert.Single(await read.ResponseStream.ReadAllAsync().ToListAsync()).Data));
     }
 }

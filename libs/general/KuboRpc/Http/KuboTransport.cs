@@ -40,6 +40,9 @@ internal sealed class KuboTransport : IDisposable
 
     public ProbedLiveness Liveness { get; }
 
+    /// <summary>The receive buffer of a connection over loopback; null lets the system widen it, as a far link needs.</summary>
+    public int? LoopbackBufferBytes { get; init; }
+
     public RequestTimeout Limit(TimeSpan limit, CancellationToken caller) => new(limit, RequestTimeout.DeadlineExceeded, _time, caller);
 
     public RequestTimeout PinLimit(TimeSpan limit, CancellationToken caller) =>
@@ -187,6 +190,8 @@ internal sealed class KuboTransport : IDisposable
 
             EndPoint end = _address.SocketPath is { } path ? new UnixDomainSocketEndPoint(path) : context.DnsEndPoint;
             await socket.ConnectAsync(end, cancellationToken);
+            if (LoopbackBufferBytes is { } bytes && socket.RemoteEndPoint is IPEndPoint remote && IPAddress.IsLoopback(remote.Address))
+                socket.ReceiveBufferSize = bytes;
             return socket;
         }
         catch

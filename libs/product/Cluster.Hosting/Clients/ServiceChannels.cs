@@ -13,6 +13,9 @@ namespace Cluster.Hosting.Clients;
 /// </summary>
 public sealed class ServiceChannels : IDisposable
 {
+    /// <summary>The bytes that each stream of <see cref="ForBulk"/> buffers.</summary>
+    public const int BulkWindowBytes = 192 << 10;
+
     /// <summary>
     /// Lists carry hundreds of items a message; a block may have 2 MiB and an added one 4 MiB. Larger messages are a fault.
     /// </summary>
@@ -94,7 +97,7 @@ public sealed class ServiceChannels : IDisposable
             KeepAlivePingDelay = endpoint is ServiceEndpoint.Tcp ? TimeSpan.FromSeconds(20) : Timeout.InfiniteTimeSpan,
             KeepAlivePingTimeout = TimeSpan.FromSeconds(10),
             // A list of many items must not wait for window updates: 1 MiB a stream.
-            InitialHttp2StreamWindowSize = isBulk ? 192 << 10 : 1 << 20,
+            InitialHttp2StreamWindowSize = isBulk ? BulkWindowBytes : 1 << 20,
             UseProxy = false,
             UseCookies = false,
             AllowAutoRedirect = false,

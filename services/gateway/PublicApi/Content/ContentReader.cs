@@ -129,7 +129,7 @@ internal sealed class ContentReader(ServiceClients peer)
 
         IAsyncEnumerable<V1.HolderPart> ReadLocally(V1.HolderRead read, CancellationToken token) => read switch
         {
-            { Read: { } file } => StreamAsync("ReadFile", call => peer.Files.ReadFile(file, call), target, token)
+            { Read: { } file } => StreamAsync("ReadFile", call => peer.ReadFile(file, call), target, token)
                 .Select(static data => new V1.HolderPart { Read = data }),
             { List: { } list } => StreamAsync("ListFiles", call => peer.Files.ListFiles(list, call), target, token)
                 .Select(static entry => new V1.HolderPart { List = entry }),
