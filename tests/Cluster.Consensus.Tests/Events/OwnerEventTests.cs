@@ -4,7 +4,6 @@ using Cluster.Contracts.Api.V1;
 using Cluster.Model.PinningService;
 using Cluster.Pinset;
 using Cluster.Pinset.Journal;
-using Cluster.Pinset.SystemRecords;
 using Cluster.Storage;
 using static Cluster.Consensus.Tests.TestPeer;
 

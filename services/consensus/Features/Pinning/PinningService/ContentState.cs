@@ -1,4 +1,3 @@
-using Cluster.Model;
 using Ipld;
 using V1 = Cluster.Contracts.V1;
 
