@@ -27,7 +27,10 @@ public sealed class AccountTests : IAsyncLifetime
     public AccountTests() => _peer = new(
         wrap: inner => new PeerRpc.FakePeersetConsensus(_consensus = (SinglePeerConsensus)inner, TestPeer.Self)
         {
-            HasExplicitPeerset = true, Members = { Other }, Trusted = { Other }, Kinds = OperationKinds.Current.Understood,
+            HasExplicitPeerset = true,
+            Members = { Other },
+            Trusted = { Other },
+            Kinds = OperationKinds.Current.Understood,
         },
         replace: services => services.AddSingleton<IPeerCalls>(_other));
 

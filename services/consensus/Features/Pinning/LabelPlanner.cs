@@ -27,19 +27,12 @@ internal static class LabelPlanner
         return contents is null ? [] : Plan(state, operations, contents);
     }
 
-    /// <summary>Commits operations together with the changes of labels that follow from them.</summary>
-    public static ValueTask<ulong> CommitWithLabelsAsync(
-        this IConsensus consensus, IReadOnlyList<StateOperation> operations, CancellationToken cancellationToken) =>
-        Plan(consensus.State, operations) is [_, ..] labels
-            ? CommitAsync(consensus, operations, labels, cancellationToken)
-            : consensus.CommitAsync(operations, cancellationToken);
-
-    private static async ValueTask<ulong> CommitAsync(
-        IConsensus consensus, IReadOnlyList<StateOperation> operations, List<StateOperation> labels, CancellationToken cancellationToken)
-    {
-        var isSupported = await consensus.SupportsAsync(StateOperationKind.Hold, cancellationToken);
-        return await consensus.CommitAsync(isSupported ? [.. operations, .. labels] : operations, cancellationToken);
-    }
+    /// <summary>Returns the operations of a commit together with the changes of labels that follow from them.</summary>
+    public static async ValueTask<IReadOnlyList<StateOperation>> AppendAsync(
+        IConsensus consensus, IReadOnlyList<StateOperation> operations, CancellationToken cancellationToken) =>
+        Plan(consensus.State, operations) is [_, ..] labels && await consensus.SupportsAsync(StateOperationKind.Hold, cancellationToken)
+            ? [.. operations, .. labels]
+            : operations;
 
     private static List<StateOperation> Plan(PinStore state, IReadOnlyList<StateOperation> operations, HashSet<Cid> contents)
     {

@@ -68,13 +68,14 @@ public sealed class UserWriteBatch
         Stage(content, traceContext, operations, scope.Author, scope.KeyId);
     }
 
+    /// <summary>Adds results of <see cref="Pinset.Claims.LabelRule"/>, which keep their own authors.</summary>
+    public void AddLabels(IEnumerable<Model.Pin> pins) => _operations.AddRange(pins.Select(StateOperation.Relabel));
+
     /// <summary>Commits all writes as one, and completes when they are durable. The batch must not be used afterwards.</summary>
     /// <returns>The sequence number of the pinset's last change.</returns>
     public ValueTask<ulong> CommitAsync(CancellationToken cancellationToken)
     {
-        var committing = _hasHolds || _keys is not null
-            ? CommitToEndAsync()
-            : _consensus.CommitWithLabelsAsync(_operations, cancellationToken);
+        var committing = _hasHolds || _keys is not null ? CommitToEndAsync() : CommitWithLabelsAsync(cancellationToken);
         return _laterSteps is null ? committing : RunAfterAsync(committing, _laterSteps, cancellationToken);
     }
 
@@ -161,6 +162,9 @@ public sealed class UserWriteBatch
         }
     }
 
+    private async ValueTask<ulong> CommitWithLabelsAsync(CancellationToken cancellationToken) =>
+        await _consensus.CommitAsync(await LabelPlanner.AppendAsync(_consensus, _operations, cancellationToken), cancellationToken);
+
     // A commit goes on when its caller has left, so its reservations and its keys must last too. Each mode has its own timeout.
     private async ValueTask<ulong> CommitToEndAsync()
     {
@@ -169,7 +173,7 @@ public sealed class UserWriteBatch
             using var attribution = _keys is null ? null : _consensus.State.Journal.Keys.Announce(_keys);
             if (_hasHolds && !await _consensus.SupportsAsync(StateOperationKind.Hold, CancellationToken.None))
                 await ReplaceHoldsAsync();
-            var sequence = await _consensus.CommitWithLabelsAsync(_operations, CancellationToken.None);
+            var sequence = await CommitWithLabelsAsync(CancellationToken.None);
             return _uploads is null ? sequence : await PlaceUploadsAsync(sequence);
         }
         finally

@@ -5,7 +5,6 @@ using Cluster.Hosting.Clocks;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset;
-using Cluster.Pinset.Claims;
 using Ipld;
 
 namespace Cluster.Consensus.Undo;

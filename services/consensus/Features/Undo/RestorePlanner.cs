@@ -36,7 +36,7 @@ public sealed class RestorePlanner(PinStore state, RemovedPinReader reader, Cloc
 
         // The removal that was meant is not known, and a repeated call must not bring back one user's pin after another.
         if (state.Contains(cid)
-            && ListOwners(FindMissing(PinScope.All, cid, TimeSpan.MaxValue).Select(each => each.Request)) is [_, ..] owners)
+            && ListOwners(FindMissing(null, cid, TimeSpan.MaxValue).Select(each => each.Request)) is [_, ..] owners)
         {
             throw new ClusterException(
                 ClusterErrorKind.NotFound, $"{cid} is in the pinset. To restore the pin of {string.Join(" or ", owners)}, give --owner");
@@ -102,7 +102,7 @@ public sealed class RestorePlanner(PinStore state, RemovedPinReader reader, Cloc
     {
         var cid = removed.Pin.Cid;
         var isRequested = state.Requests.GetTally(cid).Count > 0;
-        var requests = FindMissing(PinScope.All, cid, maxAge ?? TimeSpan.MaxValue);
+        var requests = FindMissing(null, cid, maxAge ?? TimeSpan.MaxValue);
         if (maxAge is null)
         {
             // Only the removal that has taken the pin along is undone. Other owners had given up their requests before.
@@ -157,16 +157,17 @@ public sealed class RestorePlanner(PinStore state, RemovedPinReader reader, Cloc
     /// Returns the removed requests for a content, except those that are back and those whose owner has made a new one. Of a user who has
     /// removed the content more than once, only the last removal counts.
     /// </summary>
-    private List<RemovedRequest> FindMissing(PinScope scope, Cid content, TimeSpan maxAge)
+    private List<RemovedRequest> FindMissing(PinScope? scope, Cid content, TimeSpan maxAge)
     {
         var removed = state.History.Requests.Find(content, maxAge)
-            .Where(each => scope.Owner is null || each.Request.Owner == scope.Owner).ToList();
+            .Where(each => scope?.Owner is null || each.Request.Owner == scope.Owner).ToList();
         if (removed.Count == 0)
             return removed;
         using var snapshot = state.CreateSnapshot();
         var last = removed.GroupBy(each => each.Request.Owner).ToDictionary(own => own.Key, own => own.Max(each => each.RemovedAt));
         return removed.FindAll(each => snapshot.Requests.Find(each.Request.Id) is null && (each.Request.Owner is not [_, ..] name
             || (each.RemovedAt == last[name] && snapshot.Owned.FindNewest(name, content) is null))
-            && (!scope.IsConfined || RestoreRule.MayUndo(state.Access.Current.Users.GetValueOrDefault(scope.Owner!), each)));
+            && (scope is not { IsConfined: true }
+                || RestoreRule.MayUndo(state.Access.Current.Users.GetValueOrDefault(scope.Owner!), each)));
     }
 }

@@ -63,7 +63,9 @@ internal sealed class Leftovers(IConsensus consensus, PinOperations pins)
             // The scan may be old by now, and a hold must not bring back a pin that was removed since.
             using var now = State.CreateSnapshot();
             var relabeled = page.Select(pin => now.Find(pin.Cid) is { } present ? Relabel(now, present) : null).OfType<Model.Pin>();
-            await consensus.CommitAsync([.. relabeled.Select(StateOperation.Relabel)], cancellationToken);
+            var batch = pins.BeginBatch();
+            batch.AddLabels(relabeled);
+            await batch.CommitAsync(cancellationToken);
         }
 
         static Model.Pin? Relabel(StateSnapshot snapshot, Model.Pin pin) => LabelRule.Relabel(pin, snapshot.Requests.ListAll(pin.Cid));

@@ -102,7 +102,7 @@ public sealed class RemovalGate(IConsensus consensus, IExpiryClock clock, ICopyC
             if (timeProvider.GetElapsedTime(_issuedAt) > PermitTtl)
                 return false;
             if (operations.Count > 0)
-                await consensus.CommitWithLabelsAsync(operations, cancellationToken);
+                await consensus.CommitAsync(await LabelPlanner.AppendAsync(consensus, operations, cancellationToken), cancellationToken);
             return true;
         }
     }
