@@ -135,7 +135,8 @@ public sealed class DialTests
         var dialer = new Dialer(options, [new TcpTransport()], new ConnectionUpgrader(options), metrics, new HostLog(new CapturingLogger()));
         // The caller saw no connection, but there is one when its dial starts.
         var dialled = await dialer.DialAsync(b.Id, b.ListenAddresses, ignoreBackoff: true, () => connection,
-            _ => throw new InvalidOperationException("a second connection was made"), CancellationToken.None, TestHosts.Deadline());
+            _ => throw new InvalidOperationException("a second connection was made"), _ => { },
+            CancellationToken.None, TestHosts.Deadline());
         Assert.Same(connection, dialled);
     }
 

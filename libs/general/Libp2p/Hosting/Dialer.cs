@@ -65,11 +65,12 @@ internal sealed class Dialer(
     /// <param name="ignoreBackoff">Whether to dial addresses that failed recently.</param>
     /// <param name="connected">Returns an existing connection to the peer, if any.</param>
     /// <param name="adopt">Receives the secured connection.</param>
+    /// <param name="failed">Receives the failure, also if no caller waits for it any more.</param>
     /// <param name="stopping">Cancelled when the host stops.</param>
     /// <param name="cancellationToken">Cancels the wait of this caller.</param>
     public async Task<PeerConnection> DialAsync(
         PeerId peer, IReadOnlyList<Multiaddr> addresses, bool ignoreBackoff, Func<PeerConnection?> connected, Func<SecuredConnection, Task<PeerConnection>> adopt,
-        CancellationToken stopping, CancellationToken cancellationToken)
+        Action<DialException> failed, CancellationToken stopping, CancellationToken cancellationToken)
     {
         var own = new Dial(addresses, ignoreBackoff, dial => Task.Run(async () =>
         {
@@ -77,6 +78,11 @@ internal sealed class Dialer(
             {
                 // The dial of another caller may have ended since this one saw that there is no connection.
                 return connected() ?? await DialCoreAsync(peer, addresses, ignoreBackoff, adopt, stopping);
+            }
+            catch (DialException e)
+            {
+                failed(e);
+                throw;
             }
             finally
             {

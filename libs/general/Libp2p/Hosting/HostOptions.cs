@@ -33,6 +33,12 @@ public sealed record HostOptions
     /// <summary>Timeout for dialling a peer, over all its addresses.</summary>
     public TimeSpan DialTimeout { get; init; } = TimeSpan.FromSeconds(15);
 
+    /// <summary>
+    /// The time for which the addresses that have missed <see cref="DialTimeout"/> are dialled once more in the background, because their
+    /// link may only be slow. No caller waits for that. With zero they are not.
+    /// </summary>
+    public TimeSpan LateDialTimeout { get; init; }
+
     /// <summary>Timeout for securing an inbound connection.</summary>
     public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(15);
 

@@ -36,6 +36,7 @@ public sealed class Libp2pHost : IAsyncDisposable
     private readonly PeerRouting _routing;
     private readonly HolePuncher _puncher;
     private readonly Detours _detours;
+    private readonly LateDialer _lateDialer;
     private readonly RelayReservations? _reservations;
     private PortMapper? _mapper;
     private readonly ConnectionDependencies _services;
@@ -62,6 +63,7 @@ public sealed class Libp2pHost : IAsyncDisposable
         _upgrader = new ConnectionUpgrader(options);
         _addresses = new HostAddresses(options);
         _dialer = new Dialer(options, _transports, _upgrader, _metrics, _log, _addresses.IsOwn);
+        _lateDialer = new LateDialer(options, _transports, _upgrader, _log, _stopping.Token);
         _simultaneous = new SimultaneousDialer(_transports[0], _upgrader, _pool, AddConnectionAsync, _stopping.Token);
         _inbound = new InboundConnections(options, _upgrader, _ledger, _observers, _log, secured => AddConnectionAsync(secured, inbound: true), _stopping.Token);
         _routing = new PeerRouting(options);
@@ -262,7 +264,10 @@ public sealed class Libp2pHost : IAsyncDisposable
     private Task<PeerConnection> DialUnlessAsync(
         Func<PeerConnection?> connected, PeerId peer, IReadOnlyList<Multiaddr> at, bool ignoreBackoff, CancellationToken cancellationToken)
     {
-        return _dialer.DialAsync(peer, at, ignoreBackoff, connected, AdoptAsync, _stopping.Token, cancellationToken);
+        return _dialer.DialAsync(peer, at, ignoreBackoff, connected, AdoptAsync, DialLate, _stopping.Token, cancellationToken);
+
+        void DialLate(DialException failure) =>
+            _ = IgnoreErrorsAsync(_lateDialer.DialAsync(peer, failure.Attempts, () => connected() is not null, AdoptAsync));
 
         Task<PeerConnection> AdoptAsync(SecuredConnection secured)
         {

@@ -29,6 +29,10 @@ internal static class ClusterHostFactory
                 NoAnnounce = cluster.NoAnnounceAddresses,
                 AgentVersion = AgentVersion,
                 DialTimeout = cluster.DialPeerTimeout.ToTimeSpan(),
+
+                // Behind a router that queues five seconds of traffic, a connection takes about 20.
+                LateDialTimeout = TimeSpan.FromSeconds(45),
+                HandshakeTimeout = TimeSpan.FromSeconds(30),
                 Limits = limits,
                 Connections = new ConnectionTrimOptions
                 {
