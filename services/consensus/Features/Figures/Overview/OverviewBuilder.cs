@@ -142,7 +142,7 @@ internal sealed class OverviewBuilder(
     private SharedResult<JobProgress> CreateSurvey(Job job)
     {
         var (estimator, request) = (new ProgressEstimator(), new V1.SurveyMovesRequest { Order = JobMapper.ToOrder(job.Type, job.Peer) });
-        return new(SurveyAsync, RecentCount.TtlFactor, timeProvider);
+        return new(SurveyAsync, RecentCount.TtlFactor, timeProvider) { GetMaxTtl = () => _census.MaxTtl };
 
         async Task<JobProgress> SurveyAsync()
         {

@@ -31,6 +31,9 @@ internal sealed class RecentCount(
     private Count? _last;
     private TimeSpan _maxTtl = BaseTtl;
 
+    /// <summary>The longest pause after a walk of the pinset, as of the latest request.</summary>
+    public TimeSpan MaxTtl => _maxTtl;
+
     /// <summary>Returns the latest count, or null if there is none yet, and whether it may no longer be true.</summary>
     /// <param name="figures">The present states of the peers.</param>
     public async Task<(Count? Count, bool IsOutdated)> GetAsync(V1.GetFiguresResponse figures)
