@@ -26,6 +26,16 @@ internal sealed class TunnelApiService(
     public override Task<TunnelSocket> GetTunnelSocket(Empty request, ServerCallContext context) =>
         Task.FromResult(new TunnelSocket { Path = listener.Listen() });
 
+    public override async Task<ProbeLinkResponse> ProbeLink(ProbeLinkRequest request, ServerCallContext context)
+    {
+        var peer = request.Peer.ToPeerId();
+        return new()
+        {
+            IsSlow = host.FindConnection(peer) is { } connection && await LinkProbe.IsSlowAsync(
+                token => host.PingAsync(peer, token), connection.Liveness, host.Options.Time, context.CancellationToken),
+        };
+    }
+
     public override async Task OpenTunnel(
         IAsyncStreamReader<HttpData> requestStream, IServerStreamWriter<HttpData> responseStream, ServerCallContext context)
     {

@@ -26,6 +26,8 @@ internal sealed class HolderConnections(
 {
     private const string Fetches = "its IPFS daemon needs the setting Gateway.NoFetch";
 
+    private static readonly TimeSpan LinkProbeDelay = TimeSpan.FromSeconds(1);
+
     private readonly ConcurrentDictionary<ByteString, (HttpMessageInvoker Http, ProbedLiveness Liveness)> _clients = new();
 
     // Each probe makes such a gateway search the network, so it is not repeated for every reader.
@@ -96,7 +98,39 @@ internal sealed class HolderConnections(
         ActivityHeadersPropagator = null,
     });
 
-    private ProbedLiveness CreateLiveness(ContentHolder holder) => new(token => PingAsync(holder, token), timeProvider);
+    private ProbedLiveness CreateLiveness(ContentHolder holder) => new(token => ProbeAsync(holder, token), timeProvider);
+
+    /// <summary>On a congested link the answer to a ping can wait for longer than a silence lasts, while other bytes arrive.</summary>
+    private async Task<bool> ProbeAsync(ContentHolder holder, CancellationToken cancellationToken)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var ping = PingAsync(holder, ended.Token);
+        var link = holder.Local || HasUrl(holder) ? Task.FromResult(false) : IsLinkSlowAsync(holder, ended.Token);
+        try
+        {
+            return (await Task.WhenAny(ping, link) == link && await link) || await ping;
+        }
+        finally
+        {
+            await ended.CancelAsync();
+            await ((Task)Task.WhenAll(ping, link)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task<bool> IsLinkSlowAsync(ContentHolder holder, CancellationToken cancellationToken)
+    {
+        await Task.Delay(LinkProbeDelay, timeProvider, cancellationToken);
+        try
+        {
+            var client = new TunnelService.TunnelServiceClient(tunnels);
+            return (await client.ProbeLinkAsync(new() { Peer = holder.Peer }, cancellationToken: cancellationToken)).IsSlow;
+        }
+        catch (RpcException)
+        {
+            // The ping alone decides then.
+            return false;
+        }
+    }
 
     /// <summary>
     /// Probes all the way to the holder's IPFS daemon, because the services between cannot tell an idle tunnel from a stalled one. It takes
