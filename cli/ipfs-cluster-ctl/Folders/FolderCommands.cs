@@ -74,20 +74,20 @@ internal static class FolderCommands
 
     private static Command CreateTransfer(
         string name, string summary, Func<TransferStep, FolderStep> createStep, params Option[] options) => new(name, summary)
-    {
-        Description = $"""
-            A single source gets the last PATH as its name, unless that is a directory or ends
-            in /. A file replaces a file, and missing directories are created.
+        {
+            Description = $"""
+                A single source gets the last PATH as its name, unless that is a directory or ends
+                in /. A file replaces a file, and missing directories are created.
 
-            {SharedHelp}
+                {SharedHelp}
 
-            Example:
-              ipfs-cluster-ctl folder {name} photos/new.jpg photos/2027/
-            """,
-        Arguments = "<FOLDER/PATH>... <FOLDER/PATH>",
-        Options = [.. options, .. FolderOptions.Change],
-        Action = FolderChange.Command((invocation, _, cancellationToken) => TransferAsync(invocation, createStep, cancellationToken)),
-    };
+                Example:
+                  ipfs-cluster-ctl folder {name} photos/new.jpg photos/2027/
+                """,
+            Arguments = "<FOLDER/PATH>... <FOLDER/PATH>",
+            Options = [.. options, .. FolderOptions.Change],
+            Action = FolderChange.Command((invocation, _, cancellationToken) => TransferAsync(invocation, createStep, cancellationToken)),
+        };
 
     private static async Task RemoveAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {

@@ -1,5 +1,4 @@
 using Cluster.Consensus.Pinning;
-using Cluster.Contracts;
 using Cluster.Pinset.SystemRecords;
 using static Cluster.Consensus.Tests.Folders.FolderPeer;
 using static Cluster.Consensus.Tests.Users.UserActions;
