@@ -7,6 +7,8 @@ type Names = Record<string, string>;
 
 const pins = (count: Count) => counted(count, 'pin');
 const copies = (count: Count) => counted(count, 'copy', 'copies');
+const holdings = (pinCount: Count, folders: Count, sites: Count) =>
+  `${pins(pinCount)}, ${counted(folders, 'folder')} and ${counted(sites, 'site')}`;
 const forTime = (seconds: number) => (seconds > 0 ? ` for ${duration(seconds)}` : '');
 
 export const text = {
@@ -793,6 +795,23 @@ export const text = {
     forceSuspension: 'Go on although a peer does not answer, or runs IPFS Cluster 1.1.6',
     usage: 'Usage',
     noUsage: 'No user stores anything yet.',
+  },
+
+  handover: {
+    start: 'Hand over',
+    attempt: 'Could not complete the handover',
+    title: (user: string) => rich`Hand over what ${user} stores`,
+    meaning: 'The new owner gets all pins, folders and sites, with their labels and versions. The share links of the present owner end.',
+    receiver: 'New owner',
+    choose: 'Choose a user',
+    noReceiver: 'There is no other user with the role pin. Create one first.',
+    amount: (pinCount: Count, folders: Count, sites: Count) => `This hands over ${holdings(pinCount, folders, sites)}.`,
+    pinsAfter: 'Pins of the new owner afterwards',
+    storageAfter: 'Storage of the new owner afterwards',
+    warning: (reason: string) => rich`Note: ${reason}.`,
+    conflicts: 'The new owner already has these names, so the folders that are handed over need others.',
+    newName: (name: string) => `New name for ${visible(name)}`,
+    done: (pinCount: Count, folders: Count, sites: Count) => `Handed over ${holdings(pinCount, folders, sites)}.`,
   },
 
   sites: {

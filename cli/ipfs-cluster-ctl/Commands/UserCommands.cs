@@ -72,10 +72,12 @@ internal static class UserCommands
                 Options = Settings,
                 Action = CtlContext.Command(SetAsync),
             },
+            HandoverCommand.Command,
             new("rm", "Remove a user and revoke its keys")
             {
                 Description = """
-                    A user who has pins is removed only with --unpin or --keep-pins.
+                    A user who has pins is removed only with --unpin or --keep-pins. Before or
+                    after the latter, 'users handover' gives the pins to another user.
 
                     Example:
                       ipfs-cluster-ctl users rm --unpin alice

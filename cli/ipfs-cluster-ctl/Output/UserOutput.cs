@@ -23,6 +23,13 @@ internal static class UserOutput
     /// <summary>Returns the role of a user, or the word for a removed one who still has pins.</summary>
     public static string FormatRole(User user) => user.Role == UserRole.Unspecified ? "removed" : user.Role.ToString().ToLowerInvariant();
 
+    /// <summary>Returns the number of a user's pins, with its limit if there is one.</summary>
+    public static string FormatPins(User user) => $"{user.UsedPins}" + (user.Limits.MaxPins > 0 ? $" of {user.Limits.MaxPins}" : "");
+
+    /// <summary>Returns the size of a user's content, with its limit if there is one.</summary>
+    public static string FormatUsedBytes(User user) =>
+        FormatBytes(user.UsedBytes) + (user.Limits.MaxBytes > 0 ? $" of {FormatBytes(user.Limits.MaxBytes)}" : "");
+
     private static string[] GetCells(ExpiringPin pin) =>
         [FormatTime(pin.ExpireTime), TerminalText.Escape(pin.Cid), TerminalText.Escape(pin.Name)];
 
@@ -39,8 +46,8 @@ internal static class UserOutput
     [
         TerminalText.Escape(user.Name),
         FormatRole(user) + (user.SuspendTime is null ? "" : " (suspended)"),
-        $"{user.UsedPins}" + (user.Limits.MaxPins > 0 ? $" of {user.Limits.MaxPins}" : ""),
-        FormatBytes(user.UsedBytes) + (user.Limits.MaxBytes > 0 ? $" of {FormatBytes(user.Limits.MaxBytes)}" : ""),
+        FormatPins(user),
+        FormatUsedBytes(user),
         user.Limits.MaxReplication > 0 ? $"{user.Limits.MaxReplication}" : "-",
         user.Limits.MaxRequestsPerSecond > 0 ? $"{user.Limits.MaxRequestsPerSecond}/s" : "-",
         user.Limits.FetchTimeout is { Seconds: > 0 } timeout ? GoDuration.FromTimeSpan(timeout.ToTimeSpan()).ToString() : "-",

@@ -10,6 +10,7 @@ import { openDialog } from '../ui/Dialog';
 import { Status } from '../ui/Status';
 import { Table } from '../ui/Table';
 import { UserText } from '../ui/UserText';
+import { HandoverDialog } from './HandoverDialog';
 import { KeyDialog } from './KeyDialog';
 import { RemoveUserDialog, UnpinKeptDialog } from './RemoveUserDialog';
 import { SuspendDialog } from './SuspendDialog';
@@ -20,6 +21,8 @@ const isRemoved = (user: User) => user.role === 'USER_ROLE_UNSPECIFIED';
 const ownsPins = (user: User) => user.role === 'USER_ROLE_PIN' || user.usedPins !== '0';
 
 export function UserTable({ users, isFirstKey }: { users: User[]; isFirstKey: boolean }) {
+  const handOver = (user: User) =>
+    ownsPins(user) && <Button onClick={() => openDialog(<HandoverDialog giver={user.name} />)}>{text.handover.start}</Button>;
   const actions = (user: User) => (
     <>
       <Button onClick={() => openDialog(<KeyDialog user={user.name} isFirst={isFirstKey} />)}>{text.keys.create}</Button>
@@ -31,10 +34,16 @@ export function UserTable({ users, isFirstKey }: { users: User[]; isFirstKey: bo
       ) : (
         !isFirstKey && <Button onClick={() => openDialog(<SuspendDialog name={user.name} />)}>{text.users.suspend}</Button>
       )}
+      {handOver(user)}
       <Button onClick={() => openDialog(<RemoveUserDialog user={user} />)}>{text.users.remove}</Button>
     </>
   );
-  const unpin = (user: User) => <Button onClick={() => openDialog(<UnpinKeptDialog user={user} />)}>{text.users.unpinKept}</Button>;
+  const actionsOnKept = (user: User) => (
+    <>
+      {handOver(user)}
+      <Button onClick={() => openDialog(<UnpinKeptDialog user={user} />)}>{text.users.unpinKept}</Button>
+    </>
+  );
   return (
     <Table
       rows={users}
@@ -68,7 +77,7 @@ export function UserTable({ users, isFirstKey }: { users: User[]; isFirstKey: bo
         mayManage.value && {
           title: text.columns.actions,
           kind: 'actions',
-          cell: (user) => (isRemoved(user) ? unpin(user) : actions(user)),
+          cell: (user) => (isRemoved(user) ? actionsOnKept(user) : actions(user)),
         },
       ]}
     />

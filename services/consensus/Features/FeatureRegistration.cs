@@ -4,6 +4,7 @@ using Cluster.Consensus.Deltas;
 using Cluster.Consensus.Events;
 using Cluster.Consensus.Figures;
 using Cluster.Consensus.Folders;
+using Cluster.Consensus.Handover;
 using Cluster.Consensus.Jobs;
 using Cluster.Consensus.Links;
 using Cluster.Consensus.Names;
@@ -76,5 +77,6 @@ public static class FeatureRegistration
         services.AddDeltas(options);
         services.AddFolders(options);
         services.AddLinks(identity, options);
+        services.AddHandover();
     }
 }

@@ -51,6 +51,7 @@ internal static class PublicApiRegistration
             .. withHandlers.Select(service => service with { Relay = relay }),
             relay.CreateService(CopyService.Descriptor),
             relay.CreateService(DenialService.Descriptor),
+            relay.CreateService(HandoverService.Descriptor),
             relay.CreateService(JobService.Descriptor),
             relay.CreateService(LinkService.Descriptor),
             relay.CreateService(OverviewService.Descriptor),

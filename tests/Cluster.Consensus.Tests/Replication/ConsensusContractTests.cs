@@ -10,7 +10,7 @@ using Libp2p;
 namespace Cluster.Consensus.Tests;
 
 /// <summary>The promises of <see cref="IConsensus"/>, which each mode must keep, on real hosts and databases.</summary>
-public abstract class ConsensusContractTests : IAsyncLifetime
+public abstract partial class ConsensusContractTests : IAsyncLifetime
 {
     private readonly CancellationTokenSource _timeout = new(TimeSpan.FromMinutes(3));
 

@@ -153,6 +153,8 @@ async function callUsers(call, each) {
   await each('SuspendUser ResumeUser', { name: 'anna' });
   await call('RotateKey', { id: key.id });
   await call('RevokeKey', { id: key.id });
+  await call('CreateUser', { name: 'ben' });
+  await call('HandOver', { giver: 'anna', receiver: 'ben', dryRun: true, renames: { 'c.txt': 'd.txt' } });
   await call('DeleteUser', { name: 'anna', unpin: true });
 }
 

@@ -23,7 +23,10 @@ internal static class RequestEntries
                     ? CreateFailure(request, request.Failure)
                     : new JournalEntry(kind, PinRecord.ToBytes(pin), request.Owner);
             }
-            else if (change.Before is { Owner.Length: > 0, IsHidden: false } gone
+
+            // A request that is handed over ends for one user and begins for another.
+            if (change.Before is { Owner.Length: > 0, IsHidden: false } gone
+                && (change.After is not { IsHidden: false } || change.After.Owner != gone.Owner)
                 && !(after ??= GetContents(changes.Select(each => each.After))).Contains((gone.Owner, gone.Cid)))
             {
                 var record = PinRecord.ToBytes(gone.ToOwnedPin(null));

@@ -51,7 +51,8 @@ public sealed class OwnedPinPlanner
             pin = pin with { Options = UploadRule.Merge(pin.Options, live) };
 
         // A fetch that begins again gets a new ID, and is measured again.
-        var continues = old is { Failure.Length: 0 } && (existing is not null || pending is not null) && !MayBeExpiring(old)
+        var continues = old is { Failure.Length: 0 } && (existing is not null || pending is not null)
+            && !RequestExpirer.MayBeExpiring(old, _planner.TimeProvider.GetUtcNow())
             && !(followsBase && IsBehindBase(old, requested.Options));
         var request = CreateRequest(owner, continues ? old!.Id : _requests.CreateId(), pin, uploadedBytes ?? 0);
 
@@ -123,10 +124,6 @@ public sealed class OwnedPinPlanner
         var mayBeRepeated = usage.Bytes > 0 && (!requested.Cid.IsDefined || _state.Owners.GetCharge(owner, requested.Cid).Requests > 0);
         return mayBeRepeated ? (Confine(user, requested), usage.Bytes) : throw error;
     }
-
-    /// <summary>The removal of an expired request may be on its way, and it would also remove a renewal that has the same ID.</summary>
-    private bool MayBeExpiring(PinningRequest request) => request.ToOwnedPin(null)
-        .IsExpired(GoTime.FromDateTimeOffset(_planner.TimeProvider.GetUtcNow() + RemovalGate.PermitTtl));
 
     /// <summary>A name selects the newest request, and a request is dated by its ID, so a restored version needs a new ID.</summary>
     private bool IsBehindBase(PinningRequest request, PinOptions options) =>

@@ -50,6 +50,10 @@ public sealed class RequestExpirer(
 
     public Task WaitAsync(CancellationToken cancellationToken) => _changed.WaitAsync(cancellationToken);
 
+    /// <summary>Returns whether the removal of a request may be on its way. It would also remove a renewal with the same ID.</summary>
+    internal static bool MayBeExpiring(PinningRequest request, DateTimeOffset now) =>
+        request.ToOwnedPin(null).IsExpired(GoTime.FromDateTimeOffset(now + RemovalGate.PermitTtl));
+
     private static TimeSpan Clamp(TimeSpan delay) => new(Math.Clamp(delay.Ticks, MinDelay.Ticks, MaxDelay.Ticks));
 
     /// <summary>

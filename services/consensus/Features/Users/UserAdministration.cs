@@ -60,7 +60,8 @@ public sealed class UserAdministration(
             if (consensus.State.Owners.GetUsage(user.Name).Pins is > 0 and var kept && !request.AdoptPins)
             {
                 throw Rejected($"a removed user named {user.Name} has left {kept} pins, which the new user could read. Choose another "
-                    + $"name, remove them with 'users rm --unpin {user.Name}', or give them to the new user with --adopt-pins");
+                    + $"name, remove them with 'users rm --unpin {user.Name}', pass them on with 'users handover', "
+                    + "or give them to the new user with --adopt-pins");
             }
 
             // Folders outlast kept pins that have expired or were unpinned one by one.
@@ -238,7 +239,8 @@ public sealed class UserAdministration(
         return obstacle is null ? key : throw Rejected($"this key {obstacle}: an administrator can make a new one with 'keys create'");
     }
 
-    private async Task<T> ChangeAsync<T>(Caller? caller, Func<Task<T>> change, CancellationToken cancellationToken)
+    /// <summary>Makes a change in its turn, after the peer has caught up and has checked the caller again.</summary>
+    internal async Task<T> ChangeAsync<T>(Caller? caller, Func<Task<T>> change, CancellationToken cancellationToken)
     {
         planner.ThrowIfFollower();
         var wasClosed = Access.IsClosed;
@@ -357,7 +359,7 @@ public sealed class UserAdministration(
             return owned;
         var user = GetUser(request.Name);
         if (consensus.State.Sites.Current.Sites.FirstOrDefault(each => each.Owner == user.Name) is { } site)
-            throw Rejected($"{user.Name} owns the site {site.Name}: change its owner with 'sites set', or remove it with 'sites rm'");
+            throw Rejected($"{user.Name} owns the site {site.Name}: give it away with 'users handover', or remove it with 'sites rm'");
         if (owned > 0 && request is { Unpin: false, KeepPins: false })
             throw Rejected($"{user.Name} has {owned} pins: give --unpin to remove them (content that others pinned stays), or --keep-pins");
         if (!request.OpenApis)
@@ -388,6 +390,6 @@ public sealed class UserAdministration(
         LogChange(caller, change);
     }
 
-    private void LogChange(Caller? caller, string change) =>
+    internal void LogChange(Caller? caller, string change) =>
         UsersLog.AccessChanged(logger, caller?.User ?? "a client without credentials", change);
 }

@@ -88,4 +88,5 @@ public enum Script
     AdministratorUnpinsNeededBase,
     DrainedPeerAcceptsUpload,
     DrainBeginsDuringUpload,
+    HandoverMeetsCrash,
 }

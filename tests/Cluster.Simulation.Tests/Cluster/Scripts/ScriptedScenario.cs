@@ -100,6 +100,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
         {
             Script.DrainedPeerAcceptsUpload => UploadToDrainedPeerAsync(isDrainLate: false),
             Script.DrainBeginsDuringUpload => UploadToDrainedPeerAsync(isDrainLate: true),
+            Script.HandoverMeetsCrash => HandOverAcrossCrashAsync(),
             Script.RestoreOutlastsWeakerPin => RestoreWhileUnpinningAsync(PinType.Data, PinDepth.Recursive),
             Script.RestoreOutlastsWeakerShard => RestoreWhileUnpinningAsync(PinType.Shard, depth: 1),
             Script.AddIsOutranked => AddBelowHigherWriteAsync(),

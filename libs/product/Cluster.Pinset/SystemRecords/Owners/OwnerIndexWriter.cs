@@ -75,7 +75,9 @@ internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte
         if (after is not { Owner.Length: > 0 })
             return;
         WriteRows(after, 1, isNewContent);
-        var isNew = now.ToUnixTimeSeconds() - after.Id.Created.UnixSeconds < MaxNewSeconds;
+
+        // The limits of a user do not end a fetch that was handed over to it.
+        var isNew = now.ToUnixTimeSeconds() - after.Id.Created.UnixSeconds < MaxNewSeconds && (before ?? after).Owner == after.Owner;
         if (continues || after.Failure.Length > 0 || getTally(after.Cid).IsSizeFinal)
             return;
 

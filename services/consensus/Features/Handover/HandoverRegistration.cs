@@ -1,0 +1,15 @@
+using Cluster.Hosting;
+
+namespace Cluster.Consensus.Handover;
+
+/// <summary>Adds the handing over of one user's pins, folders and sites to another.</summary>
+internal static class HandoverRegistration
+{
+    public static void AddHandover(this IServiceCollection services)
+    {
+        services.AddSingleton<NameChecker>();
+        services.AddSingleton<OwnerChanger>();
+        services.AddSingleton<HandoverAdministration>();
+        services.AddGrpcService<HandoverApiService>();
+    }
+}

@@ -1,0 +1,78 @@
+using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Replication;
+using Cluster.Model;
+using Cluster.Model.PinningService;
+using Cluster.Pinset.SystemRecords;
+
+namespace Cluster.Consensus.Handover;
+
+/// <summary>
+/// Decides what becomes of the giver's requests. Each is rewritten under its own ID and none is removed, so a peer has it for one of the
+/// two users in whatever order the changes arrive. The ID also keeps its date, and ties it to its site or to earlier versions. No I/O.
+/// </summary>
+internal static class RequestTransfer
+{
+    /// <summary>Returns a request as the receiver's.</summary>
+    public static PinningRequest Give(PinningRequest request, HandoverTerms terms) => request with
+    {
+        Owner = terms.Receiver,
+        Name = request.GetPurpose() == RequestPurpose.SiteVersion ? request.Name : terms.GetName(request.Name),
+    };
+
+    /// <summary>
+    /// Returns the requests to write for one content, in an order that can be interrupted. If the receiver has the content too, one
+    /// request gets the terms of all. The others become its replaced versions, which end by themselves. A removal would instead put them
+    /// into the history, from which <c>pin restore</c> would return them to the giver.
+    /// </summary>
+    /// <param name="given">The results of <see cref="Give"/> for the giver's visible requests.</param>
+    /// <param name="own">The receiver's newest request; null if there is none.</param>
+    /// <param name="now">The current time.</param>
+    public static PinningRequest[] Join(PinningRequest[] given, PinningRequest? own, DateTimeOffset now)
+    {
+        if (own is null || given.Length == 0)
+            return given;
+        PinningRequest[] all = [own, .. given];
+        var live = Array.FindAll(all, static request => request.Failure.Length == 0);
+
+        // The receiver's ID stays if it can, because its share links and its clients refer to it.
+        var kept = Array.Find(live, request => !RequestExpirer.MayBeExpiring(request, now)) ?? live.FirstOrDefault() ?? own;
+        var joined = live.Length == 0 ? kept : live.Aggregate(Strengthen) with { Id = kept.Id, FirstMicroseconds = kept.FirstMicroseconds };
+        return [joined, .. all.Where(request => request.Id != kept.Id).Select(request => request with { Parent = kept.Id.ToEntryCid() })];
+    }
+
+    /// <summary>
+    /// Returns the writes of some requests for one content. As with every new claim, a hold protects the pin from the giver's unpin on a
+    /// peer that has not heard of the handover. It has the present holders, so it needs no other peer and moves no copy.
+    /// </summary>
+    /// <param name="requests">The requests.</param>
+    /// <param name="content">The pin of their CID. It is null if an administrator has unpinned it, which a handover does not undo.</param>
+    public static StateOperation[] Plan(IReadOnlyList<PinningRequest> requests, Pin? content)
+    {
+        var writes = requests.Select(static request => StateOperation.Put(request.ToPin()));
+        if (content is not { Type: PinType.Data } || !requests.Any(NeedsHold))
+            return [.. writes];
+        var metadata = RequestedContent.MarkMetered(content.Options.Metadata, content.Cid);
+        var held = content with { Basis = null, Options = content.Options with { Metadata = metadata, ExpireAt = GoTime.Zero } };
+        return [.. writes, StateOperation.Hold(held)];
+    }
+
+    private static bool NeedsHold(PinningRequest request) => request.Failure.Length == 0 && !request.AwaitsSuccessor();
+
+    /// <summary>Returns a request with the later expiry and the higher factors of two, and with the labels that it lacks.</summary>
+    private static PinningRequest Strengthen(PinningRequest request, PinningRequest other)
+    {
+        var (options, others) = (request.ToOwnedPin(null).Options, other.ToOwnedPin(null).Options);
+        var labels = UploadRule.KeepLabels(options with { KeepsLabels = true }, others);
+        return request with
+        {
+            Name = labels.Name,
+            Meta = labels.Metadata ?? Metadata.Empty,
+            Origins = labels.Origins ?? [],
+            Replication = HoldRule.Max(request.Replication, other.Replication),
+            ExpireAt = options.EndsBefore(others) ? other.ExpireAt : request.ExpireAt,
+            Size = Math.Max(request.Size, other.Size),
+            RetainedSize = Math.Max(request.RetainedSize, other.RetainedSize),
+            Lineage = SharedCharge.Choose(request.Lineage, other.Lineage),
+        };
+    }
+}
