@@ -39,6 +39,20 @@ public sealed class FolderHandoverTests : IAsyncLifetime
         Assert.Equal((2, "alice", "step 2"), (surplus.Number, surplus.Author, surplus.Message));
     }
 
+    [Fact]
+    public async Task The_limit_of_a_folder_of_the_receiver_spares_a_pin_that_the_giver_had()
+    {
+        await _peer.AddFolderAsync(Bob, "docs", 1, 2, 3);
+        await _peer.ForceAsync(new FolderLimits(new("bob", "docs"), Versions: 1).ToPin(GoTime.Now(_peer.Clock)));
+        await Alice.PinAsync(_peer, 1, new() { Name = "archive" });
+
+        await _peer.HandOverAsync();
+
+        using var snapshot = _peer.State.CreateSnapshot();
+        var surplus = Assert.Single(VersionCommitter.ListSurplus(snapshot, snapshot.Folders.Limits[new("bob", "docs")], default));
+        Assert.Equal(TestPeer.Cid(2), surplus.Cid);
+    }
+
     [Theory]
     [InlineData("history", "history")]
     [InlineData("history", "file")]

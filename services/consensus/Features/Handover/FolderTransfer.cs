@@ -21,6 +21,17 @@ internal static class FolderTransfer
                 : version.Parents.Any(parent => history.FindById(parent) is null && target.FindById(parent) is not null));
     }
 
+    /// <summary>
+    /// Exempts from the limits those versions of the receiver whose CID the giver has pinned. The two pins become one with the name of the
+    /// folder, so a limit would otherwise end both. A version of the giver needs no such mark, because its copy keeps the CID.
+    /// </summary>
+    public static IEnumerable<StateOperation[]> PlanExemptions(StateSnapshot snapshot, HandoverTerms terms) => snapshot.Folders.Histories
+        .Values.Where(history => history.Key.Owner == terms.Receiver).SelectMany(static history => history.Versions)
+        .Where(version => version is { IsDropped: false, WasPinned: false }
+            && snapshot.Owned.FindNewest(terms.Giver, version.Cid) is not null
+            && !snapshot.Folders.ListKeepers(terms.Giver, version.Cid).Any())
+        .Select(static version => new[] { StateOperation.Put((version with { WasPinned = true }).ToPin()) });
+
     /// <summary>Lists the records that the receiver lacks, the oldest first, and then the move of the limits.</summary>
     public static IEnumerable<StateOperation[]> PlanCopy(StateSnapshot snapshot, HandoverTerms terms, FolderHistory history, GoTime now)
     {

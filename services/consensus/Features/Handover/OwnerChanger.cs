@@ -26,7 +26,8 @@ internal sealed class OwnerChanger(IConsensus consensus, PinOperations pins, Sit
         using var snapshot = State.CreateSnapshotBetweenCommits();
         var holdings = new Holdings(snapshot, terms);
         var folders = holdings.ListFolders().ToList();
-        foreach (var step in folders.SelectMany(history => FolderTransfer.PlanCopy(snapshot, terms, history, GoTime.Now(timeProvider))))
+        var copies = folders.SelectMany(history => FolderTransfer.PlanCopy(snapshot, terms, history, GoTime.Now(timeProvider)));
+        foreach (var step in FolderTransfer.PlanExemptions(snapshot, terms).Concat(copies))
             await writer.AddAsync(step, cancellationToken);
 
         // The list may be old by now, and a request that has ended since must not come back.
