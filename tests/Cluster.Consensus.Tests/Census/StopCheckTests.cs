@@ -287,6 +287,7 @@ public sealed class StopCheckTests : IAsyncLifetime
     public async Task A_peer_that_was_silent_is_asked_again_when_it_sends_pings(bool sendsPings)
     {
         await PinAsync(1);
+        _peer.Clock.Advance(TimeSpan.FromHours(2));
         _peer.HaveFreeSpace(sendsPings ? [0, 1, 2] : [0, 2]);
         var summary = await Census.TakeAsync(new() { SilentUnlessPinging = [Id(1)] }, null, default);
         Assert.Equal(sendsPings, summary.Peers.Single(peer => peer.Peer == Id(1)).Presence == PeerPresence.Present);
