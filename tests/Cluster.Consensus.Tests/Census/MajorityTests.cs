@@ -21,13 +21,23 @@ public sealed class MajorityTests
     [InlineData(true, 4, "down", false)]
     [InlineData(true, 5, "down", true)]
     [InlineData(false, 3, "down", true)]
+    [InlineData(true, 3, "is relayed by the one that stops", false)]
+    [InlineData(true, 3, "is relayed by one that stays", true)]
+    [InlineData(true, 5, "is relayed by the one that stops", true)]
+    [InlineData(false, 3, "is relayed by the one that stops", true)]
     public async Task A_stop_and_a_maintenance_must_leave_a_Raft_majority(bool isRaft, int members, string lastMember, bool isAllowed)
     {
         var reports = new FakeReportSource();
+        Detour[] detours = lastMember switch
+        {
+            "is relayed by the one that stops" => [new(Id(members - 1), Id(0), Id(1))],
+            "is relayed by one that stays" => [new(Id(members - 1), Id(1), Id(0))],
+            _ => [],
+        };
         await using var peer = new TestPeer(
             wrap: inner => new FakePeersetConsensus(inner, Self) { HasExplicitPeerset = isRaft },
             replace: services => services.AddSingleton<ICopyReportSource>(reports).AddSingleton<ICopyCensus, CopyCensus>()
-                .AddSingleton<IUnreportedUploads, NoUploads>());
+                .AddSingleton<IUnreportedUploads, NoUploads>().AddSingleton<IDetourSource>(new FixedDetours(detours)));
         var consensus = (FakePeersetConsensus)peer.Consensus;
         for (var member = 0; member < members; member++)
         {
@@ -51,6 +61,11 @@ public sealed class MajorityTests
         ];
 
         Assert.All(errors, error => Assert.Matches(isAllowed ? "^$" : "would refuse all changes", error?.Message ?? ""));
+    }
+
+    private sealed class FixedDetours(Detour[] detours) : IDetourSource
+    {
+        public Task<Detour[]> ReadDetoursAsync(CancellationToken cancellationToken) => Task.FromResult(detours);
     }
 
     private sealed class NoUploads : IUnreportedUploads

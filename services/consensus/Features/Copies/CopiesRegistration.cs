@@ -56,6 +56,7 @@ internal static class CopiesRegistration
         services.AddSingleton<ShardedRootCheck>();
         services.AddSingleton<ICopyCensus, CopyCensus>();
         services.AddSingleton<StopCheckFactory>();
+        services.AddSingleton<MajorityCheck>();
         services.AddSingleton<CopyReportHandler>();
         services.AddPeerStreamHandler(
             CopyReportHandler.Method, static provider => provider.GetRequiredService<CopyReportHandler>().HandleAsync);

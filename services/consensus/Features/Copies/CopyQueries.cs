@@ -17,7 +17,7 @@ namespace Cluster.Consensus.Copies;
 public sealed class CopyQueries(
     ICopyCensus census, ICopyConfirmer confirmer, IConsensus consensus, KnownMembers knownMembers, LocalPeer local, MetricCache metrics,
     IClusterDagReader dags, FollowerSampler sampler, PassedSamples samples, IUnreportedUploads uploads, PeerDescriber describer,
-    TimeProvider timeProvider)
+    MajorityCheck majority, TimeProvider timeProvider)
 {
     private const int MaxPageBytes = 64 << 10;
 
@@ -146,10 +146,10 @@ public sealed class CopyQueries(
         // The peers are asked before the census, because that makes them merge the records of all senders that do respond.
         var unreported = await Task.WhenAll(query.Leaving.Select(peer => uploads.FindAsync(peer, cancellationToken)));
         var summary = await CreateStopCheck().CountAsync(query, cancellationToken);
-        if (consensus.HasExplicitPeerset && summary.LastCopies == summary.Verifying)
+        if (summary.LastCopies == summary.Verifying)
         {
             var away = consensus.State.Jobs.GetPeers(ClusterJobType.Maintenance, timeProvider.GetUtcNow()).Union(query.Leaving);
-            if (MajorityRule.FindObstacle(await knownMembers.GetQuorumAsync(cancellationToken), summary, away) is { } obstacle)
+            if (await majority.FindObstacleAsync(summary, [.. away], cancellationToken) is { } obstacle)
                 throw new ClusterException(ClusterErrorKind.FailedPrecondition, obstacle);
         }
 

@@ -17,6 +17,7 @@ internal static class FiguresRegistration
         services.AddPeerHandler(
             TrackerCountsHandler.Method, static provider => provider.GetRequiredService<TrackerCountsHandler>().HandleAsync);
         services.AddSingleton<PeerFiguresReader>();
+        services.AddSingleton<Census.IDetourSource>(static provider => provider.GetRequiredService<PeerFiguresReader>());
         services.AddSingleton<ClusterFigures>();
         services.AddSingleton<PeerDirectory>();
         services.AddSingleton<OverviewBuilder>();

@@ -14,6 +14,7 @@ namespace Cluster.Consensus.Figures;
 public sealed class PeerFiguresReader(
     IConsensus consensus, KnownMembers knownMembers, MetricCache metrics, PlacementReader placement, ClusterOptions options,
     SlowPeers slowPeers, LocalPeer local, IPeerCalls calls, IIpfsConnector ipfs, IRemotePeers remote, PeerDescriber describer)
+    : Census.IDetourSource
 {
     private const int MaxListedAddresses = 3;
     private const int MaxTextLength = 500;
@@ -49,6 +50,14 @@ public sealed class PeerFiguresReader(
         _lastSpace = all.ToDictionary(figures => figures.Peer.Id.ToPeerId(), figures => figures.Space);
         return all;
     }
+
+    /// <inheritdoc/>
+    public async Task<Census.Detour[]> ReadDetoursAsync(CancellationToken cancellationToken) =>
+    [
+        .. (await ReadAsync(cancellationToken)).SelectMany(
+            static figures => figures.Counts?.Detours ?? [],
+            static (figures, detour) => new Census.Detour(figures.Peer.Id.ToPeerId(), detour.Peer.ToPeerId(), detour.Relay.ToPeerId())),
+    ];
 
     /// <summary>Returns some addresses of the cluster that the local peer was told to join, unless it has met another peer.</summary>
     public async Task<IEnumerable<string>> GetUnjoinedAddressesAsync(CancellationToken cancellationToken)

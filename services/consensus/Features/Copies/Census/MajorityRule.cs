@@ -12,9 +12,7 @@ public static class MajorityRule
     /// <param name="away">The peers that are to stop, and those that may stop at any time because they are in maintenance.</param>
     public static string? FindObstacle(Quorum quorum, CensusSummary census, IEnumerable<PeerId> away)
     {
-        var staying = census.Peers
-            .Where(static peer => peer.Presence is PeerPresence.Present or PeerPresence.Legacy or PeerPresence.IpfsDown)
-            .Select(static peer => peer.Peer).Except(away).Count(quorum.Members.Contains);
+        var staying = GetStaying(quorum, census, away).Length;
         if (staying >= quorum.Size)
             return null;
         var cure = quorum.Size == quorum.Members.Count
@@ -23,4 +21,24 @@ public static class MajorityRule
         return $"the cluster would refuse all changes, because Raft needs {quorum.Size} of the {quorum.Members.Count} members "
             + $"and {staying} would be left; {cure}";
     }
+
+    /// <summary>Returns the reason why the peers must keep running as relays; null if some member still reaches a majority.</summary>
+    public static string? FindSeparation(Quorum quorum, CensusSummary census, PeerId[] away, IEnumerable<Detour> detours)
+    {
+        var staying = GetStaying(quorum, census, away);
+        var cut = detours.Where(detour => away.Contains(detour.Relay)).Select(static detour => (detour.From, detour.To)).ToHashSet();
+        var hasLeader = staying.Any(leader =>
+            quorum.IsReachedBy(staying.Where(peer => !cut.Contains((leader, peer)) && !cut.Contains((peer, leader)))));
+        return hasLeader
+            ? null
+            : "the cluster would refuse all changes, because the members that stay reach each other only through one that stops; "
+                + "forward the port 9096 to one of them, or add a member with a public address";
+    }
+
+    private static PeerId[] GetStaying(Quorum quorum, CensusSummary census, IEnumerable<PeerId> away) =>
+    [
+        .. census.Peers
+            .Where(static peer => peer.Presence is PeerPresence.Present or PeerPresence.Legacy or PeerPresence.IpfsDown)
+            .Select(static peer => peer.Peer).Except(away).Where(quorum.Members.Contains),
+    ];
 }

@@ -12,7 +12,8 @@ namespace Cluster.Consensus.Placement;
 /// <summary>Checks and stores the jobs of operators. They work whatever <c>disable_repinning</c> says. Thread-safe.</summary>
 public sealed class PlacementCommands(
     IConsensus consensus, KnownMembers knownMembers, StopCheckFactory stopChecks, Reallocator reallocator, PlacementReader placement,
-    ClusterJobWriter jobWriter, IUnreportedUploads unreported, ISpaceWaits waits, ClusterOptions options, TimeProvider timeProvider)
+    ClusterJobWriter jobWriter, IUnreportedUploads unreported, ISpaceWaits waits, MajorityCheck majority, ClusterOptions options,
+    TimeProvider timeProvider)
 {
     private static readonly TimeSpan MaxMaintenance = TimeSpan.FromDays(365);
 
@@ -51,11 +52,8 @@ public sealed class PlacementCommands(
             throw Reject($"{peer}{others} holds the last copy of {count} pins; raise their replication factor, or use \"peers drain\"");
         }
 
-        if (consensus.HasExplicitPeerset
-            && MajorityRule.FindObstacle(await knownMembers.GetQuorumAsync(cancellationToken), summary, away) is { } obstacle)
-        {
+        if (await majority.FindObstacleAsync(summary, away, cancellationToken) is { } obstacle)
             throw Reject(obstacle);
-        }
 
         await jobWriter.SetAsync(ClusterJobType.Maintenance, peer, duration, cancellationToken);
     }
