@@ -9,7 +9,7 @@ internal static partial class SpaceLog
     public static partial void Collected(ILogger logger, long bytes, double seconds);
 
     [LoggerMessage(2642, LogLevel.Warning, "the IPFS daemon has only {Room} bytes free, so this peer gives up the content of the {Count} "
-        + "oldest removed pins before replicas.unpin_grace has passed")]
+        + "removed pins before replicas.unpin_grace has passed")]
     public static partial void GraceEnded(ILogger logger, long room, ulong count);
 
     [LoggerMessage(2643, LogLevel.Warning, "garbage collection found {Count} missing or corrupt blocks, which have been replaced; "
