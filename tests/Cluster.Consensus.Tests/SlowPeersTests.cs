@@ -20,7 +20,9 @@ public sealed class SlowPeersTests
     public async Task A_peer_whose_answer_came_late_is_awaited_the_next_time_and_is_never_silent(int queueSeconds)
     {
         var (first, second) = (new TaskCompletionSource<int>(), new TaskCompletionSource<int>());
-        var missed = CallAsync(first.Task);
+
+        // Outside the test's synchronization context, the late answer is recorded before SetResult returns.
+        var missed = await Task.Factory.StartNew(() => CallAsync(first.Task), default, TaskCreationOptions.None, TaskScheduler.Default);
         _time.Advance(SlowPeers.MinPatience);
         await Assert.ThrowsAsync<TimeoutException>(() => missed);
         _time.Advance((queueSeconds * Second) - SlowPeers.MinPatience);
