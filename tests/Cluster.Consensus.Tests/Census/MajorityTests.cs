@@ -63,11 +63,6 @@ public sealed class MajorityTests
         Assert.All(errors, error => Assert.Matches(isAllowed ? "^$" : "would refuse all changes", error?.Message ?? ""));
     }
 
-    private sealed class FixedDetours(Detour[] detours) : IDetourSource
-    {
-        public Task<Detour[]> ReadDetoursAsync(CancellationToken cancellationToken) => Task.FromResult(detours);
-    }
-
     private sealed class NoUploads : IUnreportedUploads
     {
         public Task<Contracts.V1.BeginCheckResponse.Types.Upload[]?> FindAsync(Libp2p.PeerId peer, CancellationToken cancellationToken) =>

@@ -1,5 +1,7 @@
+using Cluster.Consensus.Census;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Tests.PeerRpc;
+using Microsoft.Extensions.DependencyInjection;
 using static Cluster.Consensus.Tests.TestPeer;
 
 namespace Cluster.Consensus.Tests.Placement;
@@ -24,7 +26,9 @@ internal sealed class MoveFixture : IAsyncDisposable
     public MoveFixture(ClusterOptions options, bool hasExplicitPeerset, params int[] up)
     {
         Peer = new TestPeer(
-            options, wrap: inner => new FakePeersetConsensus(inner, Self) { HasExplicitPeerset = hasExplicitPeerset, RemovalError = null });
+            options,
+            wrap: inner => new FakePeersetConsensus(inner, Self) { HasExplicitPeerset = hasExplicitPeerset, RemovalError = null },
+            replace: services => services.AddSingleton<IDetourSource>(new FixedDetours()));
         Peerset.Members.UnionWith(Enumerable.Range(1, 4).Select(Id));
         Peerset.Trusted.UnionWith(Peerset.Members);
         Peer.Copies.Members.UnionWith([Self, .. Peerset.Members]);
