@@ -41,6 +41,14 @@ internal static class IpfsContent
     /// <summary>Returns whether the file can be read whole without other IPFS daemons.</summary>
     public static async Task<bool> HasFileAsync(this IpfsDaemon daemon, string cid, byte[] file)
     {
+        // Despite the option, Kubo asks the network for a directory on the path, and waits for it. It does not for the last block.
+        for (var slash = cid.IndexOf('/'); slash > 0; slash = cid.IndexOf('/', slash + 1))
+        {
+            using var directory = await Http.PostAsync(new Uri(daemon.ApiUri, $"block/stat?arg={cid[..slash]}&offline=true"), null);
+            if (!directory.IsSuccessStatusCode)
+                return false;
+        }
+
         using var response = await Http.PostAsync(new Uri(daemon.ApiUri, $"cat?arg={cid}&offline=true"), null);
         return (await response.Content.ReadAsByteArrayAsync()).AsSpan().SequenceEqual(file);
     }
