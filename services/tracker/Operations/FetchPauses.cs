@@ -28,7 +28,10 @@ public sealed class FetchPauses(IPinIndex index, OperationTracker core)
         core.Scheduler.Cancel(operation, now);
         index.Replace(pin, pin with
         {
-            State = TrackedPinState.PinQueued, Since = pin.IsPaused ? pin.Since : now, Error = Reason, RetryAt = now + Length,
+            State = TrackedPinState.PinQueued,
+            Since = pin.IsPaused ? pin.Since : now,
+            Error = Reason,
+            RetryAt = now + Length,
             Queueing = facts,
         });
         core.Scheduler.StartNext(now);
@@ -45,6 +48,7 @@ public sealed class FetchPauses(IPinIndex index, OperationTracker core)
     internal static bool Continues(TrackedPin before, TrackedPin after) =>
         before.IsPaused && IsFirstFetch(after) && after.Queueing.Owner == before.Queueing.Owner;
 
-    private static bool IsFirstFetch(TrackedPin pin) => pin is
-        { State: TrackedPinState.PinQueued or TrackedPinState.PinError, MayBeLost: false, HasHadCopy: false, Queueing.IsRepair: false };
+    private static bool IsFirstFetch(TrackedPin pin) =>
+        pin.State is TrackedPinState.PinQueued or TrackedPinState.PinError
+        && pin is { MayBeLost: false, HasHadCopy: false, Queueing.IsRepair: false };
 }

@@ -72,7 +72,10 @@ public sealed class CrowdTests
         Pin(0, 500, Endless);
         var repairs = Pin(0, 50, Available, entry => entry with
         {
-            Created = Start - TimeSpan.FromDays(9), DropsHolder = drops, AddsHolder = adds, IsMoving = moves,
+            Created = Start - TimeSpan.FromDays(9),
+            DropsHolder = drops,
+            AddsHolder = adds,
+            IsMoving = moves,
         });
         _peer.Restart();
         _startedAt.Clear();
