@@ -33,6 +33,9 @@ public sealed class NewAddressTests
         inside.Close();
         await lost.Closed.WaitAsync(limit);
         await Eventually.HoldsAsync(() => homeGossip.PeersOf(Topic).Count == 0);
+
+        // Bytes that were still on their way would count as a sign of life on the old connection.
+        await Eventually.HoldsAsync(() => dead.Liveness.Silence > TimeSpan.FromSeconds(2));
         await home.DialAsync(partner.Address(), limit);
         await Eventually.HoldsAsync(() => partner.FindConnection(home.Id) != dead);
 
