@@ -22,7 +22,7 @@ namespace Cluster.Pinset;
 public sealed class PinStore
 {
     /// <summary>The format of a database that holds a pinset; see <see cref="DatabaseOptions.Format"/>.</summary>
-    public static readonly FormatVersion Format = new("consensus", 2) { MinVersion = 1 };
+    public static readonly FormatVersion Format = new("consensus", 3) { MinVersion = 1 };
 
     /// <summary>Name of the folder of the database.</summary>
     public const string FolderName = "consensus";
@@ -137,6 +137,7 @@ public sealed class PinStore
         var store = new PinStore(database, options ?? new PinStoreOptions(), totals);
         CrdtMigration.Run(database, store.DagKeyPrefix);
         store.OpenSystemRecords();
+        NameIndexMigration.Run(database, totals.Generation);
         ClaimMigration.Run(store);
         return store;
     }

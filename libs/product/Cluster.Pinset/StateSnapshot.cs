@@ -148,7 +148,7 @@ public sealed partial class StateSnapshot : IDisposable
     /// <summary>Returns the CIDs of pins with this name. Names are indexed by their first 256 bytes: for longer ones, compare the pin's name.</summary>
     public IndexCursor Named(string name)
     {
-        var prefix = new KeyBuilder().Begin(Totals.Generation, StateKeys.ByName).AddName(System.Text.Encoding.UTF8.GetBytes(name)).Span;
+        var prefix = new KeyBuilder().Begin(Totals.Generation, StateKeys.ByName).AddPinName(System.Text.Encoding.UTF8.GetBytes(name)).Span;
         return new IndexCursor(Database.CreateCursor(CursorRange.Prefix(prefix), Native), prefix.Length, descending: false);
     }
 

@@ -16,6 +16,8 @@ public static class SimilarNames
     private const int Endings = 28;
 
     private static readonly Lazy<Dictionary<(char, char), char>> Compositions = new(ReadCompositions);
+    private static readonly Lazy<Dictionary<char, (char First, char Second)>> Decompositions =
+        new(static () => Compositions.Value.ToDictionary(static entry => entry.Value, static entry => entry.Key));
 
     /// <summary>Returns a text that is equal for names which differ only in case, or in being composed (NFC) or decomposed (NFD).</summary>
     public static string Fold(string name) => Compose(name).ToUpperInvariant();
@@ -38,6 +40,21 @@ public static class SimilarNames
         return text.ToString();
     }
 
+    /// <summary>
+    /// Returns a text by which names sort as in a dictionary: in lower case and without accents. The key of a name begins with the key of
+    /// each of its beginnings. Databases store these keys, so the result for a name must never change.
+    /// </summary>
+    public static string GetSortKey(string name)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        if (Ascii.IsValid(name))
+            return name.ToLowerInvariant();
+        var key = new StringBuilder(name.Length);
+        foreach (var next in name)
+            AppendSortKey(key, next);
+        return key.ToString();
+    }
+
     /// <summary>Returns a test of whole names if the pattern has the wildcard * or ?, and otherwise of any part of a name.</summary>
     public static Predicate<string> CreateFilter(string pattern)
     {
@@ -45,6 +62,27 @@ public static class SimilarNames
         return folded.AsSpan().ContainsAny('*', '?')
             ? name => FileSystemName.MatchesSimpleExpression(folded, Fold(name), ignoreCase: false)
             : name => Fold(name).Contains(folded, StringComparison.Ordinal);
+    }
+
+    private static void AppendSortKey(StringBuilder key, char letter)
+    {
+        if (letter - FirstSyllable is >= 0 and < Consonants * Vowels * Endings and var syllable)
+        {
+            key.Append((char)(0x1100 + (syllable / (Vowels * Endings)))).Append((char)(0x1161 + (syllable / Endings % Vowels)));
+            if (syllable % Endings > 0)
+                key.Append((char)(0x11a7 + (syllable % Endings)));
+        }
+        else if (Decompositions.Value.TryGetValue(letter, out var parts))
+        {
+            AppendSortKey(key, parts.First);
+            AppendSortKey(key, parts.Second);
+        }
+        else if (letter is < '\u0300' or > '\u036f')
+        {
+            // Unicode still adds letters with a case to other blocks, whose keys would then change with the runtime.
+            var hasStableCase = letter is < '\u0590' or (>= '\uff21' and <= '\uff5a');
+            key.Append(hasStableCase ? char.ToLowerInvariant(char.ToUpperInvariant(letter)) : letter);
+        }
     }
 
     private static char? Join(char first, char second) => (first - 0x1100, first - FirstSyllable, second - 0x1161, second - 0x11a7) switch

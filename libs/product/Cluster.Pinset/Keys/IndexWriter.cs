@@ -48,7 +48,7 @@ internal sealed class IndexWriter(WriteBatch batch)
         switch (kind)
         {
             case StateKeys.ByName when !pin.Name.IsEmpty:
-                _key.Begin(generation, kind).AddName(pin.Name);
+                _key.Begin(generation, kind).AddPinName(pin.Name);
                 return true;
             case StateKeys.ByExpiry when pin.HasExpiry:
                 _key.Begin(generation, kind).AddTime(pin.ExpireAt);

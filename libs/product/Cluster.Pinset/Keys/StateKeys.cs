@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using System.Text;
+using Ipld;
 
 namespace Cluster.Pinset.Keys;
 
@@ -29,8 +31,11 @@ internal static class StateKeys
     /// <summary>sequence → record of the pin that was removed then.</summary>
     internal const byte Removals = (byte)'r';
 
-    /// <summary>name, end mark, cid → nothing.</summary>
-    internal const byte ByName = (byte)'n';
+    /// <summary>name (see <see cref="KeyBuilder.AddPinName"/>), cid → nothing.</summary>
+    internal const byte ByName = (byte)'N';
+
+    /// <summary>The index of names up to format 2, which <see cref="NameIndexMigration"/> replaces.</summary>
+    internal const byte ByNameBytes = (byte)'n';
 
     /// <summary>expiry, cid → nothing.</summary>
     internal const byte ByExpiry = (byte)'e';
@@ -123,6 +128,15 @@ internal sealed class KeyBuilder
         }
 
         return Add([0, 1]);
+    }
+
+    /// <summary>The sort key of a name, and then the name itself if it differs, so that equal names follow each other.</summary>
+    internal KeyBuilder AddPinName(ReadOnlySpan<byte> name)
+    {
+        if (!name.ContainsAnyInRange((byte)'A', (byte)'Z') && Ascii.IsValid(name))
+            return AddName(name).AddName([]);
+        var sortKey = Encoding.UTF8.GetBytes(SimilarNames.GetSortKey(Encoding.UTF8.GetString(name)));
+        return AddName(sortKey).AddName(name.SequenceEqual(sortKey) ? [] : name);
     }
 
     internal KeyBuilder AddPeer(ReadOnlySpan<byte> peer) => Add((byte)peer.Length).Add(peer);

@@ -26,11 +26,13 @@ public sealed class PinIndex
     /// <summary>The pins that expire.</summary>
     public static PinIndex ByExpiry { get; } = new(StateKeys.ByExpiry);
 
-    /// <summary>Returns the keys of <see cref="ByName"/> that can have this name, or a name that begins so.</summary>
+    /// <summary>Returns the keys of <see cref="ByName"/> that can have this name, or a name that begins so in any case.</summary>
     public static IndexRange GetNameRange(string name, bool isPrefix)
     {
-        var start = new KeyBuilder().AddName(Encoding.UTF8.GetBytes(name)).Span[..^(isPrefix ? 2 : 0)];
-        return new([.. start], KeyRange.EndOfPrefix(start)!);
+        var start = isPrefix
+            ? new KeyBuilder().AddName(Encoding.UTF8.GetBytes(SimilarNames.GetSortKey(name))).Span[..^2]
+            : new KeyBuilder().AddPinName(Encoding.UTF8.GetBytes(name)).Span;
+        return start.IsEmpty ? IndexRange.All : new([.. start], KeyRange.EndOfPrefix(start)!);
     }
 
     /// <summary>Returns the keys of an index of times from one Unix second to before another.</summary>
@@ -89,17 +91,19 @@ public sealed class PinIndex
         StateKeys.Pins => key,
         StateKeys.ByCreation => key.AddTime(pin.Timestamp.IsZero ? 0 : pin.Timestamp.UnixSeconds),
         StateKeys.ByExpiry when !pin.Options.ExpireAt.IsZero => key.AddTime(pin.Options.ExpireAt.UnixSeconds),
-        StateKeys.ByName when pin.Options.Name.Length > 0 => key.AddName(Encoding.UTF8.GetBytes(pin.Options.Name)),
+        StateKeys.ByName when pin.Options.Name.Length > 0 => key.AddPinName(Encoding.UTF8.GetBytes(pin.Options.Name)),
         _ => null,
     })?.Add(pin.Cid.Bytes);
 
     private static Cursor Open(StateSnapshot snapshot, byte[] prefix, IndexRange range) => snapshot.Database.CreateCursor(
         CursorRange.FromRange([.. prefix, .. range.Start], [.. prefix, .. range.End]), snapshot.Native, fillCache: false);
 
+    private static ReadOnlySpan<byte> SkipName(ReadOnlySpan<byte> key) => key[(key.IndexOf("\0\u0001"u8) + 2)..];
+
     private ReadOnlySpan<byte> GetCid(ReadOnlySpan<byte> key) => _kind switch
     {
         StateKeys.Pins => key,
-        StateKeys.ByName => key[(key.IndexOf("\0\u0001"u8) + 2)..],
+        StateKeys.ByName => SkipName(SkipName(key)),
         _ => key[sizeof(long)..],
     };
 }

@@ -21,6 +21,7 @@ internal sealed class PinQuery
     private readonly PinOrder _order;
     private readonly PeerId _peer;
     private readonly string _text;
+    private readonly string? _nameStart;
     private readonly string[] _textEntry;
     private readonly KeyValuePair<string, string>[] _metadata;
     private readonly byte[][] _requiredBytes;
@@ -33,17 +34,23 @@ internal sealed class PinQuery
     {
         (_request, _peer, _metadata) = (request, request.Peer.ToOptionalPeerId(), [.. request.Metadata]);
         (_start, _end) = (request.StartTime?.Seconds ?? long.MinValue, request.EndTime?.Seconds ?? long.MaxValue);
-        _text = request.Query.Trim();
+        _text = SimilarNames.Compose(request.Query.Trim());
         Cid = request.Cid.ToOptionalCid();
         if (!Cid.IsDefined && Cid.TryParse(RemoveLink(_text), out var cid, out _))
             (Cid, _text) = (cid, "");
         CidStart = PartialCid.Parse(_text);
         _textEntry = _text.Split('=', 2, StringSplitOptions.TrimEntries);
-        _textEntryBytes = [.. _textEntry.Select(Encoding.UTF8.GetBytes)];
+        _nameStart = _text.EndsWith('*') ? _text[..^1] : null;
+
+        // Only the ASCII parts of a text have the same bytes in its decomposed form.
+        char[] separators = ['=', .. _text.Where(static letter => !char.IsAscii(letter))];
+        var parts = _textEntry.SelectMany(part => part.Split(separators, StringSplitOptions.RemoveEmptyEntries));
+        _textEntryBytes = [.. parts.Select(Encoding.UTF8.GetBytes)];
         string[] required = [.. request.Metadata.Values, .. request.Metadata.Keys, request.Author];
         _requiredBytes = [.. required.Where(text => text.Length > 0).Select(Encoding.UTF8.GetBytes)];
         Names = request.Name.Length > 0 ? PinIndex.GetNameRange(request.Name, isPrefix: false)
             : request.NamePrefix.Length > 0 ? PinIndex.GetNameRange(request.NamePrefix, isPrefix: true)
+            : _nameStart is { Length: > 0 } && _textEntry.Length == 1 ? PinIndex.GetNameRange(_nameStart, isPrefix: true)
             : null;
         _order = request.Order == 0 ? ChooseOrder() : (PinOrder)request.Order;
         (Index, var range) = _order switch
@@ -120,8 +127,7 @@ internal sealed class PinQuery
 
         return (_request.Name.Length == 0 || name == _request.Name)
             && name.StartsWith(_request.NamePrefix, StringComparison.Ordinal)
-            && (name.Contains(_text, StringComparison.OrdinalIgnoreCase) || (_textEntry is [var k, var v] && HasEntry(pin, k, v))
-                || CidStart?.Matches(pin.Cid) == true)
+            && (MatchesText(name) || (_textEntry is [var k, var v] && HasSimilarEntry(pin, k, v)) || CidStart?.Matches(pin.Cid) == true)
             && (_request.Author.Length == 0 || pin.Author == _request.Author)
             && (_request.Types_.Count == 0 || _request.Types_.Contains(pin.Type.ToMessage()))
             && (!_peer.IsDefined || States.Length > 0 || (pin.Type != PinType.Meta && !pin.IsRemoteFor(_peer)))
@@ -141,6 +147,9 @@ internal sealed class PinQuery
     private static bool HasEntry(Pin pin, string key, string value) =>
         pin.Options.Metadata is { } metadata && metadata.TryGetValue(key, out var found) && (value.Length == 0 || found == value);
 
+    private static bool HasSimilarEntry(Pin pin, string key, string value) => pin.Options.Metadata?.Any(entry =>
+        SimilarNames.Compose(entry.Key.Trim()) == key && (value.Length == 0 || SimilarNames.Compose(entry.Value.Trim()) == value)) == true;
+
     private static bool ContainsAll(ReadOnlySpan<byte> record, byte[][] parts)
     {
         foreach (var part in parts)
@@ -156,7 +165,17 @@ internal sealed class PinQuery
     {
         if (_name.Length < name.Length)
             _name = new char[name.Length];
-        return _name.AsSpan(0, Encoding.UTF8.GetChars(name, _name)).Contains(_text, StringComparison.OrdinalIgnoreCase);
+        return MatchesText(_name.AsSpan(0, Encoding.UTF8.GetChars(name, _name)));
+    }
+
+    private bool MatchesText(ReadOnlySpan<char> name)
+    {
+        // No accent comes before this character, so most names need no copy.
+        if (_text.Length > 0 && name.ContainsAnyExceptInRange('\0', '\u02ff'))
+            name = SimilarNames.Compose(name.ToString());
+        return _nameStart is null
+            ? name.Contains(_text, StringComparison.OrdinalIgnoreCase)
+            : name.StartsWith(_nameStart, StringComparison.OrdinalIgnoreCase);
     }
 
     // Rows are stored by CID, so a scan in any other order costs a lookup for each pin.

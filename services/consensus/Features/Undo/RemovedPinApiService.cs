@@ -89,7 +89,8 @@ internal sealed class RemovedPinApiService(UndoRequests undo, ApiSteps steps) : 
             .Select(page => ToMessage(page.Items[^1], scope)).LastAsync(cancellationToken);
 
     private static bool Matches(Pin pin, string query) =>
-        pin.Name.Contains(query, StringComparison.OrdinalIgnoreCase) || pin.Cid.StartsWith(query, StringComparison.Ordinal);
+        SimilarNames.Fold(pin.Name).Contains(SimilarNames.Fold(query), StringComparison.Ordinal)
+        || pin.Cid.StartsWith(query, StringComparison.Ordinal);
 
     private static V1.RemovedSelection Select(string cid) => new() { Cid = ApiFields.ParseCid(cid, "cid") };
 

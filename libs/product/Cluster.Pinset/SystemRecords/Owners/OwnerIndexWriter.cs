@@ -116,7 +116,8 @@ internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte
             usage.Write(batch, generation, owner);
     }
 
-    private static IEnumerable<PinningRequest> ListOwned(Database database, byte generation)
+    /// <summary>Lists the stored requests that have an owner.</summary>
+    internal static IEnumerable<PinningRequest> ListOwned(Database database, byte generation)
     {
         var range = CursorRange.Prefix(new KeyBuilder().Begin(generation, RequestKeys.Requests).Span);
         using var rows = database.CreateCursor(range, fillCache: false);

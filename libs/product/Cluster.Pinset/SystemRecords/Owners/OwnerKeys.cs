@@ -37,7 +37,10 @@ internal static class OwnerKeys
 
     /// <summary>kind of an index of pins, owner, key in that index, request ID → nothing.</summary>
     internal static KeyBuilder BeginOrder(this KeyBuilder key, byte generation, byte index, string owner) =>
-        key.Begin(generation, Kind).Add((byte)'i').Add(index).AddName(Encoding.UTF8.GetBytes(owner));
+        key.BeginOrder(generation, index).AddName(Encoding.UTF8.GetBytes(owner));
+
+    internal static KeyBuilder BeginOrder(this KeyBuilder key, byte generation, byte index) =>
+        key.Begin(generation, Kind).Add((byte)'i').Add(index);
 
     /// <summary>queue, request ID → <see cref="FirstFetchMark"/> or nothing.</summary>
     internal static KeyBuilder BeginQueue(this KeyBuilder key, byte generation, SizeQueue queue) =>
