@@ -1,5 +1,7 @@
+using System.Collections.ObjectModel;
 using System.Text.Json;
 using Cluster.Contracts.V1;
+using Google.Protobuf;
 using Grpc.Core;
 
 namespace Cluster.Contracts;
@@ -12,6 +14,9 @@ public static class ErrorCauses
 
     /// <summary>The header or trailer that names the cause of an error, in HTTP and between the services.</summary>
     public const string Header = "x-error-cause";
+
+    // Holds an ItemError that has only facts.
+    private const string FactsTrailer = "x-error-facts-bin";
 
     private static readonly Dictionary<string, ErrorCause> ByName =
         Enum.GetValues<ErrorCause>().ToDictionary(ToName, StringComparer.Ordinal);
@@ -38,6 +43,14 @@ public static class ErrorCauses
         _ => ErrorCause.Unspecified,
     };
 
+    /// <summary>Returns the <see cref="IHasErrorCause.Facts"/> of an exception, which may have come from another service.</summary>
+    public static IReadOnlyDictionary<string, string> GetFacts(this Exception error) => error switch
+    {
+        IHasErrorCause known => known.Facts,
+        RpcException call when call.Trailers.GetValueBytes(FactsTrailer) is { } bytes => ItemError.Parser.ParseFrom(bytes).Facts,
+        _ => ReadOnlyDictionary<string, string>.Empty,
+    };
+
     /// <summary>Returns the cause of the error of one item of a batch.</summary>
     public static ErrorCause GetCause(this ItemError error) => Resolve(error.Cause, error.Message);
 
@@ -46,7 +59,12 @@ public static class ErrorCauses
 
     /// <summary>Returns the exception that a single call would have thrown.</summary>
     public static RpcException ToException(this ItemError error) =>
-        CreateException(new((StatusCode)error.Code, error.Message), error.Cause);
+        CreateException(new((StatusCode)error.Code, error.Message), error.Cause).WithFacts(error.Facts);
+
+    /// <summary>Returns an exception that also sends <see cref="IHasErrorCause.Facts"/>.</summary>
+    public static RpcException WithFacts(this RpcException error, IReadOnlyDictionary<string, string> facts) => facts.Count == 0
+        ? error
+        : new(error.Status, [.. error.Trailers, new(FactsTrailer, new ItemError { Facts = { facts.ToDictionary() } }.ToByteArray())]);
 
     /// <summary>Returns the error for one item of a batch.</summary>
     public static ItemError ToItemError(this RpcException error) =>

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Cluster.Contracts;
 
 namespace Cluster.Consensus;
@@ -73,9 +74,19 @@ public sealed class ClusterException : Exception, IHasErrorCause
     /// <inheritdoc/>
     public ErrorCause Cause { get; }
 
+    /// <inheritdoc/>
+    public IReadOnlyDictionary<string, string> Facts { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
     /// <summary>Why another peer gave no response, if that is the cause.</summary>
     public PeerCalls.PeerError? PeerError { get; init; }
 
     /// <summary>Returns the error for a CID that is not in the pinset, or not among the caller's pins.</summary>
     public static ClusterException NotPinned() => new(ClusterErrorKind.NotFound, ErrorCause.NotPinned, Model.PinValidation.NotInPinset);
+
+    /// <summary>Returns this error with a cause, and with the facts that the comment of the cause lists.</summary>
+    public ClusterException WithCause(ErrorCause cause, params (string Name, object Value)[] facts) =>
+        new(Kind, cause, Message, InnerException)
+        {
+            Facts = facts.ToDictionary(static fact => fact.Name, static fact => FormattableString.Invariant($"{fact.Value}")),
+        };
 }

@@ -66,13 +66,15 @@ internal static class GrpcErrors
     internal static ClusterException ToCluster(V1.ItemError error)
     {
         var kinds = Enum.GetValues<ClusterErrorKind>().Except([ClusterErrorKind.NotTrusted]).Where(kind => (int)CodeOf(kind) == error.Code);
-        return new(kinds.FirstOrDefault(ClusterErrorKind.Internal), error.GetCause(), error.Message);
+        return new(kinds.FirstOrDefault(ClusterErrorKind.Internal), error.GetCause(), error.Message) { Facts = error.Facts };
     }
 
     internal static V1.ItemError ItemOf(Exception failure, ILogger logger)
     {
         var status = StatusOf(failure, logger);
-        return new V1.ItemError { Code = (int)status.StatusCode, Message = status.Detail, Cause = failure.GetCause().ToName() };
+        var item = new V1.ItemError { Code = (int)status.StatusCode, Message = status.Detail, Cause = failure.GetCause().ToName() };
+        item.Facts.Add(failure.GetFacts().ToDictionary());
+        return item;
     }
 
     /// <summary>

@@ -19,14 +19,8 @@ public static class ApiStatus
     private const int MaxMessageLength = 400;
 
     /// <summary>Creates an error. The reason in its <c>ErrorInfo</c> is the name of the cause, or else that of the code.</summary>
-    public static RpcException Create(StatusCode code, ErrorCause cause, string message, params IMessage[] details)
-    {
-        var reason = cause == ErrorCause.Unspecified ? GetName(code) : cause.ToName();
-        var status = new Google.Rpc.Status { Code = (int)code, Message = Shorten(message) };
-        status.Details.Add(Any.Pack(new ErrorInfo { Reason = reason, Domain = "ipfscluster" }));
-        status.Details.AddRange(details.Select(detail => Any.Pack(detail)));
-        return new RpcException(new(code, status.Message), [new(DetailsTrailer, status.ToByteArray()), new(ErrorCauses.Header, reason)]);
-    }
+    public static RpcException Create(StatusCode code, ErrorCause cause, string message, params IMessage[] details) =>
+        Build(code, cause, message, [], details);
 
     /// <summary>Creates the error for a wrong field of a request.</summary>
     public static RpcException InvalidArgument(string field, string description, ErrorCause cause = ErrorCause.Unspecified)
@@ -47,7 +41,7 @@ public static class ApiStatus
             return new RpcException(error.Status, [details, new(ErrorCauses.Header, GetReason(error))]);
         var cause = error.GetCause();
         if (!ServiceErrors.IsConnectionError(error))
-            return Create(error.StatusCode, cause, ErrorWording.Simplify(cause, ServiceErrors.Describe(error)));
+            return Build(error.StatusCode, cause, ErrorWording.Simplify(cause, ServiceErrors.Describe(error)), error.GetFacts(), []);
         var retry = new RetryInfo { RetryDelay = new Duration { Seconds = 1 } };
         return Create(StatusCode.Unavailable, ErrorCause.ServiceRestarting, ServiceErrors.Describe(error), retry);
     }
@@ -55,8 +49,9 @@ public static class ApiStatus
     /// <summary>Returns the error of one item of a batch.</summary>
     public static PinError ToPinError(RpcException error)
     {
+        var facts = error.GetFacts().ToDictionary();
         error = WithDetails(error);
-        return new() { Status = GetName(error.StatusCode), Message = error.Status.Detail, Reason = GetReason(error) };
+        return new() { Status = GetName(error.StatusCode), Message = error.Status.Detail, Reason = GetReason(error), Metadata = { facts } };
     }
 
     /// <summary>Returns the reason of an error that has details.</summary>
@@ -99,6 +94,17 @@ public static class ApiStatus
 
     /// <summary>Returns the name that gRPC gives a code, such as NOT_FOUND.</summary>
     public static string GetName(StatusCode code) => JsonNamingPolicy.SnakeCaseUpper.ConvertName(code.ToString());
+
+    private static RpcException Build(
+        StatusCode code, ErrorCause cause, string message, IEnumerable<KeyValuePair<string, string>> facts, IMessage[] details)
+    {
+        var reason = cause == ErrorCause.Unspecified ? GetName(code) : cause.ToName();
+        var metadata = facts.ToDictionary(static fact => fact.Key, static fact => Shorten(fact.Value));
+        var status = new Google.Rpc.Status { Code = (int)code, Message = Shorten(message) };
+        status.Details.Add(Any.Pack(new ErrorInfo { Reason = reason, Domain = "ipfscluster", Metadata = { metadata } }));
+        status.Details.AddRange(details.Select(detail => Any.Pack(detail)));
+        return new RpcException(new(code, status.Message), [new(DetailsTrailer, status.ToByteArray()), new(ErrorCauses.Header, reason)]);
+    }
 
     private static string Shorten(string text) =>
         text.Length <= MaxMessageLength ? text : string.Concat(text.EnumerateRunes().Take(MaxMessageLength)) + "...";

@@ -69,7 +69,7 @@ internal sealed class ExceptionInterceptor(ILogger<ExceptionInterceptor> logger,
     private RpcException Status(Exception error, ServerCallContext context)
     {
         if (translator is not null && error is not RpcException)
-            error = translator.Translate(error).ToException(error.GetCause());
+            error = translator.Translate(error).ToException(error.GetCause()).WithFacts(error.GetFacts());
         switch (error)
         {
             case RpcException rpc:

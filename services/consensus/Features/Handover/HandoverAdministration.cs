@@ -1,4 +1,5 @@
 using Cluster.Consensus.Users;
+using Cluster.Contracts;
 using Cluster.Pinset;
 using Cluster.Pinset.SystemRecords;
 using Api = Cluster.Contracts.Api.V1;
@@ -64,7 +65,8 @@ internal sealed class HandoverAdministration(UserAdministration users, PinStore 
             users.GetUser(terms.Giver);
         return users.GetUser(terms.Receiver) is { Role: UserRole.Pin } receiver ? receiver : throw new ClusterException(
             ClusterErrorKind.FailedPrecondition,
-            $"only a user with the role pin owns pins, and {terms.Receiver} has another role: add one with 'users add'");
+            $"only a user with the role pin owns pins, and {terms.Receiver} has another role: add one with 'users add'")
+            .WithCause(ErrorCause.UserCannotOwn, ("user", terms.Receiver));
     }
 
     private async Task<(Api.HandOverResponse Response, HandoverForecast Forecast)> PreviewAsync(

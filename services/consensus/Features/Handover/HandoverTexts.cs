@@ -15,7 +15,7 @@ internal static class HandoverTexts
 
     public static IEnumerable<string> DescribeLimits(User receiver, OwnerUsage usage, ReplicationFactors highest)
     {
-        const string Effect = "Nothing that is stored is removed, but new pins are refused until 'users set' raises the limit";
+        const string Effect = "Nothing that is stored is removed, but new pins are refused until the user's limit is raised";
         if (receiver.MaxPins > 0 && usage.Pins > receiver.MaxPins)
             yield return $"{usage.Pins} pins are more than {receiver.Name}'s limit of {receiver.MaxPins}. {Effect}";
         if (receiver.MaxBytes > 0 && usage.Bytes > receiver.MaxBytes)
@@ -27,7 +27,7 @@ internal static class HandoverTexts
         if (receiver.MaxReplication > 0 && (highest.IsAllPeers || highest.Maximum > receiver.MaxReplication))
         {
             yield return $"some content has more copies than {receiver.Name}'s limit of {receiver.MaxReplication}. It keeps them, but new "
-                + "versions of it are refused until 'users set' raises the limit";
+                + "versions of it are refused until the user's limit is raised";
         }
     }
 

@@ -30,6 +30,8 @@ public sealed class PinEditor(PinOperations operations)
             var given = request.Options.ToModel();
             var options = request.Fields.Aggregate(pin.Options with { PinUpdate = default }, (old, field) => Apply(old, field, given));
             options = options with { Replication = CompleteFactors(options.Replication, pin.Options.Replication, request.Fields) };
+            if (request.SetMetadata.Count + request.RemoveMetadata.Count > 0)
+                options = options with { Metadata = ChangeKeys(options.Metadata ?? Metadata.Empty, request) };
 
             // A pin that names its holders is not allocated again, so a rename moves nothing and works while a holder is down.
             var keepsHolders = scope.Owner is null && options.Replication == pin.Options.Replication;
@@ -54,6 +56,9 @@ public sealed class PinEditor(PinOperations operations)
             (true, false) or (false, true) => default,
             _ => edited,
         };
+
+    private static Metadata ChangeKeys(Metadata old, V1.EditPinRequest request) => Metadata.From(
+        old.ExceptBy(request.RemoveMetadata.Concat(request.SetMetadata.Keys), static entry => entry.Key).Concat(request.SetMetadata));
 
     private static PlannedWrite KeepTime(PlannedWrite write, GoTime time) => write with
     {

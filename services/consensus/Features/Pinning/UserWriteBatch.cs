@@ -128,7 +128,7 @@ public sealed class UserWriteBatch
             var effect = older is null ? "go offline" : $"fall back to its version {older.Number}";
             var text = $"this is the live content of the site {site.Name}, which would {effect}. To unpin it all the same, "
                 + "use 'pin rm --force', or force=true in the API";
-            throw new ClusterException(ClusterErrorKind.FailedPrecondition, ErrorCause.ServedBySite, text);
+            throw new ClusterException(ClusterErrorKind.FailedPrecondition, text).WithCause(ErrorCause.ServedBySite, ("site", site.Name));
         }
     }
 

@@ -31,7 +31,11 @@ internal static class PinEdits
             throw ApiStatus.InvalidArgument("options", "direct and preferred_peers cannot be updated; use CreatePin or StartMove");
         else
             edit.Fields.Add(Editable.Where(option => option.IsSet(options)).Select(option => option.Field));
-        return edit.Fields.Count > 0
+        if (request.SetMetadata.ContainsKey(""))
+            throw ApiStatus.InvalidArgument("set_metadata", "a key cannot be empty");
+        edit.SetMetadata.Add(request.SetMetadata);
+        edit.RemoveMetadata.Add(request.RemoveMetadata);
+        return edit.Fields.Count + edit.SetMetadata.Count + edit.RemoveMetadata.Count > 0
             ? edit
             : throw ApiStatus.InvalidArgument("update_mask", "nothing would change; set an option, or name it here to clear it");
     }

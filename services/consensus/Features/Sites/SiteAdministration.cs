@@ -1,5 +1,6 @@
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
+using Cluster.Contracts;
 using Cluster.Pinset;
 using Cluster.Pinset.SystemRecords;
 using Api = Cluster.Contracts.Api.V1;
@@ -16,7 +17,8 @@ internal sealed class SiteAdministration(SiteStore sites, PinStore state, PinPla
             random.NextBytes(id);
             var site = SiteSettingsRule.Create(request, new Guid(id), timeProvider.GetUtcNow());
             if (sites.Catalog.FindByName(site.Name) is not null)
-                throw new ClusterException(ClusterErrorKind.AlreadyExists, $"the site {site.Name} exists: change it with 'sites set'");
+                throw new ClusterException(ClusterErrorKind.AlreadyExists, $"the site {site.Name} exists: change it with 'sites set'")
+                    .WithCause(ErrorCause.SiteExists, ("site", site.Name));
             if (sites.Catalog.Sites.Count >= SiteSettingsRule.MaxSites)
                 throw Rejected($"a cluster has at most {SiteSettingsRule.MaxSites} sites: remove some");
             return PutAsync(scope, before: null, site);
@@ -49,7 +51,8 @@ internal sealed class SiteAdministration(SiteStore sites, PinStore state, PinPla
         foreach (var host in site.Hosts.Except(before?.Hosts ?? []))
         {
             if (sites.Catalog.FindByHost(host) is { } other)
-                throw new ClusterException(ClusterErrorKind.AlreadyExists, $"{host} is a host of the site {other.Name}: remove it there");
+                throw new ClusterException(ClusterErrorKind.AlreadyExists, $"{host} is a host of the site {other.Name}: remove it there")
+                    .WithCause(ErrorCause.HostTaken, ("host", host), ("site", other.Name));
         }
 
         if (site.Owner != before?.Owner || site.Replication != before.Replication)
@@ -72,7 +75,8 @@ internal sealed class SiteAdministration(SiteStore sites, PinStore state, PinPla
         if (site.Owner.Length == 0)
             return;
         if (state.Access.Current.Users.GetValueOrDefault(site.Owner) is not { Role: UserRole.Pin } owner)
-            throw Rejected($"an owner is a user with the role pin, and {SiteSettingsRule.Shorten(site.Owner)} is not: see 'users ls'");
+            throw Rejected($"an owner is a user with the role pin, and {SiteSettingsRule.Shorten(site.Owner)} is not: see 'users ls'")
+                .WithCause(ErrorCause.UserCannotOwn, ("user", SiteSettingsRule.Shorten(site.Owner)));
         if (owner.MaxReplication > 0 && (factors.IsAllPeers || factors.Maximum > owner.MaxReplication))
             throw Rejected($"the highest replication factor of {owner.Name} is {owner.MaxReplication}: raise it, or lower the site's");
     }

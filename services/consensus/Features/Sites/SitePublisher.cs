@@ -1,5 +1,6 @@
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
+using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset;
@@ -83,7 +84,8 @@ internal sealed class SitePublisher(
                 var site = sites.Get(scope, name);
                 var version = GetVersion(site, target);
                 if (version.Id == sites.Catalog.GetServed(site.Id)?.Id)
-                    throw Rejected($"the version {version.Number} is live: publish another one or roll back first");
+                    throw Rejected($"the version {version.Number} is live: publish another one or roll back first")
+                        .WithCause(ErrorCause.VersionServed, ("site", site.Name));
 
                 // An owner may not write records directly. Its right to this one was checked with the site.
                 await sites.WriteAsync(scope.ForCheckedRecord(), SiteStore.PlanRemoval([version]));
@@ -95,7 +97,8 @@ internal sealed class SitePublisher(
     /// <exception cref="ClusterException">There is no such version.</exception>
     public SiteVersion GetVersion(Site site, string target) =>
         VersionRule.Find(sites.Catalog.GetVersions(site.Id), target) ?? throw new ClusterException(
-            ClusterErrorKind.NotFound, $"the site {site.Name} has no version {SiteSettingsRule.Shorten(target)}: see 'sites versions'");
+            ClusterErrorKind.NotFound, $"the site {site.Name} has no version {SiteSettingsRule.Shorten(target)}: see 'sites versions'")
+            .WithCause(ErrorCause.VersionNotFound, ("site", site.Name));
 
     private static ClusterException Rejected(string text) => new(ClusterErrorKind.FailedPrecondition, text);
 
@@ -105,7 +108,8 @@ internal sealed class SitePublisher(
         if (versions.Count(version => version.IsPreview == isPreview) >= limit)
         {
             throw Rejected($"a site has at most {limit} {kind}. Remove some with 'sites drop', or wait for the cluster to drop old ones, "
-                + "which it does only while a majority of its peers is up");
+                + "which it does only while a majority of its peers is up")
+                .WithCause(ErrorCause.TooManyVersions, ("limit", limit));
         }
     }
 
@@ -114,7 +118,8 @@ internal sealed class SitePublisher(
         var site = sites.Get(scope, name);
         return site.Follow.Length == 0
             ? site
-            : throw Rejected($"the site {site.Name} takes its versions from {site.Follow}. An administrator can end that with 'sites set'");
+            : throw Rejected($"the site {site.Name} takes its versions from {site.Follow}. An administrator can end that with 'sites set'")
+                .WithCause(ErrorCause.SiteFollows, ("site", site.Name), ("follow", site.Follow));
     }
 
     private async Task<Publication> AddAsync(PinScope scope, Site site, VersionDraft draft)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
 using Libp2p;
@@ -110,7 +111,8 @@ internal static class SiteSettingsRule
             throw Invalid($"a site has at most {MaxHosts} hosts");
         string[] removed = [.. change.RemoveHosts.Select(ParseHost)];
         if (removed.Except(site.Hosts).FirstOrDefault() is { } unknown)
-            throw Invalid($"{unknown} is not a host of the site {site.Name}: see 'sites ls'");
+            throw Invalid($"{unknown} is not a host of the site {site.Name}: see 'sites ls'")
+                .WithCause(ErrorCause.HostNotFound, ("host", unknown));
         string[] hosts = [.. site.Hosts.Except(removed).Union(change.AddHosts.Select(ParseHost))];
         return hosts.Length <= MaxHosts ? hosts : throw Invalid($"a site has at most {MaxHosts} hosts");
     }

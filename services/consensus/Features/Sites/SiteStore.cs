@@ -1,5 +1,6 @@
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
+using Cluster.Contracts;
 using Cluster.Hosting.Workers;
 using Cluster.Pinset.SystemRecords;
 
@@ -29,6 +30,7 @@ internal sealed class SiteStore(IConsensus consensus, PinOperations pins, PinPla
     /// <exception cref="ClusterException">There is no such site.</exception>
     public Site Get(PinScope scope, string name) => Find(scope, name) ?? throw new ClusterException(
         ClusterErrorKind.NotFound,
+        ErrorCause.SiteNotFound,
         scope.Owner is { } owner
             ? $"{owner} owns no site named {SiteSettingsRule.Shorten(name)}: see 'sites ls'"
             : $"there is no site named {SiteSettingsRule.Shorten(name)}: see 'sites ls' and 'sites add'");

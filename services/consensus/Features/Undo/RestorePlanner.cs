@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Hosting.Clocks;
 using Cluster.Model;
 using Cluster.Model.PinningService;
@@ -39,7 +40,8 @@ public sealed class RestorePlanner(PinStore state, RemovedPinReader reader, Cloc
             && ListOwners(FindMissing(null, cid, TimeSpan.MaxValue).Select(each => each.Request)) is [_, ..] owners)
         {
             throw new ClusterException(
-                ClusterErrorKind.NotFound, $"{cid} is in the pinset. To restore the pin of {string.Join(" or ", owners)}, give --owner");
+                ClusterErrorKind.NotFound, $"{cid} is in the pinset. To restore the pin of {string.Join(" or ", owners)}, give --owner")
+                .WithCause(ErrorCause.OwnerNeeded, ("users", string.Join(',', owners.Take(5))));
         }
 
         return Plan(reader.Get(cid), maxAge: null);

@@ -1,5 +1,6 @@
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
+using Cluster.Contracts;
 using Cluster.Pinset;
 using Libp2p;
 using Api = Cluster.Contracts.Api.V1;
@@ -36,10 +37,11 @@ public sealed class Suspender(UserAdministration users, KeyUses uses, IPeerCalls
             throw Refuse($"some peers are too old for a suspension, and would let {name} in. Upgrade them, or revoke the keys", older);
         if (silent.Count > 0 && !force)
         {
+            var named = string.Join(',', silent.Take(UserAdministration.MaxNamedPeers));
             throw Refuse(
                 $"some peers may let {name} in, because they do not answer or are too old to check keys. If they are upgraded and only "
                 + "switched off, or if passwords protect their APIs, use --force",
-                silent);
+                silent).WithCause(ErrorCause.PeersMayStayOpen, ("peers", named), ("count", silent.Count));
         }
 
         return silent;

@@ -23,6 +23,9 @@ public sealed class UserAdministration(
     TimeProvider timeProvider,
     ILogger logger) : IDisposable
 {
+    /// <summary>The number of peers that the facts of an error name.</summary>
+    internal const int MaxNamedPeers = 5;
+
     // All keys travel in one message, and are kept in memory.
     private const int MaxRecords = 10_000;
     private const int MaxLabelBytes = 100;
@@ -53,7 +56,8 @@ public sealed class UserAdministration(
         {
             var user = new User(UserMapper.CheckName(request.Name), UserRole.Pin, Now).Apply(request.Role, request.Limits);
             if (Access.Users.ContainsKey(user.Name))
-                throw new ClusterException(ClusterErrorKind.AlreadyExists, $"the user {user.Name} exists: change it with 'users set'");
+                throw new ClusterException(ClusterErrorKind.AlreadyExists, $"the user {user.Name} exists: change it with 'users set'")
+                    .WithCause(ErrorCause.UserExists, ("user", user.Name));
             if (Access.Users.Count >= MaxRecords)
                 throw Rejected($"a cluster has at most {MaxRecords} users: remove some");
             ThrowIfConfusable(user.Name);
@@ -61,7 +65,8 @@ public sealed class UserAdministration(
             {
                 throw Rejected($"a removed user named {user.Name} has left {kept} pins, which the new user could read. Choose another "
                     + $"name, remove them with 'users rm --unpin {user.Name}', pass them on with 'users handover', "
-                    + "or give them to the new user with --adopt-pins");
+                    + "or give them to the new user with --adopt-pins")
+                    .WithCause(ErrorCause.UserLeftPins, ("user", user.Name), ("count", kept));
             }
 
             // Folders outlast kept pins that have expired or were unpinned one by one.
@@ -187,7 +192,8 @@ public sealed class UserAdministration(
 
     /// <exception cref="ClusterException">There is no such user.</exception>
     public User GetUser(string name) => Access.Users.GetValueOrDefault(UserMapper.CheckName(name))
-        ?? throw new ClusterException(ClusterErrorKind.NotFound, $"there is no user {name}: see 'users ls' and 'users add'");
+        ?? throw new ClusterException(ClusterErrorKind.NotFound, $"there is no user {name}: see 'users ls' and 'users add'")
+            .WithCause(ErrorCause.UserNotFound, ("user", name));
 
     public void Dispose() => _lock.Dispose();
 
@@ -200,7 +206,8 @@ public sealed class UserAdministration(
 
     private static Pin GetSuspension(User user) => new Suspension(user.Name, user.Created, user.Suspended!.Value).ToPin();
 
-    private static ClusterException UnknownKey() => new(ClusterErrorKind.NotFound, "there is no key with this ID: see 'keys ls'");
+    private static ClusterException UnknownKey() =>
+        new(ClusterErrorKind.NotFound, ErrorCause.KeyNotFound, "there is no key with this ID: see 'keys ls'");
 
     private bool IsInForce(ApiKey key) => !pending.Current.Ids.Contains(key.FirstId);
 
@@ -236,7 +243,8 @@ public sealed class UserAdministration(
             : key.Rotations >= MaxRotations ? $"was rotated {MaxRotations} times"
             : Access.Revocations.ContainsKey(key.FirstId) ? "was revoked, and then restored from a backup"
             : null;
-        return obstacle is null ? key : throw Rejected($"this key {obstacle}: an administrator can make a new one with 'keys create'");
+        return obstacle is null ? key : throw Rejected($"this key {obstacle}: an administrator can make a new one with 'keys create'")
+            .WithCause(ErrorCause.KeyNotRotatable);
     }
 
     /// <summary>Makes a change in its turn, after the peer has caught up and has checked the caller again.</summary>
@@ -253,7 +261,8 @@ public sealed class UserAdministration(
                 ClusterErrorKind.Unavailable,
                 "this peer has not caught up with its cluster, so it cannot change users or create keys. Start another peer and try again. "
                 + "If the others are gone for good, say so with 'peers drain NAME...'; 'health summary' lists them. "
-                + "A password from basic_auth_credentials needs no other peer, and neither does 'keys revoke'");
+                + "A password from basic_auth_credentials needs no other peer, and neither does 'keys revoke'")
+                .WithCause(ErrorCause.NotCaughtUp);
         }
 
         return await ChangeInTurnAsync(caller, wasClosed, change, cancellationToken);
@@ -330,7 +339,8 @@ public sealed class UserAdministration(
         if (isFirst && !HasPassword(caller) && !IsLastingAdminKey(key, user))
         {
             throw Rejected("the first key closes all APIs, so it must be an administrator's and must not expire: "
-                + "run 'users add --role admin NAME' and 'keys create NAME' first");
+                + "run 'users add --role admin NAME' and 'keys create NAME' first")
+                .WithCause(ErrorCause.AdminKeyNeeded);
         }
 
         var members = await consensus.PeersAsync(cancellationToken);
@@ -338,7 +348,8 @@ public sealed class UserAdministration(
         if (isFirst && others.Length > 0 && !request.Force)
         {
             throw Rejected("the APIs of some peers may stay open, because they are down or too old to check keys. Start or upgrade them, "
-                + $"or give them passwords and use --force: {string.Join(", ", others)}");
+                + $"or give them passwords and use --force: {string.Join(", ", others)}")
+                .WithCause(ErrorCause.PeersMayStayOpen, ("peers", string.Join(',', others.Take(MaxNamedPeers))), ("count", others.Length));
         }
 
         StateOperation[] closing = isFirst ? [StateOperation.Put(AccessRecordCodec.CreateClosingPin())] : [];
@@ -359,9 +370,11 @@ public sealed class UserAdministration(
             return owned;
         var user = GetUser(request.Name);
         if (consensus.State.Sites.Current.Sites.FirstOrDefault(each => each.Owner == user.Name) is { } site)
-            throw Rejected($"{user.Name} owns the site {site.Name}: give it away with 'users handover', or remove it with 'sites rm'");
+            throw Rejected($"{user.Name} owns the site {site.Name}: give it away with 'users handover', or remove it with 'sites rm'")
+                .WithCause(ErrorCause.UserOwnsSite, ("user", user.Name), ("site", site.Name));
         if (owned > 0 && request is { Unpin: false, KeepPins: false })
-            throw Rejected($"{user.Name} has {owned} pins: give --unpin to remove them (content that others pinned stays), or --keep-pins");
+            throw Rejected($"{user.Name} has {owned} pins: give --unpin to remove them (content that others pinned stays), or --keep-pins")
+                .WithCause(ErrorCause.UserHasPins, ("user", user.Name), ("count", owned));
         if (!request.OpenApis)
             ThrowIfLockedOut(caller, key => key.User == user.Name);
         else if (Access.Users.Count > 1)
@@ -381,7 +394,8 @@ public sealed class UserAdministration(
         var users = Access.Users;
         var lasting = Keys.Where(key => users.TryGetValue(key.User, out var user) && IsLastingAdminKey(key, user)).ToArray();
         if (lasting.Length > 0 && lasting.All(isLost) && !HasPassword(caller))
-            throw Rejected("no administrator would have a key that does not expire: create another one first");
+            throw Rejected("no administrator would have a key that does not expire: create another one first")
+                .WithCause(ErrorCause.LastAdminKey);
     }
 
     private async Task WriteAsync(Caller? caller, string change, StateOperation[] operations, CancellationToken cancellationToken)

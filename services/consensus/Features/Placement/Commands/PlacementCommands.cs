@@ -2,6 +2,7 @@ using Cluster.Consensus.Allocation;
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
+using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
 using Ipld;
@@ -49,7 +50,8 @@ public sealed class PlacementCommands(
         if (summary.LastCopies is > 0 and var count)
         {
             var others = away.Length > 1 ? ", with the peers in maintenance," : string.Empty;
-            throw Reject($"{peer}{others} holds the last copy of {count} pins; raise their replication factor, or use \"peers drain\"");
+            throw Reject($"{peer}{others} holds the last copy of {count} pins; raise their replication factor, or use \"peers drain\"")
+                .WithCause(ErrorCause.LastCopies, ("peer", peer), ("count", count));
         }
 
         if (await majority.FindObstacleAsync(summary, away, cancellationToken) is { } obstacle)
