@@ -72,6 +72,45 @@ export const text = {
     verify: 'Could not start the verification',
   },
 
+  refusals: {
+    showSite: 'View site',
+    causes: {
+      USER_EXISTS: ({ user }) => `The user ${user} exists already. Choose another name, or Edit in that user's row.`,
+      USER_NOT_FOUND: ({ user }) => `The user ${user} no longer exists.`,
+      USER_LEFT_PINS: ({ user, count = 0 }) =>
+        `A removed user named ${user} has left ${pins(count)}. Choose another name, or first choose Hand over or Unpin in that user's row.`,
+      USER_OWNS_SITE: ({ user, site }) =>
+        `${user} owns the site ${site}. First choose Hand over in this user's row, or Edit or Remove on the page of the site.`,
+      USER_HAS_PINS: ({ user, count = 0 }) => `${user} now has ${pins(count)}. Open Remove again to decide about them.`,
+      USER_CANNOT_OWN: ({ user }) => `Only a user with the role pin can be an owner, and ${user} is not one. Choose another.`,
+      KEY_NOT_FOUND: () => 'This key is unknown, or it is revoked already.',
+      KEY_NOT_ROTATABLE: () => 'This key has expired, or cannot be rotated any more. An administrator can choose New key under Users.',
+      ADMIN_KEY_NEEDED: () =>
+        'The first key must belong to an administrator and must not expire. Choose New key in the row of a user with the role admin.',
+      LAST_ADMIN_KEY: () => 'No administrator would have a key that never expires. First create one with New key under Users.',
+      PEERS_MAY_STAY_OPEN: ({ peers = '', count }) => {
+        const ids = peers.split(',');
+        const names = list(Number(count) > ids.length ? [...ids, 'others'] : ids);
+        return `These peers are offline or too old to check keys: ${names}. Start or upgrade them, or select "Go on" above.`;
+      },
+      NOT_CAUGHT_UP: () =>
+        'This peer has not caught up with its cluster. Start another peer. If the others are gone for good, choose Drain under Peers.',
+      SITE_EXISTS: ({ site }) => `The site ${site} exists already. Choose another name, or Edit on its page.`,
+      SITE_NOT_FOUND: () => 'This site does not exist, or it belongs to another user.',
+      SITE_FOLLOWS: ({ site, follow }) => `The site ${site} takes its versions from ${follow}. An administrator can end that with Edit.`,
+      HOST_TAKEN: ({ host, site }) => `${host} belongs to the site ${site}. First remove it there with Edit.`,
+      HOST_NOT_FOUND: ({ host }) => `${host} was removed meanwhile. Open Edit again.`,
+      TOO_MANY_VERSIONS: ({ limit }) => `The site has reached its limit of ${limit}. First remove some under Versions.`,
+      VERSION_NOT_FOUND: ({ site }) => `The site ${site} no longer has this version.`,
+      VERSION_SERVED: ({ site }) => `This is the live version of ${site}. First publish another, or choose "Roll back to this" on one.`,
+      SERVED_BY_SITE: ({ site }) =>
+        `This is the live content of the site ${site}. To unpin it all the same, choose Unpin on the pin's page.`,
+      LAST_COPIES: ({ peer, count = 0 }) =>
+        `While ${peer} is in maintenance, ${pins(count)} would have no copy. Raise the copies with Edit under Pins, or choose Drain.`,
+      OWNER_NEEDED: ({ users = '' }) => `Others have kept this content. Restore the pin of ${list(users.split(','))} under Removed pins.`,
+    } as Record<string, (facts: Names) => string>,
+  },
+
   columns: {
     actions: 'Actions',
     added: 'Added',
@@ -125,6 +164,13 @@ export const text = {
     missingUser: 'This is not a valid key. To sign in with a password, also enter your user name.',
     wrongPassword: 'Wrong user name or password.',
     wrongKey: 'This key is unknown, revoked or expired, or its user is suspended.',
+    lost: 'Lost your key?',
+    setting: 'Setting',
+    recovery: [
+      'Ask an administrator for a new key. If no administrator has one any more, set a password on one peer. ' +
+        'Put this into api.restapi in its service.json:',
+      'Restart that peer, and sign in to its console with this name and password. Then choose New key under Users.',
+    ],
     plain: 'This connection is not encrypted, so others on the network can read your password or key.',
   },
 
@@ -463,6 +509,8 @@ export const text = {
     retried: 'The failed copies will be retried.',
     unpin: 'Unpin',
     pinIt: 'Pin this CID',
+    pinAnew: 'Pin it without its options',
+    restoreMeaning: 'Restore brings it back with its name, copies, expiry and metadata.',
     history: 'History',
     editTitle: 'Edit pin',
     verify: 'Verify now',
@@ -642,6 +690,7 @@ export const text = {
     days: 'Days',
     key: 'Key',
     value: 'Value',
+    repeatedKey: 'A key is entered twice. It can have only one value.',
     addEntry: 'Add entry',
     removeEntry: (position: number) => `Remove entry ${position}`,
     more: 'More options',
@@ -750,6 +799,7 @@ export const text = {
     create: 'New user',
     remove: 'Remove',
     find: 'Find a user',
+    noMatch: (name: string) => rich`No user matches "${name}".`,
     role: 'Role',
     storage: 'Storage',
     ownPins: 'Your pins',
@@ -792,7 +842,7 @@ export const text = {
     expiring: (count: Count, listed: number) =>
       listed === 0 ? 'None of the pins expires.' : `The expiry of ${pins(count)} still applies. These expire first:`,
     unconfirmed: (peers: string[]) => named`These peers have not confirmed it, and accept the keys while they are cut off: ${list(peers)}.`,
-    forceSuspension: 'Go on although a peer does not answer, or runs IPFS Cluster 1.1.6',
+    force: 'Go on although a peer does not answer, or runs IPFS Cluster 1.1.6',
     usage: 'Usage',
     noUsage: 'No user stores anything yet.',
   },
@@ -829,6 +879,9 @@ export const text = {
     owner: 'Owner',
     ownerHint: 'The owner can publish and roll back. The versions count against their quota.',
     keep: 'Versions to keep',
+    dropsVersions: (count?: number) =>
+      `Saving removes ${count === undefined ? 'the oldest versions' : count === 1 ? 'the oldest version' : `the ${count} oldest versions`}. ` +
+      'You cannot roll back to a removed version, and its content is unpinned.',
     assetFallback: 'Serve the scripts and images of replaced versions for a day',
     wantsIpns: 'Give the site an IPNS name',
     ipnsName: 'IPNS name',
@@ -907,6 +960,9 @@ export const text = {
     createTitle: (user: string) => rich`New key for ${user}`,
     first: 'This is the first key. Once it exists, all APIs on all peers require credentials, so your scripts will need a key too.',
     once: 'Copy this key now. It will not be shown again.',
+    stored: 'I have stored this key in a safe place',
+    needed: 'You need it to sign in after you have closed this tab.',
+    noMatch: (name: string) => rich`No key belongs to a user that matches "${name}".`,
     forKubo: 'Command to use this cluster as a pinning service in Kubo',
     service: 'Pinning service address',
     serviceHint: 'Change this if users connect through a proxy or another port.',

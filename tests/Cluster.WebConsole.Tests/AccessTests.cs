@@ -157,6 +157,8 @@ public sealed class AccessTests(BrowserFixture browser)
         await tab.SeeAsync("so do the share links");
         await tab.PressAsync("Rotate", tab.Page.GetByRole(AriaRole.Dialog));
         await tab.SeeAsync("Copy this key now.");
+        await tab.PressAsync(tab.Field("I have stored this key in a safe place"), "Space");
+        await tab.ConfirmAsync("Close");
         await tab.LoadAsync("/pins");
         await Expect(tab.PinNames).ToHaveTextAsync(["draft"]);
         using var refused = await peer.Http.GetAsync(new Uri(peer.Rest, "version"));
@@ -212,6 +214,8 @@ public sealed class AccessTests(BrowserFixture browser)
         await tab.PressAsync("New key", tab.Row(name));
         await tab.PressAsync("Create key");
         var command = await tab.Dialog.GetByText("ipfs pin remote service add").InnerTextAsync();
+        if (role == "admin")
+            await tab.PressAsync(tab.Field("I have stored this key in a safe place"), "Space");
         await tab.ConfirmAsync("Close");
         return command.Split(' ');
     }

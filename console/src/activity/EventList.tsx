@@ -24,7 +24,7 @@ function EventTable({ events }: { events: Event[] }) {
     data?.statuses.some((status) => status.cid === cid && status.found) ? (
       <Absent>{text.restore.pinnedAgain}</Absent>
     ) : (
-      <RestoreButton cid={cid} />
+      mayManage.value && <RestoreButton cid={cid} />
     );
   return (
     <Table

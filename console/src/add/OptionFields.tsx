@@ -4,11 +4,14 @@ import { seesCluster, settings } from '../state/cluster';
 import { text } from '../text';
 import { Button } from '../ui/Button';
 import { NumberField, Select, TextField } from '../ui/fields';
+import { Status } from '../ui/Status';
 import type { DraftProps } from './draft';
 
 const words = text.options;
 
 function MetadataFields({ draft: { metadata }, onChange }: DraftProps) {
+  const keys = metadata.map(([key]) => key);
+  const isRepeated = (i: number) => keys[i] !== '' && keys.indexOf(keys[i] ?? '') < i;
   return (
     <fieldset class="field">
       <legend>{text.columns.metadata}</legend>
@@ -19,6 +22,7 @@ function MetadataFields({ draft: { metadata }, onChange }: DraftProps) {
             label={`${words.key} ${i + 1}`}
             placeholder={words.key}
             required={value !== ''}
+            error={isRepeated(i) ? words.repeatedKey : undefined}
             value={key}
             onChange={(typed) => onChange({ metadata: metadata.with(i, [typed, value]) })}
           />
@@ -33,6 +37,7 @@ function MetadataFields({ draft: { metadata }, onChange }: DraftProps) {
           <Button kind="quiet" icon={X} label={words.removeEntry(i + 1)} onClick={() => onChange({ metadata: metadata.toSpliced(i, 1) })} />
         </div>
       ))}
+      {keys.some((_, i) => isRepeated(i)) && <Status tone="bad">{words.repeatedKey}</Status>}
       <div>
         <Button kind="quiet" icon={Plus} onClick={() => onChange({ metadata: [...metadata, ['', '']] })}>
           {words.addEntry}

@@ -1,21 +1,28 @@
 import { text } from '../text';
+import { explain } from './refusals';
 
-/** A failed request. Status 0 means that no whole response came. */
+/** A failed request, whose message is in the words of the console. Status 0 means that no whole response came. */
 export class ApiError extends Error {
+  readonly remedy;
+
   constructor(
     readonly status: number,
-    message: string = text.connection.none(location.host),
+    /** The message of the peer. */
+    readonly original: string = text.connection.none(location.host),
     /** The name of the cause, such as RATE_LIMITED. */
     readonly reason = '',
+    metadata?: Record<string, string>,
   ) {
+    const { message, remedy } = explain({ message: original, reason, metadata });
     super(message);
+    this.remedy = remedy;
   }
 
   /** Reads an error. The REST API has no field for the cause, and sends it in a header. */
   static fromBody(status: number, body: string, cause = '') {
     try {
       const { message, details } = JSON.parse(body);
-      return new ApiError(status, String(message ?? body), String(details?.[0]?.reason ?? cause));
+      return new ApiError(status, String(message ?? body), String(details?.[0]?.reason ?? cause), details?.[0]?.metadata);
     } catch {
       // A reverse proxy responds with a page of its own.
       return new ApiError(status, text.connection.status(status));

@@ -1,6 +1,15 @@
 import { batch, signal } from '@preact/signals';
 
-type Message = { type: 'request' } | { type: 'token'; token: string } | { type: 'signOut' };
+type Message = { type: 'request' } | { type: 'token'; token: string; session: string };
+
+// A tab that shows another site gets no message. So the ID of the session is in the local storage, from which signing out removes it, and
+// each tab compares it with its own whenever it returns.
+let session = sessionStorage.getItem('session');
+const hasEnded = () => session !== null && session !== localStorage.getItem('session');
+if (session === null || hasEnded()) {
+  session = null;
+  sessionStorage.clear();
+}
 
 // Not a cookie: every other port of this host would receive it.
 export const token = signal(sessionStorage.getItem('token'));
@@ -8,36 +17,56 @@ export const needsSignIn = signal(false);
 
 const tabs = new BroadcastChannel('session');
 const broadcast = (message: Message) => tabs.postMessage(message);
+const offerToken = () => token.value && session && broadcast({ type: 'token', token: token.value, session });
+const requestToken = () => token.value || broadcast({ type: 'request' });
+let rejectedToken: string | null = null;
 
 tabs.onmessage = ({ data }: MessageEvent<Message>) => {
-  if (data.type === 'request' && token.value) broadcast({ type: 'token', token: token.value });
-  if (data.type === 'token' && !token.value && data.token !== rejectedToken) store(data.token);
-  if (data.type === 'signOut') leave();
+  if (data.type === 'request') offerToken();
+  else if (!token.value && data.token !== rejectedToken && data.session === localStorage.getItem('session')) join(data.token, data.session);
 };
-let rejectedToken: string | null = null;
-if (!token.value) broadcast({ type: 'request' });
+addEventListener('storage', () => (hasEnded() ? leave() : requestToken()));
+addEventListener('pageshow', ({ persisted }) => {
+  if (persisted && (hasEnded() || token.value !== sessionStorage.getItem('token'))) {
+    setToken(null);
+    location.reload();
+  }
+});
+requestToken();
 
-function store(value: string | null) {
-  if (value) sessionStorage.setItem('token', value);
-  else sessionStorage.removeItem('token');
+function setToken(value: string | null) {
   batch(() => {
     token.value = value;
     needsSignIn.value = !value;
   });
 }
 
+function join(value: string, id: string) {
+  session = id;
+  sessionStorage.setItem('session', id);
+  sessionStorage.setItem('token', value);
+  setToken(value);
+}
+
+function forget() {
+  sessionStorage.removeItem('token');
+  setToken(null);
+}
+
 function leave() {
-  store(null);
-  location.assign('/console');
+  forget();
+  location.replace('/console');
 }
 
 export function signIn(value: string) {
-  store(value);
-  broadcast({ type: 'token', token: value });
+  const id = localStorage.getItem('session') ?? String(Math.random());
+  localStorage.setItem('session', id);
+  join(value, id);
+  offerToken();
 }
 
 export function signOut() {
-  broadcast({ type: 'signOut' });
+  localStorage.removeItem('session');
   leave();
 }
 
@@ -45,5 +74,5 @@ export function signOut() {
 export function reject(sent: string | null) {
   if (sent !== token.peek()) return;
   rejectedToken = sent ?? rejectedToken;
-  store(null);
+  forget();
 }

@@ -52,7 +52,7 @@ function Entries({ cid, path, entries }: { cid: string; path: string; entries: C
           <Segments label={text.content.view} options={text.content.views} value={view} onChange={(view) => setQuery({ view }, true)} />
         </div>
       )}
-      <Paged key={view} items={entries} size={isGrid ? TILES_PER_PAGE : ROWS_PER_PAGE}>
+      <Paged name="entries" items={entries} size={isGrid ? TILES_PER_PAGE : ROWS_PER_PAGE}>
         {(page) => (
           <ul class={isGrid ? 'tiles' : 'entries'}>
             {page.map((entry) => (

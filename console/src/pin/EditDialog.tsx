@@ -1,27 +1,35 @@
-import { useState } from 'preact/hooks';
 import { fromPin, toOptions } from '../add/draft';
 import { OptionFields } from '../add/OptionFields';
 import { call } from '../api/client';
 import type { Pin } from '../api/schema';
 import { text } from '../text';
 import { FormDialog } from '../ui/FormDialog';
+import { useForm } from '../ui/useForm';
 
-const FIELD_GROUPS = [['name'], ['metadata'], ['minCopies', 'maxCopies'], ['expireTime']] as const;
+const FIELD_GROUPS = [['name'], ['minCopies', 'maxCopies'], ['expireTime']] as const;
 
-/** Sends only the options that were edited, so that it does not undo what another user has changed meanwhile. */
+/** Sends only the options and the metadata keys that were edited. */
 export function EditDialog({ pin }: { pin: Pin }) {
-  const [original] = useState(() => fromPin(pin));
-  const [draft, setDraft] = useState(original);
+  const form = useForm(fromPin(pin));
 
   async function save() {
-    const [before, options] = [toOptions(original), toOptions(draft)];
-    const edited = FIELD_GROUPS.filter((group) => group.some((field) => JSON.stringify(before[field]) !== JSON.stringify(options[field])));
-    if (edited.length > 0) await call('PinService/UpdatePin', { cid: pin.cid, options, updateMask: edited.flat().join() });
+    const [{ metadata: old, ...before }, { metadata, ...after }] = [toOptions(form.original), toOptions(form.values)];
+    const fields = FIELD_GROUPS.filter((group) => group.some((field) => before[field] !== after[field])).flat();
+    const set = Object.entries(metadata).filter(([key, value]) => old[key] !== value);
+    const removeMetadata = Object.keys(old).filter((key) => !Object.hasOwn(metadata, key));
+    if (fields.length + set.length + removeMetadata.length === 0) return;
+    await call('PinService/UpdatePin', {
+      cid: pin.cid,
+      // Without a mask, the peer would replace every option that is set.
+      ...(fields.length > 0 && { options: after, updateMask: fields.join() }),
+      setMetadata: Object.fromEntries(set),
+      removeMetadata,
+    });
   }
 
   return (
     <FormDialog title={text.pin.editTitle} attempt={text.attempts.save} confirm={text.save} action={save}>
-      <OptionFields draft={draft} onChange={(changed) => setDraft({ ...draft, ...changed })} />
+      <OptionFields draft={form.values} onChange={form.update} />
     </FormDialog>
   );
 }

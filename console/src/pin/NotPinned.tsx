@@ -6,25 +6,29 @@ import { mayPin, secondsSince, seesCluster } from '../state/cluster';
 import { useCall } from '../state/useCall';
 import { text } from '../text';
 import { Failure } from '../ui/Failure';
+import { Loading } from '../ui/Loaded';
 import { Empty } from '../ui/layout';
 
 export function NotPinned({ cid }: { cid: string }) {
-  const { data: removal, error, reload } = useCall('RemovedPinService/GetRemovedPin', seesCluster.value && { cid });
-  const actions = (
+  const { data: removal, error, reload } = useCall('RemovedPinService/GetRemovedPin', { cid });
+  // A new pin replaces the record of the removed one, so it is offered only when it is known whether there is one.
+  if (!removal && !error) return <Loading />;
+  const actions = mayPin.value && (
     <>
-      {mayPin.value && (
-        <a class="button primary" href={links.add({ cid })}>
-          {text.pin.pinIt}
+      {removal && <RestoreButton kind="primary" cid={cid} />}
+      {(removal || hasStatus(error, 404)) && (
+        <a class={removal ? 'button' : 'button primary'} href={links.add({ cid })}>
+          {removal ? text.pin.pinAnew : text.pin.pinIt}
         </a>
       )}
-      {removal && <RestoreButton cid={cid} />}
     </>
   );
   return (
     <div class="card">
       <Empty icon={PinOff} actions={actions}>
         {seesCluster.value ? text.pin.notPinned : text.pin.notYours}{' '}
-        {removal?.removeTime && text.pin.wasUnpinned(secondsSince(removal.removeTime), removal.remover)}
+        {removal?.removeTime && text.pin.wasUnpinned(secondsSince(removal.removeTime), removal.remover)}{' '}
+        {removal && mayPin.value && text.pin.restoreMeaning}
       </Empty>
       {error && !hasStatus(error, 404) && <Failure attempt={text.attempts.load} error={error} onRetry={reload} />}
     </div>

@@ -37,6 +37,20 @@ const labelOf = (pin: Pin) => visible(pin.name.slice(0, 200)) || pin.cid;
 /** Returns the users who keep a pin, or else the administrator who has made it. */
 export const ownersOf = (pin: Pin) => pin.owners.join(', ') || pin.author;
 
+/** Shows the entries that fit, and more of them on hover. */
+function MetadataCell({ pin }: { pin: Pin }) {
+  const entries = Object.entries(pin.metadata)
+    .slice(0, 10)
+    .map(([key, value]): [string, string] => [key.slice(0, 100), value.slice(0, 100)]);
+  return (
+    <td class="pin-metadata" title={entries.map((entry) => visible(entry.join('='))).join('\n')}>
+      <div>
+        <Tags entries={entries.slice(0, 3)} />
+      </div>
+    </td>
+  );
+}
+
 export const PinRow = ({ pin, position, status, showsOwner, isSelected, onSelect }: Props) => (
   <tr aria-rowindex={position} class={isSelected ? 'selected' : undefined}>
     <td class="choice">
@@ -61,13 +75,7 @@ export const PinRow = ({ pin, position, status, showsOwner, isSelected, onSelect
     <td class="pin-expires">
       <Time isInList value={pin.expireTime} absent={text.never} />
     </td>
-    <td class="pin-metadata">
-      <Tags
-        entries={Object.entries(pin.metadata)
-          .slice(0, 3)
-          .map(([key, value]) => [key.slice(0, 100), value.slice(0, 100)])}
-      />
-    </td>
+    <MetadataCell pin={pin} />
     <td class="pin-actions">
       <CopyButton label={text.pins.copyCid(labelOf(pin))} value={() => pin.cid} />
       <Button

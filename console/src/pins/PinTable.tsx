@@ -26,6 +26,7 @@ export function PinTable({ list, selection }: { list: PinWindow; selection: Sele
   const isShort = total <= MAX_ROWS || (next === undefined && offset === 0);
   // A cluster without users has no owners, and a user with the role pin sees only its own pins.
   const showsOwner = seesCluster.value && rows.some((pin) => ownersOf(pin) !== '');
+  const hasMetadata = rows.some((pin) => Object.keys(pin.metadata).length > 0);
   const selected = selection.cids.value;
   // Positions count from 1, which is the header.
   const firstPosition = Math.max(offset, 0) + 2;
@@ -34,7 +35,7 @@ export function PinTable({ list, selection }: { list: PinWindow; selection: Sele
       {statuses.error && !connectionError.value && (
         <Failure attempt={text.attempts.load} error={statuses.error} onRetry={statuses.reload} />
       )}
-      <table class="pins" aria-rowcount={next === undefined ? firstPosition + rows.length - 1 : -1}>
+      <table class={hasMetadata ? 'pins with-metadata' : 'pins'} aria-rowcount={next === undefined ? firstPosition + rows.length - 1 : -1}>
         <thead>
           <tr aria-rowindex={1}>
             <th scope="col" class="choice">

@@ -3,6 +3,7 @@ import { toError } from '../api/ApiError';
 import { call } from '../api/client';
 import type { ListPinsResponse, Pin } from '../api/schema';
 import { changes } from '../state/changes';
+import { revision } from '../state/polling';
 import { text } from '../text';
 import type { PinFilter, Rank } from './filter';
 import { MAX_CIDS } from './useStatuses';
@@ -31,6 +32,7 @@ interface State {
 export class PinWindow {
   readonly state = signal<State>({ rows: [], offset: 0, next: '', searched: 0, total: 0, omitted: 0, phase: 'idle' });
   readonly addedAtStart = changes.peek().added;
+  readonly revisionAtStart = revision.peek();
   private pages: ListPinsResponse[] = [];
   private direction: Direction = 'next';
   private running = new AbortController();
@@ -65,6 +67,26 @@ export class PinWindow {
   };
 
   stop = () => this.running.abort();
+
+  /** Loads the same part of the list into a new window, so that this one can be shown meanwhile. */
+  async renew(signal: AbortSignal) {
+    const fresh = new PinWindow(this.filter, this.rank);
+    signal.addEventListener('abort', fresh.stop);
+    const { offset, previous } = this.state.peek();
+    try {
+      // The token of the preceding page leads backward. Its response has the one that leads forward from the same place.
+      if (previous) fresh.update({ offset, previous, next: (await fresh.load(1, previous, signal)).nextPageToken });
+    } catch (error) {
+      fresh.update({ phase: 'stopped', error: toError(error) });
+    }
+    const endOf = ({ offset, rows }: State) => offset + rows.length;
+    while (!signal.aborted) {
+      await fresh.extend('next');
+      const [state, old] = [fresh.state.peek(), this.state.peek()];
+      if (state.phase !== 'idle' || state.next === undefined || endOf(state) >= endOf(old)) break;
+    }
+    return fresh;
+  }
 
   private async load(pageSize: number, pageToken: string | undefined, signal: AbortSignal) {
     const page = await call('PinService/ListPins', { ...this.filter, pageSize, pageToken }, signal);

@@ -1,9 +1,10 @@
 import { ArchiveRestore, RefreshCw, SearchX } from 'lucide';
-import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { useLayoutEffect, useMemo } from 'preact/hooks';
 import { useLocation } from 'preact-iso';
 import { links } from '../links';
 import { changes } from '../state/changes';
 import { seesCluster } from '../state/cluster';
+import { isLocked } from '../state/polling';
 import { text } from '../text';
 import { Button } from '../ui/Button';
 import { Failure } from '../ui/Failure';
@@ -11,13 +12,13 @@ import { Icon } from '../ui/Icon';
 import { Loading } from '../ui/Loaded';
 import { Empty, Page } from '../ui/layout';
 import { OwnUsage } from '../users/Usage';
-import { getOrder, getRank, toFilter } from './filter';
 import { NoPins, OnlySites } from './NoPins';
 import { PinFilters } from './PinFilters';
 import { PinTable } from './PinTable';
-import { PinWindow } from './PinWindow';
+import type { PinWindow } from './PinWindow';
 import { Selection } from './Selection';
 import { SelectionBar } from './SelectionBar';
+import { usePinWindow } from './usePinWindow';
 
 function SearchProgress({ list }: { list: PinWindow }) {
   const { rows, offset, next, searched, total, phase } = list.state.value;
@@ -30,20 +31,13 @@ function SearchProgress({ list }: { list: PinWindow }) {
   );
 }
 
-export function PinsPage() {
+export const PinsPage = () => (isLocked.value ? null : <PinList />);
+
+function PinList() {
   const { url, query } = useLocation();
-  const [generation, setGeneration] = useState(0);
-  const reload = () => setGeneration((last) => last + 1);
-  const list = useMemo(() => new PinWindow(toFilter(query), getRank(getOrder(query))), [url, generation]);
-  const selection = useMemo(() => new Selection(list.filter), [list]);
-  // A plain effect would send the request only after the empty page has been painted.
-  useLayoutEffect(() => {
-    void list.extend('next');
-    return () => {
-      list.stop();
-      selection.stop();
-    };
-  }, [list]);
+  const [list, reload] = usePinWindow();
+  const selection = useMemo(() => new Selection(list.filter), [url]);
+  useLayoutEffect(() => selection.stop, [selection]);
 
   const { rows, next, total, omitted, phase, error } = list.state.value;
   const isSearch = Boolean(query.query || query.status || query.peer || query.owner);
@@ -88,7 +82,7 @@ export function PinsPage() {
           <PinFilters hiddenSitePins={omitted} />
           {isSearch ? <SearchProgress list={list} /> : total > omitted && <small>{text.pins.total(total - omitted)}</small>}
         </div>
-        <SelectionBar selection={selection} onUnpinned={reload} />
+        <SelectionBar selection={selection} onUnpinned={selection.clear} />
         {rows.length > 0 ? (
           <PinTable list={list} selection={selection} />
         ) : next === undefined ? (

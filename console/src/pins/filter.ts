@@ -44,7 +44,7 @@ export const showsSites = ({ sites, status, peer }: Record<string, string>) => (
 export function toFilter(parameters: Record<string, string>): PinFilter {
   const { query = '', status = '', peer, owner } = parameters;
   return {
-    ...(query.endsWith('*') ? { namePrefix: query.slice(0, -1) } : { query }),
+    query,
     ...ORDERS.get(getOrder(parameters)),
     peer,
     owner,

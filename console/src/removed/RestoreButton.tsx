@@ -1,6 +1,6 @@
 import { Undo2 } from 'lucide';
 import { call } from '../api/client';
-import { mayManage } from '../state/cluster';
+import { mayPin } from '../state/cluster';
 import { text } from '../text';
 import { ActionButton } from '../ui/ActionButton';
 import { notify } from '../ui/Toast';
@@ -10,9 +10,9 @@ async function restore(cid: string) {
   notify(text.restore.done(1, contentUnconfirmed ? 1 : 0));
 }
 
-export const RestoreButton = ({ cid }: { cid: string }) =>
-  mayManage.value ? (
-    <ActionButton icon={Undo2} attempt={text.attempts.restore} action={() => restore(cid)}>
+export const RestoreButton = ({ cid, kind }: { cid: string; kind?: 'primary' }) =>
+  mayPin.value ? (
+    <ActionButton kind={kind} icon={Undo2} attempt={text.attempts.restore} action={() => restore(cid)}>
       {text.restore.start}
     </ActionButton>
   ) : null;

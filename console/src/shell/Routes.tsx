@@ -1,23 +1,12 @@
 import { Compass } from 'lucide';
 import { Route, Router } from 'preact-iso';
-import { ActivityPage } from '../activity/ActivityPage';
-import { AddPage } from '../add/AddPage';
 import { links } from '../links';
 import { OverviewPage } from '../overview/OverviewPage';
-import { PeerPage } from '../peers/PeerPage';
-import { PeersPage } from '../peers/PeersPage';
-import { PinPage } from '../pin/PinPage';
 import { PinsPage } from '../pins/PinsPage';
-import { ProblemsPage } from '../problems/ProblemsPage';
-import { RemovedPinsPage } from '../removed/RemovedPinsPage';
-import { SitePage } from '../sites/SitePage';
-import { SitesPage } from '../sites/SitesPage';
 import { mayManage, mayPin, seesCluster } from '../state/cluster';
 import { text } from '../text';
 import { Empty, Page } from '../ui/layout';
-import { OwnKeysPage } from '../users/OwnKeysPage';
-import { UsagePage } from '../users/UsagePage';
-import { UsersPage } from '../users/UsersPage';
+import { later } from './later';
 
 const NoPage = () => (
   <Page title={text.noPage.title}>
@@ -40,18 +29,18 @@ export const Routes = () => (
   <Router>
     <Route path={links.overview} component={seesCluster.value ? OverviewPage : PinsPage} />
     <Route path={links.pins()} component={PinsPage} />
-    <Route path={links.removedPins} component={RemovedPinsPage} />
-    <Route path={`${links.pins()}/:cid`} component={PinPage} />
-    <Route path={links.problems} component={seesCluster.value ? ProblemsPage : NoPage} />
-    <Route path={links.peers} component={seesCluster.value ? PeersPage : NoPage} />
-    <Route path={`${links.peers}/:id`} component={seesCluster.value ? PeerPage : NoPage} />
-    <Route path={links.activity()} component={ActivityPage} />
-    <Route path={links.add()} component={mayPin.value ? AddPage : NoPage} />
-    <Route path={links.users} component={mayManage.value ? UsersPage : NoPage} />
-    <Route path={links.ownKeys} component={OwnKeysPage} />
-    <Route path={links.usage} component={seesCluster.value ? UsagePage : NoPage} />
-    <Route path={links.sites} component={SitesPage} />
-    <Route path={`${links.sites}/:id`} component={SitePage} />
+    <Route path={links.removedPins} component={later('RemovedPinsPage')} />
+    <Route path={`${links.pins()}/:cid`} component={later('PinPage')} />
+    <Route path={links.problems} component={seesCluster.value ? later('ProblemsPage') : NoPage} />
+    <Route path={links.peers} component={seesCluster.value ? later('PeersPage') : NoPage} />
+    <Route path={`${links.peers}/:id`} component={seesCluster.value ? later('PeerPage') : NoPage} />
+    <Route path={links.activity()} component={later('ActivityPage')} />
+    <Route path={links.add()} component={mayPin.value ? later('AddPage') : NoPage} />
+    <Route path={links.users} component={mayManage.value ? later('UsersPage') : NoPage} />
+    <Route path={links.ownKeys} component={later('OwnKeysPage')} />
+    <Route path={links.usage} component={seesCluster.value ? later('UsagePage') : NoPage} />
+    <Route path={links.sites} component={later('SitesPage')} />
+    <Route path={`${links.sites}/:id`} component={later('SitePage')} />
     <Route default component={NoPage} />
   </Router>
 );

@@ -2,10 +2,13 @@ import { useLayoutEffect } from 'preact/hooks';
 import { useLocation } from 'preact-iso';
 import { useFileDrop } from '../add/useFileDrop';
 import { isFollower } from '../state/cluster';
+import { isLocked } from '../state/polling';
+import { useScrollRestoration } from '../state/visits';
 import { text } from '../text';
 import { closeDialog, DialogHost } from '../ui/Dialog';
 import { Notice } from '../ui/Status';
 import { Toast } from '../ui/Toast';
+import { OwnSecretDialog } from '../users/SecretDialog';
 import { ConnectionBanner } from './ConnectionBanner';
 import { Navigation } from './Navigation';
 import { PageBoundary } from './PageBoundary';
@@ -18,9 +21,11 @@ export function Shell() {
   const { url } = useLocation();
   const dropHint = useFileDrop();
   useShortcuts();
+  useScrollRestoration();
   useLayoutEffect(closeDialog, [url]);
+  // While the console is locked, the pages have no data but keep what was typed.
   return (
-    <div class="shell">
+    <div class="shell" hidden={isLocked.value}>
       <Navigation />
       <TopBar />
       <main class="stack">
@@ -33,6 +38,7 @@ export function Shell() {
       </main>
       {dropHint && <div class="drop-cover">{dropHint}</div>}
       <DialogHost />
+      <OwnSecretDialog />
       <Toast />
     </div>
   );

@@ -4,6 +4,7 @@ import { send } from '../api/client';
 import { signIn } from '../api/session';
 import { text } from '../text';
 import { Button } from '../ui/Button';
+import { Copyable } from '../ui/Copyable';
 import { Failure } from '../ui/Failure';
 import { PasswordField, TextField } from '../ui/fields';
 import { Notice } from '../ui/Status';
@@ -61,6 +62,14 @@ export function SignInForm() {
       <Button kind="primary" isBlocked={isBusy}>
         {text.signIn.title}
       </Button>
+      <details>
+        <summary>{text.signIn.lost}</summary>
+        <div class="stack">
+          <p>{text.signIn.recovery[0]}</p>
+          <Copyable name={text.signIn.setting} value={'"basic_auth_credentials": { "NAME": "PASSWORD" }'} />
+          <p>{text.signIn.recovery[1]}</p>
+        </div>
+      </details>
     </form>
   );
 }

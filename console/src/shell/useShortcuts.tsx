@@ -2,6 +2,7 @@ import { useLayoutEffect } from 'preact/hooks';
 import { useLocation } from 'preact-iso';
 import { links } from '../links';
 import { mayPin } from '../state/cluster';
+import { isLocked } from '../state/polling';
 import { shortcuts } from '../state/preferences';
 import { openDialog } from '../ui/Dialog';
 import { AccountDialog } from './AccountDialog';
@@ -12,7 +13,7 @@ export function useShortcuts() {
   useLayoutEffect(() => {
     function handle(event: KeyboardEvent) {
       const isTyping = document.querySelector('dialog[open], :is(input:not([type=checkbox]), textarea, select):focus');
-      if (shortcuts.value !== 'on' || isTyping || event.ctrlKey || event.metaKey || event.altKey) return;
+      if (shortcuts.value !== 'on' || isTyping || isLocked.value || event.ctrlKey || event.metaKey || event.altKey) return;
       const section = sections.value[Number(event.key) - 1];
       if (section) route(section.href);
       else if (event.key === 'a' && mayPin.value) route(links.add());

@@ -1,10 +1,11 @@
 import { batch, computed, effect, signal } from '@preact/signals';
 import { toError } from '../api/ApiError';
 import { call } from '../api/client';
+import { peerNames } from '../api/refusals';
 import type { Overview } from '../api/schema';
-import { token } from '../api/session';
+import { needsSignIn, token } from '../api/session';
 import { shortId } from '../format';
-import { isActive, poll, revision } from './polling';
+import { isActive, isLocked, poll, revision } from './polling';
 
 const TIMEOUT = 15_000;
 
@@ -39,15 +40,27 @@ let clockOffset = 0;
 export const now = () => Date.now() + clockOffset;
 export const secondsSince = (time: string) => Math.max(0, now() - Date.parse(time)) / 1000;
 
+function lock() {
+  batch(() => {
+    isLocked.value = true;
+    overview.value = undefined;
+  });
+}
+
 async function load(cancel: AbortSignal) {
   const brief = !settings.value;
   const next = await call('OverviewService/GetOverview', { brief }, AbortSignal.any([cancel, AbortSignal.timeout(TIMEOUT)]));
   const user = settings.value?.caller?.user;
-  // The next user must not find the pages and forms of the last.
-  if (user && user !== next.caller?.user) return location.reload();
+  // Only a new page is sure to have nothing that the last caller has loaded or typed. The first key turns an anonymous caller into a user.
+  if (!brief && (role.value !== next.caller?.role || (user && user !== next.caller?.user))) {
+    lock();
+    return location.reload();
+  }
+  for (const { id, name } of next.peers) peerNames.set(id, name);
   if (next.createTime) clockOffset = Date.parse(next.createTime) - Date.now();
   batch(() => {
     settings.value = next;
+    isLocked.value = false;
     connectionError.value = undefined;
     overview.value = brief || !seesCluster.value ? undefined : next;
   });
@@ -55,6 +68,9 @@ async function load(cancel: AbortSignal) {
 }
 
 export function watchOverview() {
+  effect(() => {
+    if (needsSignIn.value) lock();
+  });
   effect(() => {
     void [revision.value, token.value];
     if (!isActive.value) return;

@@ -15,6 +15,9 @@ addEventListener('pageshow', () => {
 /** A hidden tab asks the peer for nothing. */
 export const isActive = computed(() => isVisible.value && !needsSignIn.value);
 
+/** Whether the caller is unknown: at the start, and from the end of a session until the same caller is back. Nothing stays loaded then. */
+export const isLocked = signal(true);
+
 /** Counts the changes made here. Each makes all live views load again. */
 export const revision = signal(0);
 export const refresh = () => {

@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { toError } from '../api/ApiError';
 import { call, type Method, type RequestOf, type ResponseOf } from '../api/client';
 import { token } from '../api/session';
-import { isActive, poll, revision } from './polling';
+import { isActive, isLocked, poll, revision } from './polling';
 
 export interface Query<T> {
   data?: T;
@@ -14,16 +14,17 @@ export interface Query<T> {
 export function useTask<T>(key: string, task: ((signal: AbortSignal) => Promise<T>) | false, interval = 0): Query<T> {
   const [state, setState] = useState<{ key?: string; data?: T; error?: Error }>({});
   const [attempt, setAttempt] = useState(0);
-  const isPaused = interval > 0 && !isActive.value;
+  const isPaused = isLocked.value || (interval > 0 && !isActive.value);
   useEffect(() => {
+    if (isLocked.value) setState({});
     if (task === false || isPaused) return;
     return poll(
       async (signal) => setState({ key, data: await task(signal) }),
       (error) => setState((last) => ({ key, data: last.key === key ? last.data : undefined, error: toError(error) })),
       interval,
     );
-  }, [key, attempt, isPaused, token.value, interval > 0 && revision.value]);
-  return { ...(state.key === key ? state : {}), reload: () => setAttempt(attempt + 1) };
+  }, [key, attempt, isPaused, isLocked.value, token.value, interval > 0 && revision.value]);
+  return { ...(state.key === key && !isLocked.value ? state : {}), reload: () => setAttempt(attempt + 1) };
 }
 
 /** Calls a method as such a task, unless the request is false. */

@@ -1,6 +1,7 @@
 import { signal } from '@preact/signals';
 import type { ComponentChildren, VNode } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
+import { isLocked } from '../state/polling';
 import { text } from '../text';
 import { Button } from './Button';
 
@@ -24,18 +25,19 @@ export function Dialog({ title, children, isRequired }: Props & { isRequired?: b
   const id = useId();
   useLayoutEffect(() => {
     const dialog = element.current;
-    if (!dialog) return;
+    // The dialog makes way for the sign-in form, and returns with what was typed.
+    if (!dialog || isLocked.value) return;
     dialog.showModal();
     return () => {
       dialog.onclose = null;
       // Gives the focus back to the button that opened it.
       dialog.close();
     };
-  }, []);
+  }, [isLocked.value]);
   useLayoutEffect(() => {
     const dialog = element.current;
-    if (dialog) dialog.onclose = isRequired ? () => dialog.showModal() : closeDialog;
-  }, [isRequired]);
+    if (dialog && !isLocked.value) dialog.onclose = () => dialog.open || (isRequired ? dialog.showModal() : closeDialog());
+  }, [isRequired, isLocked.value]);
   return (
     <dialog ref={element} aria-labelledby={id}>
       <h2 id={id}>{title}</h2>

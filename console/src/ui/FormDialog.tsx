@@ -1,4 +1,5 @@
 import type { ComponentChildren } from 'preact';
+import { useRef } from 'preact/hooks';
 import { text } from '../text';
 import { Button } from './Button';
 import { closeDialog, currentDialog, Dialog } from './Dialog';
@@ -19,6 +20,9 @@ interface Props {
 
 /** Asks before a change, and stays open until it has succeeded or failed. */
 export function FormDialog({ title, children, attempt, confirm, isDangerous, isBlocked, action, onStop }: Props) {
+  const form = useRef<HTMLFormElement>(null);
+  // A retry must pass the same checks as the button does.
+  const retry = () => isBlocked || form.current?.requestSubmit();
   const { run, isBusy, error } = useAction(async () => {
     const own = currentDialog.value;
     await action();
@@ -26,9 +30,9 @@ export function FormDialog({ title, children, attempt, confirm, isDangerous, isB
   });
   return (
     <Dialog title={title} isRequired={isBusy}>
-      <form class="stack" onSubmit={run}>
+      <form ref={form} class="stack" onSubmit={run}>
         {children}
-        {error && <Failure attempt={attempt} error={error} onRetry={run} />}
+        {error && <Failure attempt={attempt} error={error} onRetry={retry} />}
         <div class="row end">
           {isBusy && onStop ? (
             <Button onClick={onStop}>{text.stop}</Button>

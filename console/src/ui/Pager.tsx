@@ -1,12 +1,16 @@
+import { signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
+import { useKept } from '../state/visits';
 import { text } from '../text';
 import { Button } from './Button';
 
-/** Remembers the way back through a list whose tokens only lead forward. */
-export function usePages() {
-  const [tokens, setTokens] = useState<string[]>([]);
-  return { token: tokens.at(-1) ?? '', tokens, setTokens };
+/** Remembers the way back through a list whose tokens only lead forward. With a name, Back returns to the page that was left. */
+export function usePages(name?: string) {
+  const tokens = useKept(name, () => signal<string[]>([]));
+  const setTokens = (changed: string[]) => {
+    tokens.value = changed;
+  };
+  return { token: tokens.value.at(-1) ?? '', tokens: tokens.value, setTokens };
 }
 
 export function Pager({ pages: { tokens, setTokens }, next }: { pages: ReturnType<typeof usePages>; next?: string }) {
@@ -23,9 +27,16 @@ export function Pager({ pages: { tokens, setTokens }, next }: { pages: ReturnTyp
   );
 }
 
+interface PagedProps<T> {
+  name?: string;
+  items: T[];
+  size: number;
+  children: (page: T[]) => ComponentChildren;
+}
+
 /** Shows a list that is loaded whole in pages. */
-export function Paged<T>({ items, size, children }: { items: T[]; size: number; children: (page: T[]) => ComponentChildren }) {
-  const pages = usePages();
+export function Paged<T>({ name, items, size, children }: PagedProps<T>) {
+  const pages = usePages(name);
   const end = Number(pages.token) + size;
   return (
     <>

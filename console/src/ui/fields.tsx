@@ -34,11 +34,13 @@ const bind = ({ value, onChange }: Props<string>) => ({
   onInput: (event: { currentTarget: { value: string } }) => onChange(event.currentTarget.value),
 });
 
-export const TextField = (props: Props<string> & { required?: boolean; placeholder?: string; autocomplete?: string }) => (
+export const TextField = (props: Props<string> & { required?: boolean; placeholder?: string; autocomplete?: string; error?: string }) => (
   <Field {...props}>
     {(identity) => (
       <input
         type="text"
+        ref={(input) => input?.setCustomValidity(props.error ?? '')}
+        aria-invalid={props.error ? true : undefined}
         {...identity}
         {...bind(props)}
         required={props.required}

@@ -1,22 +1,26 @@
 import { useState } from 'preact/hooks';
+import { hasCause } from '../api/ApiError';
 import { call } from '../api/client';
-import { signIn, token } from '../api/session';
+import { token } from '../api/session';
 import { text } from '../text';
-import { openDialog } from '../ui/Dialog';
 import { FormDialog } from '../ui/FormDialog';
-import { Select, TextField } from '../ui/fields';
+import { Checkbox, Select, TextField } from '../ui/fields';
 import { Notice } from '../ui/Status';
-import { SecretDialog } from './SecretDialog';
+import { showSecret } from './SecretDialog';
 
 export function KeyDialog({ user, isFirst }: { user: string; isFirst: boolean }) {
   const [label, setLabel] = useState('');
   const [ttl, setTtl] = useState('');
+  // Undefined until the peer has asked for it.
+  const [force, setForce] = useState<boolean>();
 
   async function create() {
-    const created = await call('UserService/CreateKey', { user, label, ttl: ttl || undefined });
-    openDialog(<SecretDialog created={created} />);
+    const created = await call('UserService/CreateKey', { user, label, ttl: ttl || undefined, force }).catch((error) => {
+      if (hasCause(error, 'PEERS_MAY_STAY_OPEN')) setForce(false);
+      throw error;
+    });
     // The first key closes the API to this page too.
-    if (created.first && !token.value) signIn(created.secret);
+    showSecret(created, created.first && !token.value);
   }
 
   return (
@@ -24,6 +28,7 @@ export function KeyDialog({ user, isFirst }: { user: string; isFirst: boolean })
       {isFirst && <Notice tone="warning">{text.keys.first}</Notice>}
       <TextField label={text.keys.label} hint={text.keys.labelHint} value={label} onChange={setLabel} />
       <Select label={text.columns.expires} options={text.expiries} value={ttl} onChange={setTtl} />
+      {force !== undefined && <Checkbox label={text.users.force} value={force} onChange={setForce} />}
     </FormDialog>
   );
 }

@@ -29,9 +29,9 @@ const RevokeDialog = ({ id, label, user }: Key) => (
 export const UnknownUses = ({ peers = [] }: { peers?: string[] }) =>
   peers.length > 0 ? <p class="toolbar muted">{text.keys.unknownUses(peers.map((id) => peerName(id)))}</p> : null;
 
-export function KeyTable({ keys }: { keys: Key[] }) {
+export function KeyTable({ keys, search }: { keys: Key[]; search?: string }) {
   const inUse = useCall('UserService/GetCaller', {}).data?.key?.id;
-  if (keys.length === 0) return <Empty icon={KeyRound}>{text.keys.none}</Empty>;
+  if (keys.length === 0) return <Empty icon={KeyRound}>{search ? text.keys.noMatch(search) : text.keys.none}</Empty>;
   return (
     <Table
       rows={keys}

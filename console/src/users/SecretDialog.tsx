@@ -1,21 +1,25 @@
-import { useState } from 'preact/hooks';
+import { signal } from '@preact/signals';
+import { useEffect, useState } from 'preact/hooks';
 import type { CreateKeyResponse } from '../api/schema';
+import { signIn } from '../api/session';
 import { isLoopback } from '../links';
 import { peerName, settings } from '../state/cluster';
+import { isLocked } from '../state/polling';
 import { text } from '../text';
+import { Button } from '../ui/Button';
 import { Copyable } from '../ui/Copyable';
-import { InfoDialog } from '../ui/Dialog';
-import { TextField } from '../ui/fields';
+import { Dialog, InfoDialog, openDialog } from '../ui/Dialog';
+import { Checkbox, TextField } from '../ui/fields';
 import { Notice } from '../ui/Status';
 
 const quoteForShell = (value: string) => (/^[\w:/.-]+$/.test(value) ? value : `'${value.replaceAll("'", "'\\''")}'`);
 
-export function SecretDialog({ created: { key, secret, unprotectedPeers } }: { created: CreateKeyResponse }) {
+function Secret({ secret, unprotectedPeers }: CreateKeyResponse) {
   const listener = settings.value?.pinningServiceUrl ?? '';
   const [url, setUrl] = useState(listener.replace(/\/\/(0\.0\.0\.0|\[::\])/, `//${location.hostname}`));
   const hint = !listener ? text.keys.noService : isLoopback(url) ? text.keys.localService : text.keys.serviceHint;
   return (
-    <InfoDialog title={text.keys.createTitle(key?.user ?? '')}>
+    <>
       <Notice tone="warning">{text.keys.once}</Notice>
       <div class="field">
         <h3>{text.keys.key}</h3>
@@ -27,6 +31,55 @@ export function SecretDialog({ created: { key, secret, unprotectedPeers } }: { c
       </div>
       <TextField label={text.keys.service} hint={hint} value={url} onChange={setUrl} />
       {unprotectedPeers.length > 0 && <Notice tone="warning">{text.keys.unprotected(unprotectedPeers.map((id) => peerName(id)))}</Notice>}
-    </InfoDialog>
+    </>
   );
 }
+
+const titleOf = ({ key }: CreateKeyResponse) => text.keys.createTitle(key?.user ?? '');
+
+/** A key without which its user would be locked out. Its dialog outlasts Escape and Back, unlike the others. */
+const unstored = signal<CreateKeyResponse | undefined>(undefined);
+
+/** Shows a new key. If it is the caller's own from now on, the console signs in with it and asks whether it is stored. */
+export function showSecret(created: CreateKeyResponse, isOwn: boolean) {
+  if (isOwn) {
+    unstored.value = created;
+    signIn(created.secret);
+  } else {
+    openDialog(
+      <InfoDialog title={titleOf(created)}>
+        <Secret {...created} />
+      </InfoDialog>,
+    );
+  }
+}
+
+function StoreDialog(created: CreateKeyResponse) {
+  const [isStored, setStored] = useState(false);
+  useEffect(() => {
+    const warn = (event: Event) => isLocked.value || event.preventDefault();
+    addEventListener('beforeunload', warn);
+    return () => removeEventListener('beforeunload', warn);
+  }, []);
+  const close = () => {
+    unstored.value = undefined;
+  };
+  return (
+    <Dialog title={titleOf(created)} isRequired>
+      <div class="stack">
+        <Secret {...created} />
+        <div>
+          <Checkbox label={text.keys.stored} value={isStored} onChange={setStored} />
+          <p class="muted">{text.keys.needed}</p>
+        </div>
+        <div class="row end closing">
+          <Button isBlocked={!isStored} onClick={close}>
+            {text.close}
+          </Button>
+        </div>
+      </div>
+    </Dialog>
+  );
+}
+
+export const OwnSecretDialog = () => (unstored.value ? <StoreDialog {...unstored.value} /> : null);

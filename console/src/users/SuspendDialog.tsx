@@ -42,7 +42,7 @@ export function SuspendDialog({ name }: { name: string }) {
           </>
         )}
       </Loaded>
-      {(force || preview.error) && <Checkbox label={text.users.forceSuspension} value={force} onChange={setForce} />}
+      {(force || preview.error) && <Checkbox label={text.users.force} value={force} onChange={setForce} />}
     </FormDialog>
   );
 }

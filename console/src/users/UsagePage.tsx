@@ -18,7 +18,7 @@ export function UsagePage() {
             users.length === 0 ? (
               <Empty icon={Users}>{text.users.noUsage}</Empty>
             ) : (
-              <Paged size={25} items={users}>
+              <Paged name="usage" size={25} items={users}>
                 {(page) => <UserTable users={page} isFirstKey={false} />}
               </Paged>
             )

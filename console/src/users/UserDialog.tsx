@@ -6,36 +6,37 @@ import { text } from '../text';
 import { FormDialog } from '../ui/FormDialog';
 import { Checkbox, NumberField, Select, TextField } from '../ui/fields';
 import { Notice } from '../ui/Status';
+import { useForm } from '../ui/useForm';
 
 /** The size of each field's unit: gigabytes and hours are typed, bytes and seconds are sent. */
 const UNITS = { maxPins: 1, maxBytes: 1e9, maxReplication: 1, fetchTimeout: 3600, maxRequestsPerSecond: 1 };
 type Limit = keyof typeof UNITS;
 
+const LIMITS = Object.keys(UNITS) as Limit[];
+
+function toFields(user?: User) {
+  const fields = LIMITS.map((limit) => [limit, String(Number.parseFloat(String(user?.limits?.[limit])) / UNITS[limit] || '')]);
+  return Object.fromEntries(fields) as Record<Limit, string>;
+}
+
 /** Changes a user, or without one creates it. */
 export function UserDialog({ user, removed }: { user?: User; removed?: User[] }) {
   const [name, setName] = useState(user?.name ?? '');
-  const [role, setRole] = useState<UserRole>(user?.role ?? (token.value ? 'USER_ROLE_PIN' : 'USER_ROLE_ADMIN'));
-  const [typed, setTyped] = useState<Partial<Record<Limit, string>>>({});
+  const form = useForm({ role: user?.role ?? (token.value ? 'USER_ROLE_PIN' : 'USER_ROLE_ADMIN'), ...toFields(user) });
+  const { role } = form.values;
   const [adoptedName, setAdoptedName] = useState('');
   const namesake = removed?.find((each) => each.name === name.trim());
   const adoptPins = adoptedName === namesake?.name;
   const keepsLimits =
     role !== 'USER_ROLE_PIN' && [user?.limits?.maxPins, user?.limits?.maxBytes, user?.limits?.maxReplication].some(Number);
-  const shown = (role === 'USER_ROLE_PIN' ? Object.keys(UNITS) : ['maxRequestsPerSecond']) as Limit[];
-  const field = (limit: Limit) => typed[limit] ?? String(Number.parseFloat(String(user?.limits?.[limit])) / UNITS[limit] || '');
-  const value = (limit: Limit) => Math.round(Number(field(limit)) * UNITS[limit]);
+  const shown: Limit[] = role === 'USER_ROLE_PIN' ? LIMITS : ['maxRequestsPerSecond'];
 
-  function save() {
-    const pinLimits = {
-      maxPins: String(value('maxPins')),
-      maxBytes: String(value('maxBytes')),
-      maxReplication: value('maxReplication'),
-      fetchTimeout: `${value('fetchTimeout')}s`,
-    };
-    // The peer keeps the limits that are not sent.
-    const limits = { maxRequestsPerSecond: value('maxRequestsPerSecond'), ...(role === 'USER_ROLE_PIN' ? pinLimits : {}) };
-    const request = { name: name.trim(), role, limits };
-    return user ? call('UserService/UpdateUser', request) : call('UserService/CreateUser', { ...request, adoptPins });
+  async function save() {
+    const edited = shown.filter((limit) => form.isChanged(limit));
+    const toAmount = (limit: Limit) => Math.round(Number(form.values[limit]) * UNITS[limit]);
+    const limits = Object.fromEntries(edited.map((limit) => [limit, `${toAmount(limit)}${limit === 'fetchTimeout' ? 's' : ''}`]));
+    if (!user) await call('UserService/CreateUser', { name: name.trim(), role, limits, adoptPins });
+    else if (form.isChanged('role', ...edited)) await call('UserService/UpdateUser', { name, role: form.changes.role, limits });
   }
 
   return (
@@ -58,7 +59,7 @@ export function UserDialog({ user, removed }: { user?: User; removed?: User[] })
         hint={text.users.rights[role]}
         options={text.users.roles}
         value={role}
-        onChange={(chosen) => setRole(chosen as UserRole)}
+        onChange={(chosen) => form.update({ role: chosen as UserRole })}
       />
       {keepsLimits && <p class="muted">{text.users.limitsKept}</p>}
       <div class="fields">
@@ -68,8 +69,7 @@ export function UserDialog({ user, removed }: { user?: User; removed?: User[] })
             label={text.users.limits[limit]}
             placeholder={text.users.noLimit}
             step={UNITS[limit] > 1 ? 'any' : undefined}
-            value={field(limit)}
-            onChange={(next) => setTyped({ ...typed, [limit]: next })}
+            {...form.bind(limit)}
           />
         ))}
       </div>

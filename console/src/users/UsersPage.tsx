@@ -1,4 +1,4 @@
-import { UserPlus, Users } from 'lucide';
+import { SearchX, UserPlus, Users } from 'lucide';
 import { token } from '../api/session';
 import { useCall } from '../state/useCall';
 import { useUrlQuery } from '../state/useUrlQuery';
@@ -22,8 +22,9 @@ export function UsersPage() {
   const [{ name = '' }, setQuery] = useUrlQuery();
   const users = useCall('UserService/ListUsers', {}, 15_000);
   const keys = useCall('UserService/ListKeys', {}, 15_000);
-  const matches = (user: string) => user.toLowerCase().includes(name.toLowerCase());
+  const matches = (user: string) => user.toLowerCase().includes(name.trim().toLowerCase());
   const all = [...(users.data?.users ?? []), ...(users.data?.removedUsers ?? [])];
+  const found = all.filter((user) => matches(user.name));
   const isEmpty = all.length === 0;
   return (
     <Page
@@ -58,20 +59,24 @@ export function UsersPage() {
                     onChange={(typed) => setQuery({ name: typed }, true)}
                   />
                 </div>
-                <Paged key={name} size={PAGE_SIZE} items={all.filter((user) => matches(user.name))}>
-                  {(page) => <UserTable users={page} isFirstKey={!data.credentialsRequired} />}
-                </Paged>
+                {found.length === 0 ? (
+                  <Empty icon={SearchX}>{text.users.noMatch(name)}</Empty>
+                ) : (
+                  <Paged name="users" size={PAGE_SIZE} items={found}>
+                    {(page) => <UserTable users={page} isFirstKey={!data.credentialsRequired} />}
+                  </Paged>
+                )}
               </>
             )
           }
         </Loaded>
       </div>
-      {!isEmpty && (
+      {found.length > 0 && (
         <Card title={text.keys.title} actions={<Button onClick={() => openDialog(<LeakedKeyDialog />)}>{text.keys.leaked}</Button>}>
           <Loaded query={keys}>
             {(data) => (
-              <Paged key={name} size={PAGE_SIZE} items={data.keys.filter((key) => matches(key.user))}>
-                {(page) => <KeyTable keys={page} />}
+              <Paged name="keys" size={PAGE_SIZE} items={data.keys.filter((key) => matches(key.user))}>
+                {(page) => <KeyTable keys={page} search={name.trim()} />}
               </Paged>
             )}
           </Loaded>

@@ -1,0 +1,33 @@
+import { shortId } from '../format';
+import { links } from '../links';
+import { text } from '../text';
+
+type Facts = Record<string, string>;
+
+/** An error as the API reports it, for a call or for one item of a batch. */
+export interface Refusal {
+  message: string;
+  reason: string;
+  metadata?: Facts;
+}
+
+/** The names of the peers by their IDs, as far as the caller may see them. */
+export const peerNames = new Map<string, string>();
+
+const PEER_ID = /\b(12D3KooW\w{44}|16Uiu2HA\w{45}|Qm\w{44})\b/g;
+const nameOf = (id: string) => peerNames.get(id) || (id.startsWith('Qm') ? id : shortId(id));
+
+/** Returns the link to the page that has the control for a refusal, unless that is the page on which it is met. */
+function findRemedy(reason: string, { site, users }: Facts) {
+  if (site && ['USER_OWNS_SITE', 'SITE_EXISTS', 'HOST_TAKEN', 'SERVED_BY_SITE'].includes(reason))
+    return { href: links.site(site), title: text.refusals.showSite };
+  return users ? { href: links.removedPins, title: text.restore.title } : undefined;
+}
+
+/** Puts a refusal into the words of the console. The peer's own message advises commands, and has IDs instead of names. */
+export function explain({ message, reason, metadata = {} }: Refusal) {
+  const sentence = text.refusals.causes[reason];
+  // An upload reports only the cause, and a sentence cannot do without its facts.
+  const isComplete = sentence && (sentence.length === 0 || Object.keys(metadata).length > 0);
+  return { message: (isComplete ? sentence(metadata) : message).replace(PEER_ID, nameOf), remedy: findRemedy(reason, metadata) };
+}
