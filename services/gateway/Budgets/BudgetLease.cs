@@ -31,8 +31,8 @@ internal sealed class BudgetLease(RequestBudgets budgets, TimeProvider timeProvi
     /// <summary>The user of the request, whatever its role. Requests without credentials are one party.</summary>
     public string Party { get => field ?? Owner ?? string.Empty; init; }
 
-    /// <summary>Whether the request is known to transfer little, so that it will soon return its slot.</summary>
-    public bool IsShort { get; set; }
+    /// <summary>The bytes that the request transfers; null if that is unknown. A short one will soon return its slot.</summary>
+    public long? Length { get; set; }
 
     /// <summary>The reading of a monotonic clock.</summary>
     public TimeSpan Now => timeProvider.GetElapsedTime(0);

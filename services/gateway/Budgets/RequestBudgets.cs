@@ -12,10 +12,10 @@ internal sealed class RequestBudgets(MemoryBudget memory)
 
     public SharedBudget Lists { get; init; } = WithReserve(memory.Lists, "concurrent lists");
 
-    public SharedBudget Uploads { get; init; } = WithReserve(memory.Uploads, "concurrent uploads");
+    public SharedBudget Uploads { get; init; } = ForUploads(memory.Uploads, "concurrent uploads");
 
     /// <summary>The queues of the uploads. On a small machine they run out before the number of uploads does.</summary>
-    public SharedBudget UploadBytes { get; } = WithReserve(memory.UploadBytes, "bytes of memory for uploads");
+    public SharedBudget UploadBytes { get; } = ForUploads(memory.UploadBytes, "bytes of memory for uploads");
 
     /// <summary>Reads of content through the public API. They are counted apart, so that readers cannot keep uploads out.</summary>
     public SharedBudget Reads { get; } = WithReserve(Math.Min(memory.Reads, ProcessLimits.MaxDownloads), "concurrent reads");
@@ -28,4 +28,7 @@ internal sealed class RequestBudgets(MemoryBudget memory)
     public SharedBudget Folders { get; init; } = new(memory.FolderBytes, "bytes of memory for large folders");
 
     private static SharedBudget WithReserve(long capacity, string unit) => new(capacity, unit) { Reserve = capacity / 8 };
+
+    private static SharedBudget ForUploads(long capacity, string unit) =>
+        new(capacity, unit) { Reserve = capacity / 8, KeptForFirstRequests = capacity / 2 };
 }

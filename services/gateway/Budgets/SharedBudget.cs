@@ -19,6 +19,9 @@ internal sealed class SharedBudget(long capacity, string unit)
 
     private static readonly TimeSpan EvictionInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>Each of these lengths that a request stays within opens an equal part of the second reserve to it.</summary>
+    private static readonly long[] ShortLengths = [1 << 20, 8 << 20, 64 << 20];
+
     private readonly Dictionary<BudgetLease, long> _held = [];
     private readonly FairShare<string> _share = new();
     private readonly Dictionary<string, LinkedList<Waiter>> _queues = [];
@@ -29,9 +32,15 @@ internal sealed class SharedBudget(long capacity, string unit)
 
     /// <summary>
     /// The amount beyond the capacity for users who hold nothing. A crowd of such users can fill that too, so there is as much again for
-    /// their short requests.
+    /// their short requests. The shorter a request is, the more of that it may use, so that longer ones cannot keep it out.
     /// </summary>
     public long Reserve { get; init; }
+
+    /// <summary>
+    /// The part of the capacity that a user with the role <c>pin</c> may enter only with its first request. A running transfer is never
+    /// interrupted, so the room for users who come later must stay free in advance.
+    /// </summary>
+    public long KeptForFirstRequests { get; init; }
 
     /// <summary>Returns the amount that all requests of a lease's user may hold.</summary>
     public long GetLimit(BudgetLease lease) => lease.Owner is null ? capacity : Math.Max(1, capacity / Shares);
@@ -145,8 +154,12 @@ internal sealed class SharedBudget(long capacity, string unit)
         _share.SetWaiting(lease.Party, false, lease.Now);
     }
 
-    private bool Fits(BudgetLease lease, long needed) =>
-        _share.Fits(lease.Party, needed, capacity, lease.IsShort ? 2 * Reserve : Reserve) && !PassesShare(lease, needed);
+    private bool Fits(BudgetLease lease, long needed)
+    {
+        var kept = lease.Owner is null ? 0 : KeptForFirstRequests;
+        var second = Reserve * ShortLengths.Count(length => lease.Length <= length) / ShortLengths.Length;
+        return _share.Fits(lease.Party, needed, capacity - kept, kept + Reserve + second) && !PassesShare(lease, needed);
+    }
 
     private bool TryAdd(BudgetLease lease, long amount, long needed)
     {

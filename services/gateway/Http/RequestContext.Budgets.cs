@@ -9,8 +9,6 @@ public sealed partial class RequestContext
     // Even a short upload needs the buffers of its parser and of one chunk.
     private const long UploadBufferBytes = 512 << 10;
 
-    private const long MaxShortBytes = 1 << 20;
-
     private BudgetLease? _lease;
     private BudgetedOutput? _output;
 
@@ -52,7 +50,7 @@ public sealed partial class RequestContext
     internal ValueTask BeginUploadAsync()
     {
         long queued = Math.Min(RequestHeaders.ContentLength ?? long.MaxValue, MemoryBudget.BytesPerUpload - UploadBufferBytes);
-        Lease.IsShort = RequestHeaders.ContentLength <= MaxShortBytes;
+        Lease.Length = RequestHeaders.ContentLength;
         return Lease.EnterUploadAsync(UploadBufferBytes + queued, Aborted);
     }
 
@@ -61,7 +59,7 @@ public sealed partial class RequestContext
     /// <exception cref="LimitException">The peer stays busy.</exception>
     internal ValueTask BeginReadAsync(long length = 0)
     {
-        Lease.IsShort = length is > 0 and <= MaxShortBytes;
+        Lease.Length = length > 0 ? length : null;
         return Lease.EnterAsync(Budgets.Reads, Aborted);
     }
 

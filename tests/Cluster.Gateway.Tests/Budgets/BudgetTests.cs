@@ -71,7 +71,8 @@ public sealed class BudgetTests
     [Theory]
     [InlineData(1, MemoryBudget.BytesPerUpload, 22)]
     [InlineData(1, 600_000, 128)]
-    [InlineData(16, MemoryBudget.BytesPerUpload, 192)]
+    [InlineData(24, MemoryBudget.BytesPerUpload, 512)]
+    [InlineData(256, MemoryBudget.BytesPerUpload, 768)]
     public async Task The_memory_of_the_machine_decides_how_many_uploads_run(long gibibytes, long bytes, int expected)
     {
         var budgets = new RequestBudgets(new(gibibytes << 30));
@@ -100,29 +101,48 @@ public sealed class BudgetTests
     }
 
     [Theory]
-    [InlineData(1, 4, 32, false)]
-    [InlineData(1, 40, 32, true)]
-    [InlineData(1, 1300, 1, true)]
-    [InlineData(24, 8, 160, false)]
-    [InlineData(24, 1300, 1, true)]
-    public async Task A_crowd_of_slow_transfers_leaves_room_for_a_user_who_has_none(long gibibytes, int users, int each, bool onlyShort)
+    [InlineData(1, 4, 32, null, null)]
+    [InlineData(1, 40, 32, null, 3_000_000)]
+    [InlineData(1, 100, 3, 50_000_000, 3_000_000)]
+    [InlineData(1, 1300, 1, 3_000_000, 100_000)]
+    [InlineData(24, 8, 160, null, null)]
+    [InlineData(24, 1300, 1, null, 50_000_000)]
+    public async Task A_crowd_of_slow_transfers_leaves_room_for_a_user_who_has_none(
+        int gibibytes, int users, int each, int? theirs, int? own)
     {
-        var budgets = new RequestBudgets(new(gibibytes << 30));
+        var budgets = new RequestBudgets(new((long)gibibytes << 30));
         using var ended = new CancellationTokenSource();
-        Task[] crowd = [.. Enumerable.Range(0, users * each).SelectMany(i => Enter($"u{i / each}", isShort: false))];
+        Task[] crowd = [.. Enumerable.Range(0, users * each).SelectMany(i => Enter($"u{i / each}", theirs))];
         Assert.Contains(crowd, static request => !request.IsCompleted);
 
-        Assert.All(Enter("bob", onlyShort), static request => Assert.True(request.IsCompletedSuccessfully));
+        Assert.All(Enter("bob", own), static request => Assert.True(request.IsCompletedSuccessfully));
         await ended.CancelAsync();
         await Task.WhenAll(crowd).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
-        BudgetLease Create(string user, bool isShort) => new(budgets, _timeProvider, () => { }) { Owner = user, IsShort = isShort };
+        BudgetLease Create(string user, int? length) => new(budgets, _timeProvider, () => { }) { Owner = user, Length = length };
 
-        Task[] Enter(string user, bool isShort) =>
+        Task[] Enter(string user, int? length) =>
         [
-            Create(user, isShort).EnterUploadAsync(isShort ? 600_000 : MemoryBudget.BytesPerUpload, ended.Token).AsTask(),
-            Create(user, isShort).EnterAsync(budgets.Reads, ended.Token).AsTask(),
+            Create(user, length).EnterUploadAsync(Math.Min(length ?? int.MaxValue, MemoryBudget.BytesPerUpload), ended.Token).AsTask(),
+            Create(user, length).EnterAsync(budgets.Reads, ended.Token).AsTask(),
         ];
+    }
+
+    [Theory]
+    [InlineData(8, 100)]
+    [InlineData(24, 300)]
+    public async Task Users_with_three_slow_uploads_each_leave_room_for_an_upload_of_any_length(long gibibytes, int users)
+    {
+        var budgets = new RequestBudgets(new(gibibytes << 30));
+        using var ended = new CancellationTokenSource();
+        Task[] crowd = [.. Enumerable.Range(0, 3 * users).Select(i => EnterAsync($"u{i / 3}"))];
+
+        Assert.True(EnterAsync("bob").IsCompletedSuccessfully);
+        await ended.CancelAsync();
+        await Task.WhenAll(crowd).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+        Task EnterAsync(string user) => new BudgetLease(budgets, _timeProvider, () => { }) { Owner = user }
+            .EnterUploadAsync(MemoryBudget.BytesPerUpload, ended.Token).AsTask();
     }
 
     [Fact]

@@ -22,8 +22,8 @@ public sealed record MemoryBudget(long MachineBytes)
     /// <summary>The bytes of large requests and responses. They decide which requests are too large, so all peers have the same.</summary>
     public const long MessageBytes = 32 * MiB;
 
-    /// <summary>Each upload takes a stream to its destinations. With the reserves, they must fit into the 256 of a small peer.</summary>
-    private const int MaxUploads = 192;
+    /// <summary>Each upload holds a connection of its client and a stream to each destination, however slow it is.</summary>
+    private const int MaxUploads = 768;
 
     private const int MaxImports = 128;
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Cluster.Hosting.Lifetime;
 using GoRpc;
 using Libp2p;
 
@@ -12,6 +13,9 @@ public sealed record PeerRpcServerOptions
 
     /// <summary>Calls of all peers.</summary>
     public int Total { get; init; } = 1024;
+
+    /// <summary>Uploads that one peer is invited to send. Those beyond <see cref="UploadStreams.Default"/> raise both limits.</summary>
+    public int Uploads { get; init; } = UploadStreams.Default;
 
     /// <summary>Times that a call's parts may take.</summary>
     public RpcServerOptions Times { get; init; } = new();
@@ -40,10 +44,13 @@ public sealed class PeerRpcServer : IDisposable
     public PeerRpcServer(Libp2pHost host, PeerRpcDependencies parts, PeerRpcServerOptions? limits = null)
     {
         _host = host;
-        _limits = limits ?? new PeerRpcServerOptions();
+        limits ??= new PeerRpcServerOptions { Uploads = UploadStreams.GetLimit(MemoryBudget.Current, host.Options.Limits) };
+        var further = limits.Uploads - UploadStreams.Default;
+        _limits = limits with { PerPeer = limits.PerPeer + further, Total = limits.Total + further };
         _server = new RpcServer(RpcMethodTable.MethodsOf(parts), parts.Consensus.IsTrusted, _limits.Times);
         host.Handle(PeerRpcClient.Protocol, ServeAsync, _limits.PerPeer + MaxRejections);
         host.Handle(PeerRpcClient.UploadProtocol, ServeAsync, _limits.PerPeer + MaxRejections);
+        host.Handle(UploadStreams.GetProtocol(_limits.Uploads), static (_, _) => Task.CompletedTask, maxInboundPerPeer: 1);
         _statuses = new StatusStreamServer(host, parts, _limits.Times.WriteTimeout);
     }
 
@@ -55,6 +62,7 @@ public sealed class PeerRpcServer : IDisposable
     {
         _host.RemoveHandler(PeerRpcClient.Protocol);
         _host.RemoveHandler(PeerRpcClient.UploadProtocol);
+        _host.RemoveHandler(UploadStreams.GetProtocol(_limits.Uploads));
         _statuses.Dispose();
     }
 

@@ -26,7 +26,7 @@ public sealed record PeerRpcClientOptions
     /// <summary>Maximum number of concurrent single calls to one peer; further ones wait until their deadline.</summary>
     public int CallsPerPeer { get; init; } = 64;
 
-    /// <summary>Maximum number of concurrent lists to one peer, and of block streams; further ones wait.</summary>
+    /// <summary>Maximum number of concurrent lists to one peer, and of block streams unless it announces more; further ones wait.</summary>
     public int StreamsPerPeer { get; init; } = 64;
 }
 
@@ -43,6 +43,9 @@ internal sealed class PeerRpcClient(Libp2pHost host, TimeProvider clock, PeerRpc
     private static readonly string[] UploadProtocols = [UploadProtocol, Protocol];
 
     private readonly ConcurrentDictionary<PeerId, PeerConcurrency> _gates = new();
+
+    /// <summary>A peer that announces another number after a restart gets another gate.</summary>
+    private readonly ConcurrentDictionary<(PeerId Peer, int Limit), SemaphoreSlim> _uploadGates = new();
 
     internal Libp2pHost Host => host;
 
@@ -143,7 +146,8 @@ internal sealed class PeerRpcClient(Libp2pHost host, TimeProvider clock, PeerRpc
     /// <exception cref="ClusterException">The peer cannot be reached.</exception>
     internal async ValueTask<LeasedStream> OpenUploadAsync(PeerId peer, CancellationToken cancellationToken)
     {
-        var gate = GateOf(peer).Uploads;
+        var limit = UploadStreams.Find(host.Peerstore.Protocols(peer)) ?? limits.StreamsPerPeer;
+        var gate = _uploadGates.GetOrAdd((peer, limit), static key => new(key.Limit));
         return new LeasedStream(await OpenAsync(peer, UploadProtocols, gate, Timeout.InfiniteTimeSpan, cancellationToken), gate);
     }
 
@@ -179,9 +183,9 @@ internal sealed class PeerRpcClient(Libp2pHost host, TimeProvider clock, PeerRpc
         }
     }
 
-    private PeerConcurrency GateOf(PeerId peer) => _gates.GetOrAdd(peer, static (_, l) => new PeerConcurrency(new(l.CallsPerPeer), new(l.StreamsPerPeer), new(l.StreamsPerPeer)), limits);
+    private PeerConcurrency GateOf(PeerId peer) => _gates.GetOrAdd(peer, static (_, l) => new PeerConcurrency(new(l.CallsPerPeer), new(l.StreamsPerPeer)), limits);
 
-    private sealed record PeerConcurrency(SemaphoreSlim Calls, SemaphoreSlim Streams, SemaphoreSlim Uploads);
+    private sealed record PeerConcurrency(SemaphoreSlim Calls, SemaphoreSlim Streams);
 
     /// <summary>A stream and its place among those to its peer.</summary>
     internal sealed class LeasedStream(PeerStream stream, SemaphoreSlim gate) : IAsyncDisposable
