@@ -122,7 +122,11 @@ public sealed class RemovedContent(
                 // An estimate must not put a user over the quota.
                 var pin = byCid[item.Cid.ToCid()];
                 var bytes = item.UploadedBytes > 0 ? long.CreateSaturating(item.UploadedBytes) : await sizes.FindAsync(pin) ?? 0;
-                owned.Add(new(pin.Cid, item.Owner, long.CreateSaturating(item.MaxBytes), bytes));
+                owned.Add(new(pin.Cid, item.Owner, long.CreateSaturating(item.MaxBytes), bytes)
+                {
+                    RequestedAt = item.RequestedAt?.ToDateTimeOffset() ?? default,
+                    RemovedAt = pin.Since,
+                });
             }
         }
 

@@ -27,7 +27,7 @@ public sealed class GraceApiService(PinTracker tracker, RemovedContent removed) 
     public override async Task<EndOldestGraceResponse> EndOldestGrace(EndOldestGraceRequest request, ServerCallContext context)
     {
         var (wanted, repoSize) = (ToBytes(request.Bytes), ToBytes(request.RepoSize));
-        var (count, bytes) = request.HasQuotas
+        var (count, bytes) = request.HasUsers
             ? await removed.EndExcessFirstAsync(wanted, ToBytes(request.NeededBytes), repoSize, context.CancellationToken)
             : await removed.EndOldestAsync(wanted, repoSize, context.CancellationToken);
         return new EndOldestGraceResponse { Ended = (ulong)count, Bytes = (ulong)bytes };

@@ -20,14 +20,14 @@ public sealed class FormerOwnerTests : IAsyncLifetime
     public async Task DisposeAsync() => await _peer.DisposeAsync();
 
     [Fact]
-    public async Task Content_that_a_user_with_a_quota_had_alone_is_that_users()
+    public async Task Content_that_a_user_had_alone_is_that_users()
     {
         Assert.Empty(await FindAsync(1));
         await Alice.UnpinAsync(_peer, 1);
         await Bob.UploadAsync(_peer, 2, 700);
         await Bob.UnpinAsync(_peer, 2);
-        var item = Assert.Single(await FindAsync(1, 2, 3));
-        Assert.Equal((TestPeer.Cid(1), "alice", 1000UL, 700UL), (item.Cid.ToCid(), item.Owner, item.MaxBytes, item.UploadedBytes));
+        var items = (await FindAsync(1, 2, 3)).Select(item => (item.Cid.ToCid(), item.Owner, item.MaxBytes, item.UploadedBytes));
+        Assert.Equal([(TestPeer.Cid(1), "alice", 1000UL, 700UL), (TestPeer.Cid(2), "bob", 0UL, 700UL)], items);
     }
 
     [Fact]

@@ -18,7 +18,26 @@ public sealed class QuotaExcessTests
         var removals = removed.Split(' ').Select((word, at) => new OwnedRemoval(CidOf(at), word[..1], 10, Parse(word[1..])));
         var positions = expected.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Parse);
         Assert.Equal(positions.Select(at => CidOf(at)), QuotaExcess.List(removals));
-
-        static int Parse(string text) => int.Parse(text, System.Globalization.CultureInfo.InvariantCulture);
     }
+
+    // Each word is a removal of a user without a quota: its bytes, and the seconds of its request and of its removal.
+    [Theory]
+    [InlineData("4:0-1 4:2-3 4:4-5 4:6-7 4:8-9", "0 1 2 3")]
+    [InlineData("4:0-9 4:1-9 4:2-9 4:3-9 4:4-9", "")]
+    [InlineData("9:0-1 5:2-3", "")]
+    [InlineData("3:0-1 3:0-1 4:2-3 4:4-5 4:6-7", "2 3")]
+    [InlineData("4:7-1 4:7-2 4:7-3", "0 1")]
+    public void A_user_without_a_quota_gives_first_what_a_loop_has_removed_but_not_what_one_mistake_has(string removed, string expected)
+    {
+        var removals = removed.Split(' ').Select(word => word.Split(':', '-').Select(Parse).ToArray()).Select(
+            (numbers, at) => new OwnedRemoval(CidOf(at), "ann", 0, numbers[0])
+            {
+                RequestedAt = Start.AddSeconds(numbers[1]),
+                RemovedAt = Start.AddSeconds(numbers[2]),
+            });
+        var positions = expected.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Parse);
+        Assert.Equal(positions.Select(at => CidOf(at)), QuotaExcess.List(removals));
+    }
+
+    private static int Parse(string text) => int.Parse(text, System.Globalization.CultureInfo.InvariantCulture);
 }

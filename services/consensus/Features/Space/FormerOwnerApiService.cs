@@ -28,11 +28,8 @@ public sealed class FormerOwnerApiService(IConsensus consensus) : V1.FormerOwner
 
         // The history lacks failed requests and replaced versions, but the pin names the user who asked for it first.
         var requests = state.History.Requests.Find(cid, TimeSpan.MaxValue).Select(static removed => removed.Request).ToList();
-        if (requests.Exists(each => each.Owner != pin.Author)
-            || !state.Access.Current.Users.TryGetValue(pin.Author, out var user) || user.MaxBytes <= 0)
-        {
+        if (requests.Exists(each => each.Owner != pin.Author) || !state.Access.Current.Users.TryGetValue(pin.Author, out var user))
             return null;
-        }
 
         var uploads = requests.Where(static each => each.Lineage is not null || each.RetainedSize == 0);
         return new()
@@ -41,6 +38,8 @@ public sealed class FormerOwnerApiService(IConsensus consensus) : V1.FormerOwner
             Owner = user.Name,
             MaxBytes = (ulong)user.MaxBytes,
             UploadedBytes = (ulong)uploads.Select(static each => each.Size).DefaultIfEmpty().Max(),
+            RequestedAt = requests.Select(static each => each.Id.Created).DefaultIfEmpty(pin.Timestamp)
+                .Min(static time => time.ToDateTimeOffset()).ToMessage(),
         };
     }
 }

@@ -142,7 +142,7 @@ public sealed class GarbageCollectionWorker(
         if (_planner.PlanGraceRound(space, removedBytes) is > 0 and var bytes)
         {
             var neededBytes = GraceRule.GetBytesToFree(space, removedBytes);
-            var ended = await room.EndGraceAsync(space, bytes, neededBytes, reader.HasQuotas, cancellationToken);
+            var ended = await room.EndGraceAsync(space, bytes, neededBytes, reader.HasUsers, cancellationToken);
             _planner.OnGraceEnded(space, ended.Count, ended.Bytes, Now);
         }
     }

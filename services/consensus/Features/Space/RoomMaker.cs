@@ -54,17 +54,17 @@ public sealed class RoomMaker(
     /// <param name="space">The current space.</param>
     /// <param name="bytes">The bytes to give up.</param>
     /// <param name="neededBytes">The part of them that the peer lacks. The rest allows for shared blocks.</param>
-    /// <param name="hasQuotas">Whether any user has a quota of bytes.</param>
+    /// <param name="hasUsers">Whether any user has a quota of bytes.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public async Task<(long Count, long Bytes)> EndGraceAsync(
-        RepoSpace space, long bytes, long neededBytes, bool hasQuotas, CancellationToken cancellationToken)
+        RepoSpace space, long bytes, long neededBytes, bool hasUsers, CancellationToken cancellationToken)
     {
         using var deadline = new Deadline(CallTimeout, timeProvider, cancellationToken);
         var request = new V1.EndOldestGraceRequest
         {
             Bytes = (ulong)bytes,
             RepoSize = (ulong)space.Size,
-            HasQuotas = hasQuotas,
+            HasUsers = hasUsers,
             NeededBytes = (ulong)neededBytes,
         };
         var response = await grace.EndOldestGraceAsync(request, cancellationToken: deadline.Token);

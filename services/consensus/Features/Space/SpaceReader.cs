@@ -12,8 +12,8 @@ public sealed class SpaceReader(PeerId localPeer, IConsensus consensus, V1.Conne
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(1);
 
-    /// <summary>Whether any user has a quota of bytes, which decides whose graces end first.</summary>
-    public bool HasQuotas => consensus.State.Access.Current.Users.Values.Any(static user => user.MaxBytes > 0);
+    /// <summary>Whether the cluster has users, whose removals decide which graces end first.</summary>
+    public bool HasUsers => consensus.State.Access.Current.Users.Count > 0;
 
     /// <summary>Returns the current space.</summary>
     public async Task<RepoSpace> ReadAsync(CancellationToken cancellationToken)
