@@ -54,6 +54,20 @@ async function fetchSlowly(key, { files, bytes, chunkBytes, bytesPerSecond }) {
   await pin(key, cids);
 }
 
+async function uploadSlowly(users, uploadsOfEach) {
+  const options = { method: 'POST', headers: { 'content-type': 'multipart/form-data; boundary=b' } };
+  for (const key of (await addUsers(users)).flatMap((each) => range(uploadsOfEach).map(() => each))) {
+    const body = open(key, '/add', (response) => response.resume(), options);
+    body.write('--b\r\nContent-Disposition: form-data; name="file"; filename="file"\r\n\r\n');
+
+    // An upload opens its streams to other peers with its first block.
+    body.write(randomBytes(300e3));
+    setInterval(() => body.destroyed || body.write(randomBytes(10e3)), 500);
+  }
+}
+
+const fetchBeyondQuota = (key) => fetchSlowly(key, { files: scaled(18), bytes: 3e6, chunkBytes: 32768, bytesPerSecond: 4e6 });
+
 const loads = {
   unfindable: async () => pinUnfindable(await addUser('alice'), scaled(500)),
   repair: async () => pinUnfindable(await addUser('alice'), scaled(2000)),
@@ -66,9 +80,11 @@ const loads = {
   },
 
   async events() {
-    const [alice, carol, cids] = [await addUser('alice'), await addUser('carol'), range(500).map(createInline)];
+    // A write of a CID reads all its earlier ones, so the events are spread over many pins.
+    const [alice, carol, cids] = [await addUser('alice'), await addUser('carol'), range(scaled(10000)).map(createInline)];
     await pin(alice, cids, { wait: { timeout: '50s' } });
-    for (const round of range(scaled(200))) await pin(alice, cids, { options: { name: `round ${round}` } });
+    for (const round of range(9)) await pin(alice, cids, { options: { name: `round ${round}` } });
+    await pin(alice, cids.slice(-1000), { wait: { timeout: '50s' } });
     for (const _ of range(8)) repeat(() => calls.send(carol, `${REST}/api/v1/changes`));
   },
 
@@ -97,14 +113,8 @@ const loads = {
     await sleep(2000);
   },
 
-  async uploads() {
-    const options = { method: 'POST', headers: { 'content-type': 'multipart/form-data; boundary=b' } };
-    for (const key of (await addUsers(scaled(4))).flatMap((each) => range(32).map(() => each))) {
-      const body = open(key, '/add', (response) => response.resume(), options);
-      body.write('--b\r\nContent-Disposition: form-data; name="file"; filename="file"\r\n\r\n');
-      setInterval(() => body.destroyed || body.write(randomBytes(10e3)), 500);
-    }
-  },
+  uploads: () => uploadSlowly(scaled(4), 32),
+  uploaders: () => uploadSlowly(scaled(100), 3),
 
   async rate() {
     const alice = await addUser('alice', { maxRequestsPerSecond: 5 });
@@ -116,14 +126,16 @@ const loads = {
     repeat(async () => calls.remove(alice, `pins/${await calls.upload(alice, 4e6)}`), 100 / scaled(1));
   },
 
+  overshoot: async () => fetchBeyondQuota(await addUser('alice', { maxBytes: 1e6 })),
+
   async quota() {
     const alice = await addUser('alice', { maxBytes: 1e6 });
     calls.killPeer(folder, 3);
     while (JSON.parse(await calls.send(admin, `${REST}/monitor/metrics/freespace`)).length > 2) await sleep(200);
-    await fetchSlowly(alice, { files: scaled(18), bytes: 3e6, chunkBytes: 32768, bytesPerSecond: 4e6 });
+    await fetchBeyondQuota(alice);
   },
 };
 
-process.on('disconnect', () => process.exit()).on('message', () => process.send(refused));
+process.on('disconnect', () => process.exit()).on('message', () => process.send({ refused, usage: process.cpuUsage() }));
 await loads[load]();
 process.send('running');

@@ -3,6 +3,7 @@
 //   node crowd.mjs FOLDER 3 repair [SECONDS_ALONE]      without the seconds, it measures and prints them
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
+import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as calls from './crowd-calls.mjs';
 
@@ -17,18 +18,25 @@ const mean = (values) => values.reduce((sum, value) => sum + value) / values.len
 const admin = await calls.addUser('', 'root', { role: 'USER_ROLE_ADMIN' });
 const bob = await calls.addUser(admin, 'bob');
 
-/** Returns a function that ends the load, and returns the number of its requests that were refused. */
+/** Returns a function that ends the load. That returns the number of refused requests, and the cores that were in use meanwhile. */
 async function startLoad() {
   const crowd = fork(new URL('crowd-loads.mjs', import.meta.url), [load, admin, folder]);
   const fail = () => {
     throw new Error(`the load ${load} has ended early`);
   };
-  await once(crowd.on('exit', fail), 'message');
-  return async () => {
+  const sample = async () => {
     crowd.send('report');
-    const [refused] = await once(crowd, 'message');
+    const [{ refused, usage }] = await once(crowd, 'message');
+    const idle = cpus().reduce((sum, { times }) => sum + times.idle, 0);
+    return { refused, idle, own: (usage.user + usage.system) / 1000, at: performance.now() };
+  };
+  await once(crowd.on('exit', fail), 'message');
+  const first = await sample();
+  return async () => {
+    const last = await sample();
     crowd.off('exit', fail).disconnect();
-    return refused;
+    const toCores = (name) => (last[name] - first[name]) / (last.at - first.at);
+    return { refused: last.refused, idleCores: toCores('idle'), ownCores: toCores('own') };
   };
 }
 
@@ -67,6 +75,11 @@ function compare(name, alone, beside) {
 
 const readStoredBytes = async () => JSON.parse(await kubo(kuboOf(1), 'repo/stat?size-only=true')).RepoSize;
 
+async function watchFetchedBytes() {
+  const before = await readStoredBytes();
+  return async () => `the first peer has fetched ${(((await readStoredBytes()) - before) / 1e6).toFixed(0)} MB for a quota of 1 MB`;
+}
+
 /** What a load may harm apart from the time. Each function runs before the load, and returns one that describes the outcome. */
 const outcomes = {
   async churn() {
@@ -77,10 +90,8 @@ const outcomes = {
       return `a file that the bystander had removed ${isKept ? 'keeps its grace' : 'has lost its grace!'}`;
     };
   },
-  async quota() {
-    const before = await readStoredBytes();
-    return async () => `the first peer has fetched ${(((await readStoredBytes()) - before) / 1e6).toFixed(0)} MB for a quota of 1 MB`;
-  },
+  overshoot: watchFetchedBytes,
+  quota: watchFetchedBytes,
 };
 
 async function measureCalls() {
@@ -94,10 +105,11 @@ async function measureCalls() {
 
   // An outcome shows only after the peers have noticed the load.
   const beside = await work(describeOutcome ? 2 * DURATION : DURATION, note);
-  const refused = await endLoad();
+  const { refused, idleCores, ownCores } = await endLoad();
   const figures = Object.keys(alone.times).map((name) => compare(name, alone.times[name], beside.times[name]));
   const slowest = Math.max(...Object.values(beside.times).flat());
   report(`${figures.join('')}slowest ${slowest.toFixed(0)}${refused > 0 ? `; ${refused} of the crowd's calls refused` : ''}`);
+  if (idleCores < 0.2) report(`the machine had no idle core, and the crowd's own client took ${ownCores.toFixed(1)}`);
   for (const error of [...beside.errors].slice(0, 4)) report(error);
   if (describeOutcome) report(await describeOutcome());
 }
