@@ -206,18 +206,11 @@ public sealed class CopyChecks(IPinIndex index, TrackerOptions settings)
         IsBeforeRestart(pin.Created) && startedAt - _restartedAt < settings.RecentPinAge;
 
     /// <summary>
-    /// Returns whether content that is to be fetched may have had a copy before. A peer with a replaced disk remembers nothing, and can
-    /// only tell that the pin was made before its start. The receiver of a move must assume it too, because a drain drops a holder
-    /// that has lost its copy, and with it the only peer that knew. The same holds after any new write that drops a holder.
-    /// If a pin is dated more than a minute ahead, some clock is wrong, so the pin may be older than the start too.
+    /// Returns whether a pin may have been made before this peer's start, which is all that a peer with a replaced disk can know of its
+    /// past. If a pin is dated more than a minute ahead, some clock is wrong, so the pin may be older than the start too.
     /// </summary>
-    public bool MayBeLost(PinsetEntry wanted, TrackedPin? before, DateTimeOffset now)
-    {
-        var isReceiver = wanted.IsMoving || wanted.DropsHolder;
-        return before is null
-            ? isReceiver || IsBeforeRestart(wanted.Created) || wanted.Created - now > TimeSpan.FromMinutes(1)
-            : before.MayBeLost || before.State == TrackedPinState.UnexpectedlyUnpinned || (isReceiver && !before.HasCopy);
-    }
+    public bool MayPredateStart(DateTimeOffset created, DateTimeOffset now) =>
+        IsBeforeRestart(created) || created - now > TimeSpan.FromMinutes(1);
 
     /// <remarks>Records have whole seconds, so one of the restart's own second may be younger than the restart.</remarks>
     private bool IsBeforeRestart(DateTimeOffset created) => _restartedAt - created >= TimeSpan.FromSeconds(1);

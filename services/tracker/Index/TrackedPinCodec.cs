@@ -31,11 +31,13 @@ internal static class TrackedPinCodec
     private const ulong AncestryCodec = 0x300001;
 
     // The facts of the queue are stored in the same way: the owner, the source, the time of the search, a byte of flags,
-    // and the bytes of a paused fetch.
+    // the bytes of a paused fetch, and any further owners.
     private const ulong QueueingCodec = 0x300010;
     private const int QueueingLength = 8 + 4 + 8 + 1 + 8;
     private const byte RepairFlag = 1;
     private const byte BetweenSearchesFlag = 2;
+    private const byte LateHolderFlag = 4;
+    private const byte MovingFlag = 8;
 
     // The route and the stage each take two bits of the copy's flags, which earlier releases ignore.
     private const int RouteShift = 3;
@@ -212,12 +214,15 @@ internal static class TrackedPinCodec
 
     private static Cid WriteQueueing(QueueFacts facts)
     {
-        Span<byte> bytes = stackalloc byte[QueueingLength];
+        Span<byte> bytes = stackalloc byte[QueueingLength + (facts.OtherOwners.Count * sizeof(ulong))];
         BinaryPrimitives.WriteUInt64LittleEndian(bytes, facts.Owner);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[8..], facts.Source);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[12..], facts.SearchTime.Ticks);
-        bytes[20] = (byte)((facts.IsRepair ? RepairFlag : 0) | (facts.IsBetweenSearches ? BetweenSearchesFlag : 0));
+        bytes[20] = (byte)((facts.IsRepair ? RepairFlag : 0) | (facts.IsBetweenSearches ? BetweenSearchesFlag : 0)
+            | (facts.IsLateHolder ? LateHolderFlag : 0) | (facts.IsMoving ? MovingFlag : 0));
         BinaryPrimitives.WriteInt64LittleEndian(bytes[21..], facts.PausedBytes);
+        for (var i = 0; i < facts.OtherOwners.Count; i++)
+            BinaryPrimitives.WriteUInt64LittleEndian(bytes[(QueueingLength + (i * sizeof(ulong)))..], facts.OtherOwners[i]);
         return Cid.CreateV1(QueueingCodec, Multihash.Create(MultihashCode.Identity, bytes));
     }
 
@@ -229,7 +234,18 @@ internal static class TrackedPinCodec
         IsRepair = (bytes[20] & RepairFlag) != 0,
         IsBetweenSearches = (bytes[20] & BetweenSearchesFlag) != 0,
         PausedBytes = BinaryPrimitives.ReadInt64LittleEndian(bytes[21..]),
+        IsLateHolder = (bytes[20] & LateHolderFlag) != 0,
+        IsMoving = (bytes[20] & MovingFlag) != 0,
+        OtherOwners = ReadOwners(bytes[QueueingLength..]),
     };
+
+    private static ulong[] ReadOwners(ReadOnlySpan<byte> bytes)
+    {
+        var owners = bytes.IsEmpty ? [] : new ulong[bytes.Length / sizeof(ulong)];
+        for (var i = 0; i < owners.Length; i++)
+            owners[i] = BinaryPrimitives.ReadUInt64LittleEndian(bytes[(i * sizeof(ulong))..]);
+        return owners;
+    }
 
     private static DateTimeOffset Time(ReadOnlySpan<byte> bytes) => new(BinaryPrimitives.ReadInt64LittleEndian(bytes), TimeSpan.Zero);
 

@@ -46,9 +46,10 @@ public sealed class FetchPauses(IPinIndex index, OperationTracker core)
 
     /// <summary>Returns whether a pause outlasts a new write of the record. Its owner cannot end it by pinning again.</summary>
     internal static bool Continues(TrackedPin before, TrackedPin after) =>
-        before.IsPaused && IsFirstFetch(after) && after.Queueing.Owner == before.Queueing.Owner;
+        before.IsPaused && IsFirstFetch(after) && after.Queueing.Owner == before.Queueing.Owner
+        && after.Queueing.OtherOwners.Count == 0;
 
     private static bool IsFirstFetch(TrackedPin pin) =>
         pin.State is TrackedPinState.PinQueued or TrackedPinState.PinError
-        && pin is { MayBeLost: false, HasHadCopy: false, Queueing.IsRepair: false };
+        && pin is { MayBeLost: false, HasHadCopy: false, Queueing: { IsRepair: false, IsMoving: false } };
 }

@@ -45,6 +45,9 @@ internal sealed class Operation(ulong id, OperationType kind, Cid cid)
     /// <summary>The time of the search in it does not include that since <see cref="HeldSince"/>.</summary>
     public QueueFacts Facts { get; set; }
 
+    /// <summary>The owner in whose turn it has started, and whose slot it holds.</summary>
+    public ulong Owner { get; set; }
+
     public bool Priority { get; set; }
 
     /// <summary>Whether an upload waits for this pin.</summary>

@@ -18,14 +18,16 @@ public sealed partial class OperationScheduler
 
     private OperationSlots Searches => SlotsOf(SlotGroup.Searches);
 
-    private bool HasExtraSlot
+    private bool HasExtraSlot => TakenExtraSlots < settings.MaxExtraPins;
+
+    private int TakenExtraSlots
     {
         get
         {
             var taken = 0;
             foreach (var group in FetchGroups)
                 taken += Math.Max(0, RunningOf(group) - settings.ConcurrentPins);
-            return taken < settings.MaxExtraPins;
+            return taken;
         }
     }
 
@@ -41,11 +43,15 @@ public sealed partial class OperationScheduler
     internal bool HasRoomForPin(bool priority, QueueFacts facts)
     {
         var slots = SlotsOf(facts.IsRepair ? SlotGroup.Repairs : SlotGroup.Pins);
-        var others = Math.Max(slots.CountOthers(facts.Owner), Searches.CountOthers(facts.Owner));
         return (facts.IsRepair ? slots.Queued : CountQueuedPins(priority)) < settings.MaxPinQueueSize
-            || (others > 0 && slots.CountQueuedOf(facts.Owner) + Searches.CountQueuedOf(facts.Owner) < GetShare());
+            || IsBelowShareOfQueue(slots, facts.Owner) || facts.OtherOwners.Any(owner => IsBelowShareOfQueue(slots, owner));
+    }
 
-        int GetShare() => Math.Max(1, settings.MaxPinQueueSize / (others + 1));
+    private bool IsBelowShareOfQueue(OperationSlots slots, ulong owner)
+    {
+        var others = Math.Max(slots.CountOthers(owner), Searches.CountOthers(owner));
+        var share = Math.Max(1, settings.MaxPinQueueSize / (others + 1));
+        return others > 0 && slots.CountQueuedOf(owner) + Searches.CountQueuedOf(owner) < share;
     }
 
     private OperationSlots SlotsOf(SlotGroup group) => _slots[(int)group];
@@ -72,8 +78,13 @@ public sealed partial class OperationScheduler
     private ulong? FindOwner(SlotGroup group) =>
         QueuedOf(group) == 0 ? null
         : HasFreeSlot(group) ? SlotsOf(group).FindNext()
-        : group is SlotGroup.Pins or SlotGroup.Uploads or SlotGroup.Repairs && HasExtraSlot ? SlotsOf(group).FindNextBelowShare()
+        : group is SlotGroup.Pins or SlotGroup.Uploads or SlotGroup.Repairs ? FindOwnerOfExtraSlot(SlotsOf(group))
         : null;
+
+    /// <summary>A crowd of new owners can take all extra slots for their first tries, so proven owners have an eighth more.</summary>
+    private ulong? FindOwnerOfExtraSlot(OperationSlots slots) =>
+        (TakenExtraSlots - settings.MaxExtraPins < settings.MaxExtraPins / 8 ? slots.FindNextProven() : null)
+        ?? (HasExtraSlot ? slots.FindNextBelowShare() : null);
 
     /// <summary>The same, but also for the places of the <see cref="BatchWindow"/>.</summary>
     private (ulong Owner, bool IsBatchOnly)? FindTurn(SlotGroup group, DateTimeOffset now)

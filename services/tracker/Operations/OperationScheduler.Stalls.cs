@@ -103,12 +103,12 @@ public sealed partial class OperationScheduler
     /// <summary>A pin without progress keeps its slot for as long as it competes with no other, for a slot or for a search.</summary>
     private bool HasStalled(Operation operation, DateTimeOffset now) =>
         !operation.Stalled && now - operation.ProgressAt >= settings.StallDelay && !(operation.HasBlocks && now < _fetchingUntil)
-        && (IsContended(operation.Group) || Searches.CountOthers(operation.Facts.Owner) > 0);
+        && (IsContended(operation.Group) || Searches.CountOthers(operation.Owner) > 0);
 
     /// <summary>The request goes on, unless earlier pins of its owner wait for a search.</summary>
     private void BeginSearch(Operation operation, DateTimeOffset now)
     {
-        if (Searches.CountQueuedOf(operation.Facts.Owner) > 0)
+        if (Searches.CountQueuedOf(operation.Owner) > 0)
             SendAgain(operation, now, isSearch: true);
         else
             ChangeSlot(operation, isSearch: true);
@@ -118,7 +118,7 @@ public sealed partial class OperationScheduler
     private void EndSearch(Operation operation, DateTimeOffset now)
     {
         var group = operation.FetchGroup;
-        if (HasFreeSlot(group) || (HasExtraSlot && SlotsOf(group).IsBelowShare(operation.Facts.Owner)))
+        if (HasFreeSlot(group) || (HasExtraSlot && SlotsOf(group).IsBelowShare(operation.Owner)))
             ChangeSlot(operation, isSearch: false);
         else
             SendAgain(operation, now);

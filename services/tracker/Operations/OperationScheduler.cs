@@ -234,13 +234,35 @@ public sealed partial class OperationScheduler(
     }
 
     /// <summary>
-    /// Handles a new write of the record of a queued pin. It goes to the queue of its new owner, and one that waits for a search gets
-    /// another first try, because the writer may have made the content available.
+    /// Handles a new write of the record of an unfinished pin. It goes to the queues of its new owners, and one that waits for a search
+    /// gets another first try, because the writer may have made the content available. A running search begins again only for a further
+    /// owner, whose pin would otherwise fail with a search that was about to end.
     /// </summary>
     internal void Renew(Operation operation, QueueFacts facts, DateTimeOffset now)
     {
-        if (operation is { Running: false, Waiting: false } && (operation.Stalled || operation.Facts.Owner != facts.Owner))
-            Replace(operation, facts with { SearchTime = operation.Facts.SearchTime }, operation.IsExpedited, now);
+        var earlier = operation.Facts;
+        if (!operation.Running && !operation.Waiting)
+        {
+            if (operation.Stalled || earlier.Owner != facts.Owner || !earlier.OtherOwners.SequenceEqual(facts.OtherOwners))
+                Replace(operation, facts with { SearchTime = earlier.SearchTime }, operation.IsExpedited, now);
+            return;
+        }
+
+        operation.Facts = earlier with { Owner = facts.Owner, OtherOwners = facts.OtherOwners };
+        var isSearching = operation is { Running: true, HasBlocks: false } && (operation.Stalled || IsPastFirstTry(operation));
+        if (isSearching && facts.OtherOwners.Except(earlier.OtherOwners.Append(earlier.Owner)).Any())
+            SendAgain(operation, now);
+    }
+
+    /// <summary>Moves a pin from the share of repairs to that of its owner. A running request is interrupted, and does not count.</summary>
+    internal void EndRepair(Cid cid, DateTimeOffset now)
+    {
+        if (Find(cid) is not { Kind: OperationType.Pin, Facts.IsRepair: true } repair)
+            return;
+        Cancel(repair, now);
+        var facts = repair.Facts with { IsRepair = false, SearchTime = GetSearchTime(repair) };
+        var attempts = repair.Attempts - (repair.Running ? 1 : 0);
+        Add(repair.Kind, cid, repair.Since, attempts, repair.Priority, facts, repair.IsExpedited, repair.Stalled);
     }
 
     /// <summary>

@@ -9,13 +9,28 @@ namespace Cluster.Tracker.Operations;
 /// </summary>
 /// <remarks>
 /// An owner is <em>slow</em> from the time when one of its pins has outlasted the first try until another ends within it. Slow owners do
-/// not lessen the share of the prompt ones, so it makes no difference to those whether one slow owner is there or a hundred.
+/// not lessen the share of the prompt ones, so it makes no difference to those whether one slow owner is there or a hundred. An owner
+/// counts as prompt before its first pin has ended, and is <em>proven</em> once one has succeeded in time. That is remembered while the
+/// owner is idle, so a thousand owners who arrive together do not lessen the share of a proven one either.
 /// </remarks>
 internal sealed class OperationSlots(TrackerOptions settings)
 {
+    /// <summary>This is more than a cluster can have users, so only the names of removed ones can fill the set.</summary>
+    private const int MaxProvenOwners = 20_000;
+
     private readonly Dictionary<ulong, Backlog> _owners = [];
     private readonly FairShare<ulong> _all = new();
     private readonly FairShare<ulong> _prompt = new();
+    private readonly FairShare<ulong> _proven = new();
+    private readonly HashSet<ulong> _provenOwners = [];
+
+    /// <summary>The waiting owners that have not had a slot yet, in the order of their arrival.</summary>
+    private readonly LinkedList<ulong> _newcomers = [];
+
+    /// <summary>The waiting operations of several owners, by ID. Each has a placeholder with that ID in every owner's queue.</summary>
+    private readonly Dictionary<ulong, (Operation Operation, Operation[] Placeholders)> _shared = [];
+
+    private bool _isTurnOfNewest;
     private int _priorityQueued;
     private int _long;
 
@@ -45,29 +60,48 @@ internal sealed class OperationSlots(TrackerOptions settings)
     /// <param name="now">The scheduler's clock.</param>
     public void Enqueue(Operation operation, bool isFirst, TimeSpan now)
     {
-        var backlog = Open(operation.Facts.Owner);
-        if (isFirst)
-            backlog.QueueOf(operation).EnqueueFirst(operation);
-        else
-            backlog.QueueOf(operation).Enqueue(operation);
-        CountChange(backlog, operation, 1, now);
+        CountChange(operation, 1);
+        if (operation.Facts.OtherOwners.Count == 0)
+        {
+            Insert(operation, isFirst, now);
+            return;
+        }
+
+        Operation[] placeholders = [.. operation.Facts.OtherOwners.Prepend(operation.Facts.Owner).Select(CreatePlaceholder)];
+        _shared.Add(operation.Id, (operation, placeholders));
+        foreach (var placeholder in placeholders)
+            Insert(placeholder, isFirst, now);
+
+        Operation CreatePlaceholder(ulong owner) => new(operation.Id, operation.Kind, operation.Cid)
+        {
+            Facts = operation.Facts with { Owner = owner },
+            Priority = operation.Priority,
+            Attempts = operation.Attempts,
+            IsExpedited = operation.IsExpedited,
+        };
     }
 
     /// <summary>Call after an operation that waits here has been cancelled.</summary>
     public void OnCancelled(Operation operation, TimeSpan now)
     {
-        var backlog = _owners[operation.Facts.Owner];
-        backlog.QueueOf(operation).OnCancelled();
-        CountChange(backlog, operation, -1, now);
-        CloseIfIdle(backlog);
+        CountChange(operation, -1);
+        foreach (var entry in _shared.Remove(operation.Id, out var shared) ? shared.Placeholders : [operation])
+            Withdraw(entry, now);
     }
 
     /// <summary>Returns the waiting owner whose turn it is; null if none waits.</summary>
     public ulong? FindNext() => _all.TryPeek(out var owner) ? owner : null;
 
-    /// <summary>Returns the first waiting owner that <see cref="IsBelowShare"/>; null if there is none.</summary>
-    public ulong? FindNextBelowShare() =>
-        (_all.TryPeek(out var owner) && IsBelowShare(owner)) || (_prompt.TryPeek(out owner) && IsBelowShare(owner)) ? owner : null;
+    /// <summary>Returns the first waiting owner that is proven and has less than its share; null if there is none.</summary>
+    public ulong? FindNextProven() => _proven.TryPeek(out var owner) && _proven.HeldBy(owner) < GetShare(_proven.Parties) ? owner : null;
+
+    /// <summary>
+    /// Returns a waiting owner that <see cref="IsBelowShare"/>; null if there is none. Every other turn goes to the latest newcomer, who
+    /// would otherwise wait for the first tries of all that have arrived before.
+    /// </summary>
+    public ulong? FindNextBelowShare() => _isTurnOfNewest && _newcomers.Last is { } newest ? newest.Value
+        : (_all.TryPeek(out var owner) && IsBelowShare(owner)) || (_prompt.TryPeek(out owner) && IsBelowShare(owner)) ? owner
+        : null;
 
     /// <summary>Returns whether an owner may have another slot although all are taken.</summary>
     public bool IsBelowShare(ulong owner) => _owners.GetValueOrDefault(owner) is { IsSlow: true }
@@ -79,31 +113,47 @@ internal sealed class OperationSlots(TrackerOptions settings)
     {
         var backlog = _owners[owner];
         var operation = backlog.Dequeue(settings.PriorityShare);
-        CountChange(backlog, operation, -1, now);
+        _isTurnOfNewest = !_isTurnOfNewest;
+        EndArrival(backlog);
+        UpdateWaiting(backlog, now);
+        if (_shared.Remove(operation.Id, out var shared))
+        {
+            foreach (var other in shared.Placeholders.Except([operation]))
+                Withdraw(other, now);
+            operation = shared.Operation;
+        }
+
+        CountChange(operation, -1);
+        operation.Owner = owner;
         return operation;
     }
 
     /// <summary>Handles a dequeued operation that does not start.</summary>
-    public void Skip(Operation operation) => CloseIfIdle(_owners[operation.Facts.Owner]);
+    public void Skip(Operation operation) => CloseIfIdle(_owners[operation.Owner]);
 
     public void Take(Operation operation, TimeSpan now)
     {
-        var backlog = Open(operation.Facts.Owner);
+        var backlog = Open(operation.Owner);
+        EndArrival(backlog);
         (operation.HeldSince, operation.IsLong) = (now, backlog.IsSlow);
         _all.Take(backlog.Owner, 1, now);
         if (backlog.IsSlow)
             _long++;
         else
             _prompt.Take(backlog.Owner, 1, now);
+        if (backlog.IsProven)
+            _proven.Take(backlog.Owner, 1, now);
     }
 
     public void Release(Operation operation, TimeSpan now)
     {
-        var backlog = _owners[operation.Facts.Owner];
+        var backlog = _owners[operation.Owner];
         _long -= operation.IsLong ? 1 : 0;
         _all.Release(backlog.Owner, 1, now);
         if (!backlog.IsSlow)
             _prompt.Release(backlog.Owner, 1, now);
+        if (backlog.IsProven)
+            _proven.Release(backlog.Owner, 1, now);
         CloseIfIdle(backlog);
     }
 
@@ -114,20 +164,27 @@ internal sealed class OperationSlots(TrackerOptions settings)
             return;
         operation.IsLong = true;
         _long++;
-        var backlog = _owners[operation.Facts.Owner];
-        backlog.IsSlow = true;
-        _prompt.SetWaiting(backlog.Owner, false, now);
+        var backlog = _owners[operation.Owner];
+        (backlog.IsSlow, backlog.IsProven) = (true, false);
+        _provenOwners.Remove(backlog.Owner);
+        UpdateWaiting(backlog, now);
         _prompt.Release(backlog.Owner, _prompt.HeldBy(backlog.Owner), now);
+        _proven.Release(backlog.Owner, _proven.HeldBy(backlog.Owner), now);
     }
 
     /// <summary>Handles a pin that has succeeded within its first try, before its slot is released.</summary>
     public void NotePrompt(Operation operation, TimeSpan now)
     {
-        if (_owners[operation.Facts.Owner] is not { IsSlow: true } backlog)
+        if (_owners[operation.Owner] is not { IsProven: false } backlog)
             return;
-        backlog.IsSlow = false;
-        _prompt.Take(backlog.Owner, _all.HeldBy(backlog.Owner), now);
-        _prompt.SetWaiting(backlog.Owner, backlog.Count > 0, now);
+        if (backlog.IsSlow)
+            _prompt.Take(backlog.Owner, _all.HeldBy(backlog.Owner), now);
+        _proven.Take(backlog.Owner, _all.HeldBy(backlog.Owner), now);
+        (backlog.IsSlow, backlog.IsProven) = (false, true);
+        if (_provenOwners.Count == MaxProvenOwners)
+            _provenOwners.Clear();
+        _provenOwners.Add(backlog.Owner);
+        UpdateWaiting(backlog, now);
     }
 
     private int GetShare(int owners) => Math.Max(1, settings.ConcurrentPins / Math.Max(1, owners));
@@ -135,22 +192,54 @@ internal sealed class OperationSlots(TrackerOptions settings)
     private Backlog Open(ulong owner)
     {
         if (!_owners.TryGetValue(owner, out var backlog))
-            _owners[owner] = backlog = new Backlog(owner);
+            _owners[owner] = backlog = new Backlog(owner) { IsProven = _provenOwners.Contains(owner), Arrival = _newcomers.AddLast(owner) };
         return backlog;
     }
 
     private void CloseIfIdle(Backlog backlog)
     {
-        if (backlog.Count == 0 && _all.HeldBy(backlog.Owner) == 0)
-            _owners.Remove(backlog.Owner);
+        if (backlog.Count > 0 || _all.HeldBy(backlog.Owner) > 0)
+            return;
+        EndArrival(backlog);
+        _owners.Remove(backlog.Owner);
     }
 
-    private void CountChange(Backlog backlog, Operation operation, int change, TimeSpan now)
+    private void EndArrival(Backlog backlog)
+    {
+        if (backlog.Arrival.List is not null)
+            _newcomers.Remove(backlog.Arrival);
+    }
+
+    private void Insert(Operation entry, bool isFirst, TimeSpan now)
+    {
+        var backlog = Open(entry.Facts.Owner);
+        if (isFirst)
+            backlog.QueueOf(entry).EnqueueFirst(entry);
+        else
+            backlog.QueueOf(entry).Enqueue(entry);
+        UpdateWaiting(backlog, now);
+    }
+
+    private void Withdraw(Operation entry, TimeSpan now)
+    {
+        var backlog = _owners[entry.Facts.Owner];
+        entry.Cancelled = true;
+        backlog.QueueOf(entry).OnCancelled();
+        UpdateWaiting(backlog, now);
+        CloseIfIdle(backlog);
+    }
+
+    private void CountChange(Operation operation, int change)
     {
         Queued += change;
         _priorityQueued += operation.IsInPriorityQueue ? change : 0;
+    }
+
+    private void UpdateWaiting(Backlog backlog, TimeSpan now)
+    {
         _all.SetWaiting(backlog.Owner, backlog.Count > 0, now);
         _prompt.SetWaiting(backlog.Owner, backlog is { Count: > 0, IsSlow: false }, now);
+        _proven.SetWaiting(backlog.Owner, backlog is { Count: > 0, IsProven: true }, now);
     }
 
     /// <summary>The waiting operations of one owner.</summary>
@@ -163,6 +252,11 @@ internal sealed class OperationSlots(TrackerOptions settings)
         public ulong Owner => owner;
 
         public bool IsSlow { get; set; }
+
+        public bool IsProven { get; set; }
+
+        /// <summary>Its place among the newcomers, which it leaves with its first slot.</summary>
+        public required LinkedListNode<ulong> Arrival { get; init; }
 
         public int Count => (_priority?.Count ?? 0) + (_normal?.Count ?? 0);
 

@@ -35,6 +35,8 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
 
     public FetchPauses Pauses => field ??= new(index, this);
 
+    public LossDoubts Doubts => field ??= new(index, this);
+
     public bool InSnapshot => Snapshot.IsRunning;
 
     private OperationResults Results => field ??= new(index, settings, Marks, Deletions, Checks, Omitted);
@@ -219,8 +221,12 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
 
     private void TrackHeld(PinsetEntry wanted, TrackedPin? before, Operation? operation, DateTimeOffset now)
     {
-        var mayBeLost = (wanted.IsRenewed && before is not { HasCopy: true }) || Checks.MayBeLost(wanted, before, now);
-        var row = Row(wanted, before, TrackedPinState.PinQueued, now) with { MayBeLost = mayBeLost, Queueing = GetFacts(wanted, before) };
+        var doubt = Doubts.Judge(wanted, before, now);
+        var row = Row(wanted, before, TrackedPinState.PinQueued, now) with
+        {
+            MayBeLost = doubt != LossDoubt.None,
+            Queueing = GetFacts(wanted, before) with { IsLateHolder = doubt == LossDoubt.LateHolder },
+        };
         var isNarrowed = row is { Kind: PinsetEntryType.Data, MaxDepth: 0 } && MayHaveRecursivePin(before);
         if (isNarrowed)
             row = row with { Stage = SpareStage.Due };
@@ -272,7 +278,7 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
             TrackedPinState.UnexpectedlyUnpinned => new() { IsRepair = true },
             _ => new QueueFacts { IsRepair = wanted.IsMoving || wanted.DropsHolder || wanted.AddsHolder },
         };
-        return facts with { Owner = wanted.Owner, Source = wanted.Source };
+        return facts with { Owner = wanted.Owner, OtherOwners = wanted.OtherOwners, Source = wanted.Source, IsMoving = wanted.IsMoving };
     }
 
     /// <summary>Tracks an item that is allocated to others, or a meta pin.</summary>

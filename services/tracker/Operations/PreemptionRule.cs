@@ -17,7 +17,7 @@ internal static class PreemptionRule
     /// <param name="now">The scheduler's clock.</param>
     public static List<Operation> Select(IEnumerable<Operation> running, int capacity, int unserved, TimeSpan turn, TimeSpan now)
     {
-        var owners = running.GroupBy(static operation => operation.Facts.Owner)
+        var owners = running.GroupBy(static operation => operation.Owner)
             .Select(static owned => new Stack<Operation>(owned.OrderBy(static operation => (operation.HeldSince, operation.Id)))).ToList();
         var (excess, selected) = (owners.Sum(static owned => owned.Count) - capacity, new List<Operation>());
         while (excess >= 0 && selected.Count < excess + unserved && owners.Count > 0)

@@ -218,6 +218,9 @@ public sealed record PinsetEntry
     /// <inheritdoc cref="QueueFacts.Owner"/>
     public ulong Owner { get; init; }
 
+    /// <inheritdoc cref="QueueFacts.OtherOwners"/>
+    public IReadOnlyList<ulong> OtherOwners { get; init; } = [];
+
     /// <inheritdoc cref="QueueFacts.Source"/>
     public uint Source { get; init; }
 

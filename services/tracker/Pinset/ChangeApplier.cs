@@ -219,6 +219,7 @@ public sealed class ChangeApplier(PinTracker tracker, OperationTracker core, Pin
             Sequence = change.Sequence,
             DropsHolder = change.DropsHolder,
             AddsHolder = change.AddsHolder,
+            OtherOwners = change.OtherOwners.Count == 0 ? [] : [.. change.OtherOwners.Select(PinsetEntryMapper.HashOwner)],
             IsListed = Listed?.Satisfies(cid, change.Put.MaxDepth) == true,
         };
 

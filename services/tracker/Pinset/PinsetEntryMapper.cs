@@ -36,11 +36,14 @@ internal static class PinsetEntryMapper
             PinUpdate = !options.PinUpdate.IsEmpty && Cid.TryFromBytes(options.PinUpdate.Span, out var source, out _) ? source : null,
             Ancestry = pin.Ancestry.IsEmpty ? null : Model.PinAncestry.Read(pin.Ancestry.Span),
             Created = pin.Timestamp.ToDateTimeOffset(),
-            Owner = pin.Author.Length == 0 ? 0 : Hash(Encoding.UTF8.GetBytes(pin.Author)),
+            Owner = HashOwner(pin.Author),
             Source = SourceOf(options),
             Details = pin.ToDetails().ToByteArray(),
         };
     }
+
+    /// <summary>Returns the <see cref="QueueFacts.Owner"/> for the name of a user, which is empty if there is none.</summary>
+    public static ulong HashOwner(string name) => name.Length == 0 ? 0 : Hash(Encoding.UTF8.GetBytes(name));
 
     /// <summary>A user with the role <c>pin</c> is one source. People who share a login, or have none, differ in the origins of their pins.</summary>
     private static uint SourceOf(PinOptions options) =>

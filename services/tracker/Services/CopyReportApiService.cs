@@ -28,9 +28,12 @@ public sealed class CopyReportApiService(
         ReportCopiesRequest request, IServerStreamWriter<ReportCopiesResponse> responseStream, ServerCallContext context)
     {
         CopyLimits.ThrowIfTooMany(Math.Max(request.Cids.Count, request.Pause.Count + request.Resume.Count));
+        CopyLimits.ThrowIfTooMany(request.Unfetched.Count);
         var cancellationToken = context.CancellationToken;
         Cid[] cids = [.. request.Cids.Select(cid => cid.ToCid())];
         ApplyPauses(request);
+        if (request.Unfetched.Select(cid => cid.ToCid()).ToList() is { Count: > 0 } unfetched)
+            tracker.Apply((core, now) => core.Doubts.AcceptProof(unfetched, now));
         var (presence, error) = await PrepareAsync(request, cids, cancellationToken);
         if (request.Expedite)
             tracker.Expedite(cids);

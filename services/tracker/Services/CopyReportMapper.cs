@@ -48,6 +48,7 @@ public static class CopyReportMapper
             Direct = pin.MaxDepth == 0,
             MayBeLost = pin.MayBeLost || pin.State == TrackedPinState.UnexpectedlyUnpinned
                 || IsFormerCopyInDoubt(pin, running, ipfsUpSince, now),
+            LateHolder = pin is { Queueing.IsLateHolder: true, IsAllocated: true, HasHadCopy: false },
             Since = pin.Since.ToMessage(),
             Attempts = running?.Attempts ?? pin.Attempts,
             Fetch = running is null

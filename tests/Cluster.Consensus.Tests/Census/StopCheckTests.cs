@@ -297,6 +297,7 @@ public sealed class StopCheckTests : IAsyncLifetime
     [InlineData("", PinHealth.Unfetched)]
     [InlineData("a holder does not vouch", PinHealth.Unavailable)]
     [InlineData("a holder may have lost it", PinHealth.Unavailable)]
+    [InlineData("a holder is late, and no user has requested it", PinHealth.Unavailable)]
     [InlineData("a holder is silent", PinHealth.Unavailable)]
     [InlineData("another member is silent", PinHealth.Unavailable)]
     public async Task A_failed_first_fetch_of_users_is_a_loss_in_any_doubt(string doubt, PinHealth expected)
@@ -304,7 +305,8 @@ public sealed class StopCheckTests : IAsyncLifetime
         await PinAsync(0, 1);
         var copies = Array.ConvertAll([0, 1], peer => _reports.Set(peer, (1, Failed))[1].Copies[0]);
         (copies[0].FirstFetch, copies[1].FirstFetch) = (true, doubt != "a holder does not vouch");
-        copies[1].MayBeLost = doubt == "a holder may have lost it";
+        copies[1].LateHolder = doubt.StartsWith("a holder is late", StringComparison.Ordinal);
+        copies[1].MayBeLost = doubt == "a holder may have lost it" || copies[1].LateHolder;
         if (doubt.EndsWith("silent", StringComparison.Ordinal))
             _reports.Errors[Id(doubt == "a holder is silent" ? 1 : 2)] = new PeerError(PeerFailure.Unreachable, "down").ToException();
         Assert.Equal(expected, await GetHealthAsync());

@@ -114,4 +114,20 @@ public sealed class FirstFetchTests : IAsyncLifetime
         _peer.State.Owners.Record(SizeQueue.Unmeasured, [(request, 0, SizeQueue.Fetching)]);
         Assert.False(IsFirstFetch);
     }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_word_of_the_earlier_holders_makes_it_one_unless_it_was_restored(bool isRestored)
+    {
+        _peer.State.Owners.Record(SizeQueue.Fetching, [(Alice.FindRequest(_peer, 1)!, 0, SizeQueue.Unmeasured)]);
+        if (isRestored)
+        {
+            await Alice.UnpinAsync(_peer, 1);
+            await _peer.Get<PinRestorer>().RestoreAsync(PinScope.All, TestPeer.Cid(1), default);
+        }
+
+        _peer.State.Owners.MarkFirstFetches([TestPeer.Cid(1)]);
+        Assert.Equal(!isRestored, IsFirstFetch);
+    }
 }

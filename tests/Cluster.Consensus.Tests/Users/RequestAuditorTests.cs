@@ -337,6 +337,23 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
     }
 
     [Fact]
+    public async Task Between_two_passes_the_new_and_the_growing_fetches_of_users_with_a_quota_are_measured()
+    {
+        await Alice.PinAsync(_peer, 2);
+        _peer.Clock.Advance(TimeSpan.FromMinutes(2));
+        await ReportAsync(Waiting with { FetchedBytes = 10 });
+        await Alice.PinAsync(_peer, 3);
+
+        // Each fetch begins when the one before it has been given up.
+        foreach (var number in (int[])[1, 2, 3])
+        {
+            _copies[TestPeer.Cid(number)] = Waiting with { FetchedBytes = 1001 };
+            await _auditor.MeasureWatchedAsync(_peer.Clock.GetUtcNow(), default);
+            Assert.StartsWith("quota exceeded", Alice.FindRequest(_peer, number)!.Failure);
+        }
+    }
+
+    [Fact]
     public async Task Neither_an_upload_nor_a_fetch_that_frees_its_old_version_pauses()
     {
         _isMemberOff = true;

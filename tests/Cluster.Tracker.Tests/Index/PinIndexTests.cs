@@ -304,6 +304,9 @@ public sealed class PinIndexTests : IDisposable
                 IsBetweenSearches = random.Next(2) == 0,
                 SearchTime = TimeSpan.FromTicks(random.NextInt64(1L << 40)),
                 PausedBytes = random.NextInt64(),
+                IsLateHolder = number % 3 == 0,
+                IsMoving = number % 5 == 0,
+                OtherOwners = [.. Enumerable.Range(1, number % 8).Select(owner => ulong.MaxValue / (ulong)owner)],
             },
             Ancestry = random.Next(2) == 0 ? null : new(OperationTrackerFixture.CidOf(1), OperationTrackerFixture.CidOf(2), 9),
             NeededVersions = [.. Enumerable.Range(random.Next(5), random.Next(3)).Select(OperationTrackerFixture.CidOf)],
@@ -332,6 +335,10 @@ public sealed class PinIndexTests : IDisposable
     {
         Assert.Equal(expected.Details.ToArray(), actual.Details.ToArray());
         Assert.Equal(expected.NeededVersions, actual.NeededVersions);
-        Assert.Equal(expected with { Details = default, NeededVersions = [] }, actual with { Details = default, NeededVersions = [] });
+        Assert.Equal(expected.Queueing.OtherOwners, actual.Queueing.OtherOwners);
+        Assert.Equal(WithoutLists(expected), WithoutLists(actual));
+
+        static TrackedPin WithoutLists(TrackedPin pin) =>
+            pin with { Details = default, NeededVersions = [], Queueing = pin.Queueing with { OtherOwners = [] } };
     }
 }

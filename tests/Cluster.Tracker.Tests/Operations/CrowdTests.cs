@@ -7,7 +7,7 @@ namespace Cluster.Tracker.Tests.Operations;
 /// <summary>Several owners share the queue. The test plays an IPFS daemon in steps of a tenth of a second.</summary>
 public sealed class CrowdTests
 {
-    private const ulong Bystander = 1000;
+    private const ulong Bystander = 10_000;
 
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan PinTimeout = TimeSpan.FromMinutes(2);
@@ -61,6 +61,60 @@ public sealed class CrowdTests
         var last = Pin(1, 50, Endless)[^1];
         _peer.Tracker.Track(Wanted(last, _peer.Now) with { Owner = Bystander }, _peer.Now);
         Assert.Equal(TrackedPinState.Pinning, _peer.State(last));
+    }
+
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    [InlineData(true, true)]
+    public void A_pin_that_two_users_want_starts_in_the_turn_of_either(bool isBystanderSecond, bool restarts)
+    {
+        Pin(1, 50, Endless);
+        var own = Pin(Bystander, 100, Available);
+        var shared = Pin(isBystanderSecond ? 1 : Bystander, 1, Available)[0];
+        var entry = Wanted(shared, _peer.Now) with { Owner = isBystanderSecond ? 1 : Bystander };
+        _peer.Tracker.Track(entry with { OtherOwners = [isBystanderSecond ? Bystander : 1] }, _peer.Now);
+        if (restarts)
+            _peer.Restart();
+
+        Assert.InRange(RunUntilPinned([.. own, shared]), Step, 21 * Step);
+        Assert.Equal(50 - _peer.Settings.ConcurrentPins, _peer.Tracker.Scheduler.Counts.PriorityQueued);
+    }
+
+    [Fact]
+    public void A_further_user_does_not_inherit_a_search_that_is_about_to_fail()
+    {
+        var shared = Pin(1, 1, Unfindable)[0];
+        Run(PinTimeout - Step);
+        _peer.Tracker.Track(Wanted(shared, _peer.Now) with { Owner = 1, OtherOwners = [Bystander] }, _peer.Now);
+        _peer.Take();
+        Run(PinTimeout / 2);
+        Assert.Equal(TrackedPinState.Pinning, _peer.State(shared));
+    }
+
+    [Fact]
+    public void A_user_whose_pins_have_succeeded_is_not_slowed_by_a_thousand_who_have_just_come()
+    {
+        var alone = RunUntilPinned(Pin(Bystander, 40, Available));
+        PinAsCrowd(1000, 2, Unfindable);
+        Assert.Equal(alone, RunUntilPinned(Pin(Bystander, 40, Available)));
+    }
+
+    [Fact]
+    public void A_new_user_waits_for_one_first_try_behind_a_thousand_who_have_just_come()
+    {
+        PinAsCrowd(1000, 2, Unfindable);
+        Assert.InRange(RunUntilPinned(Pin(Bystander, 1, Available)), Step, _peer.Settings.StallDelay + Step);
+    }
+
+    [Fact]
+    public void A_moved_request_leaves_the_share_of_repairs_with_the_proof_that_it_never_had_a_copy()
+    {
+        var moved = Pin(1, 30, Endless, entry => entry with { IsMoving = true, AddsHolder = true });
+        _peer.Tracker.Doubts.AcceptProof(moved.Select(pin => CidOf(pin)), _peer.Now);
+        _peer.Take();
+        Run(Step);
+        Assert.Equal(Step, RunUntilPinned(Pin(1, 10, Available, entry => entry with { AddsHolder = true })));
     }
 
     [Theory]

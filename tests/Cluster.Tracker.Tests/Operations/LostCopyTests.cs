@@ -1,6 +1,8 @@
 using Cluster.Tracker.Copies;
+using Cluster.Tracker.Evidence;
 using Cluster.Tracker.Operations;
 using Cluster.Tracker.Services;
+using Google.Protobuf;
 using static Cluster.Tracker.Tests.Operations.OperationTrackerFixture;
 
 namespace Cluster.Tracker.Tests.Operations;
@@ -115,6 +117,47 @@ public sealed class LostCopyTests
         _peer.Tracker.Track(Wanted(2, _peer.Now) with { DropsHolder = true }, _peer.Now);
         _peer.Tracker.Track(Wanted(3, _peer.Now) with { DropsHolder = true }, _peer.Now);
         Assert.Equal((true, true, false), (MayBeLost(1), MayBeLost(2), MayBeLost(3)));
+    }
+
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("there is no proof", true)]
+    [InlineData("the proof is old", true)]
+    [InlineData("the tracker restarts", true)]
+    [InlineData("a holder was dropped before the proof", true)]
+    [InlineData("the peer was catching up", true)]
+    public void A_drain_raises_no_doubt_only_just_after_the_proof_that_there_was_no_copy(string doubt, bool expected)
+    {
+        if (doubt == "the peer was catching up")
+            _peer.Tracker.Scheduler.HoldUnpins();
+        var moving = Wanted(1, Start.AddDays(-1)) with { IsMoving = true };
+        _peer.Tracker.Track(moving with { AddsHolder = true }, _peer.Now);
+        _peer.Tracker.Track(moving with { DropsHolder = doubt == "a holder was dropped before the proof" }, _peer.Now);
+        Assert.True(MayBeLost(1));
+        _peer.Tracker.Doubts.AcceptProof(doubt == "there is no proof" ? [] : [CidOf(1)], _peer.Now);
+        _peer.Pass(doubt == "the proof is old" ? LossDoubts.ProofLife : TimeSpan.Zero);
+        if (doubt == "the tracker restarts")
+            _peer.Restart();
+
+        _peer.Tracker.Track(moving with { IsMoving = false, DropsHolder = true }, _peer.Now);
+
+        Assert.Equal((expected, false), (MayBeLost(1), _peer.View(1).Pin!.Queueing.IsLateHolder));
+    }
+
+    [Theory]
+    [InlineData("ab", "abc", false)]
+    [InlineData("ab", "ac", true)]
+    [InlineData("ab", "", true)]
+    [InlineData("", "a", true)]
+    public void A_holder_notices_a_dropped_one_also_if_the_change_does_not_say_so(string earlier, string present, bool expected)
+    {
+        foreach (var holders in (string[])[earlier, present])
+        {
+            var details = new Contracts.V1.PinInfo { Allocations = { holders.Select(peer => ByteString.CopyFromUtf8($"{peer}")) } };
+            _peer.Tracker.Track(Wanted(1, _peer.Now) with { Details = details.ToByteArray(), IsMoving = holders == present }, _peer.Now);
+        }
+
+        Assert.Equal(expected, MayBeLost(1));
     }
 
     [Fact]

@@ -181,8 +181,8 @@ public sealed class RetentionTests
     public void A_copy_stays_confirmed_after_a_move_but_not_after_a_users_write(int secondsLater, byte details, CopyStatus expected)
     {
         var entry = new PinsetEntry { Cid = CidOf(1), ShouldBePinnedHere = true, Created = _peer.Now, Details = new byte[] { 1 } };
-        _peer.Track(1);
         _peer.Tracker.Track(entry, _peer.Now);
+        _peer.Take();
         _peer.Complete(1);
         _peer.Pass(_peer.Settings.ReleaseDelay);
         _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, string.Empty), _peer.Now);

@@ -159,7 +159,9 @@ internal sealed class Simulation
         var (here, depth, kind) = _pinset[number];
         var created = _bench.Now - (_random.Next(4) == 0 ? TimeSpan.FromDays(2) : TimeSpan.Zero);
         var entry = OperationTrackerFixture.Wanted(number, created, here, depth, kind);
-        _bench.Tracker.Track(entry with { Owner = (ulong)_random.Next(_owners), AddsHolder = _random.Next(5) == 0 }, _bench.Now);
+        var owner = (ulong)_random.Next(_owners);
+        ulong[] others = _owners > 1 && number % 3 == 0 ? [(owner + 1) % (ulong)_owners] : [];
+        _bench.Tracker.Track(entry with { Owner = owner, OtherOwners = others, AddsHolder = _random.Next(5) == 0 }, _bench.Now);
         _bench.Take();
     }
 

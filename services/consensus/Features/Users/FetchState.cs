@@ -19,6 +19,9 @@ public readonly record struct FetchState(bool HasCopy, bool IsCertain, long Byte
     /// <summary>Whether the content may have had a copy, and lost it, before this peer began to watch. It is then no first fetch.</summary>
     public bool MayHaveHadCopy { get; init; }
 
+    /// <summary>Whether a holder has joined late, and the earlier ones may be able to tell it that there has never been a copy.</summary>
+    public bool AwaitsProof { get; init; }
+
     /// <summary>The shortest time for which a holder has searched. It is null if all are older peers, which do not report it.</summary>
     public TimeSpan? SearchTime { get; init; }
 

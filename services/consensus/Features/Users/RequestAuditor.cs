@@ -19,9 +19,13 @@ public sealed class RequestAuditor(IConsensus consensus, RemovalGate gate, ICopy
     private readonly long _startedAt = timeProvider.GetTimestamp();
     private readonly FetchPauser _pauser = new(census, logger);
     private readonly SilentPeers _silent = new(timeProvider);
+    private readonly FetchWatchList _watched = new(PageSize * 3 / 4);
 
     /// <summary>Whether the last attempt to give up fetches had to wait for other peers. That is logged once.</summary>
     private volatile bool _isWaiting;
+
+    /// <summary>The newest request whose fetch has been audited.</summary>
+    private PinningRequestId _newest;
 
     public bool HasRequests(SizeQueue queue) => ReadPage(queue, after: default, size: 1).Length > 0;
 
@@ -38,6 +42,19 @@ public sealed class RequestAuditor(IConsensus consensus, RemovalGate gate, ICopy
         }
 
         return false;
+    }
+
+    /// <summary>
+    /// Audits only the fetches that may soon exceed a quota, and those that have come since the last pass. It is for the caller that
+    /// measures the running fetches.
+    /// </summary>
+    public async Task MeasureWatchedAsync(DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        var watched = _watched.Read(consensus.State);
+        var arrived = ReadPage(SizeQueue.Fetching, _newest, PageSize - watched.Length);
+        _newest = arrived.Length > 0 ? arrived[^1].Id : _newest;
+        if (watched.Length + arrived.Length > 0)
+            await AuditPageAsync([.. watched, .. arrived], now, cancellationToken);
     }
 
     /// <summary>
@@ -59,17 +76,30 @@ public sealed class RequestAuditor(IConsensus consensus, RemovalGate gate, ICopy
     {
         var hasWaited = false;
         _pauser.BeginPass();
+        _watched.Clear();
         foreach (var page in ListPages(SizeQueue.Fetching))
         {
-            var (fetches, summary) = await AskHoldersAsync(page, _silent.Skip(new()), cancellationToken);
-            hasWaited |= _silent.Update(summary);
-            StoreSizes(SizeQueue.Fetching, page, fetches);
-            if (summary.Unheard.Count > 0 || _isWaiting)
-                await PauseAsync(page, fetches, summary, cancellationToken);
-            await GiveUpAsync(page, fetches, summary, now, cancellationToken);
+            _newest = page[^1].Id;
+            hasWaited |= await AuditPageAsync(page, now, cancellationToken);
         }
 
         await _pauser.EndPassAsync(_silent.Skip(new()), cancellationToken);
+        return hasWaited;
+    }
+
+    /// <returns>Whether it has waited for a peer that the next pass will skip.</returns>
+    private async Task<bool> AuditPageAsync(PinningRequest[] page, DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        var (fetches, summary) = await AskHoldersAsync(page, _silent.Skip(new()), cancellationToken);
+        var hasWaited = _silent.Update(summary);
+        _watched.Add(consensus.State, page, fetches, now);
+        StoreSizes(SizeQueue.Fetching, page, fetches);
+        if (summary.Unheard.Count > 0 || _isWaiting)
+            await PauseAsync(page, fetches, summary, cancellationToken);
+        await GiveUpAsync(page, fetches, summary, now, cancellationToken);
+        Cid[] moved = [.. fetches.Where(static fetch => fetch.Value.AwaitsProof).Select(static fetch => fetch.Key)];
+        if (summary.Unheard.Count == 0)
+            await FirstFetchProof.PassOnAsync(census, moved, cancellationToken);
         return hasWaited;
     }
 
@@ -114,7 +144,11 @@ public sealed class RequestAuditor(IConsensus consensus, RemovalGate gate, ICopy
         foreach (var counted in pins)
         {
             var fetch = FetchState.FromCopies(counted.Copies, consensus.IsTrusted, hadCopy: published.Contains(counted.Pin.Cid));
-            fetches[counted.Pin.Cid] = fetch with { MayHaveHadCopy = !counted.NeverHadCopy && unwatched.Contains(counted.Pin.Cid) };
+            fetches[counted.Pin.Cid] = fetch with
+            {
+                MayHaveHadCopy = !counted.NeverHadCopy && unwatched.Contains(counted.Pin.Cid),
+                AwaitsProof = counted.NeverHadCopy && counted.Copies.Any(static copy => copy.IsLateHolder),
+            };
         }
 
         return fetches;

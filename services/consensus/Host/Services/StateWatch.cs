@@ -3,7 +3,10 @@ using Cluster.Consensus.Pinning;
 using Cluster.Consensus.RawMessages;
 using Cluster.Pinset;
 using Cluster.Pinset.Changes;
+using Cluster.Pinset.Claims;
+using Cluster.Pinset.Records;
 using Grpc.Core;
+using Ipld;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Services;
@@ -17,6 +20,9 @@ internal sealed class StateWatch(
 
     /// <summary>Pins of a snapshot after which its progress is sent, also if all were omitted.</summary>
     private const int PinsPerProgress = 65_536;
+
+    /// <summary>The tracker stores the other owners of a queued pin in its row.</summary>
+    private const int MaxOtherOwners = 7;
 
     /// <summary>Time for which a replaced pinset may catch up before the tracker gets it. New pins wait meanwhile.</summary>
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(30);
@@ -182,9 +188,11 @@ internal sealed class StateWatch(
             traceParent = "";
         Span<byte> context = stackalloc byte[traceParent.Length];
         Encoding.ASCII.GetBytes(traceParent, context);
+        var owners = kind == ChangeKind.Put && request.AsTracker ? ListOtherOwners(record) : [];
         var size = (sequence == 0 ? 0 : 1 + RawMessage.VarintSize(sequence))
             + 1 + RawMessage.VarintSize((ulong)record.Length) + record.Length
-            + (context.IsEmpty ? 0 : 2 + context.Length) + (dropsHolder ? 2 : 0) + (addsHolder ? 2 : 0);
+            + (context.IsEmpty ? 0 : 2 + context.Length) + (dropsHolder ? 2 : 0) + (addsHolder ? 2 : 0)
+            + owners.Sum(static owner => 1 + RawMessage.VarintSize((ulong)owner.Length) + owner.Length);
         _message.Header(V1.StateWatchResponse.ChangesFieldNumber, size);
         _message.Number(V1.StateChange.SequenceFieldNumber, sequence);
         _message.Field(kind == ChangeKind.Put ? V1.StateChange.PutFieldNumber : V1.StateChange.RemovedFieldNumber, record);
@@ -192,5 +200,22 @@ internal sealed class StateWatch(
             _message.Field(V1.StateChange.TraceParentFieldNumber, context);
         _message.Number(V1.StateChange.DropsHolderFieldNumber, dropsHolder ? 1UL : 0UL);
         _message.Number(V1.StateChange.AddsHolderFieldNumber, addsHolder ? 1UL : 0UL);
+        foreach (var owner in owners)
+            _message.Field(V1.StateChange.OtherOwnersFieldNumber, owner);
+    }
+
+    /// <summary>Returns the latest users who have requested a content beside the author of its pin, so that each gets a turn.</summary>
+    private byte[][] ListOtherOwners(ReadOnlySpan<byte> record)
+    {
+        var hasRequests = state.Requests.Totals.Requests > 0;
+        var requests = hasRequests ? state.Requests.GetTally(Cid.FromBytes(new PinRecordView(record).Cid)).Count : 0;
+        if (requests == 0)
+            return [];
+        var pin = PinRecord.Read(record);
+        if (requests == 1 && ClaimRule.GetOwn(pin) is null)
+            return [];
+        using var snapshot = state.CreateSnapshot();
+        var owners = snapshot.Requests.ListVisible(pin.Cid).Take(MaxOtherOwners + 1).Select(static each => each.Owner).Except([pin.Author]);
+        return [.. owners.Take(MaxOtherOwners).Select(static owner => Encoding.UTF8.GetBytes(owner))];
     }
 }

@@ -11,6 +11,7 @@ internal sealed partial class ScriptedScenario
 {
     private const int CarelessUsers = 40;
     private const int PinsOfBystander = 20;
+    private const int SharedPins = 5;
 
     /// <summary>A fetch takes up to two seconds, so this leaves time for little more than the bystander's own pins.</summary>
     private static readonly TimeSpan MaxPinTime = TimeSpan.FromSeconds(10);
@@ -23,6 +24,7 @@ internal sealed partial class ScriptedScenario
     {
         cluster.Network.IsGossipReliable = true;
         var created = 0;
+        List<Content> backlog = [];
         for (var number = 0; number < CarelessUsers; number++)
         {
             var caller = new V1.Caller { User = $"careless{number}", Role = V1.Role.Pin };
@@ -30,10 +32,13 @@ internal sealed partial class ScriptedScenario
             var contents = Create(pinsOfEach);
             Array.ForEach(contents, content => content.IsEndless = number % 2 == 0);
             await PinAllAsync(caller, contents);
+            backlog.AddRange(number % 2 == 0 ? [] : contents);
         }
 
         await PassAsync(20);
-        var files = Create(PinsOfBystander);
+
+        // The crowd has pinned some of these before they became available.
+        Content[] files = [.. Create(PinsOfBystander - SharedPins), .. backlog.TakeLast(SharedPins)];
         Array.ForEach(files, file => file.IsPublished = true);
         await PinAllAsync(Bob, files);
         await CheckCopiesAsync("pin", files, cluster.Machines, MaxPinTime);

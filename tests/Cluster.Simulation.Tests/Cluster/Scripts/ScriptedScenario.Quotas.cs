@@ -26,7 +26,7 @@ internal sealed partial class ScriptedScenario
         await PassAsync(400);
         late.StartPeer();
         await PassAsync(30);
-        await ExpectAsync(unavailable: 0);
+        await ExpectUnfetchedAsync(unavailable: 0);
 
         foreach (var machine in cluster.Machines)
         {
@@ -39,15 +39,68 @@ internal sealed partial class ScriptedScenario
         cluster.Machines.ForEach(machine => machine.SetIpfs(true));
         cluster.Machines.ForEach(machine => machine.StartPeer());
         await PassAsync(60);
-        await ExpectAsync(unavailable: 1);
+        await ExpectUnfetchedAsync(unavailable: 1);
+    }
 
-        async Task ExpectAsync(long unavailable)
+    /// <summary>A drain hands two requests without a copy to a late peer. Only the one that has had a copy is a loss.</summary>
+    private async Task DrainFirstFetchAsync()
+    {
+        var (lost, drained, late) = (cluster.Contents[1], cluster.Machines[1], cluster.Machines[2]);
+        late.KillPeer();
+        await PassAsync(90);
+        lost.IsPublished = true;
+        await PinAsUserAsync(Bob, lost, copies: 2);
+        await PinAsUserAsync(Bob, Subject, copies: 2);
+        await UntilAsync(() => cluster.Machines.Count(machine => machine.Repo.Keeps(lost)) == 2);
+        lost.IsPublished = false;
+        await PassAsync(400);
+        foreach (var holder in cluster.Machines[..2])
         {
-            foreach (var machine in cluster.Machines)
-            {
-                var pins = (await machine.Process!.Get<ICopyCensus>().TakeAsync(new(), null, default)).Pins;
-                Assert.Equal((unavailable, 1), (pins[V1.PinHealth.Unavailable], pins[V1.PinHealth.Unfetched]));
-            }
+            holder.SetIpfs(false);
+            holder.EraseIpfsDisk();
+        }
+
+        await PassAsync(5);
+        cluster.Machines.ForEach(machine => machine.SetIpfs(true));
+        late.StartPeer();
+        await PassAsync(90);
+        await new Api.JobService.JobServiceClient(Peer.Channel).StartDrainAsync(new() { Peer = $"{drained.Id}" });
+        for (var halves = 0; halves < 60; halves++, await PassAsync(0.5))
+            Assert.Equal(1, (await Peer.Get<ICopyCensus>().TakeAsync(new(), null, default)).Pins[V1.PinHealth.Unavailable]);
+
+        Assert.False(Recorded!.IsAllocatedTo(drained.Id));
+        Assert.True(late.Process!.FindRow(Subject) is { MayBeLost: false, Queueing.IsRepair: false });
+        late.KillPeer();
+        await PassAsync(5);
+        late.StartPeer();
+        await PassAsync(400);
+        await ExpectUnfetchedAsync(unavailable: 1);
+    }
+
+    /// <summary>A repair replaces the holder of a request without a copy. That is a loss only until the holder is back.</summary>
+    private async Task RepairFirstFetchAsync()
+    {
+        await PinAsUserAsync(Bob, Subject, copies: 2);
+        await PassAsync(400);
+        var away = cluster.Machines[1..].Find(machine => Recorded!.IsAllocatedTo(machine.Id))!;
+        var receiver = cluster.Machines.Find(machine => !Recorded!.IsAllocatedTo(machine.Id))!;
+        away.KillPeer();
+        await UntilAsync(() => receiver.Process!.FindRow(Subject) is { IsAllocated: true });
+        await PassAsync(200);
+        Assert.Equal(1, (await Peer.Get<ICopyCensus>().TakeAsync(new(), null, default)).Pins[V1.PinHealth.Unavailable]);
+
+        away.StartPeer();
+        await PassAsync(200);
+        await ExpectUnfetchedAsync(unavailable: 0);
+        Assert.True(receiver.Process!.FindRow(Subject) is { MayBeLost: false, Queueing.IsRepair: false });
+    }
+
+    private async Task ExpectUnfetchedAsync(long unavailable)
+    {
+        foreach (var machine in cluster.Machines)
+        {
+            var pins = (await machine.Process!.Get<ICopyCensus>().TakeAsync(new(), null, default)).Pins;
+            Assert.Equal((unavailable, 1), (pins[V1.PinHealth.Unavailable], pins[V1.PinHealth.Unfetched]));
         }
     }
 
@@ -86,10 +139,10 @@ internal sealed partial class ScriptedScenario
     }
 
     /// <summary>One user pins and unpins more than the disks hold, after another has removed a file by mistake.</summary>
-    private async Task ChurnBesideMistakeAsync()
+    private async Task ChurnBesideMistakeAsync(long quota)
     {
         await new Api.UserService.UserServiceClient(Peer.Channel)
-            .CreateUserAsync(new() { Name = Ann.User, Limits = new() { MaxBytes = Subject.Bytes } });
+            .CreateUserAsync(new() { Name = Ann.User, Limits = new() { MaxBytes = quota } });
         cluster.Machines.ForEach(machine => machine.Disk = new(6 * Subject.Bytes, long.MaxValue));
         await PinAndUnpinAsync(Bob, Subject);
 

@@ -32,7 +32,8 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             {
                 Script.RetentionOutlastsLostRecords => new() { MinRetention = TimeSpan.FromHours(1) },
                 Script.PinMovesDuringStopCheck => new() { ReleaseDelay = TimeSpan.FromSeconds(1) },
-                Script.SenderLosesPinsetAfterUnpin or Script.ChurnEndsNoOtherGrace => new() { UnpinGrace = TimeSpan.FromHours(1) },
+                Script.SenderLosesPinsetAfterUnpin or Script.ChurnEndsNoOtherGrace or Script.ChurnWithoutQuotaEndsNoOtherGrace =>
+                    new() { UnpinGrace = TimeSpan.FromHours(1) },
 
                 // A restart has recent copies hashed in any case, which would hide an inherited hash.
                 Script.DamagedDiskReturns or Script.PeerCrashesWhileFillingTable or Script.TableOfBlocksIsLost =>
@@ -75,9 +76,9 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
     private static ClusterOptions CreateOptions(Script script) => new()
     {
         DisableRepinning = script is not (Script.LimitedUserLosesHolder or Script.HolderReturnsDuringRepair
-            or Script.CrowdHasShortBacklog or Script.CrowdHasLongBacklog),
+            or Script.CrowdHasShortBacklog or Script.CrowdHasLongBacklog or Script.UnfindableRequestOutlastsOutage),
         GcInterval = script is Script.WaitsOutlastRestarts or Script.CollectionAwaitsLostHead or Script.LongCollectionIsRare
-            or Script.ChurnEndsNoOtherGrace
+            or Script.ChurnEndsNoOtherGrace or Script.ChurnWithoutQuotaEndsNoOtherGrace
             ? TimeSpan.FromHours(3)
             : TimeSpan.Zero,
         StateSyncInterval = TimeSpan.FromSeconds(15),
@@ -163,8 +164,11 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.RenewalIsInSharedGap => KeepRenewedRequestAsync(),
             Script.LimitedUserLosesHolder => ReplaceCopyOfLimitedUserAsync(),
             Script.UnfindableRequestIsNoLoss => FailFirstFetchAsync(),
+            Script.UnfindableRequestIsDrained => DrainFirstFetchAsync(),
+            Script.UnfindableRequestOutlastsOutage => RepairFirstFetchAsync(),
             Script.QuotaHoldsWhileMemberIsOff => PauseBeyondQuotaAsync(),
-            Script.ChurnEndsNoOtherGrace => ChurnBesideMistakeAsync(),
+            Script.ChurnEndsNoOtherGrace => ChurnBesideMistakeAsync(quota: Subject.Bytes),
+            Script.ChurnWithoutQuotaEndsNoOtherGrace => ChurnBesideMistakeAsync(quota: 0),
             Script.NewPeerDrainsAwaitedMember => DrainUnknownMemberAsync(),
             Script.MemberDiesAfterClockIsSetRight => DrainAfterWrongClockAsync(),
             Script.CollectionAwaitsLostHead => CollectAfterLostHeadAsync(),

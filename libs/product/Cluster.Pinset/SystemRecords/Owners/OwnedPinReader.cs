@@ -75,15 +75,23 @@ public sealed class OwnedPinReader(StateSnapshot snapshot)
     /// Returns whether only users want a content, all of them have pinned it by its CID, and this peer has seen no copy since they did.
     /// It is false in any doubt, such as for a request that was restored or imported, or that reached this peer late.
     /// </summary>
-    public bool IsFirstFetch(Cid cid) => snapshot.Requests.GetTally(cid.Bytes) is { Count: > 0, IsSizeFinal: false }
-        && snapshot.Find(cid) is { } pin && ClaimRule.GetOwn(pin) is null
-        && ReadByContent(cid).All(IsFirstFetch);
+    public bool IsFirstFetch(Cid cid) => HasOnlyRequests(cid) && ReadByContent(cid).All(each => IsByCid(each) && IsFirstFetch(each));
+
+    /// <summary>Returns whether only users want a content, all have pinned it by its CID, and no copy was measured here.</summary>
+    public bool IsRequestedByCid(Cid cid) => HasOnlyRequests(cid) && ReadByContent(cid).All(IsByCid);
 
     /// <summary>Returns whether this peer has seen a copy of a requested content, or may have missed one.</summary>
     /// <param name="cid">The content.</param>
     /// <param name="unknownUntil">The time, in Unix seconds, up to which a peer that is now silent may have received requests.</param>
     public bool MayHaveHadCopy(Cid cid, long unknownUntil) => snapshot.Requests.GetTally(cid.Bytes).IsSizeFinal
         || (unknownUntil > 0 && ReadByContent(cid).Any(request => request.Id.Created.UnixSeconds <= unknownUntil));
+
+    /// <summary>Returns whether a request is in <see cref="SizeQueue.Fetching"/>.</summary>
+    public bool IsFetching(PinningRequestId id)
+    {
+        using var row = snapshot.Database.Get(new KeyBuilder().BeginQueue(Generation, SizeQueue.Fetching).AddId(id).Span, snapshot.Native);
+        return row.Found;
+    }
 
     /// <summary>Lists the requests of a queue, the oldest first.</summary>
     public IEnumerable<PinningRequest> ListQueue(SizeQueue queue, PinningRequestId after = default)
@@ -95,10 +103,13 @@ public sealed class OwnedPinReader(StateSnapshot snapshot)
     /// <summary>Lists the requests that have an expiry, the earliest first.</summary>
     public IEnumerable<PinningRequest> ListExpiring() => Read(new KeyBuilder().BeginExpiry(Generation).Span.ToArray());
 
+    private static bool IsByCid(PinningRequest request) => request is { Owner.Length: > 0, Size: 0, RetainedSize: 0 };
+
+    private bool HasOnlyRequests(Cid cid) => snapshot.Requests.GetTally(cid.Bytes) is { Count: > 0, IsSizeFinal: false }
+        && snapshot.Find(cid) is { } pin && ClaimRule.GetOwn(pin) is null;
+
     private bool IsFirstFetch(PinningRequest request)
     {
-        if (request is not { Size: 0, RetainedSize: 0 })
-            return false;
         var key = new KeyBuilder().BeginQueue(Generation, SizeQueue.Fetching).AddId(request.Id);
         using var row = snapshot.Database.Get(key.Span, snapshot.Native);
         return row.Found && row.Span.SequenceEqual(OwnerKeys.FirstFetchMark);

@@ -38,5 +38,23 @@ public sealed class OwnerIndex(PinStore store)
             Signal();
     }
 
+    /// <summary>Takes the word of the earlier holders that these contents have never had a copy, as if this peer had seen it.</summary>
+    public void MarkFirstFetches(IEnumerable<Cid> contents)
+    {
+        using var batch = new WriteBatch();
+        lock (store.WriteLock)
+        {
+            using var snapshot = store.CreateSnapshot();
+            var writer = OwnerIndexWriter.CreateOnStoredTallies(store.Database, batch, store.Totals.Generation);
+            foreach (var request in contents.Where(snapshot.Owned.IsRequestedByCid).SelectMany(cid => snapshot.Requests.ListAll(cid)))
+                writer.MarkFirstFetch(request, snapshot.Requests.Find(request.Id)!.Author);
+            if (batch.Count == 0)
+                return;
+            store.Database.Write(batch, Durability.Buffered);
+        }
+
+        Signal();
+    }
+
     internal void Signal() => Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 }

@@ -81,10 +81,19 @@ internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte
         if (continues || after.Failure.Length > 0 || getTally(after.Cid).IsSizeFinal)
             return;
 
-        // A restored request returns with its ID, and may have had a copy before its removal.
-        var isFirstFetch = isNew && change.Author == after.Owner && !RequestHistory.Contains(database, after);
-        var mark = isFirstFetch ? OwnerKeys.FirstFetchMark : default;
+        var mark = isNew && IsOriginal(after, change.Author) ? OwnerKeys.FirstFetchMark : default;
         batch.Put(GetQueueKey(isNew ? SizeQueue.Fetching : SizeQueue.Unmeasured, after), mark);
+    }
+
+    /// <summary>Marks a request that has reached this peer late as a first fetch, unless it was restored or has left the queues.</summary>
+    public void MarkFirstFetch(PinningRequest request, string author)
+    {
+        var isQueued = database.Contains(GetQueueKey(SizeQueue.Unmeasured, request))
+            || database.Contains(GetQueueKey(SizeQueue.Fetching, request));
+        if (!isQueued || !IsOriginal(request, author))
+            return;
+        batch.Delete(GetQueueKey(SizeQueue.Unmeasured, request));
+        batch.Put(GetQueueKey(SizeQueue.Fetching, request), OwnerKeys.FirstFetchMark);
     }
 
     /// <summary>Moves a request to another queue, unless it has left its queue meanwhile.</summary>
@@ -127,6 +136,10 @@ internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte
                 yield return request;
         }
     }
+
+    /// <summary>A restored request returns with its ID, and may have had a copy before its removal.</summary>
+    private bool IsOriginal(PinningRequest request, string? author) =>
+        author == request.Owner && !RequestHistory.Contains(database, request);
 
     /// <summary>Adds (1) or removes (-1) a request.</summary>
     private void WriteRows(PinningRequest request, int change, bool isNewContent)

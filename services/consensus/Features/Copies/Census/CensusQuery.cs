@@ -56,4 +56,10 @@ public sealed record CensusQuery
 
     /// <summary>Those of <see cref="Cids"/> whose paused fetches go on.</summary>
     public IReadOnlyCollection<Cid> Resume { get; init; } = [];
+
+    /// <summary>Whether <see cref="PinCensus.IsProvenUnfetched"/> is also found for pins that no holder has tried yet.</summary>
+    public bool ChecksFirstFetch { get; init; }
+
+    /// <summary>Those of <see cref="Cids"/> for which the holders are told that there has never been a copy.</summary>
+    public IReadOnlyCollection<Cid> Unfetched { get; init; } = [];
 }

@@ -92,11 +92,14 @@ internal sealed class CensusWalk(
         if (!isSelected)
             return null;
         var neverHadCopy = count.Health == PinHealth.Pending || counter.HasFailedFromStart(pin);
-        return new PinCensus(PinRecord.Read(record), count, counter.GetCopies())
+        var decoded = PinRecord.Read(record);
+        return new PinCensus(decoded, count, counter.GetCopies())
         {
             Standing = standing,
             StandingAfterDrains = StandingAfterDrains,
             NeverHadCopy = neverHadCopy,
+            IsProvenUnfetched = neverHadCopy && counter.IsUnfetched(pin),
+            IsMovingRequest = neverHadCopy && decoded.LeavingPeers.Count > 0 && counter.IsRequestedByCid(decoded.Cid),
         };
     }
 

@@ -49,6 +49,8 @@ public sealed class CopyCensus(
             Expedite = query.Expedite,
             Pause = { query.Pause.Select(cid => cid.ToByteString()) },
             Resume = { query.Resume.Select(cid => cid.ToByteString()) },
+            CheckFirstFetch = query.ChecksFirstFetch,
+            Unfetched = { query.Unfetched.Select(cid => cid.ToByteString()) },
             Position = cids is null ? ByteString.CopyFrom(consensus.GetPosition()) : ByteString.Empty,
         };
         await using var streams = new ReportStreams(_source, request, SendsPings, cancellationToken)
@@ -79,6 +81,7 @@ public sealed class CopyCensus(
             UnknownUntil = unknownUntil,
             MissesMember = MissesMember(reports, quorum),
             MayHaveHadCopy = cid => after.Owned.MayHaveHadCopy(cid, unknownUntil),
+            IsRequestedByCid = after.Owned.IsRequestedByCid,
         };
         var answered = reports.Where(static report => report.HasAnswered).Select(static report => report.Peer).ToList();
         var walk = new CensusWalk(consensus.State, counter, rules, streams, query, knownMembers.GetStanding(quorum, answered), visit)

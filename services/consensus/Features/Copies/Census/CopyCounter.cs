@@ -66,6 +66,9 @@ public sealed class CopyCounter
     /// </summary>
     public Func<Cid, bool> MayHaveHadCopy { get; init; } = static _ => true;
 
+    /// <summary>Returns whether only users want a content, and have pinned it by its CID.</summary>
+    public Func<Cid, bool> IsRequestedByCid { get; init; } = static _ => false;
+
     private bool IsOnVolunteer => _involved.Exists(static holder => holder is { IsChosen: true, State: CopyState.Good });
 
     /// <summary>Moves all reports to a CID. Returns one that needs its next page first; null when all are there.</summary>
@@ -141,6 +144,11 @@ public sealed class CopyCounter
     public bool HasFailedFromStart(in PinRecordView pin) => _involved.Count > 0 && ShowsNoEarlierCopy(pin)
         && !_involved.Exists(static holder => holder.Report.Presence == PeerPresence.Legacy);
 
+    /// <summary>Returns whether the holders vouch that the last counted pin is a request of users and has never had a copy.</summary>
+    public bool IsUnfetched(in PinRecordView pin) => HasFailedFromStart(pin)
+        && _involved.TrueForAll(static holder => holder is { IsLate: true } or { Report.Current.FirstFetch: true })
+        && !MayHaveHadCopy(Cid.FromBytes(pin.Cid));
+
     /// <summary>Returns the copies of the pin that was counted last.</summary>
     public IReadOnlyList<PeerCopy> GetCopies() =>
     [
@@ -152,6 +160,7 @@ public sealed class CopyCounter
             LacksSpace = holder.Report.Current is { State: CopyState.Failed } failed
                 && (failed.HasLacksSpace ? failed.LacksSpace : OlderPeerErrors.RecognizeStatus(failed.Error) == ErrorCause.DiskFull),
             IsQueued = holder.Report is { Presence: PeerPresence.Present, Current.State: CopyState.Waiting },
+            IsLateHolder = holder.IsLate,
             Since = ToTime(holder.Report.Current?.Since),
             Size = holder.HasOnlyRoot ? 0 : holder.Report.Current?.Size ?? 0,
             FetchedBytes = (ulong)(holder.Report.Current?.Fetch?.Bytes ?? holder.Report.Current?.PausedBytes ?? 0),
@@ -308,14 +317,16 @@ public sealed class CopyCounter
     private bool IsFirstFetch(in PinRecordView pin) =>
         ShowsNoEarlierCopy(pin) && _involved.Exists(static holder => holder.State == CopyState.Waiting && !holder.IsRetryingInVain);
 
-    /// <summary>Returns whether all holders vouch that a pin without a copy is a request of users that has never had one.</summary>
-    private bool IsUnfetched(in PinRecordView pin) => HasFailedFromStart(pin)
-        && _involved.TrueForAll(static holder => holder.Report.Current is { FirstFetch: true }) && !MayHaveHadCopy(Cid.FromBytes(pin.Cid));
-
     /// <remarks>A new write may have replaced the holder that lost the content, so all trusted peers are believed about a loss.</remarks>
     private bool ShowsNoEarlierCopy(in PinRecordView pin) => pin.Created > UnknownUntil
         && _involved.TrueForAll(static holder => holder.State is CopyState.Waiting or CopyState.Failed && !holder.MayBeLost)
-        && !Array.Exists(_holders, static holder => holder is { MayBeLost: true, Report.IsTrusted: true });
+        && !Array.Exists(_holders, static holder => holder is { MayBeLost: true, Report.IsTrusted: true })
+        && (!Array.Exists(_holders, static holder => holder.IsLate) || MayIgnoreLateHolders(pin));
+
+    /// <summary>A late holder leaves the past of a user's request to the earlier holders, of which one must be left.</summary>
+    private bool MayIgnoreLateHolders(in PinRecordView pin) =>
+        _involved.Exists(static holder => holder is { IsLate: false, Report.Current: not null })
+        && IsRequestedByCid(Cid.FromBytes(pin.Cid));
 
     /// <summary>Returns whether several copies are in one region although another one has room, and no user chose so.</summary>
     private bool IsNeedlesslyInOneRegion(in PinRecordView pin)
@@ -358,7 +369,9 @@ public sealed class CopyCounter
 
         public bool IsFaulty => State is CopyState.Failed or CopyState.Damaged or CopyState.Absent;
 
-        public bool MayBeLost => report.Current is { MayBeLost: true };
+        public bool MayBeLost => report.Current is { MayBeLost: true, LateHolder: false };
+
+        public bool IsLate => report.Current is { LateHolder: true };
 
         /// <summary>Whether an earlier attempt to fetch has failed, and the running one, if any, has received nothing.</summary>
         public bool IsRetryingInVain => report.Current switch

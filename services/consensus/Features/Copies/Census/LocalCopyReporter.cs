@@ -36,16 +36,28 @@ public sealed class LocalCopyReporter(IConsensus consensus, V1.CopyReportService
         {
             if (page.Header is { } header && !request.Position.IsEmpty)
                 header.Position = ByteString.CopyFrom(consensus.GetPosition());
-            MarkFirstFetches(page);
+            AcceptProof(request, page);
+            MarkFirstFetches(page, request.CheckFirstFetch);
             yield return page;
         }
     }
 
-    /// <summary>The holders say this and not the counting peer, which may have been away or not yet a member when a user pinned.</summary>
-    private void MarkFirstFetches(V1.ReportCopiesResponse page)
+    /// <summary>A holder that has joined the cluster after a request can then vouch for it when the earlier holders have gone.</summary>
+    private void AcceptProof(V1.ReportCopiesRequest request, V1.ReportCopiesResponse page)
     {
-        var tried = page.Copies.Where(static copy =>
-            copy is { MayBeLost: false, Size: 0 } and ({ State: CopyState.Failed } or { State: CopyState.Waiting, Attempts: > 0 }));
+        if (request.Unfetched.Count == 0)
+            return;
+        var proven = page.Copies.Where(HasNoPast).Select(static copy => copy.Cid).Intersect(request.Unfetched);
+        consensus.State.Owners.MarkFirstFetches([.. proven.Select(static cid => cid.ToCid())]);
+    }
+
+    private static bool HasNoPast(V1.ReportedCopy copy) =>
+        copy is { MayBeLost: false, Size: 0, State: CopyState.Failed or CopyState.Waiting };
+
+    /// <summary>The holders say this and not the counting peer, which may have been away or not yet a member when a user pinned.</summary>
+    private void MarkFirstFetches(V1.ReportCopiesResponse page, bool includesUntried)
+    {
+        var tried = page.Copies.Where(copy => HasNoPast(copy) && (includesUntried || copy.State == CopyState.Failed || copy.Attempts > 0));
         if (consensus.State.Requests.Totals.Requests == 0 || !tried.Any())
             return;
         using var snapshot = consensus.State.CreateSnapshot();

@@ -18,6 +18,12 @@ public sealed record PinCensus(Pin Pin, CopyCount Count, IReadOnlyList<PeerCopy>
 
     /// <summary>Whether it is certain that no peer has ever had a copy. Unlike a pending pin, its fetches may all have failed.</summary>
     public bool NeverHadCopy { get; init; }
+
+    /// <summary>Whether, beyond that, the holders vouch that it is a first fetch of users.</summary>
+    public bool IsProvenUnfetched { get; init; }
+
+    /// <summary>Whether it is being moved, has never had a copy, and only users have requested it by its CID.</summary>
+    public bool IsMovingRequest { get; init; }
 }
 
 /// <summary>The copy of a pin on one peer.</summary>
@@ -34,6 +40,9 @@ public sealed record PeerCopy(PeerId Peer, CopyState State)
 
     /// <summary>Whether the peer has the pin in its queue, or is working on it. A peer of v1.1.6 does not tell.</summary>
     public bool IsQueued { get; init; }
+
+    /// <summary>Whether the peer has joined the holders late, and waits to be told whether there has been a copy.</summary>
+    public bool IsLateHolder { get; init; }
 
     /// <summary>Whether the copy has failed because the peer has no room for it.</summary>
     public bool LacksSpace { get; init; }

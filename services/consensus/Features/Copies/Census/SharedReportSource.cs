@@ -57,6 +57,8 @@ internal sealed class SharedReportSource(ICopyReportSource source) : ICopyReport
             shared.Measure |= request.Measure;
             shared.Pause.UnionWith(request.Pause);
             shared.Resume.UnionWith(request.Resume);
+            shared.CheckFirstFetch |= request.CheckFirstFetch;
+            shared.Unfetched.UnionWith(request.Unfetched);
             shared.Callers++;
             return shared;
         }
@@ -117,6 +119,8 @@ internal sealed class SharedReportSource(ICopyReportSource source) : ICopyReport
         request.Expedite = shared.Expedite;
         request.Pause.Add(shared.Pause);
         request.Resume.Add(shared.Resume);
+        request.CheckFirstFetch = shared.CheckFirstFetch;
+        request.Unfetched.Add(shared.Unfetched);
         var pages = new List<V1.ReportCopiesResponse>();
         var entries = 0;
         await foreach (var page in source.ReadAsync(peer, request, cancellationToken))
@@ -155,6 +159,10 @@ internal sealed class SharedReportSource(ICopyReportSource source) : ICopyReport
         public HashSet<ByteString> Pause { get; } = [];
 
         public HashSet<ByteString> Resume { get; } = [];
+
+        public HashSet<ByteString> Unfetched { get; } = [];
+
+        public bool CheckFirstFetch { get; set; }
 
         public bool Measure { get; set; }
 

@@ -13,7 +13,7 @@ namespace Cluster.Consensus.Placement;
 /// <summary>Makes the second write of every move in the pinset, whichever peer or command made the first. Not thread-safe.</summary>
 public sealed class MoveFinisher(
     PeerId localPeer, IConsensus consensus, MetricCache metrics, ICopyConfirmer confirmer, Reallocator reallocator,
-    PlacementReader placement, IMovePeers movePeers, TimeProvider timeProvider, MoveCoordinator coordinator)
+    PlacementReader placement, IMovePeers movePeers, TimeProvider timeProvider, MoveCoordinator coordinator, ICopyCensus census)
 {
     private byte[] _cursor = [];
 
@@ -49,7 +49,7 @@ public sealed class MoveFinisher(
 
     /// <summary>
     /// Plans to take pins off draining peers that never got the content. Those have nothing to lose, and the new holders of content that
-    /// no node has would never confirm it.
+    /// no node has would never confirm it. A draining peer first vouches for the requests of users, which would otherwise count as lost.
     /// </summary>
     private async Task<IEnumerable<Reallocation>> DropEmptyHoldersAsync(List<Pin> pins, CancellationToken cancellationToken)
     {
@@ -67,7 +67,15 @@ public sealed class MoveFinisher(
             }
         }
 
+        foreach (var cid in await FirstFetchProof.PassOnAsync(census, SelectRequested(writes.Keys), cancellationToken))
+            writes.Remove(cid);
         return writes.Values;
+    }
+
+    private Cid[] SelectRequested(IEnumerable<Cid> cids)
+    {
+        using var snapshot = consensus.State.CreateSnapshot();
+        return [.. cids.Where(snapshot.Owned.IsRequestedByCid)];
     }
 
     private List<Pin> ReadPage()

@@ -23,7 +23,12 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
         {
             // Content that never had a copy is given to other peers if there are any, but the drain does not wait for them to find it.
             var move = ReplicaPlanner.Plan(census, view);
-            return move is { Receivers.Count: > 0 } ? new(MoveStage.Queued, move) : Completed;
+            if (move is { Receivers.Count: > 0 })
+                return new(MoveStage.Queued, move);
+
+            // The peer has yet to vouch for a user's request and be dropped. If it stopped before, the request would count as lost.
+            var mustVouch = census is { IsMovingRequest: true, Standing: Standing.Majority } && census.Pin.LeavingPeers.Contains(peer);
+            return mustVouch && census.Pin.GetStayingPeers().Length > 0 ? new(MoveStage.Confirming) : Completed;
         }
 
         if (census.Pin.IsOnAllPeers)
