@@ -44,6 +44,7 @@ export const text = {
     createKey: 'Could not create the key',
     download: 'Could not start the download',
     drain: 'Could not start the drain',
+    finishDrain: 'Could not retire the peer',
     load: 'Could not load this information',
     maintenance: 'Could not start maintenance',
     open: 'Could not open the content',
@@ -251,7 +252,18 @@ export const text = {
     done: 'Nothing left to move',
     started: 'The job has started.',
     stopped: 'The job was stopped.',
-    blocked: (count: Count) => `${pins(count)} cannot be moved`,
+    blocked: (count: Count, isRepair = false) => `${pins(count)} cannot be ${isRepair ? 'repaired' : 'moved'}`,
+    queued: (count: Count) => `${counted(count, 'pin is', 'pins are')} waiting to be copied`,
+    confirming: (count: Count) => `${counted(count, 'pin is', 'pins are')} copied. The old copies stay until the new ones are confirmed.`,
+    obstacles: {
+      MOVE_OBSTACLE_NO_SOURCE: () => 'No online peer has a good copy.',
+      MOVE_OBSTACLE_MAINTENANCE: (peer) => named`Peer ${peer} is in maintenance. Start it, or end the maintenance.`,
+      MOVE_OBSTACLE_NO_PEER: () => 'No other peer can take a copy. Add a machine, or lower the number of copies.',
+      MOVE_OBSTACLE_NO_ROOM: () => 'No other peer has room for it. Free some space or add a machine.',
+      MOVE_OBSTACLE_HOLDER_FULL: (peer) => named`Peer ${peer} has no room for its copy. Free space there, or lower the number of copies.`,
+      MOVE_OBSTACLE_HOLDER_AWAY: (peer) => named`Peer ${peer} or its IPFS daemon is offline, and no other peer can take its place.`,
+      MOVE_OBSTACLE_HOLDER_FAULTY: (peer) => named`The copy on peer ${peer} has failed, and no other peer can take its place.`,
+    } as Partial<Record<string, (peer: string) => Node>>,
     automaticRepair: 'Automatic repair',
     left: (count: Count, size: Count, rate: Count, time?: string) =>
       `${pins(count)} (${bytes(size)}) remaining${Number(rate) > 0 ? ` at ${bytes(rate)}/s` : ''}` +
@@ -289,18 +301,28 @@ export const text = {
       Number(count) > 0 && ` ${counted(count, 'pin has', 'pins have')} a copy on it.`,
     ],
     ipfsDown: (peer: string) => named`The IPFS daemon of peer ${peer} is offline. Its copies are unavailable until it is back.`,
-    repair: {
-      maintenance: 'Repair is paused, because the peer is in maintenance.',
-      ordered: 'A repair is running.',
-      unneeded: 'No repair is needed: all pins have enough copies on other peers.',
-      lastCopy: 'Some pins have their last copy on another peer. Bring this one back or add a machine.',
-      refused: 'Nothing can be repaired until the majority is back.',
+    repairs: {
+      REPAIR_STATE_UNSPECIFIED: () => '',
+      REPAIR_STATE_NO_MAJORITY: () => 'Nothing can be repaired until the majority is back.',
+      REPAIR_STATE_NO_SOURCE: (count: Count) =>
+        `The repair of ${pins(count)} waits for a holder to return, because no online peer has a copy.`,
+      REPAIR_STATE_NO_PEER: (count: Count) =>
+        `The repair of ${pins(count)} waits for another peer that can take a copy. Bring this one back or add a machine.`,
+      REPAIR_STATE_NO_ROOM: (count: Count) =>
+        `The repair of ${pins(count)} waits for room on another peer. Free some space or add a machine.`,
+      REPAIR_STATE_OFF: () => 'No repair has been started, and automatic repair is turned off on the peer that you are connected to.',
+      REPAIR_STATE_MAINTENANCE: (count: Count, end: string) => `The repair of ${pins(count)} waits until the maintenance ends, ${end}.`,
+      REPAIR_STATE_DELAYED: (count: Count, end: string) =>
+        `The repair of ${pins(count)} waits for it to return, and otherwise starts ${end}.`,
+      REPAIR_STATE_QUEUED: (count: Count) => `The repair of ${pins(count)} waits for its turn on the other peers.`,
+      REPAIR_STATE_COPYING: (count: Count) => `Other peers are fetching new copies of ${pins(count)}.`,
+      REPAIR_STATE_LAST_COPY: () => 'Some pins have their last copy on another peer. Bring this one back or add a machine.',
+      REPAIR_STATE_UNNEEDED: () => 'No repair is needed: its pins have enough copies on other peers.',
+    },
+    waitEnd: (seconds: number, time: string) => `in ${duration(seconds)} (${time})`,
+    dismissal: {
       drain: 'If the machine is gone for good, drain it, which dismisses it from the cluster.',
       remove: 'If the machine is gone for good, dismiss it with "ipfs-cluster-ctl peers rm".',
-      noSpare: 'Repair cannot replace its copies, because the other peers already have theirs. Bring it back or add a machine.',
-      off: 'No repair has been started, and automatic repair is turned off on the peer that you are connected to.',
-      copying: (count: number) => `Automatic repair is on, and the other peers are fetching ${copies(count)}.`,
-      waiting: 'Automatic repair is on, but is not copying anything right now. It needs an available copy and a peer with room.',
     },
     tooFewPeers: (needed: Count) => `New pins are rejected, because they need ${counted(needed, 'online peer')} with free space.`,
     nearlyFull: (peer: string, used: Count) => [named`Peer ${peer} is `, `${number(used)} % full.`],
@@ -356,6 +378,7 @@ export const text = {
       rejecting: 'Does not trust this peer',
       drained: 'Drained',
       drainBlocked: 'Drain blocked',
+      confirming: 'Draining, waiting for confirmations',
       maintenance: 'In maintenance',
       full: 'Full',
       nearlyFull: 'Nearly full',
@@ -388,11 +411,19 @@ export const text = {
       'It prints a command. Install Cluster.Micro on the new machine and run that command there. ' +
       'Keep the command secret: anyone who has it can join the cluster.',
     copies: 'Pins that are stored on all peers are then copied to the new machine. For other pins, raise the number of copies with Edit.',
+    rebalance: 'Other copies stay where they are. To give the new machine its share, choose Preview rebalance under Peers.',
   },
 
   drain: {
     start: 'Drain',
     stop: 'Stop draining',
+    finish: 'Finish',
+    finishTitle: (peer: string) => rich`Retire peer ${peer}`,
+    remove: 'Remove peer',
+    removeMeaning: 'The other peers have all its content. Removing it from the cluster stops it, and you can then turn the machine off.',
+    shutDown: 'The other peers have all its content. Stop the peer on its machine, which you can then turn off.',
+    awaitsStop: 'Waiting for the peer to stop. The others notice that within a minute.',
+    hasLeft: 'The peer has left the cluster. Finish removes its drain from the list of jobs.',
     title: (peer: string) => rich`Drain peer ${peer}?`,
     plan: (count: number, size: Count, free: number) =>
       count > 0
@@ -416,7 +447,21 @@ export const text = {
     again: 'Check again',
     verifying: (count: Count) => `Not yet. Other peers are still verifying their copies of ${pins(count)}.`,
     yes: 'Yes. Each of its pins currently has a good copy on another peer.',
-    no: (count: Count) => `No. ${counted(count, 'pin has', 'pins have')} no good copy on another peer. Drain this peer first.`,
+    no: (count: Count) => `No. ${counted(count, 'pin has', 'pins have')} no copy on another peer that can be relied on.`,
+    reasons: {
+      STOP_REASON_UNSPECIFIED: () => '',
+      STOP_REASON_MAINTENANCE: (peer: string, end: string) => [
+        named`Peer ${peer} has the other copy, but is in maintenance`,
+        ` until ${end}. Wait for that, or end the maintenance when the peer is running.`,
+      ],
+      STOP_REASON_FETCHING: (peer: string) => named`Peer ${peer} has not reported a whole copy yet. Check again later.`,
+      STOP_REASON_AWAY: (peer: string) => named`Peer ${peer} or its IPFS daemon is offline. Bring it back, or drain this peer first.`,
+      STOP_REASON_FAULTY: (peer: string) => named`The copy on peer ${peer} has failed or is damaged. Repair it first.`,
+      STOP_REASON_UNRELIABLE: (peer: string) =>
+        named`Peer ${peer} is untrusted, is giving its copy up, or shares the IPFS daemon. Drain this peer first.`,
+      STOP_REASON_NO_OTHER_HOLDER: () => 'No other peer has a copy. Drain this peer first.',
+    },
+    share: (count: Count) => `${pins(count)}: `,
   },
 
   rebalance: { open: 'Preview rebalance', title: 'Rebalance preview', start: 'Rebalance', before: 'Before', after: 'After' },
@@ -708,13 +753,23 @@ export const text = {
     peersAndJobs: 'Peers and jobs',
     administration: 'Users, keys, sites and denials',
     none: 'No events yet.',
+    noMatch: 'No event matches.',
+    search: 'Search by name',
     noneHere: 'This page has no matching events. Choose Next to see older ones.',
     showNew: (count: number) => `Show ${counted(count, 'new event')}`,
     similar: (count: number) => `, and ${number(count)} more in the same minute`,
     events: {
       pinned: (pin: Node) => ['Pinned ', pin],
       changed: (pin: Node) => ['Edited ', pin],
-      moved: (pin: Node) => ['Moved ', pin],
+      moved: (pin: Node, from: Node, to: Node) =>
+        to
+          ? from
+            ? ['Moved ', pin, ' from ', from, ' to ', to]
+            : ['Added a copy of ', pin, ' on ', to]
+          : ['Moved ', pin, from && ' off ', from],
+      expired: (pin: Node) => [pin, ' expired'],
+      unrequested: (pin: Node) => ['Released ', pin, ', because its last request has ended'],
+      requestExpired: (pin: Node) => ['The request for ', pin, ' expired'],
       unpinned: (pin: Node) => ['Unpinned ', pin],
       requested: (pin: Node) => ['Requested ', pin],
       withdrawn: (pin: Node) => ['Removed the request for ', pin],
@@ -727,7 +782,13 @@ export const text = {
       healed: (pin: Node, peer: Node) => ['Repaired a damaged copy of ', pin, peer && ' on ', peer],
       published: (site: Node) => ['Published a new version of ', site],
       notPublished: (site: Node) => ['A version of ', site, ' failed'],
-      away: (peer: Node) => ['Peer ', peer, ' went offline'],
+      away: (peer: Node, count: Count) => ['Peer ', peer, ' went offline', Number(count) > 0 && ` with copies of ${pins(count)}`],
+      replaced: (peer: Node, count: Count) => [
+        `The ${pins(count)} of peer `,
+        peer,
+        ` ${Number(count) > 1 ? 'have' : 'has'} enough copies again`,
+      ],
+      maintenance: (peer: Node, end: string) => ['Peer ', peer, ` went into maintenance until ${end}`],
       back: (peer: Node) => ['Peer ', peer, ' is back online'],
       ended: (job: string, subject: Node) => [`The ${job}`, subject && ' of ', subject, ' ended'],
       reset: 'Some events from this period are no longer available',

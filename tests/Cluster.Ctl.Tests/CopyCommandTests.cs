@@ -103,6 +103,19 @@ public sealed class CopyCommandTests
         Assert.Contains(error, run.Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_stop_beside_a_maintenance_names_it_and_advises_no_drain()
+    {
+        var refusal = StubPeer.Json("""
+            {"lastCopies":"2","obstacles":[
+              {"reason":"STOP_REASON_MAINTENANCE","peer":{"name":"b"},"pins":"2","maintenanceEndTime":"2027-01-01T00:00:00Z"}]}
+            """);
+        await using var peer = new StubPeer(StubPeer.Json(Names), refusal);
+        var run = await CtlResult.OfAsync("--host", peer.Host, "peers", "ok-to-stop", "a");
+        Assert.Contains("the other holder is b, which is in maintenance until 2027-01-01T00:00:00Z", run.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("drain", run.Error, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("twin", "Use an ID: x, y")]
     [InlineData("b", "Known peers: a, x, y")]

@@ -113,7 +113,7 @@ public sealed class AppearanceTests(ClusterFixture fixture) : IClassFixture<Clus
             overview["countOutdated"] = true;
             overview["jobs"] = JsonNode.Parse($$"""
                 [{"type": "JOB_TYPE_DRAIN", "peer": "{{peer}}", "startTime": "2026-01-01T00:00:00Z", "progress": {"remainingPins": "30",
-                  "totalPins": "90", "remainingBytes": "5000000000", "blockedPins": "0", "settled": false, "timeLeft": "720s"} },
+                  "copiedPins": "0", "totalPins": "90", "remainingBytes": "5000000000", "blockedPins": "0", "timeLeft": "720s"} },
                  {"type": "JOB_TYPE_SCRUB", "peer": "", "progress": {"remainingPins": "1", "totalPins": "1", "remainingBytes": "1000000000",
                   "totalBytes": "4000000000", "blockedPins": "0", "settled": false, "timeLeft": "300s"} }]
                 """);

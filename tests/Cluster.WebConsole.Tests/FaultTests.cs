@@ -66,7 +66,7 @@ public sealed class FaultTests(ClusterFixture fixture, BrowserFixture browser) :
         await Tab.SeeAsync("1 pin is down to one copy");
         await Tab.SeeAsync("drain it, which dismisses it");
         await Expect(Tab.Page.Locator(".health .shares .good")).ToHaveCountAsync(0);
-        await Expect(Tab.Page.GetByText("all pins have enough copies")).ToHaveCountAsync(0);
+        await Expect(Tab.Page.GetByText("pins have enough copies")).ToHaveCountAsync(0);
         foreach (var member in members.Skip(1))
             await member.Peer.StartDaemonAsync();
         await Tab.SeeAsync("All 3 peers are online");

@@ -113,7 +113,7 @@ public sealed partial class TaskTests
         await BeginAsync(device);
         var row = Tab.Row("Safe to stop?").Filter(new() { HasText = "peer2" });
         await Tab.PressAsync("Safe to stop?", row);
-        await Tab.SeeAsync("No. 1 pin has no good copy on another peer.");
+        await Tab.SeeAsync("No other peer has a copy. Drain this peer first.");
         await Tab.ConfirmAsync("Close");
 
         await Tab.PressAsync("Drain", row);

@@ -111,8 +111,7 @@ internal static class CopyCommands
         if (last > 0)
         {
             var certain = FormatSubject(last - summary.Verifying);
-            throw new CommandException(
-                Stopping, $"{certain} no reliable copy on another peer. --list shows which, and \"peers drain\" moves them");
+            throw new CommandException(Stopping, $"{certain} no reliable copy on another peer. {CopyOutput.FormatAdvice(summary)}");
         }
     }
 

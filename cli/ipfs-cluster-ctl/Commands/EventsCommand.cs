@@ -16,7 +16,8 @@ internal static class EventsCommand
         Description = """
             Prints each new event of the cluster until it is interrupted. The types are
             pin.added, pin.removed, pin.replicated, pin.failed, pin.degraded, pin.healed,
-            peer.away, peer.back, job.ended, site.published and site.failed, and
+            peer.away, peer.back, peer.replaced, peer.maintenance_started,
+            peer.maintenance_ended, job.ended, site.published and site.failed, and
             request.added, request.removed and request.failed for the pins of other users.
             Administrators also get the group audit, which says who has changed users,
             keys, sites and denials.
@@ -32,6 +33,7 @@ internal static class EventsCommand
             Option.Text("start after this event, or at the \"oldest\" that the peer keeps", "cursor"),
             Option.Integer("exit after so many events", "count"),
             Option.Integer("print so many past events instead, the newest first", "last"),
+            Option.Text("with --last, only events in which the name of a pin, site, peer or user contains this", "name"),
         ],
         Action = CtlContext.Command(RunAsync),
     };
@@ -44,6 +46,8 @@ internal static class EventsCommand
             throw new CommandException("parsing arguments", "--count and --last take a number above 0");
         if (invocation.IsGiven("last") && (invocation.IsGiven("cursor") || invocation.IsGiven("count")))
             throw new CommandException("parsing arguments", "--last goes with neither --cursor nor --count");
+        if (invocation.IsGiven("name") && !invocation.IsGiven("last"))
+            throw new CommandException("parsing arguments", "--name searches past events, so it needs --last");
         return invocation.IsGiven("last")
             ? ListAsync(invocation, context, cancellationToken)
             : WatchAsync(invocation, context, cancellationToken);
@@ -59,6 +63,7 @@ internal static class EventsCommand
         var request = new ListEventsRequest
         {
             PageSize = invocation.Integer("last"),
+            Name = invocation.Text("name"),
             Types_ = { invocation.GetStrings("type") },
             Cid = ReadCid(invocation),
         };

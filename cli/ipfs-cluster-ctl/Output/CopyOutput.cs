@@ -3,6 +3,7 @@ using System.Text.Json;
 using Cluster.CommandLine;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
+using Cluster.Model;
 
 namespace Cluster.Ctl.Output;
 
@@ -25,6 +26,17 @@ internal static class CopyOutput
         ? "ok to stop: no pin loses its last good copy\n"
         : Sort(summary.Peers.Where(peer => peer.Error.Length > 0).Select(FormatPeer));
 
+    /// <summary>Says why the other copies do not count, for the most frequent reasons, and what to do.</summary>
+    public static string FormatAdvice(CheckStopResponse summary)
+    {
+        const int MaxReasons = 3;
+        var reasons = summary.Obstacles.Where(obstacle => obstacle.Peer is not null).Take(MaxReasons).Select(FormatObstacle);
+        var needsDrain = summary.Obstacles.Count == 0
+            || summary.Obstacles.Any(obstacle => obstacle.Reason is not (StopReason.Maintenance or StopReason.Fetching));
+        return TerminalText.Escape(string.Concat(reasons)) + "--list shows which"
+            + (needsDrain ? ", and \"peers drain\" moves them" : ". Repeat the command when that is over");
+    }
+
     public static string FormatPin(CountedPin pin) =>
         Join(pin.Cid, pin.Name, FormatState(pin.Health, string.Empty), FormatCount(pin.Good, pin.Needed), pin.Rule)
         + Sort(pin.Copies.Select(FormatCopy))
@@ -32,6 +44,20 @@ internal static class CopyOutput
 
     public static string FormatCount(int good, int needed) =>
         good > needed ? $"{good} copies (min {needed})" : $"{good} of {needed} copies";
+
+    private static string FormatObstacle(StopObstacle obstacle)
+    {
+        var reason = obstacle.Reason switch
+        {
+            StopReason.Maintenance => $"is in maintenance until {GoTime.FromUnix(obstacle.MaintenanceEndTime?.Seconds ?? 0)}",
+            StopReason.Fetching => "has not reported a whole copy yet",
+            StopReason.Away => "does not respond",
+            StopReason.Faulty => "has a failed or damaged copy",
+            _ => "is untrusted, is giving its copy up or shares the IPFS daemon",
+        };
+        var name = obstacle.Peer.Name.Length > 0 ? obstacle.Peer.Name : obstacle.Peer.Id;
+        return $"For {HumanReadable.Count(obstacle.Pins, "pin")} the other holder is {name}, which {reason}. ";
+    }
 
     // Only a cluster with users can have such pins.
     private static string FormatUnfetched(PinHealthCounts pins) =>

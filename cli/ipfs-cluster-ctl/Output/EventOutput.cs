@@ -15,9 +15,13 @@ internal static class EventOutput
         message.KeyId.Length > 0 ? $"{message.KeyId} of {message.User}" : message.User,
         message.Cid,
         message.Name,
-        message.Change is "" or "new" ? "" : $"changed {message.Change}",
+        message.Change switch { "" or "new" => "", "options" or "allocations" => $"changed {message.Change}", var cause => cause },
+        FormatPeers("from", message.SourcePeers),
+        FormatPeers("to", message.TargetPeers),
         message.NeededCopies > 0 ? CopyOutput.FormatCount(message.GoodCopies, message.NeededCopies) : "",
         message.PeerName.Length > 0 ? message.PeerName : message.Peer,
+        message is { PinCount: > 0, Job.Length: 0 } ? HumanReadable.Count(message.PinCount, "pin") : "",
+        message.EndTime is { } end ? $"until {end.ToDateTime().ToString("u", CultureInfo.InvariantCulture)}" : "",
         FormatSettings(message),
         message.Owner.Length > 0 && message.Owner != message.Author ? $"of {message.Owner}" : "",
         message.Author.Length > 0 ? $"by {message.Author}" : "",
@@ -30,6 +34,9 @@ internal static class EventOutput
         webhook.Types_.Count > 0 ? string.Join(',', webhook.Types_) : "all events",
         $"{webhook.DeliveredCount} delivered, {webhook.QueuedCount} queued, {webhook.AbandonedCount} given up",
         webhook.LastError);
+
+    private static string FormatPeers(string preposition, IReadOnlyCollection<PeerName> peers) =>
+        peers.Count == 0 ? "" : $"{preposition} {string.Join(", ", peers.Select(peer => peer.Name.Length > 0 ? peer.Name : peer.Id))}";
 
     private static string FormatSettings(Event message) => string.Join(
         ", ",

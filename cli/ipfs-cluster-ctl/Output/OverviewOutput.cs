@@ -13,7 +13,12 @@ internal static class OverviewOutput
     {
         var text = new StringBuilder(GetVerdict(overview)).Append('\n');
         foreach (var problem in overview.Problems)
+        {
             text.Append("  - ").Append(TerminalText.Escape(problem.Message)).Append('\n');
+            foreach (var line in problem.Repairs.Select(FormatRepair).OfType<string>())
+                text.Append("    ").Append(line).Append('\n');
+        }
+
         text.Append("\nPins   ").Append(FormatPins(overview));
         text.Append("\nPeers  ").Append(overview.Peers.Count(PeerTables.IsOnline))
             .Append(" of ").Append(overview.Peers.Count).Append(" online");
@@ -43,6 +48,25 @@ internal static class OverviewOutput
         _ when overview.Follower => "Unknown: a follower cannot count the copies of the other peers.",
         _ => "Unknown: the copies are still being counted. Try again in a moment.",
     };
+
+    /// <summary>Returns null for the states that another problem reports already.</summary>
+    private static string? FormatRepair(RepairStatus repair)
+    {
+        var (pins, end) = (HumanReadable.Count(repair.Pins, "pin"), GoTime.FromUnix(repair.WaitEndTime?.Seconds ?? 0));
+        return repair.State switch
+        {
+            RepairState.NoSource => $"The repair of {pins} waits for a holder to return, because no peer that responds has a copy.",
+            RepairState.NoPeer => $"The repair of {pins} waits for another peer that may take a copy.",
+            RepairState.NoRoom => $"The repair of {pins} waits for room, because the other peers have too little free space.",
+            RepairState.Off => $"Automatic repair is off on this peer. \"ipfs-cluster-ctl repair\" makes new copies of {pins}.",
+            RepairState.Maintenance => $"The repair of {pins} waits for the end of the maintenance, at {end}.",
+            RepairState.Delayed => $"The repair of {pins} waits for it to return until {end}. \"ipfs-cluster-ctl repair\" starts it now.",
+            RepairState.Queued => $"The repair of {pins} is queued.",
+            RepairState.Copying => $"Other peers are fetching new copies of {pins}.",
+            RepairState.Unneeded => "Its pins have enough copies on other peers.",
+            _ => null,
+        };
+    }
 
     private static string FormatPins(Overview overview)
     {
@@ -76,6 +100,8 @@ internal static class OverviewOutput
 
     private static string FormatProgress(JobProgress? progress, GoTime now)
     {
+        if (progress is { Stage: MoveStage.Confirming or MoveStage.Releasing })
+            return $": the copies of {HumanReadable.Count(progress.CopiedPins, "pin")} are made, and wait to be confirmed";
         if (progress is not { Settled: false, RemainingBytes: > 0 })
             return "";
         var left = $": {HumanReadable.Count(progress.RemainingPins, "pin")} ({HumanReadable.Bytes((ulong)progress.RemainingBytes)}) left";

@@ -4,7 +4,7 @@ import { role, seesCluster } from '../state/cluster';
 import { useUrlQuery } from '../state/useUrlQuery';
 import { text } from '../text';
 import { Button } from '../ui/Button';
-import { Select } from '../ui/fields';
+import { Select, TextField } from '../ui/fields';
 import { Page } from '../ui/layout';
 import { UserText } from '../ui/UserText';
 import { EventList } from './EventList';
@@ -12,17 +12,17 @@ import { EventList } from './EventList';
 const TYPES = new Map([
   ['pinned', ['pin.added', 'request.added']],
   ['unpinned', ['pin.removed', 'request.removed']],
-  ['faults', ['pin.failed', 'pin.degraded', 'pin.healed', 'request.failed', 'site.failed']],
+  ['faults', ['pin.failed', 'pin.degraded', 'pin.healed', 'request.failed', 'site.failed', 'peer.away', 'peer.back', 'peer.replaced']],
   ['published', ['site.published']],
   ['peers', ['peer', 'job']],
 ]);
 
 export function ActivityPage() {
-  const [{ show = '', cid, author }, setQuery] = useUrlQuery();
+  const [{ show = '', cid, author, name = '' }, setQuery] = useUrlQuery();
   const isAdmin = role.value === 'admin';
   const groups = isAdmin ? new Map([...TYPES, ['audit', ['audit']]]) : TYPES;
   // That each pin has reached its copies would fill half of the list, so only the history of one pin says it.
-  const filter = { cid, author, types: groups.get(show) ?? (cid ? [] : [...groups.values()].flat()), group: !show && !cid };
+  const filter = { cid, author, name, types: groups.get(show) ?? (cid ? [] : [...groups.values()].flat()), group: !show && !cid };
   const kinds = {
     ...text.activity.kinds,
     ...(seesCluster.value && { peers: text.activity.peersAndJobs }),
@@ -33,6 +33,13 @@ export function ActivityPage() {
       <div class="card">
         <div class="toolbar row">
           <Select hidesLabel label={text.activity.show} options={kinds} value={show} onChange={(kind) => setQuery({ show: kind })} />
+          <TextField
+            hidesLabel
+            label={text.activity.search}
+            placeholder={text.activity.search}
+            value={name}
+            onChange={(typed) => setQuery({ name: typed }, true)}
+          />
           {cid && (
             <Button icon={X} onClick={() => setQuery({ cid: '' })}>
               <UserText>{shortId(cid)}</UserText>

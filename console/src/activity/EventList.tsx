@@ -75,7 +75,9 @@ export function EventList({ filter }: { filter: RequestOf<'EventService/ListEven
           events.length > 0 ? (
             <EventTable events={events} />
           ) : (
-            <Empty icon={Activity}>{nextPageToken ? text.activity.noneHere : text.activity.none}</Empty>
+            <Empty icon={Activity}>
+              {nextPageToken ? text.activity.noneHere : filter.name ? text.activity.noMatch : text.activity.none}
+            </Empty>
           )
         }
       </Loaded>

@@ -1,6 +1,7 @@
-import { ArrowRightLeft, Globe, type IconNode, Pencil, Pin, PinOff } from 'lucide';
+import { ArrowRightLeft, Globe, Hourglass, type IconNode, Pencil, Pin, PinOff } from 'lucide';
 import type { ComponentChildren } from 'preact';
-import type { Event } from '../api/schema';
+import type { Event, PeerName } from '../api/schema';
+import { date } from '../format';
 import { links } from '../links';
 import { Cause } from '../problems/Cause';
 import { text } from '../text';
@@ -9,6 +10,8 @@ import { SIGNS, type Tone } from '../ui/Status';
 import { UserText } from '../ui/UserText';
 import { PeerLink, PinLink } from '../ui/values';
 import { AuditSentence } from './AuditSentence';
+
+const listPeers = (peers: PeerName[]) => peers.length > 0 && peers.map((peer, i) => [i > 0 && ', ', <PeerLink key={peer.id} {...peer} />]);
 
 function describe(event: Event): [Tone, ComponentChildren, IconNode?] {
   const words = text.activity.events;
@@ -21,14 +24,16 @@ function describe(event: Event): [Tone, ComponentChildren, IconNode?] {
   );
   switch (event.type) {
     case 'pin.added':
-      if (event.change === 'allocations') return ['neutral', words.moved(pin), ArrowRightLeft];
+      if (event.change === 'allocations')
+        return ['neutral', words.moved(pin, listPeers(event.sourcePeers), listPeers(event.targetPeers)), ArrowRightLeft];
       return event.change === 'options' ? ['neutral', words.changed(pin), Pencil] : ['busy', words.pinned(pin), Pin];
     case 'pin.removed':
-      return ['neutral', words.unpinned(pin), PinOff];
+      if (event.change === 'expired') return ['neutral', words.expired(pin), Hourglass];
+      return ['neutral', event.change === 'unrequested' ? words.unrequested(pin) : words.unpinned(pin), PinOff];
     case 'request.added':
       return ['busy', words.requested(pin), Pin];
     case 'request.removed':
-      return ['neutral', words.withdrawn(pin), PinOff];
+      return event.change === 'expired' ? ['neutral', words.requestExpired(pin), Hourglass] : ['neutral', words.withdrawn(pin), PinOff];
     case 'pin.replicated':
       return ['good', words.copies(pin, event.goodCopies, event.neededCopies)];
     case 'pin.degraded':
@@ -43,7 +48,13 @@ function describe(event: Event): [Tone, ComponentChildren, IconNode?] {
     case 'site.failed':
       return ['bad', words.notPublished(site)];
     case 'peer.away':
-      return ['bad', words.away(peer)];
+      return ['bad', words.away(peer, event.pinCount)];
+    case 'peer.replaced':
+      return ['good', words.replaced(peer, event.pinCount)];
+    case 'peer.maintenance_started':
+      return ['busy', words.maintenance(peer, event.endTime ? date(event.endTime) : '')];
+    case 'peer.maintenance_ended':
+      return ['neutral', words.ended('maintenance', peer)];
     case 'peer.back':
       return ['good', words.back(peer)];
     case 'job.ended':

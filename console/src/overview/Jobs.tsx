@@ -1,6 +1,8 @@
 import { call } from '../api/client';
 import type { Job, JobType } from '../api/schema';
 import { share } from '../format';
+import { FinishDrainButton } from '../peers/FinishDrainButton';
+import { isConfirming, isDrained, shareToCopy } from '../peers/peerState';
 import { mayManage, peerName } from '../state/cluster';
 import { text } from '../text';
 import { ActionButton } from '../ui/ActionButton';
@@ -26,7 +28,7 @@ export function StopJobButton({ type, peer, children = text.stop }: { type: JobT
   ) : null;
 }
 
-function Progress({ job: { type, progress, endTime } }: { job: Job }) {
+function Progress({ job: { type, progress, endTime, automatic } }: { job: Job }) {
   if (endTime)
     return (
       <>
@@ -38,13 +40,13 @@ function Progress({ job: { type, progress, endTime } }: { job: Job }) {
     return progress.blockedPins === '0' ? (
       <Status tone="good">{text.jobs.done}</Status>
     ) : (
-      <Status tone="warning">{text.jobs.blocked(progress.blockedPins)}</Status>
+      <Status tone="warning">{text.jobs.blocked(progress.blockedPins, type === 'JOB_TYPE_REPAIR')}</Status>
     );
+  if (isConfirming(progress)) return <Status tone="busy">{text.jobs.confirming(progress.copiedPins)}</Status>;
+  if (automatic && progress.stage === 'MOVE_STAGE_QUEUED') return <Status tone="busy">{text.jobs.queued(progress.remainingPins)}</Status>;
   // A scrub can spend days within one pin.
   const left =
-    type === 'JOB_TYPE_SCRUB' && progress.totalBytes !== '0'
-      ? share(progress.remainingBytes, progress.totalBytes)
-      : share(progress.remainingPins, progress.totalPins);
+    type === 'JOB_TYPE_SCRUB' && progress.totalBytes !== '0' ? share(progress.remainingBytes, progress.totalBytes) : shareToCopy(progress);
   return (
     <div class="gauge">
       <Bar fraction={1 - left} />
@@ -69,7 +71,8 @@ export function Jobs({ jobs }: { jobs: Job[] }) {
           mayManage.value && {
             title: text.columns.actions,
             kind: 'actions',
-            cell: (job) => !job.automatic && <StopJobButton type={job.type} peer={job.peer} />,
+            cell: (job) =>
+              isDrained(job) ? <FinishDrainButton peer={job.peer} /> : !job.automatic && <StopJobButton type={job.type} peer={job.peer} />,
           },
         ]}
       />

@@ -17,6 +17,7 @@ const AddMachineDialog = () => (
       </li>
       <li>{text.addMachine.join}</li>
       <li>{text.addMachine.copies}</li>
+      <li>{text.addMachine.rebalance}</li>
     </ol>
   </InfoDialog>
 );

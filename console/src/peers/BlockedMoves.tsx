@@ -1,4 +1,5 @@
 import type { MoveReport } from '../api/schema';
+import { peerName } from '../state/cluster';
 import { text } from '../text';
 import { Notice } from '../ui/Status';
 import { UserText } from '../ui/UserText';
@@ -7,15 +8,15 @@ import { PinLink } from '../ui/values';
 export const countMoves = (report: MoveReport) =>
   Number(report.queued) + Number(report.fetching) + Number(report.confirming) + Number(report.releasing);
 
-export function BlockedMoves({ report }: { report: MoveReport }) {
+export function BlockedMoves({ report, isRepair }: { report: MoveReport; isRepair?: boolean }) {
   if (report.blocked === '0') return null;
   const examples = report.pins.filter((move) => move.stage === 'MOVE_STAGE_BLOCKED').slice(0, 3);
   return (
     <Notice tone="warning">
-      <b>{text.jobs.blocked(report.blocked)}</b>
-      {examples.map(({ cid, obstacle }) => (
+      <b>{text.jobs.blocked(report.blocked, isRepair)}</b>
+      {examples.map(({ cid, obstacle, obstacleType, obstaclePeer }) => (
         <p key={cid}>
-          <PinLink cid={cid} />: <UserText>{obstacle}</UserText>
+          <PinLink cid={cid} />: {text.jobs.obstacles[obstacleType]?.(peerName(obstaclePeer)) ?? <UserText>{obstacle}</UserText>}
         </p>
       ))}
     </Notice>

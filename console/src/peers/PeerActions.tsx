@@ -5,7 +5,9 @@ import { text } from '../text';
 import { Button } from '../ui/Button';
 import { openDialog } from '../ui/Dialog';
 import { DrainDialog } from './DrainDialog';
+import { FinishDrainButton } from './FinishDrainButton';
 import { MaintenanceDialog } from './MaintenanceDialog';
+import { findDrain, isDrained } from './peerState';
 import { StopCheckDialog } from './StopCheckDialog';
 
 export function PeerActions({ peer: { id, draining, maintenanceEndTime } }: { peer: Peer }) {
@@ -27,7 +29,7 @@ export function PeerActions({ peer: { id, draining, maintenanceEndTime } }: { pe
   return (
     <>
       <Button onClick={() => openDialog(<StopCheckDialog peer={id} />)}>{text.stopCheck.open}</Button>
-      {mayManage.value && maintenance}
+      {mayManage.value && (isDrained(findDrain(id)) && !maintenanceEndTime ? <FinishDrainButton peer={id} /> : maintenance)}
       {mayManage.value && drain}
     </>
   );

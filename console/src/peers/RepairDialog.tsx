@@ -9,13 +9,20 @@ import { BlockedMoves, countMoves } from './BlockedMoves';
 export function RepairDialog() {
   const plan = useCall('JobService/GetRepair', {});
   const start = () => call('JobService/StartRepair', {}).then(() => notify(text.jobs.started));
+  const isFutile = plan.data?.queued === '0' && plan.data.blocked !== '0';
   return (
-    <FormDialog title={text.repair.title} attempt={text.attempts.repair} confirm={text.repair.start} isBlocked={!plan.data} action={start}>
+    <FormDialog
+      title={text.repair.title}
+      attempt={text.attempts.repair}
+      confirm={text.repair.start}
+      isBlocked={!plan.data || isFutile}
+      action={start}
+    >
       <Loaded query={plan}>
         {(report) => (
           <>
-            <p>{text.jobs.plan(countMoves(report), report.remainingBytes)}</p>
-            <BlockedMoves report={report} />
+            {!isFutile && <p>{text.jobs.plan(countMoves(report), report.remainingBytes)}</p>}
+            <BlockedMoves report={report} isRepair />
           </>
         )}
       </Loaded>

@@ -1,3 +1,4 @@
+import { date } from '../format';
 import { peerName } from '../state/cluster';
 import { useCall } from '../state/useCall';
 import { text } from '../text';
@@ -14,14 +15,20 @@ export function StopCheckDialog({ peer }: { peer: string }) {
   return (
     <InfoDialog title={text.stopCheck.title(peerName(peer))}>
       <Loaded query={check}>
-        {({ ok, lastCopies, verifying }) =>
+        {({ ok, lastCopies, verifying, obstacles }) =>
           !ok && verifying === lastCopies ? (
             <Notice tone="busy" role="alert" actions={<Button onClick={check.reload}>{text.stopCheck.again}</Button>}>
               {text.stopCheck.verifying(verifying)}
             </Notice>
           ) : (
             <Notice tone={ok ? 'good' : 'bad'} role="alert">
-              {ok ? text.stopCheck.yes : text.stopCheck.no(lastCopies)}
+              <p>{ok ? text.stopCheck.yes : text.stopCheck.no(lastCopies)}</p>
+              {obstacles.slice(0, 5).map(({ reason, peer: other, pins, maintenanceEndTime: end }) => (
+                <p key={reason + other?.id}>
+                  {pins !== lastCopies && text.stopCheck.share(pins)}
+                  {text.stopCheck.reasons[reason]?.(peerName(other?.id, other?.name), end ? date(end) : '')}
+                </p>
+              ))}
             </Notice>
           )
         }

@@ -1,4 +1,4 @@
-import type { Peer } from '../api/schema';
+import type { Job, JobProgress, Peer } from '../api/schema';
 import { share } from '../format';
 import { overview, secondsSince } from '../state/cluster';
 import { text } from '../text';
@@ -15,6 +15,13 @@ export function fullness(peer?: Peer) {
 const weight = (peer: Peer) => (isAway(peer) ? 4 : 0) + (Number(peer.counts?.failed) > 0 ? 2 : 0) + Math.floor(fullness(peer) * 100) / 100;
 export const worstFirst = (a: Peer, b: Peer) => weight(b) - weight(a);
 
+export const findDrain = (peer: string) => overview.value?.jobs.find((job) => job.type === 'JOB_TYPE_DRAIN' && job.peer === peer);
+export const isDrained = (job?: Job) => job?.type === 'JOB_TYPE_DRAIN' && job.progress?.settled && job.progress.blockedPins === '0';
+export const isConfirming = (progress?: JobProgress) =>
+  progress?.stage === 'MOVE_STAGE_CONFIRMING' || progress?.stage === 'MOVE_STAGE_RELEASING';
+export const shareToCopy = ({ remainingPins, copiedPins, totalPins }: JobProgress) =>
+  share(Number(remainingPins) - Number(copiedPins), totalPins);
+
 export function describePeer(peer: Peer): [Tone, string] {
   const words = text.peers.states;
   const tone = peer.maintenanceEndTime ? 'warning' : 'bad';
@@ -22,9 +29,9 @@ export function describePeer(peer: Peer): [Tone, string] {
   if (peer.state === 'PEER_STATE_IPFS_DOWN') return [tone, words.ipfsDown];
   if (peer.state === 'PEER_STATE_REJECTING') return ['neutral', words.rejecting];
   if (peer.draining) {
-    const progress = overview.value?.jobs.find((job) => job.type === 'JOB_TYPE_DRAIN' && job.peer === peer.id)?.progress;
+    const progress = findDrain(peer.id)?.progress;
     if (progress?.settled) return progress.blockedPins === '0' ? ['neutral', words.drained] : ['warning', words.drainBlocked];
-    return ['busy', words.draining(progress ? share(progress.remainingPins, progress.totalPins) : 1)];
+    return ['busy', isConfirming(progress) ? words.confirming : words.draining(progress ? shareToCopy(progress) : 1)];
   }
   if (peer.maintenanceEndTime) return ['busy', words.maintenance];
   if (fullness(peer) >= 0.9) return ['warning', fullness(peer) >= 1 ? words.full : words.nearlyFull];

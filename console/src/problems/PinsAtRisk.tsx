@@ -38,9 +38,9 @@ const describeCause = (pin: CountedPin) => (
 
 export function PinsAtRisk({ health, title }: { health: PinHealth; title: string }) {
   const pages = usePages();
-  // A page can cost the peers a pass over the pinset.
+  // A page costs the peers a pass over the pinset.
   const interval = Number(overview.value?.pinCount) > 10_000 ? 60_000 : 5000;
-  const list = useCall('CopyService/ListCopies', { health, pageSize: 10, pageToken: pages.token }, interval);
+  const list = useCall('CopyService/ListCopies', { health, byRisk: true, pageSize: 10, pageToken: pages.token }, interval);
   const mayRepair = mayManage.value && health !== 'PIN_HEALTH_UNAVAILABLE' && health !== 'PIN_HEALTH_UNFETCHED';
   const actions = (
     <>

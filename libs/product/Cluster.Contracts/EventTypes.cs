@@ -29,6 +29,15 @@ public static class EventTypes
     /// <summary>Both respond again.</summary>
     public const string PeerBack = "peer.back";
 
+    /// <summary>The pins that lacked a copy because a peer is away have enough copies again, without that peer.</summary>
+    public const string PeerReplaced = "peer.replaced";
+
+    /// <summary>A maintenance of a peer has begun, or has got another end.</summary>
+    public const string MaintenanceStarted = "peer.maintenance_started";
+
+    /// <summary>It has expired or was cancelled.</summary>
+    public const string MaintenanceEnded = "peer.maintenance_ended";
+
     /// <summary>A long job has ended.</summary>
     public const string JobEnded = "job.ended";
 
@@ -52,8 +61,8 @@ public static class EventTypes
 
     private static readonly string[] All =
     [
-        PinAdded, PinRemoved, PinReplicated, PinFailed, PinDegraded, PinHealed, PeerAway, PeerBack, JobEnded,
-        RequestAdded, RequestRemoved, RequestFailed, SitePublished, SiteFailed, Reset,
+        PinAdded, PinRemoved, PinReplicated, PinFailed, PinDegraded, PinHealed, PeerAway, PeerBack, PeerReplaced, MaintenanceStarted,
+        MaintenanceEnded, JobEnded, RequestAdded, RequestRemoved, RequestFailed, SitePublished, SiteFailed, Reset,
     ];
 
     /// <summary>

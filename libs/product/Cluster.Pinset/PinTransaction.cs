@@ -201,7 +201,11 @@ public sealed class PinTransaction : IDisposable
             AddsHolder = view.AddsHolderTo(old),
         });
         if (PutClassifier.GetKind(old, record, isPlain) is { } kind && !PinRecordView.IsPiece(record))
-            Events.Add(new JournalEntry(kind, record) { Sequence = number });
+        {
+            var body = kind == JournalKind.Moved ? HolderChange.CreateBody(old, record) : record;
+            Events.Add(new JournalEntry(kind, body) { Sequence = number });
+        }
+
         NotifyPinChanged(pin.Cid, wasData, pin);
         return number;
     }

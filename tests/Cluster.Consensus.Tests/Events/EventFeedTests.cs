@@ -127,7 +127,7 @@ public sealed class EventFeedTests : IDisposable
     [Fact]
     public void Unknown_types_and_malformed_cursors_are_rejected()
     {
-        Assert.Equal(["job.ended", "peer.away", "peer.back", "reset"], EventTypes.Select(["peer, job.ended"]).Order());
+        Assert.Equal(["job.ended", "reset", "site.failed", "site.published"], EventTypes.Select(["site, job.ended"]).Order());
         Assert.Contains("use pin.added", Assert.Throws<RpcException>(() => EventTypes.Select(["pi"])).Status.Detail);
         Assert.Throws<ClusterException>(() => Feed.Locate("yesterday"));
         Assert.Equal(EventTypes.Reset, Assert.Single(Read(new JournalPosition(ulong.MaxValue, 1).ToString())).Type);

@@ -169,7 +169,8 @@ public sealed class WebhookTests : IAsyncLifetime
     {
         var demand = new CopyDemand(_peer.State, _peer.Clock);
         var feed = new EventFeed(_peer.State, demand, _peer.Get<OwnerEventIndex>(), _peer.Clock);
-        _webhooks = new(new(_peer.State, feed, demand, _sender, _peer.Get<WorkerRunner>(), _peer.Clock, NullLoggerFactory.Instance));
+        var workers = _peer.Get<WorkerRunner>();
+        _webhooks = new(new(_peer.State, feed, demand, _sender, workers, _peer.Clock, NullLoggerFactory.Instance, _peer.Metrics));
         return _webhooks.StartAsync(default);
     }
 

@@ -42,6 +42,9 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
 
     public ulong Fetched { get; set; }
 
+    /// <summary>The number of pins that all censuses have counted.</summary>
+    public int Counted { get; private set; }
+
     /// <summary>The peers that got a request for confirmations.</summary>
     public ConcurrentBag<PeerId> Requested { get; } = [];
 
@@ -58,14 +61,17 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
         var lastCopies = 0;
         foreach (var pin in query.Cids?.Order().Select(state.Find).OfType<Pin>() ?? List(query.After))
         {
-            var copies = pin.Allocations!
+            Counted++;
+            PeerId[] holders = pin.IsOnAllPeers ? [.. Members] : [.. pin.Allocations!];
+            var copies = holders
                 .Select(peer => new PeerCopy(peer, GetState(peer)) { Size = query.Cids is null ? 0 : Size, FetchedBytes = Fetched })
                 .Select(copy => copy with { IsReliable = copy.State == CopyState.Good && !query.Leaving.Contains(copy.Peer) })
                 .ToList();
             var awaitsReplacement = pin.ReplacedPeers.Count > 0 && copies.Exists(copy => copy.State != CopyState.Good);
             var good = copies.Where(copy => copy.State == CopyState.Good).Select(copy => copy.Peer).ToList();
-            var (needed, elsewhere) = (pin.Options.Replication.Minimum, good.Except(query.Leaving).Count());
-            var isOnLeaving = pin.Allocations!.Any(query.Leaving.Contains);
+            var needed = pin.IsOnAllPeers ? holders.Length : pin.Options.Replication.Minimum;
+            var elsewhere = good.Except(query.Leaving).Count();
+            var isOnLeaving = holders.Any(query.Leaving.Contains);
             var health = good.Count >= needed ? PinHealth.Healthy : good.Count > 0 ? PinHealth.Degraded : PinHealth.Unavailable;
             if (Retained > 0 && good.Count + Retained >= needed)
                 health = PinHealth.Misplaced;

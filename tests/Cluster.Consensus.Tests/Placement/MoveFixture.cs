@@ -95,6 +95,14 @@ internal sealed class MoveFixture : IAsyncDisposable
         Peer.HaveFreeSpace([.. _up]);
     }
 
+    /// <summary>Lets a peer publish another amount of free space, a second later. It holds until time passes again.</summary>
+    public void ReportRoom(int peer, long bytes)
+    {
+        Peer.Clock.Advance(TimeSpan.FromSeconds(1));
+        var last = Peer.Metrics.Find(Id(peer), "freespace")!;
+        Peer.Metrics.Update([last with { Weight = bytes, Expire = last.Expire + 1 }], []);
+    }
+
     /// <summary>Makes steps until none gets further.</summary>
     public async Task RunAsync()
     {

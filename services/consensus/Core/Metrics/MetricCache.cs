@@ -209,6 +209,13 @@ public sealed class MetricCache(TimeProvider clock)
             return _latest.TryGetValue((name, peer), out var metric) && !metric.IsDiscarded(GoTime.Now(clock));
     }
 
+    /// <summary>Returns the valid metric of a peer and a name; null if there is none.</summary>
+    public Metric? Find(PeerId peer, string name)
+    {
+        lock (_lock)
+            return _latest.TryGetValue((name, peer), out var metric) && !metric.IsDiscarded(GoTime.Now(clock)) ? metric : null;
+    }
+
     /// <summary>Returns whether a peer says that it holds only a share of the pins that are on all peers.</summary>
     public bool IsVolunteer(PeerId peer) => Volunteers.ParseBudget(FindTag(peer, Volunteers.Tag).Value) is not null;
 

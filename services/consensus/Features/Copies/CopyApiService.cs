@@ -36,6 +36,7 @@ internal sealed class CopyApiService(
             Verifying = count.Verifying,
             HashedBytes = count.HashedBytes,
             Peers = { copies.ToApi(count).Peers },
+            Obstacles = { copies.ListObstacles(count) },
         };
     }
 
@@ -45,6 +46,8 @@ internal sealed class CopyApiService(
         query.Health = Enum.IsDefined(request.Health)
             ? (V1.PinHealth)request.Health
             : throw ApiStatus.InvalidArgument("health", "expected a value of PinHealth");
+        if (request.ByRisk)
+            return await ListByRiskAsync(request, query, context.CancellationToken);
         if (request.PageToken.Length > 0)
             query.After = Cid.TryParse(request.PageToken, out var last, out _) ? last.ToByteString() : throw ApiStatus.InvalidPageToken();
         var response = new ListCopiesResponse();
@@ -80,6 +83,20 @@ internal sealed class CopyApiService(
 
     private static V1.ListCopiesRequest CreateQuery(IEnumerable<string> stopping) =>
         new() { Stopping = { OperationFields.ParsePeers(stopping, "stopping_peers") } };
+
+    private async Task<ListCopiesResponse> ListByRiskAsync(
+        ListCopiesRequest request, V1.ListCopiesRequest query, CancellationToken cancellationToken)
+    {
+        var (response, riskiest) = (new ListCopiesResponse(), new RiskPage(request.PageToken));
+        var filler = new PageFiller<CountedPin>(response.Pins, request.PageSize, RiskPage.GetToken);
+        await copies.ListAsync(query, page =>
+        {
+            riskiest.Add(page.Pins);
+            return Task.FromResult(true);
+        }, cancellationToken);
+        response.NextPageToken = copies.ToApi(riskiest.Pins).All(filler.TryAdd) ? string.Empty : filler.NextToken;
+        return response;
+    }
 
     private Task<Cid> ChooseCidAsync(string text, ServerCallContext context) => PinnedCid.ChooseAsync(text, async cid =>
     {

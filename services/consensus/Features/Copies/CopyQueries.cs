@@ -4,9 +4,11 @@ using Cluster.Consensus.Clients;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
+using Cluster.Hosting.PublicApi;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
 using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
 using Libp2p;
 using Api = Cluster.Contracts.Api.V1;
 using V1 = Cluster.Contracts.V1;
@@ -54,6 +56,19 @@ public sealed class CopyQueries(
             yield return message;
         }
     }
+
+    /// <summary>Converts the causes that a check of a stop has found, the most frequent first.</summary>
+    public IEnumerable<Api.StopObstacle> ListObstacles(CensusSummary summary) =>
+        from each in summary.StopCauses
+        orderby each.Value descending, each.Key.Reason, each.Key.Peer
+        let maintenance = consensus.State.Jobs.Find(ClusterJobType.Maintenance, each.Key.Peer, timeProvider.GetUtcNow())
+        select new Api.StopObstacle
+        {
+            Reason = each.Key.Reason,
+            Peer = each.Key.Peer.IsDefined ? ToMessage(each.Key.Peer).ToApi() : null,
+            Pins = each.Value,
+            MaintenanceEndTime = maintenance?.Until?.ToTimestamp(),
+        };
 
     /// <summary>Passes pages of pins to a function, until that returns false.</summary>
     public async Task ListAsync(

@@ -1,3 +1,4 @@
+using Cluster.Consensus.Metrics;
 using Cluster.Contracts.Api.V1;
 using Cluster.Pinset;
 using Grpc.Core;
@@ -7,8 +8,8 @@ namespace Cluster.Consensus.Events;
 
 /// <summary>The contract <c>EventService</c>.</summary>
 internal sealed class EventApiService(
-    PinStore state, EventFeed feed, OwnerEventIndex index, CopyDemand demand, WatchRunner watches, TimeProvider timeProvider)
-    : EventService.EventServiceBase
+    PinStore state, EventFeed feed, OwnerEventIndex index, CopyDemand demand, WatchRunner watches, TimeProvider timeProvider,
+    MetricCache metrics) : EventService.EventServiceBase
 {
     private const int MaxEventsPerSummary = 256;
 
@@ -27,11 +28,11 @@ internal sealed class EventApiService(
             ? SummarizeAsync(request.Cursor, CreateFilter(context, request.Types_, request.Cid), responseStream, cancellationToken)
             : StreamAsync(request.Cursor, CreateFilter(context, request.Types_, request.Cid), responseStream, cancellationToken));
 
-    private static EventFilter CreateFilter(ServerCallContext context, IReadOnlyCollection<string> types, string text)
+    private EventFilter CreateFilter(ServerCallContext context, IReadOnlyCollection<string> types, string text)
     {
         Cid cid = default;
         return text.Length == 0 || Cid.TryParse(text, out cid, out var error)
-            ? EventFilter.Create(context.GetScope(), types, cid)
+            ? EventFilter.Create(context.GetScope(), types, cid) with { PeerNames = metrics }
             : throw new ClusterException(ClusterErrorKind.InvalidArgument, $"invalid CID: {error}");
     }
 

@@ -1,3 +1,4 @@
+using Cluster.Consensus.Metrics;
 using Cluster.Contracts;
 using Cluster.Pinset;
 using Cluster.Pinset.Journal;
@@ -16,6 +17,9 @@ internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = n
 {
     /// <summary>A request has its time from the peer that accepted it.</summary>
     private const int MaxClockSkewSeconds = 5;
+
+    /// <summary>The source of the names of the peers of a move; null if their IDs are enough.</summary>
+    public MetricCache? PeerNames { get; init; }
 
     /// <summary>Whether the reader wants events for which copies must be counted.</summary>
     public bool NeedsCopies =>
@@ -67,7 +71,7 @@ internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = n
             message.AuthorKeyId = KeyAttribution.Read(entry);
         if (message.Reason.Length > 0)
             message.ErrorCause = OlderPeerErrors.RecognizeStatus(message.Reason).ToName();
-        return message;
+        return PeerNames is null ? message : message.WithPeerNames(PeerNames);
     }
 
     private static bool IsOfPin(Event message) => message.Type.StartsWith("pin.", StringComparison.Ordinal);
@@ -97,7 +101,8 @@ internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = n
             JournalKind.Removed or JournalKind.RequestRemoved => pin.RemovedBy,
             _ => string.Empty,
         };
-        return new Event { Type = type, Change = change, Author = author, Owner = entry.Owner, Reason = entry.Reason }.WithPin(pin);
+        var message = new Event { Type = type, Change = change, Author = author, Owner = entry.Owner, Reason = entry.Reason };
+        return message.WithPin(pin).WithCause(entry, pin);
     }
 
     private Event? ReadObservation(in JournalEntry entry, PinStore state)

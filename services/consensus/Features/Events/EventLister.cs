@@ -2,6 +2,7 @@ using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Pinset;
 using Cluster.Pinset.Journal;
+using Ipld;
 
 namespace Cluster.Consensus.Events;
 
@@ -32,6 +33,9 @@ internal static class EventLister
         return List(state, request, filter, end, from => state.Journal.ListAt(index.ListBackFrom(owner, from)), cancellationToken);
     }
 
+    private static IEnumerable<string> ListNames(Event message) => message.SourcePeers.Concat(message.TargetPeers)
+        .Select(static peer => peer.Name).Concat([message.Name, message.Site, message.PeerName, message.User]);
+
     private static ListEventsResponse List(
         PinStore state,
         ListEventsRequest request,
@@ -47,11 +51,13 @@ internal static class EventLister
         var size = request.PageSize == 0 ? DefaultPageSize : Math.Min(request.PageSize, MaxPageSize);
         var response = new ListEventsResponse { Cursor = start.ToString() };
         var groups = new Dictionary<(string Type, string Change, string Author, long Minute), (int Count, Event Last)>();
-        var bytes = 0;
+        var (bytes, name) = (0, SimilarNames.Fold(request.Name.Trim()));
         foreach (var entry in listBackFrom(start))
         {
             cancellationToken.ThrowIfCancellationRequested();
             if (filter.Apply(entry, state) is not { } message || (request.Author.Length > 0 && message.Author != request.Author))
+                continue;
+            if (name.Length > 0 && !ListNames(message).Any(each => SimilarNames.Fold(each).Contains(name, StringComparison.Ordinal)))
                 continue;
             var key = (message.Type, message.Change, message.Author, message.EventTime.Seconds / 60);
             var group = groups.GetValueOrDefault(key);

@@ -1,10 +1,13 @@
 using System.Text;
+using Cluster.Consensus.Metrics;
 using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Journal;
 using Google.Protobuf;
+using Libp2p;
 using Event = Cluster.Contracts.Api.V1.Event;
+using PeerName = Cluster.Contracts.Api.V1.PeerName;
 
 namespace Cluster.Consensus.Events;
 
@@ -13,6 +16,9 @@ internal static class EventMapper
 {
     private const int MaxLabelBytes = 4096;
     private const int MaxTextLength = 500;
+
+    /// <summary>A pin expires by the clocks of a majority, which may be ahead of the local one.</summary>
+    private const int MaxClockLagSeconds = 5;
 
     /// <summary>Sets CID, name and metadata to those of a pin, without the internal mark of requests.</summary>
     public static Event WithPin(this Event message, Pin pin)
@@ -28,6 +34,32 @@ internal static class EventMapper
             message.Metadata.Add(options.Metadata);
         }
 
+        return message;
+    }
+
+    /// <summary>Adds what explains a change that no user has made: the peers of a move, or the reason for a removal.</summary>
+    public static Event WithCause(this Event message, in JournalEntry entry, Pin pin)
+    {
+        if (entry.Kind == JournalKind.Moved)
+        {
+            var (sources, targets) = HolderChange.Read(entry.Body.Span);
+            message.SourcePeers.Add(sources.Select(static peer => new PeerName { Id = peer.ToString() }));
+            message.TargetPeers.Add(targets.Select(static peer => new PeerName { Id = peer.ToString() }));
+        }
+        else if (entry.Kind is JournalKind.Removed or JournalKind.RequestRemoved && message.Author.Length == 0)
+        {
+            var hasExpired = pin.IsExpired(GoTime.FromUnix(entry.Time.ToUnixTimeSeconds() + MaxClockLagSeconds));
+            message.Change = hasExpired ? "expired" : RequestedContent.IsMarked(pin) ? "unrequested" : string.Empty;
+        }
+
+        return message;
+    }
+
+    /// <summary>Gives the peers of a move their present names.</summary>
+    public static Event WithPeerNames(this Event message, MetricCache metrics)
+    {
+        foreach (var peer in message.SourcePeers.Concat(message.TargetPeers))
+            peer.Name = Cut(metrics.PingOf(PeerId.Parse(peer.Id)).PeerName);
         return message;
     }
 

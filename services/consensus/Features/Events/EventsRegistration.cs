@@ -24,6 +24,8 @@ internal static class EventsRegistration
             return ActivatorUtilities.CreateInstance<HealingObserver>(provider, scrub);
         });
         services.AddWorker<HealingObserver>();
+        services.AddWorker<MaintenanceObserver>();
+        services.AddWorker<ReplacementObserver>();
         services.AddWorker(static provider =>
         {
             var peers = ActivatorUtilities.CreateInstance<PeerObserver>(provider);

@@ -1,3 +1,4 @@
+using Cluster.Consensus.Metrics;
 using Cluster.Contracts;
 using Cluster.Pinset.Journal;
 using Grpc.Core;
@@ -6,13 +7,14 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Events;
 
 /// <summary>The contract <c>JournalService</c>.</summary>
-internal sealed class JournalApiService(EventFeed feed, WatchRunner watches) : V1.JournalService.JournalServiceBase
+internal sealed class JournalApiService(EventFeed feed, WatchRunner watches, MetricCache metrics) : V1.JournalService.JournalServiceBase
 {
     public override Task WatchJournal(
         V1.WatchJournalRequest request, IServerStreamWriter<V1.WatchJournalResponse> responseStream, ServerCallContext context) =>
         watches.RunAsync(context, async cancellationToken =>
         {
-            await foreach (var page in feed.WatchAsync(request.Cursor, new(EventTypes.Select(request.Types_)), cancellationToken))
+            var filter = new EventFilter(EventTypes.Select(request.Types_)) { PeerNames = metrics };
+            await foreach (var page in feed.WatchAsync(request.Cursor, filter, cancellationToken))
             {
                 var response = new V1.WatchJournalResponse { Cursor = page.Position.ToString() };
                 foreach (var (message, entry) in page.Items)

@@ -20,6 +20,7 @@ internal static class FiguresRegistration
         services.AddSingleton<Census.IDetourSource>(static provider => provider.GetRequiredService<PeerFiguresReader>());
         services.AddSingleton<ClusterFigures>();
         services.AddSingleton<PeerDirectory>();
+        services.AddSingleton<RepairOutlook>();
         services.AddSingleton<OverviewBuilder>();
         services.AddSingleton<SharedOverview>();
         services.AddWorker<HealthMetricsWorker>();

@@ -40,6 +40,8 @@ internal static class JobMapper
         SourcePeers = { pin.From.Select(ApiFields.FormatPeer) },
         TargetPeers = { pin.To.Select(ApiFields.FormatPeer) },
         Obstacle = pin.Obstacle,
+        ObstacleType = pin.ObstacleType,
+        ObstaclePeer = ApiFields.FormatPeer(pin.ObstaclePeer),
     };
 
     private static PeerBalance ToMessage(V1.MoveReport.Types.Usage usage) => new()

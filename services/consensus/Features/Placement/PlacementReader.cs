@@ -1,7 +1,9 @@
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
+using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
+using Ipld;
 using Libp2p;
 
 namespace Cluster.Consensus.Placement;
@@ -11,6 +13,9 @@ public sealed class PlacementReader(
     PeerId localPeer, IConsensus consensus, KnownMembers knownMembers, MetricCache metrics, IPinAllocator allocator, ClusterOptions options,
     TimeProvider timeProvider)
 {
+    /// <summary>Bounds the search among pins of the same name.</summary>
+    private const int MaxVersions = 64;
+
     /// <summary>Returns a job unless it has expired.</summary>
     public ClusterJob? FindJob(ClusterJobType type, PeerId peer = default) =>
         consensus.State.Jobs.Find(type, peer, timeProvider.GetUtcNow());
@@ -26,6 +31,10 @@ public sealed class PlacementReader(
     public async ValueTask<Standing> GetStandingAsync(CancellationToken cancellationToken) =>
         knownMembers.GetStanding(await knownMembers.GetQuorumAsync(cancellationToken), GetLivePeers());
 
+    /// <inheritdoc cref="PlacementView.GetRoom"/>
+    public PeerRoom? GetRoom(PeerId peer) =>
+        metrics.Find(peer, "freespace") is { Weight: > 0 } free ? new(free.Weight, free.Expire) : null;
+
     /// <summary>Returns the present view, in which every fault is overdue.</summary>
     public PlacementView CreateView() => new(allocator.GetMetrics())
     {
@@ -35,5 +44,22 @@ public sealed class PlacementReader(
         IsEligible = GetLivePeers().Where(peer => allocator.IsEligible(peer) && metrics.IsServing(peer)).ToHashSet().Contains,
         IsReliable = new TrustPolicy(consensus, options).CountsCopiesOf,
         IsRemoved = peer => !consensus.IsMember(peer),
+        GetRoom = GetRoom,
+        HoldsVersion = HoldsVersion,
     };
+
+    /// <summary>Takes the pins from which a pin was made, and those with its name, for its versions.</summary>
+    private bool HoldsVersion(Pin pin, PeerId peer)
+    {
+        using var snapshot = consensus.State.CreateSnapshot();
+        List<Cid> versions = [pin.Options.PinUpdate, pin.Ancestry?.Parent ?? default, pin.Ancestry?.First ?? default];
+        if (pin.Options.Name.Length > 0)
+        {
+            using var named = snapshot.Named(pin.Options.Name);
+            while (versions.Count < MaxVersions && named.MoveNext())
+                versions.Add(named.Cid);
+        }
+
+        return versions.Exists(cid => cid.IsDefined && cid != pin.Cid && snapshot.Find(cid)?.IsRemoteFor(peer) == false);
+    }
 }

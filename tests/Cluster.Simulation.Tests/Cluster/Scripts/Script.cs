@@ -54,6 +54,7 @@ public enum Script
     PeerMissesVersions,
     PeerMissesVersionsOfUser,
     HolderReturnsDuringRepair,
+    RepairWaitsForRoom,
     DeltaHasRuledBase,
     RestoreSpreadsRuledPin,
     NewWriteMeetsHash,

@@ -1,5 +1,7 @@
 using Cluster.Consensus;
+using Cluster.Consensus.Events;
 using Cluster.Consensus.Pinning;
+using Cluster.Contracts;
 using Cluster.Model;
 using V1 = Cluster.Contracts.V1;
 
@@ -57,6 +59,30 @@ internal sealed partial class ScriptedScenario
         spare.ExtraFetchTime = TimeSpan.Zero;
 
         bool IsAllocatedTo(Machine machine) => staying.Process!.Consensus.State.Find(Subject.Root.Cid)!.IsAllocatedTo(machine.Id);
+    }
+
+    /// <summary>A holder dies while the only other peer is nearly full. No client reads events meanwhile.</summary>
+    private async Task RepairWithoutRoomAsync()
+    {
+        var (staying, spare, dead) = (cluster.Machines[0], cluster.Machines[1], cluster.Machines[2]);
+        (cluster.Network.IsGossipReliable, Subject.IsPublished) = (true, true);
+        await PutAsync(CreatePin(Subject, dead, staying));
+        await PassAsync(60);
+        (Subject.IsPublished, spare.Disk) = (false, new(spare.Repo.Bytes + 1, long.MaxValue));
+        await PassAsync(60);
+        dead.KillPeer();
+        await PassAsync(900);
+        Assert.False(Recorded!.IsAllocatedTo(spare.Id));
+        Assert.Equal(["peer.away 1"], ListEvents());
+
+        spare.Disk = SimDiskSize.Ample;
+        await PassAsync(600);
+        Assert.True(spare.Repo.Keeps(Subject));
+        Assert.Equal(["peer.replaced 1", "peer.away 1"], ListEvents());
+        dead.StartPeer();
+
+        IEnumerable<string> ListEvents() => EventLister.List(Peer.Consensus.State, new(), new(EventTypes.Select(["peer"])), default).Events
+            .Where(each => each.Peer == dead.Id.ToString()).Select(static each => $"{each.Type} {each.PinCount}");
     }
 
     /// <summary>Each peer is away in turn, so that one of them is the coordinator when it returns.</summary>

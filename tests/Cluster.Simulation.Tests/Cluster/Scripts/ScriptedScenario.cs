@@ -76,7 +76,8 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
     private static ClusterOptions CreateOptions(Script script) => new()
     {
         DisableRepinning = script is not (Script.LimitedUserLosesHolder or Script.HolderReturnsDuringRepair
-            or Script.CrowdHasShortBacklog or Script.CrowdHasLongBacklog or Script.UnfindableRequestOutlastsOutage),
+            or Script.CrowdHasShortBacklog or Script.CrowdHasLongBacklog or Script.UnfindableRequestOutlastsOutage
+            or Script.RepairWaitsForRoom),
         GcInterval = script is Script.WaitsOutlastRestarts or Script.CollectionAwaitsLostHead or Script.LongCollectionIsRare
             or Script.ChurnEndsNoOtherGrace or Script.ChurnWithoutQuotaEndsNoOtherGrace
             ? TimeSpan.FromHours(3)
@@ -147,6 +148,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.PeerMissesVersions => MissVersionsAsync(caller: null),
             Script.PeerMissesVersionsOfUser => MissVersionsAsync(Bob),
             Script.HolderReturnsDuringRepair => ReturnDuringRepairsAsync(),
+            Script.RepairWaitsForRoom => RepairWithoutRoomAsync(),
             Script.DeltaHasRuledBase => AddOnRuledBaseAsync(),
             Script.RestoreSpreadsRuledPin => RestoreRuledOnAllPeersAsync(),
             Script.NewWriteMeetsHash => RewriteDuringHashAsync(),

@@ -12,6 +12,9 @@ public sealed record CensusSummary(IReadOnlyDictionary<PinHealth, long> Pins, lo
     /// <summary>After a <see cref="StopCheck"/>, the number of last copies for which another copy is still being verified.</summary>
     public long Verifying { get; init; }
 
+    /// <summary>After a <see cref="StopCheck"/>, the number of the other last copies for each cause.</summary>
+    public IReadOnlyCollection<KeyValuePair<StopCause, long>> StopCauses { get; init; } = [];
+
     /// <summary>After a <see cref="StopCheck"/>, a number that grows while the peers that verify those copies make progress.</summary>
     public long HashedBytes { get; init; }
 

@@ -1,6 +1,7 @@
 using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Pinset;
+using Cluster.Pinset.SystemRecords;
 using Ipld;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
@@ -30,16 +31,20 @@ public sealed class StopCheck(
     public async Task<CensusSummary> CountAsync(CensusQuery query, CancellationToken cancellationToken)
     {
         long lastCopies = 0;
+        var causes = new Dictionary<StopCause, long>();
+        var inMaintenance = pinset.Jobs.GetPeers(ClusterJobType.Maintenance, timeProvider.GetUtcNow());
         using var before = pinset.CreateSnapshot();
         var summary = await WalkAsync(query, Count, cancellationToken);
         if (lastCopies == 0)
             await WalkMovedAsync(before, query, Count, cancellationToken);
         var hashed = _verifying > 0 ? await peers.ReadHashedBytesAsync(_hashing, cancellationToken) : 0;
-        return summary with { LastCopies = lastCopies, Verifying = _verifying, HashedBytes = hashed };
+        return summary with { LastCopies = lastCopies, Verifying = _verifying, HashedBytes = hashed, StopCauses = causes };
 
         ValueTask<bool> Count(PinCensus pin, StopRisk risk)
         {
             lastCopies += risk is StopRisk.LastCopy or StopRisk.Verifying ? 1 : 0;
+            if (risk == StopRisk.LastCopy && StopCause.Find(pin, query.Leaving, inMaintenance) is var cause)
+                causes[cause] = causes.GetValueOrDefault(cause) + 1;
             return new(true);
         }
     }

@@ -57,7 +57,7 @@ internal sealed class JobObserver(
     {
         var reason = progress.Failed > 0 ? $"{progress.Failed} pins have failed" : string.Empty;
         if (job.Kind != JobKind.Expiry || progress.Changed + progress.Failed > 0)
-            Report(() => End(new ObservedJob(job.Kind.ToString().ToLowerInvariant(), job.Peer), reason, isInForce: false));
+            Report(() => End(new ObservedJob(job.Kind.ToString().ToLowerInvariant(), job.Peer), new(reason), isInForce: false));
     }
 
     public async Task<Pace> StepAsync(CancellationToken cancellationToken)
@@ -80,8 +80,8 @@ internal sealed class JobObserver(
                 continue;
             if (value is [1])
                 End(job, null, isInForce);
-            else if (await FindOutcomeAsync(job, isInForce, deadline.Token) is { } reason)
-                End(job, reason, isInForce);
+            else if (await FindOutcomeAsync(job, isInForce, deadline.Token) is { } outcome)
+                End(job, outcome, isInForce);
             else
                 isRunning = true;
         }
@@ -92,31 +92,33 @@ internal sealed class JobObserver(
     public Task WaitAsync(CancellationToken cancellationToken) => _signal.WaitAsync(_jobsChanged, cancellationToken);
 
     /// <summary>Returns what a job has left undone, which may be nothing; null while it runs.</summary>
-    private async Task<string?> FindOutcomeAsync(ObservedJob job, bool isInForce, CancellationToken cancellationToken)
+    private async Task<Outcome?> FindOutcomeAsync(ObservedJob job, bool isInForce, CancellationToken cancellationToken)
     {
         if (job.Name == Scrub)
         {
             var progress = await scrub(job.Peer, new V1.ScrubRequest { Cid = job.Cid.ToByteString() }, cancellationToken);
-            return progress.Error.Length > 0 ? progress.Error
+            return progress.Error.Length > 0 ? new(progress.Error)
                 : progress.Remaining > 0 ? null
-                : progress.Damaged > 0 ? $"{progress.Damaged} copies are damaged" : string.Empty;
+                : new Outcome(progress.Damaged > 0 ? $"{progress.Damaged} copies are damaged" : string.Empty);
         }
 
         // The indexes spare each peer a census until the last move is over. A drain stays in force, other jobs remove themselves.
         var hasMoves = HasMoves(job);
         if (job.Name == Drain && !isInForce)
-            return hasMoves ? "it was withdrawn" : string.Empty;
+            return new(hasMoves ? "it was withdrawn" : string.Empty);
         if (hasMoves || (job.Name != Drain && isInForce))
             return null;
 
         // Other peers report no copies to a follower.
         if (job.Name == Rebalance || options.FollowerMode)
-            return string.Empty;
+            return new(string.Empty);
         var report = job.Name == Repair
             ? await survey.SurveyRepairAsync(cancellationToken)
             : await survey.SurveyDrainAsync(job.Peer, cancellationToken);
-        return (job.Name == Drain ? !report.Settled : report.Fetching > 0) ? null
-            : report.Blocked + report.Queued is > 0 and var left ? $"{left} pins still lack a copy" : string.Empty;
+        if (job.Name == Drain ? !report.Settled : report.Fetching > 0)
+            return null;
+        var left = report.Blocked + report.Queued;
+        return new(left switch { 0 => string.Empty, 1 => "1 pin still lacks a copy", _ => $"{left} pins still lack a copy" }, left);
     }
 
     private bool HasMoves(ObservedJob job)
@@ -126,8 +128,8 @@ internal sealed class JobObserver(
         return pins.MoveNext();
     }
 
-    /// <summary>Ends a job, with an event unless the reason is null. Its row stays as long as it is in force.</summary>
-    private void End(ObservedJob job, string? reason, bool isInForce)
+    /// <summary>Ends a job, with an event unless the outcome is null. Its row stays as long as it is in force.</summary>
+    private void End(ObservedJob job, Outcome? outcome, bool isInForce)
     {
         using var batch = new WriteBatch();
         if (isInForce)
@@ -141,9 +143,10 @@ internal sealed class JobObserver(
             Peer = job.PeerText,
             PeerName = metrics.PingOf(job.Peer).PeerName,
             Cid = job.CidText,
-            Reason = reason ?? string.Empty,
+            Reason = outcome?.Reason ?? string.Empty,
+            PinCount = outcome?.Pins ?? 0,
         };
-        _state.Journal.Append(batch, reason is null ? [] : [message.ToEntry()]);
+        _state.Journal.Append(batch, outcome is null ? [] : [message.ToEntry()]);
     }
 
     /// <summary>Writes for a caller whose own work has succeeded, and must not fail for its event.</summary>
@@ -158,6 +161,9 @@ internal sealed class JobObserver(
             EventsLog.EventLost(logger, EventTypes.JobEnded, error.Message);
         }
     }
+
+    /// <summary>What a job has left undone, in words and as the number of pins that lack a copy.</summary>
+    private sealed record Outcome(string Reason, long Pins = 0);
 
     private sealed record ObservedJob(string Name, PeerId Peer, Cid Cid = default)
     {

@@ -12,7 +12,8 @@ namespace Cluster.Consensus.Events;
 
 /// <summary>Records that peers go away and come back. It looks at a peer from an alert until the peer serves its copies again.</summary>
 internal sealed class PeerObserver(
-    IConsensus consensus, MetricCache metrics, PlacementReader placement, TimeProvider timeProvider) : IWorker
+    IConsensus consensus, MetricCache metrics, PlacementReader placement, ReplacementObserver replacements, ClusterOptions options,
+    TimeProvider timeProvider) : IWorker
 {
     /// <summary>Followers come and go for good. The return of further ones is not recorded.</summary>
     private const int MaxAwayPeers = 4096;
@@ -53,7 +54,7 @@ internal sealed class PeerObserver(
             {
                 var reason = placement.GetLivePeers().Contains(peer) ? "its IPFS daemon does not respond" : "its pings have stopped";
                 var isAwaited = _away.Count < MaxAwayPeers;
-                Record(EventTypes.PeerAway, peer, reason, isAwaited);
+                Record(EventTypes.PeerAway, peer, reason, isAwaited, Measure(peer, cancellationToken));
                 if (isAwaited)
                     _away.Add(peer);
             }
@@ -67,7 +68,17 @@ internal sealed class PeerObserver(
 
     public Task WaitAsync(CancellationToken cancellationToken) => _signal.WaitAsync(cancellationToken);
 
-    private void Record(string type, PeerId peer, string reason, bool isAwaited)
+    /// <summary>Followers come and go all the time, so one that no pin is allocated to causes no pass over the pinset.</summary>
+    private Outage Measure(PeerId peer, CancellationToken cancellationToken)
+    {
+        using var snapshot = consensus.State.CreateSnapshot();
+        using var allocated = snapshot.AllocatedTo(peer);
+        return (consensus.IsTrusted(peer) && !metrics.IsVolunteer(peer)) || allocated.MoveNext()
+            ? Outage.Measure(consensus.State, peer, metrics.GetSilentSince(peer) ?? timeProvider.GetUtcNow(), cancellationToken)
+            : default;
+    }
+
+    private void Record(string type, PeerId peer, string reason, bool isAwaited, Outage outage = default)
     {
         using var batch = new WriteBatch();
         byte[] key = [.. ObserverKeys.AwayPeers, .. peer.Bytes];
@@ -75,7 +86,15 @@ internal sealed class PeerObserver(
             batch.Put(key, default);
         else
             batch.Delete(key);
+
+        // Other peers report no copies to a follower, so it cannot see a repair end.
+        if (isAwaited && outage.Pins > 0 && !options.FollowerMode)
+            batch.Put(Outage.GetKey(peer), outage.ToBytes());
+        else
+            batch.Delete(Outage.GetKey(peer));
         var message = new Event { Type = type, Peer = peer.ToString(), PeerName = metrics.PingOf(peer).PeerName, Reason = reason };
+        message.PinCount = outage.Pins;
         consensus.State.Journal.Append(batch, message.ToEntry());
+        replacements.Wake();
     }
 }

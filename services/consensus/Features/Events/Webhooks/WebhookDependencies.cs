@@ -1,3 +1,4 @@
+using Cluster.Consensus.Metrics;
 using Cluster.Hosting.Workers;
 using Cluster.Pinset;
 
@@ -6,4 +7,4 @@ namespace Cluster.Consensus.Events;
 /// <summary>The parts that all webhooks share.</summary>
 internal sealed record WebhookDependencies(
     PinStore State, EventFeed Feed, CopyDemand Demand, WebhookSender Sender, WorkerRunner Workers, TimeProvider Time,
-    ILoggerFactory Loggers);
+    ILoggerFactory Loggers, MetricCache Metrics);

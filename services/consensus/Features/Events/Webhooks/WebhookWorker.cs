@@ -25,7 +25,7 @@ internal sealed class WebhookWorker(Webhook webhook, WebhookDependencies depende
     private static readonly TimeSpan MaxPause = TimeSpan.FromDays(1);
 
     private readonly WebhookStore _store = new(dependencies.State.Database, webhook.Name);
-    private readonly EventFilter _filter = new(EventTypes.Select(webhook.Types_));
+    private readonly EventFilter _filter = new(EventTypes.Select(webhook.Types_)) { PeerNames = dependencies.Metrics };
     private readonly ILogger _logger = dependencies.Loggers.CreateLogger("cluster");
     private readonly Queue<string> _new = new();
     private readonly PriorityQueue<(string Id, int Failures), DateTimeOffset> _retries = new();

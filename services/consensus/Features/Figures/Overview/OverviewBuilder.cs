@@ -16,7 +16,7 @@ namespace Cluster.Consensus.Figures;
 internal sealed class OverviewBuilder(
     PeerDirectory directory, ClusterFigures cluster, CopyQueries copies, JobRequests requests, ClusterOptions settings, ApiSteps steps,
     PeerDescriber describer, MoveSurvey survey, Replication.IConsensus consensus, TimeProvider timeProvider,
-    IHostApplicationLifetime lifetime)
+    IHostApplicationLifetime lifetime, RepairOutlook outlook)
 {
     /// <summary>A regular pass of the scrub is shown as a job only while it has this much left, because most take a moment.</summary>
     private const ulong MinShownPassBytes = 1_000_000_000;
@@ -29,7 +29,7 @@ internal sealed class OverviewBuilder(
         timeProvider,
         lifetime.ApplicationStopping);
 
-    private Dictionary<Job, SharedResult<JobProgress>> _surveys = [];
+    private Dictionary<Job, SharedResult<Survey>> _surveys = [];
     private ProgressEstimator _scrub = new();
     private ProgressEstimator _queue = new();
     private DateTimeOffset _builtAt;
@@ -43,9 +43,13 @@ internal sealed class OverviewBuilder(
         var (census, isOutdated) = isFollower ? default : await _census.GetAsync(figures);
         var count = census?.Value;
         var plan = isFollower ? null : PinPreview.ToPlan(cluster.PreviewAllocation(PinScope.Background, new()));
-        var mayBeRepairing = !settings.DisableRepinning && count?.Pins is { Degraded: > 0 } && jobs.All(job => job.Type != JobType.Repair);
-        Job[] repairs = mayBeRepairing ? [new() { Type = JobType.Repair, Automatic = true }] : [];
-        var errors = await AddProgressAsync(isFollower ? [] : [.. jobs.Where(job => job.Type != JobType.Maintenance), .. repairs]);
+        var mayBeRepairing = !settings.DisableRepinning && count?.Pins is { Degraded: > 0 };
+        var hasOutage = count?.Pins is { Degraded: > 0 } or { Unavailable: > 0 }
+            && peers.Any(static peer => peer.State is PeerState.Unreachable or PeerState.IpfsDown);
+        var needsSurvey = (mayBeRepairing || hasOutage) && jobs.All(job => job.Type != JobType.Repair);
+        Job[] repairs = needsSurvey ? [new() { Type = JobType.Repair, Automatic = true }] : [];
+        var (errors, repairSurvey) =
+            await AddProgressAsync(isFollower ? [] : [.. jobs.Where(job => job.Type != JobType.Maintenance), .. repairs]);
         var overview = new Overview
         {
             Consensus = figures.Consensus,
@@ -58,7 +62,7 @@ internal sealed class OverviewBuilder(
             FreeBytes = figures.Peers.Sum(peer => peer.GetFreeBytes().GetValueOrDefault().ToApi()),
             CapacityBytes = figures.Peers.Where(peer => peer.GetFreeBytes() is not null).Sum(peer => peer.Space.StorageMax.ToApi()),
             Peers = { peers },
-            Jobs = { jobs, repairs.Where(static repair => repair.Progress is { Settled: false }) },
+            Jobs = { jobs, repairs.Where(repair => mayBeRepairing && repair.Progress is { Settled: false }) },
         };
         AddEstimates(overview, [.. figures.Peers.Select(peer => peer.Counts?.Scrub).OfType<V1.ScrubResponse>()]);
         if (figures.HasListIndexPercent)
@@ -89,6 +93,7 @@ internal sealed class OverviewBuilder(
         if (!consensus.IsFetching)
             overview.Problems.Add(ProblemFinder.FindDivergedFolders(consensus.State));
         ProblemFinder.Judge(overview, count?.Peers ?? [], plan, census is { Value: null } ? [census.Status.Detail, .. errors] : errors);
+        outlook.AddTo(overview, repairSurvey);
         return overview;
     }
 
@@ -129,22 +134,23 @@ internal sealed class OverviewBuilder(
             overview.Jobs.Add(new Job { Type = JobType.Scrub, Progress = progress });
     }
 
-    /// <returns>The errors of the surveys that failed.</returns>
-    private async Task<string[]> AddProgressAsync(Job[] jobs)
+    /// <returns>The errors of the surveys that failed, and the survey of a repair.</returns>
+    private async Task<(string[] Errors, V1.MoveReport? Repair)> AddProgressAsync(Job[] jobs)
     {
         _surveys = jobs.Distinct().ToDictionary(job => job.Clone(), job => _surveys.GetValueOrDefault(job) ?? CreateSurvey(job));
         var outcomes = await Task.WhenAll(jobs.Select(job => _surveys[job].GetLatestAsync(lifetime.ApplicationStopping)));
         foreach (var (job, outcome) in jobs.Zip(outcomes))
-            job.Progress = outcome?.Value;
-        return [.. outcomes.Where(outcome => outcome is { Value: null }).Select(outcome => outcome!.Status.Detail)];
+            job.Progress = outcome?.Value?.Progress;
+        var repair = outcomes.Where((_, i) => jobs[i].Type == JobType.Repair).FirstOrDefault()?.Value?.Report;
+        return ([.. outcomes.Where(outcome => outcome is { Value: null }).Select(outcome => outcome!.Status.Detail)], repair);
     }
 
-    private SharedResult<JobProgress> CreateSurvey(Job job)
+    private SharedResult<Survey> CreateSurvey(Job job)
     {
         var (estimator, request) = (new ProgressEstimator(), new V1.SurveyMovesRequest { Order = JobMapper.ToOrder(job.Type, job.Peer) });
         return new(SurveyAsync, RecentCount.TtlFactor, timeProvider) { GetMaxTtl = () => _census.MaxTtl };
 
-        async Task<JobProgress> SurveyAsync()
+        async Task<Survey> SurveyAsync()
         {
             var report = await steps.RunAsync(
                 "SurveyMoves",
@@ -154,7 +160,19 @@ internal sealed class OverviewBuilder(
             var pins = report.Queued + report.Fetching + report.Confirming + report.Releasing + report.Blocked;
             var progress = estimator.Observe(timeProvider.GetUtcNow(), pins, report.Bytes, report.Blocked);
             progress.Settled = report.Settled;
-            return progress;
+            progress.CopiedPins = report.Confirming + report.Releasing;
+            progress.Stage = report switch
+            {
+                { Fetching: > 0 } => Contracts.Api.V1.MoveStage.Fetching,
+                { Queued: > 0 } => Contracts.Api.V1.MoveStage.Queued,
+                { Confirming: > 0 } => Contracts.Api.V1.MoveStage.Confirming,
+                { Releasing: > 0 } => Contracts.Api.V1.MoveStage.Releasing,
+                { Blocked: > 0 } => Contracts.Api.V1.MoveStage.Blocked,
+                _ => Contracts.Api.V1.MoveStage.Unspecified,
+            };
+            return new(progress, report);
         }
     }
+
+    private sealed record Survey(JobProgress Progress, V1.MoveReport Report);
 }

@@ -54,6 +54,8 @@ internal sealed class MoveReportBuilder(ICopyCensus census, bool isInForce)
             From = { (status.Move?.Replaced ?? pin.LeavingPeers).Select(static peer => peer.ToByteString()) },
             To = { (status.Move?.Receivers ?? pin.GetStayingPeers()).Select(static peer => peer.ToByteString()) },
             Obstacle = status.Obstacle,
+            ObstacleType = status.ObstacleType,
+            ObstaclePeer = status.ObstaclePeer.ToByteString(),
         });
     }
 

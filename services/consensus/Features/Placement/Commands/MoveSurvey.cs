@@ -48,24 +48,17 @@ public sealed class MoveSurvey(
     }
 
     /// <summary>Reports the moves that a repair would make now, and the copies that are still missing.</summary>
-    public async Task<V1.MoveReport> SurveyRepairAsync(CancellationToken cancellationToken)
+    public Task<V1.MoveReport> SurveyRepairAsync(CancellationToken cancellationToken)
     {
-        var view = placement.CreateView() with { Repairs = true };
-        var isInForce = placement.FindJob(ClusterJobType.Repair) is not null;
-        var report = new MoveReportBuilder(census, isInForce);
         var faultyPins = new CensusQuery { Filter = static count => count.HasFault || count.BreaksRule || count.Good < count.Needed };
-        await WalkAsync(faultyPins, report, pin => MoveStatus.FromRepair(pin, view), cancellationToken);
-        return await report.BuildAsync(isInForce, cancellationToken);
+        return WalkRepairAsync(faultyPins, isInForce: placement.FindJob(ClusterJobType.Repair) is not null, cancellationToken);
     }
 
     /// <summary>Reports what is left of an automatic repair. The first copies of new pins are no part of it.</summary>
-    public async Task<V1.MoveReport> SurveyAutomaticRepairAsync(CancellationToken cancellationToken)
+    public Task<V1.MoveReport> SurveyAutomaticRepairAsync(CancellationToken cancellationToken)
     {
-        var view = placement.CreateView() with { Repairs = true };
-        var report = new MoveReportBuilder(census, isInForce: false);
         var faultyPins = new CensusQuery { Filter = static count => count.HasFault || count.AwaitsReplacement };
-        await WalkAsync(faultyPins, report, pin => MoveStatus.FromRepair(pin, view), cancellationToken);
-        return await report.BuildAsync(isOpen: false, cancellationToken);
+        return WalkRepairAsync(faultyPins, isInForce: false, cancellationToken);
     }
 
     /// <summary>Reports the moves of one pass of a rebalance, and all moves in progress.</summary>
@@ -107,6 +100,24 @@ public sealed class MoveSurvey(
     private DrainRule CreateDrainRule(PeerId peer, ClusterJob? job) =>
         new(peer, job?.Since ?? timeProvider.GetUtcNow()) { SilentSince = metrics.GetSilentSince(peer) };
 
+    private async Task<V1.MoveReport> WalkRepairAsync(CensusQuery query, bool isInForce, CancellationToken cancellationToken)
+    {
+        var view = placement.CreateView() with { Repairs = true };
+        var (report, tally) = (new MoveReportBuilder(census, isInForce), new OutageTally(view));
+        var sizer = new MoveSizer(census, (pin, status, _) =>
+        {
+            report.Add(pin, status);
+            tally.Add(pin, status);
+        });
+        await census.TakeAsync(query, pin => sizer.AddAsync(pin, GetStatus, StopRisk.None, cancellationToken), cancellationToken);
+        await sizer.FlushAsync(cancellationToken);
+        var result = await report.BuildAsync(isInForce, cancellationToken);
+        result.Outages.Add(tally.Outages);
+        return result;
+
+        MoveStatus GetStatus(PinCensus pin) => MoveStatus.FromRepair(pin, view);
+    }
+
     private async Task<V1.MoveReport> WalkDrainAsync(
         DrainRule drain, CensusQuery query, StopCheckOptions options, CancellationToken cancellationToken)
     {
@@ -120,7 +131,9 @@ public sealed class MoveSurvey(
         var hadUploads = awaitsUploads && await uploads.HasOpenAsync(drain.Peer, cancellationToken);
         var unreported = isSilent ? [] : await uploads.FindAsync(drain.Peer, cancellationToken);
         Array.ForEach(unreported ?? [], report.AddBlocked);
+        var sizer = new MoveSizer(census, (pin, status, risk) => report.Add(pin, status, isLastCopy: risk == StopRisk.LastCopy));
         var summary = await stopChecks.Create(options).WalkAsync(query, Visit, cancellationToken);
+        await sizer.FlushAsync(cancellationToken);
 
         // The peer may have heard of its drain only during the census, and has accepted uploads until then.
         if (hadUploads || (awaitsUploads && await uploads.HasOpenAsync(drain.Peer, cancellationToken)))
@@ -133,11 +146,8 @@ public sealed class MoveSurvey(
         var isLagging = presence == PeerPresence.Lagging || (!isSilent && presence is PeerPresence.Unreachable or PeerPresence.IpfsDown);
         return await report.BuildAsync(isOpen: isLagging || unreported is not [] || summary.LosesPinset, cancellationToken);
 
-        ValueTask<bool> Visit(PinCensus pin, StopRisk risk)
-        {
-            report.Add(pin, drain.GetStatus(pin, risk, isSilent, drained), isLastCopy: risk == StopRisk.LastCopy);
-            return new(true);
-        }
+        ValueTask<bool> Visit(PinCensus pin, StopRisk risk) =>
+            sizer.AddAsync(pin, each => drain.GetStatus(each, risk, isSilent, drained), risk, cancellationToken);
     }
 
     private async Task AddMovesInProgressAsync(MoveReportBuilder report, PlacementView view, CancellationToken cancellationToken)

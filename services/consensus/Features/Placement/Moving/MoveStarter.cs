@@ -28,7 +28,7 @@ public sealed class MoveStarter(
     private static readonly TimeSpan MinScanInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxJobScanInterval = TimeSpan.FromSeconds(10);
 
-    private readonly MoveWindow _window = new(options.ConcurrentMoves, timeProvider);
+    private readonly MoveWindow _window = new(options.ConcurrentMoves, placement.GetRoom, timeProvider);
     private readonly List<Move> _queue = [];
     private volatile Dictionary<MoveReason, int> _pending = [];
     private HashSet<PeerId> _ipfsDown = [];

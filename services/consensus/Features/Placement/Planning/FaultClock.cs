@@ -75,6 +75,29 @@ public sealed class FaultClock(ClusterOptions options, TimeProvider timeProvider
         }
     }
 
+    /// <summary>Estimates the time until <see cref="IsOverdue(PeerId)"/> holds for a peer that does not respond.</summary>
+    /// <param name="peer">The peer.</param>
+    /// <param name="pingLeft">If the peer itself is silent, the time for which its last ping stays valid; null if it responds.</param>
+    /// <param name="expectsAlert">Whether a ping of it has arrived since the start, so that its silence causes an alert.</param>
+    public TimeSpan GetTimeLeft(PeerId peer, TimeSpan? pingLeft, bool expectsAlert)
+    {
+        lock (_lock)
+        {
+            var silenceDelay = options.Replicas.SilenceDelay.ToTimeSpan();
+            var silenceLimit = expectsAlert || _alerted.Contains(peer) ? silenceDelay : Max(silenceDelay, options.StateSyncInterval);
+            var left = pingLeft is { } valid
+                ? valid + silenceLimit - GetAge(_missing)
+                : options.RepairDelay - GetAge(_ipfsDown);
+            var rejoinLeft = _hasMajority && _cutOffAt.ContainsKey(peer) ? RejoinDelay - GetAge(_cutOffAt) : TimeSpan.Zero;
+            return Max(Max(left, rejoinLeft), TimeSpan.Zero);
+        }
+
+        TimeSpan GetAge(Dictionary<PeerId, long> times) =>
+            times.TryGetValue(peer, out var since) ? timeProvider.GetElapsedTime(since) : TimeSpan.Zero;
+
+        static TimeSpan Max(TimeSpan a, TimeSpan b) => a > b ? a : b;
+    }
+
     /// <summary>Notes a faulty copy, and returns whether it has been so for too long.</summary>
     public bool IsOverdue(Cid cid, PeerCopy copy)
     {

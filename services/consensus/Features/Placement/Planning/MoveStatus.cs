@@ -1,6 +1,7 @@
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Replication;
 using Libp2p;
+using MoveObstacle = Cluster.Contracts.Api.V1.MoveObstacle;
 
 namespace Cluster.Consensus.Placement;
 
@@ -13,8 +14,15 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
     /// <summary>Nothing is left to do. The contract has no stage for that, because reports leave such pins out.</summary>
     public static readonly MoveStatus Completed = new(MoveStage.Unspecified);
 
-    private static readonly MoveStatus NoMajority =
-        Block("this peer reaches no majority of the known members; start the others, or drain those that are gone for good");
+    private static readonly MoveStatus NoMajority = Block(
+        "this peer reaches no majority of the known members; start the others, or drain those that are gone for good",
+        MoveObstacle.NoMajority);
+
+    /// <summary>The kind of the obstacle, if it has one.</summary>
+    public MoveObstacle ObstacleType { get; init; }
+
+    /// <summary>The peer that the obstacle concerns, if there is one.</summary>
+    public PeerId ObstaclePeer { get; init; }
 
     /// <summary>Returns the progress of a pin in the drain of a peer, which the census and the view both name.</summary>
     public static MoveStatus FromDrain(PinCensus census, StopRisk risk, PeerId peer, PlacementView view)
@@ -48,8 +56,10 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
     /// <summary>Returns the progress of a pin in a repair, which is completed with the minimum of good copies.</summary>
     public static MoveStatus FromRepair(PinCensus census, PlacementView view)
     {
-        if (census.Pin.IsOnAllPeers || (census.Count.Health == PinHealth.Pending && !census.Count.HasFault))
+        if (census.Count.Health == PinHealth.Pending && !census.Count.HasFault)
             return Completed;
+        if (census.Pin.IsOnAllPeers)
+            return FromRepairOnAllPeers(census, view);
         var status = FromMove(census, view);
         if (census.Count.BreaksRule)
             return status == Completed ? NoRoom(census, view) : status;
@@ -62,7 +72,7 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
     public static MoveStatus FromMove(PinCensus census, PlacementView view)
     {
         if (census.Copies.Count > 0 && census.Copies.All(CopyFacts.IsFaulty))
-            return Block($"no peer has a good copy ({Describe(census.Copies[0])})");
+            return NoSource(census);
         if (ReplicaPlanner.Plan(census, view) is { } move)
             return new(MoveStage.Queued, move);
         if (census.Standing != Standing.Majority && NeedsMajority(census, view))
@@ -73,12 +83,44 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
         var isMoving = census.Pin.LeavingPeers.Count > 0;
         if (staying.FirstOrDefault(CopyFacts.IsFaulty) is { } faulty && (isMoving || staying.Count(CopyFacts.IsGood) < census.Count.Needed))
         {
-            return Block(view.InMaintenance.Contains(faulty.Peer)
-                ? $"{faulty.Peer} is in maintenance; start it, or cancel the maintenance"
-                : $"a holder is not replaced ({Describe(faulty)}); add a peer with room, or ask for fewer copies");
+            return LacksRoom(census, view) && !view.InMaintenance.Contains(faulty.Peer)
+                ? NoRoom(census, view)
+                : FromFault(faulty, view, $"a holder is not replaced ({Describe(faulty)}); add a peer with room, or ask for fewer copies");
         }
 
         return isMoving ? new(MoveStage.Confirming) : Completed;
+    }
+
+    /// <summary>Returns whether the peers that could take a copy of a pin are all too full for it.</summary>
+    public static bool LacksRoom(PinCensus census, PlacementView view)
+    {
+        var rule = view.GetRule(census.Pin);
+        PeerId[] sound = [.. census.Pin.GetStayingPeers().Except(view.Draining).Where(peer => !census.GetCopy(peer).IsFaulty())];
+        PeerId[] others = [.. view.Metrics.Peers.Except(census.Pin.GetAllocatedPeers()).Where(view.CanReceive)];
+        var admitted = Array.FindAll(others, peer => rule.Admits(peer, sound));
+        return admitted.Length > 0 && !admitted.Any(peer => view.Fits(census, peer));
+    }
+
+    /// <summary>No peer can take the place of another for such a pin, so each faulty copy blocks its repair.</summary>
+    private static MoveStatus FromRepairOnAllPeers(PinCensus census, PlacementView view)
+    {
+        if (census.Count.Good >= census.Count.Needed)
+            return Completed;
+        if (census.Copies.FirstOrDefault(CopyFacts.IsFaulty) is not { } faulty)
+            return census.Copies.Any(CopyFacts.IsPending) ? new(MoveStage.Fetching) : Completed;
+        var text = $"the pin belongs on every peer, and one has no copy ({Describe(faulty)}); fix that peer, or ask for fewer copies";
+        return census.Copies.All(CopyFacts.IsFaulty) ? NoSource(census) : FromFault(faulty, view, text);
+    }
+
+    /// <summary>Returns the status of a pin whose faulty holder is not replaced.</summary>
+    private static MoveStatus FromFault(PeerCopy faulty, PlacementView view, string text)
+    {
+        if (view.InMaintenance.Contains(faulty.Peer))
+            return Block($"{faulty.Peer} is in maintenance; start it, or cancel the maintenance", MoveObstacle.Maintenance, faulty.Peer);
+        var type = faulty.State == CopyState.Absent ? MoveObstacle.HolderAway
+            : faulty.LacksSpace ? MoveObstacle.HolderFull
+            : MoveObstacle.HolderFaulty;
+        return Block(text, type, faulty.Peer);
     }
 
     /// <summary>Returns the progress of a pin that no move takes off the draining peer, so that only the other copies matter.</summary>
@@ -113,11 +155,25 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
     private static bool NeedsMajority(PinCensus census, PlacementView view) => census.Pin.LeavingPeers.Count > 0
         || census.Pin.GetStayingPeers().Any(peer => view.Draining.Contains(peer) || census.GetCopy(peer).State == CopyState.Absent);
 
-    private static MoveStatus NoRoom(PinCensus census, PlacementView view) => Block(view.GetRule(census.Pin) is { IsNone: false } rule
-        ? $"no other peer can take a copy under the rule \"{rule}\"; add such a peer, change the rule or lower the replication factor"
-        : "no other peer can take a copy; add a peer or lower the replication factor");
+    private static MoveStatus NoSource(PinCensus census) =>
+        Block($"no peer has a good copy ({Describe(census.Copies[0])})", MoveObstacle.NoSource);
 
-    private static MoveStatus Block(string obstacle) => new(MoveStage.Blocked, Obstacle: obstacle);
+    private static MoveStatus NoRoom(PinCensus census, PlacementView view)
+    {
+        if (LacksRoom(census, view))
+        {
+            const string Advice = "free space with \"ipfs gc\", raise Datastore.StorageMax, or add a peer";
+            return Block($"no other peer has room for its {census.GetSize()} bytes; {Advice}", MoveObstacle.NoRoom);
+        }
+
+        const string RuleAdvice = "add such a peer, change the rule or lower the replication factor";
+        return view.GetRule(census.Pin) is { IsNone: false } rule
+            ? Block($"no other peer can take a copy under the rule \"{rule}\"; {RuleAdvice}", MoveObstacle.Rule)
+            : Block("no other peer can take a copy; add a peer or lower the replication factor", MoveObstacle.NoPeer);
+    }
+
+    private static MoveStatus Block(string obstacle, MoveObstacle type = MoveObstacle.Unspecified, PeerId peer = default) =>
+        new(MoveStage.Blocked, Obstacle: obstacle) { ObstacleType = type, ObstaclePeer = peer };
 
     private static string Describe(PeerCopy copy) => $"{copy.Peer}: {copy.Error.ReplaceLineEndings(" ")}";
 }

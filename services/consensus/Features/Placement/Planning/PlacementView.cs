@@ -35,6 +35,16 @@ public sealed record PlacementView(PeerMetrics Metrics)
     /// <summary>Returns whether a faulty copy has had its time to recover.</summary>
     public Func<Cid, PeerCopy, bool> IsOverdue { get; init; } = static (_, _) => true;
 
+    /// <summary>Returns the free space of a peer; null if it publishes none.</summary>
+    public Func<PeerId, PeerRoom?> GetRoom { get; init; } = static _ => null;
+
+    /// <summary>Returns whether a peer holds another version of a pin, and so may have most of its blocks.</summary>
+    public Func<Pin, PeerId, bool> HoldsVersion { get; init; } = static (_, _) => false;
+
+    /// <summary>Returns whether the whole content of a pin fits on a peer or is there already. What is unknown fits.</summary>
+    public bool Fits(PinCensus pin, PeerId peer) =>
+        pin.GetSize() is var size && (size == 0 || GetRoom(peer) is not { } room || size <= room.Bytes || pin.GetCopy(peer).IsGood());
+
     /// <summary>Returns the placement rule of a pin.</summary>
     public PlacementRule GetRule(Pin pin) => PlacementRule.Read(pin, Metrics.Tags);
 

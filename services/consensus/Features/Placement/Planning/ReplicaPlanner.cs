@@ -66,7 +66,7 @@ public static class ReplicaPlanner
         var wanted = CountWantedHolders(census, usable, view);
         var lacksHolders = lost.Length > 0 || misplaced.Length > 0 || holders.Length < minimum;
         var reason = lacksHolders ? MoveReason.Repair : MoveReason.Drain;
-        var receivers = ChooseReceivers(pin, sound, wanted - sound.Length, view, reason);
+        var receivers = ChooseReceivers(census, sound, wanted - sound.Length, view, reason);
         var staying = FillWithFormerHolders([.. sound, .. receivers], wanted, census, lost, misplaced, view);
 
         var dropped = FindDroppable(census, lost, view).Except(staying);
@@ -92,7 +92,7 @@ public static class ReplicaPlanner
         var allocated = pin.GetAllocatedPeers();
         PeerId[] sound = [.. allocated.Except(LostHolderRule.FindLost(census, allocated, view))];
         var missingCopies = census.Count.Needed - sound.Length;
-        var receivers = ChooseReceivers(pin, sound, missingCopies, view, MoveReason.Repair);
+        var receivers = ChooseReceivers(census, sound, missingCopies, view, MoveReason.Repair);
         return CreateMove(census, view, [.. allocated, .. receivers], leaving: [.. pin.LeavingPeers, .. receivers], MoveReason.Repair);
     }
 
@@ -110,9 +110,19 @@ public static class ReplicaPlanner
     }
 
     /// <summary>Chooses new holders. A repair takes any copy that it can get, but a drain needs copies that count.</summary>
-    private static PeerId[] ChooseReceivers(Pin pin, PeerId[] holders, int count, PlacementView view, MoveReason reason)
+    private static PeerId[] ChooseReceivers(PinCensus census, PeerId[] holders, int count, PlacementView view, MoveReason reason)
     {
-        return count > 0 ? [.. Allocator.Choose(pin.Cid, holders, count, view.Metrics, IsCandidate, view.GetRule(pin))] : [];
+        var pin = census.Pin;
+        var roomy = Choose(holders, count, peer => view.Fits(census, peer));
+
+        // A peer with another version needs room only for the difference, which it alone can measure.
+        return [.. roomy, .. Choose([.. holders, .. roomy], count - roomy.Length, MayFit)];
+
+        bool MayFit(PeerId peer) => !view.Fits(census, peer) && view.HoldsVersion(pin, peer);
+
+        PeerId[] Choose(PeerId[] chosen, int more, Func<PeerId, bool> hasRoom) => more > 0
+            ? [.. Allocator.Choose(pin.Cid, chosen, more, view.Metrics, peer => IsCandidate(peer) && hasRoom(peer), view.GetRule(pin))]
+            : [];
 
         bool IsCandidate(PeerId peer) => !pin.IsAllocatedTo(peer) && view.CanReceive(peer) && IsUseful(peer);
 

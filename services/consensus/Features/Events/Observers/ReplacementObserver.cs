@@ -1,0 +1,99 @@
+using Cluster.Consensus.Census;
+using Cluster.Consensus.Metrics;
+using Cluster.Consensus.Replication;
+using Cluster.Contracts;
+using Cluster.Hosting.Workers;
+using Cluster.Storage;
+using Ipld;
+using Libp2p;
+using Retries;
+using Event = Cluster.Contracts.Api.V1.Event;
+
+namespace Cluster.Consensus.Events;
+
+/// <summary>
+/// Records that the pins of an absent peer have their copies again. It watches one pin that lacks a copy, and looks for the next only when
+/// that one is repaired, so an outage that lasts costs no more than the count of one pin. Not thread-safe, except for <see cref="Wake"/>.
+/// </summary>
+internal sealed class ReplacementObserver(IConsensus consensus, MetricCache metrics, ICopyCensus census, TimeProvider timeProvider)
+    : IWorker
+{
+    private const int MaxOutages = 4096;
+
+    /// <summary>Ratio of a delay to the work before it, which leaves the processor to the repair.</summary>
+    private const int DelayFactor = 19;
+
+    private static readonly Backoff Delays = new(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(30), Factor: 1.25);
+    private static readonly TimeSpan MaxWorkDelay = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(15);
+
+    private readonly Signal _signal = new();
+    private Dictionary<PeerId, Cid> _watched = [];
+    private TimeSpan _delay = Delays.First;
+
+    public string Name => "replacement-events";
+
+    /// <summary>Notes that an outage was stored.</summary>
+    public void Wake() => _signal.Set();
+
+    public async Task<Pace> StepAsync(CancellationToken cancellationToken)
+    {
+        _signal.Reset();
+        using var deadline = new Deadline(StepTimeout, timeProvider, cancellationToken);
+        var began = timeProvider.GetTimestamp();
+        var watched = new Dictionary<PeerId, Cid>();
+        foreach (var (key, row) in consensus.State.Database.ReadRows(ObserverKeys.Outages, MaxOutages))
+        {
+            var (peer, outage) = (PeerId.FromBytes(key), Outage.Parse(row));
+
+            // The return of a peer has its own event.
+            if (metrics.IsServing(peer))
+                continue;
+            if (await FindShortPinAsync(peer, deadline.Token) is not { } pin)
+            {
+                End(peer, outage);
+                continue;
+            }
+
+            watched[peer] = pin.Pin.Cid;
+            if (!outage.NeedsRepair && !pin.Pin.IsOnAllPeers)
+                consensus.State.Database.Put(Outage.GetKey(peer), (outage with { NeedsRepair = true }).ToBytes(), Durability.Buffered);
+        }
+
+        _delay = watched.Except(_watched).Any() ? Delays.First : Delays.Next(_delay);
+        _watched = watched;
+        var workDelay = timeProvider.GetElapsedTime(began) * DelayFactor;
+        return watched.Count == 0 ? Pace.Idle : Pace.IdleFor(_delay + (workDelay < MaxWorkDelay ? workDelay : MaxWorkDelay));
+    }
+
+    public Task WaitAsync(CancellationToken cancellationToken) => _signal.WaitAsync(cancellationToken);
+
+    /// <summary>Returns a pin that the peer has or had, and that is below its minimum; null if there is none.</summary>
+    private async Task<PinCensus?> FindShortPinAsync(PeerId peer, CancellationToken cancellationToken)
+    {
+        var all = new CensusQuery { Filter = static count => count.Good < count.Needed, SilentUnlessPinging = [peer] };
+        CensusQuery[] queries = _watched.TryGetValue(peer, out var last)
+            ? [all with { Cids = [last] }, all with { After = last }, all]
+            : [all];
+        PinCensus? found = null;
+        for (var i = 0; i < queries.Length && found is null; i++)
+            await census.TakeAsync(queries[i], Visit, cancellationToken);
+        return found;
+
+        ValueTask<bool> Visit(PinCensus pin)
+        {
+            if (pin.Pin.ReplacedPeers.Contains(peer) || pin.Copies.Any(copy => copy.Peer == peer))
+                found = pin;
+            return new(found is null);
+        }
+    }
+
+    private void End(PeerId peer, Outage outage)
+    {
+        using var batch = new WriteBatch();
+        batch.Delete(Outage.GetKey(peer));
+        var name = metrics.PingOf(peer).PeerName;
+        var message = new Event { Type = EventTypes.PeerReplaced, Peer = peer.ToString(), PeerName = name, PinCount = outage.Pins };
+        consensus.State.Journal.Append(batch, outage.NeedsRepair && !metrics.IsServing(peer) ? [message.ToEntry()] : []);
+    }
+}
