@@ -1,7 +1,4 @@
-using System.Text;
 using Cluster.Contracts;
-using Cluster.Pinset.SystemRecords;
-using Cluster.Pinset.Transfer;
 using Google.Protobuf;
 using Grpc.Core;
 using Api = Cluster.Contracts.Api.V1;
@@ -24,7 +21,7 @@ internal sealed partial class Users
         var known = cluster.Contents.Select(_oracle.GetLedger).Where(ledger => ledger.IsKnownTo(peer.Machine))
             .ToDictionary(ledger => ledger, ledger => ledger.Version);
         var saved = new Dictionary<Content, SavedPin>();
-        foreach (var (pin, lines) in await ExportAsync(client))
+        foreach (var (pin, lines) in (await ExportedPinset.ReadAsync(client)).Pins)
         {
             var content = cluster.FindContent(pin.Cid.ToByteString());
             var ledger = _oracle.GetLedger(content);
@@ -79,24 +76,6 @@ internal sealed partial class Users
     public Task RestoreBackupAsync(Content content) => _backup.TryGetValue(content, out var saved)
         ? CallAsync("restores of backups", content, call => RestoreBackupAsync(call, saved))
         : Task.CompletedTask;
-
-    /// <summary>Returns each pin with its line and the lines of its records.</summary>
-    private static async Task<List<(Model.Pin Pin, StringBuilder Lines)>> ExportAsync(Api.BackupService.BackupServiceClient client)
-    {
-        using var call = client.ExportPinset(new());
-        var parts = await call.ResponseStream.ReadAllAsync().Select(part => part.Lines.ToStringUtf8()).ToListAsync();
-        var pins = new List<(Model.Pin Pin, StringBuilder Lines)>();
-        foreach (var line in string.Concat(parts).Split('\n', StringSplitOptions.RemoveEmptyEntries))
-        {
-            var entry = BackupLines.Read(Encoding.UTF8.GetBytes(line))[0];
-            if (!SystemRecordKinds.IsRecord(entry.Cid.Bytes))
-                pins.Add((entry, new(line)));
-            else if (pins.Count > 0)
-                pins[^1].Lines.Append('\n').Append(line);
-        }
-
-        return pins;
-    }
 
     /// <summary>Returns the blocks as the cluster sends them; null if one cannot be read.</summary>
     private async Task<List<Api.RestoredBlock>?> ReadBlocksAsync(

@@ -99,6 +99,30 @@ internal sealed class FolderOracle(SimCluster cluster, FolderKey key)
             cluster.Fail($"check 35: {forbidden} has a version of {this}, which its rule forbids");
     }
 
+    /// <summary>Checks after the expiry of the folder that no peer has its head pinned.</summary>
+    public void CheckExpired()
+    {
+        var head = History.Heads[0];
+        if (cluster.Machines.Exists(machine => machine.Process!.Consensus.State.Contains(head.Cid)))
+            cluster.Fail($"check 35: the head of {this} has outlasted its expiry");
+    }
+
+    /// <summary>
+    /// Lists the pinned versions with a text that an acknowledged change has replaced on every peer. No text is sent twice, so no later
+    /// version can have the CID of one of these, and with it an expiry that was meant for the old one.
+    /// </summary>
+    public IEnumerable<FolderVersion> ListOutdated()
+    {
+        if (cluster.Machines.Exists(static machine => machine.Process is null))
+            return [];
+        var heads = cluster.Machines.SelectMany(machine => machine.Process!.Consensus.State.Folders.Current.Find(key)?.Heads ?? [])
+            .Select(ReadFiles).ToList();
+        return History.Versions.Where(version => FindClaim(version) is not null && ReadFiles(version).Any(IsReplaced));
+
+        bool IsReplaced(KeyValuePair<string, string> file) =>
+            !_allowed[file.Key].Contains(file.Value) && !heads.Exists(head => head.Contains(file));
+    }
+
     public void CheckLimit(int kept)
     {
         var pinned = History.Versions.Where(version => !version.IsDropped && FindClaim(version) is not null);
@@ -113,6 +137,8 @@ internal sealed class FolderOracle(SimCluster cluster, FolderKey key)
         using var snapshot = State.CreateSnapshot();
         return FolderNames.FindClaim(snapshot, version);
     }
+
+    private Dictionary<string, string> ReadFiles(FolderVersion version) => ReadFiles(cluster.FindContent(version.Cid.ToByteString()));
 
     private Dictionary<string, string> ReadFiles(Content content) => DagPbNode.Decode(content.Root.Bytes.ToByteArray()).Links
         .ToDictionary(static link => link.Name, link => cluster.FindBlock(link.Cid).Bytes.ToStringUtf8());

@@ -2,6 +2,8 @@ using Cluster.Contracts;
 using Cluster.Gateway.Adder;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
+using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Api = Cluster.Contracts.Api.V1;
 using V1 = Cluster.Contracts.V1;
@@ -9,9 +11,9 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Simulation.Tests.Clusters;
 
 /// <summary>
-/// Changes two folders through the real gateway of any peer, beside partitions, absent peers, drains and restores. The administrator's
-/// folder has a placement rule and an expiry, and that of a user has a quota and a limit of versions. Seeds that are divisible by four have
-/// no faults, and every change must then succeed.
+/// Changes two folders through the real gateway of any peer, beside partitions, absent peers, drains, expiry and restores. The
+/// administrator's folder has a placement rule and an expiry, and that of a user has a quota and a limit of versions. Seeds that are
+/// divisible by four have no faults, and every change must then succeed.
 /// </summary>
 internal sealed class FolderScenario(SimCluster cluster)
 {
@@ -19,11 +21,13 @@ internal sealed class FolderScenario(SimCluster cluster)
 
     private static readonly V1.Caller Bob = new() { User = "bob", Role = V1.Role.Pin };
     private static readonly TimeSpan ActiveTime = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(10);
 
     private readonly Random _random = cluster.Random;
     private readonly Dictionary<(PeerProcess, V1.Caller?), SimGateway> _gateways = [];
     private readonly FolderOracle[] _folders = [new(cluster, new("", "docs")), new(cluster, new(Bob.User, "docs"))];
     private TimeSpan _end;
+    private ExportedPinset? _backup;
 
     private bool HasFaults => cluster.Seed % 4 != 0;
 
@@ -58,8 +62,10 @@ internal sealed class FolderScenario(SimCluster cluster)
         }
 
         await PassAsync(10);
-        var expiry = GoTime.FromUnix(AnyPeer.Clock.GetUtcNow().AddHours(1).ToUnixTimeSeconds());
+        var expiry = GoTime.FromUnix(AnyPeer.Clock.GetUtcNow().Add(Lifetime).ToUnixTimeSeconds());
+        var expired = cluster.Scheduler.Now + Lifetime;
         await CreateFoldersAsync(expiry);
+        await BackUpAsync();
         _end = cluster.Scheduler.Now + ActiveTime;
         var clients = _folders.SelectMany(folder => Enumerable.Range(0, 3).Select(client => RunClientAsync(folder, client)));
         await Task.WhenAll([.. clients, RunFaultsAsync(), RunOperatorAsync()]);
@@ -75,6 +81,14 @@ internal sealed class FolderScenario(SimCluster cluster)
         Array.ForEach(_folders, folder => folder.CheckHeads(mayDiverge: false));
         _folders[0].CheckOptions(expiry, forbidden: cluster.Machines[0]);
         _folders[1].CheckLimit(KeptVersions);
+
+        await BackUpAsync();
+        await cluster.Scheduler.DelayAsync(expired + TimeSpan.FromMinutes(1) - cluster.Scheduler.Now);
+        _folders[0].CheckExpired();
+        _folders[1].CheckHeads(mayDiverge: false);
+        await RestoreBackupAsync(new() { Named = true });
+        await PassAsync(30);
+        Array.ForEach(_folders, folder => folder.CheckHeads(mayDiverge: false));
     }
 
     private async Task CreateFoldersAsync(GoTime expiry)
@@ -106,7 +120,7 @@ internal sealed class FolderScenario(SimCluster cluster)
             var text = paths.Remove(path) && !_random.OneIn(3) ? null : $"{folder} {client} {number}";
             Api.FolderStep step = text is null
                 ? new() { Remove = new() { Path = path } }
-                : new() { Put = new() { Path = path, Data = Google.Protobuf.ByteString.CopyFromUtf8(text) } };
+                : new() { Put = new() { Path = path, Data = ByteString.CopyFromUtf8(text) } };
             var (peer, request) = (AnyPeer, new Api.ChangeFolderRequest { Folder = "docs", Steps = { step }, Unpin = !_random.OneIn(3) });
             folder.OnSent(path, text);
             try
@@ -141,16 +155,24 @@ internal sealed class FolderScenario(SimCluster cluster)
         }
     }
 
-    /// <summary>Merges, drains, and brings old versions back. None of that may set a folder back.</summary>
+    /// <summary>Merges, drains, lets old versions expire, and brings them back. None of that may set a folder back.</summary>
     private async Task RunOperatorAsync()
     {
         while (IsActive)
         {
-            await PassAsync(_random.NextDouble() * 12);
+            await PassAsync(_random.NextDouble() * 8);
             try
             {
                 var folder = _random.Pick(_folders);
-                await (_random.Next(5) switch { 0 => DrainAsync(), 1 or 2 => RestoreAsync(folder), _ => MergeAsync(folder) });
+                await (_random.Next(10) switch
+                {
+                    0 => DrainAsync(),
+                    1 or 2 => RestoreAsync(folder),
+                    3 or 4 => ExpireAsync(),
+                    5 => BackUpAsync(),
+                    6 or 7 => RestoreBackupAsync(new()),
+                    _ => MergeAsync(folder),
+                });
             }
             catch (RpcException error)
             {
@@ -175,6 +197,36 @@ internal sealed class FolderScenario(SimCluster cluster)
             return;
         cluster.Note("restores of versions", $"version {old.Number} of {folder} is restored through {peer.Machine}");
         await new Api.RemovedPinService.RemovedPinServiceClient(peer.Channel).RestorePinAsync(new() { Cid = $"{old.Cid}" });
+    }
+
+    /// <summary>Gives an old version a short expiry. Later versions share its files, and must keep them.</summary>
+    private async Task ExpireAsync()
+    {
+        var peer = AnyPeer;
+        if (_random.PickOrNull(_folders[0].ListOutdated()) is not { } old)
+            return;
+        var options = new Api.PinOptions { ExpireTime = Timestamp.FromDateTimeOffset(peer.Clock.GetUtcNow().AddSeconds(10)) };
+        await new Api.PinService.PinServiceClient(peer.Channel).UpdatePinAsync(new() { Cid = $"{old.Cid}", Options = options });
+        cluster.Note("expiries of versions", $"version {old.Number} of {_folders[0]} gets a short expiry through {peer.Machine}");
+    }
+
+    private async Task BackUpAsync() => _backup = await ExportedPinset.ReadAsync(new(AnyPeer.Channel));
+
+    /// <summary>Restores the records of the last backup, and the pins that the contacted peer lacks.</summary>
+    private async Task RestoreBackupAsync(Api.RestoreOptions options)
+    {
+        var (peer, backup) = (AnyPeer, _backup!);
+        cluster.Note("restores of backups", $"the backup is restored through {peer.Machine}");
+        var records = ByteString.CopyFromUtf8(string.Join('\n', backup.Records));
+        await new Api.BackupService.BackupServiceClient(peer.Channel).RestoreRecordsAsync(new() { Options = options, Lines = records });
+        foreach (var (pin, lines) in backup.Pins.Where(saved => peer.IsAlive && !peer.Consensus.State.Contains(saved.Pin.Cid)))
+        {
+            var blocks = cluster.FindContent(pin.Cid.ToByteString()).Blocks
+                .Select(block => new Api.RestoredBlock { Cid = block.Cid.ToByteString(), Data = block.Bytes });
+            var request = new Api.RestoreContentRequest { Lines = ByteString.CopyFromUtf8($"{lines}"), Blocks = { blocks } };
+            var result = await new SimGateway(peer, caller: null).RestoreAsync(request, options);
+            cluster.Note($"versions from a backup that are {result.Outcome}", $"{pin.Cid} is {result.Outcome} {result.Reason}");
+        }
     }
 
     private async Task DrainAsync()
