@@ -9,7 +9,7 @@ namespace Cluster.Connector.Blocks;
 /// </summary>
 /// <param name="folder">The folder of the database; null for a table that keeps nothing.</param>
 /// <param name="timeProvider">Dates the hashes.</param>
-/// <param name="logger">Learns of failures.</param>
+/// <param name="logger">Logs failures.</param>
 public sealed partial class BlockTable(string? folder, TimeProvider timeProvider, ILogger logger) : IDisposable
 {
     /// <summary>The name of the folder in the configuration directory.</summary>

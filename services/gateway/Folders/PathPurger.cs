@@ -97,7 +97,7 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
         if (found.OtherPins.Count == ApiLimits.MaxBatchSize)
             _warnings.Add($"only the newest {ApiLimits.MaxBatchSize} pins outside the history were searched");
 
-        // Only the records tell of a path that no pinned version has any more.
+        // A path that no pinned version has any more appears only in the records.
         var recorded = versions.SelectMany(static version => version.Paths);
         found.Paths.UnionWith(paths.Where(path => recorded.Any(changed => FolderPaths.Covers(path, changed))));
         List<Cid> roots = [.. versions.Where(static each => each.Pinned).Select(static each => Cid.Parse(each.Cid)).Union(found.OtherPins)];

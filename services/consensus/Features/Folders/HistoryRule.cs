@@ -49,7 +49,7 @@ internal static class HistoryRule
         return FolderPaths.Shorten(own.SelectMany(id => history.FindById(id)?.Paths ?? [""]), maxLength);
     }
 
-    /// <summary>Returns a version whose paths and message no longer tell of some paths; null if they never did.</summary>
+    /// <summary>Returns a version whose paths and message no longer mention some paths; null if they never did.</summary>
     public static FolderVersion? Erase(FolderVersion version, IReadOnlyList<string> erased, bool hasHadThem)
     {
         // The directory above stays, because a merge must still know that something has changed there.
@@ -61,7 +61,7 @@ internal static class HistoryRule
     }
 
     /// <summary>
-    /// Lists the versions whose records tell of a purged root, without what they tell. Those with that root lose their paths and messages.
+    /// Lists the versions whose records describe a purged root, with that erased. Those with that root lose their paths and messages.
     /// Their successors lose their paths, which name what they have removed. A folder with several heads needs all paths for its merge.
     /// </summary>
     public static IEnumerable<FolderVersion> EraseContent(FolderHistory history, Cid root)

@@ -59,7 +59,7 @@ internal sealed class VersionPurger(PinStore state, FolderCoordinator coordinato
         return result;
     }
 
-    /// <summary>Erases the paths and messages that tell of a purged root, in the folders of all owners.</summary>
+    /// <summary>Erases the paths and messages that describe a purged root, in the folders of all owners.</summary>
     public async Task EraseAsync(Cid root, CancellationToken cancellationToken)
     {
         foreach (var history in state.Folders.Current.Histories.Values.Where(each => HistoryRule.EraseContent(each, root).Any()))

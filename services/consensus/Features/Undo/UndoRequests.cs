@@ -6,7 +6,7 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Undo;
 
-/// <summary>Erases what other records tell of a CID that all peers have purged.</summary>
+/// <summary>Erases from other records the details of a CID that all peers have purged.</summary>
 public delegate Task PurgeRecorder(Ipld.Cid root, CancellationToken cancellationToken);
 
 /// <summary>Lists, restores and purges removed pins for clients.</summary>

@@ -7,7 +7,7 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.PinningService;
 
-/// <summary>What one peer has said about the contents of a list.</summary>
+/// <summary>The states that one peer has reported for the contents of a list.</summary>
 internal sealed class ContentReport(PeerId peer)
 {
     internal PeerId Peer => peer;
