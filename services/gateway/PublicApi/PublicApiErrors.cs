@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Globalization;
+using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Cluster.Contracts;
@@ -46,10 +47,14 @@ internal sealed class PublicApiErrors(bool isGrpc) : ApiErrors
         var headers = context.ResponseHeaders;
         headers.ContentType = "application/grpc";
         headers.GrpcStatus = ((int)error.StatusCode).ToString(CultureInfo.InvariantCulture);
-        headers.GrpcMessage = Uri.EscapeDataString(error.Status.Detail);
+        headers.GrpcMessage = EncodeMessage(error.Status.Detail);
         headers[ApiStatus.DetailsTrailer] = Convert.ToBase64String(GetDetails(error));
         return true;
     }
+
+    /// <summary>Escapes only what the gRPC protocol requires, because Node's library does not decode escaped punctuation.</summary>
+    internal static string EncodeMessage(string text) => string.Concat(
+        Encoding.UTF8.GetBytes(text).Select(static value => value is >= 0x20 and < 0x7f and not 0x25 ? $"{(char)value}" : $"%{value:X2}"));
 
     private static byte[] GetDetails(RpcException error) => ApiStatus.WithDetails(error).Trailers.GetValueBytes(ApiStatus.DetailsTrailer)!;
 }

@@ -59,6 +59,10 @@ public sealed class PublicApiTests
     }
 
     [Fact]
+    public void The_message_of_a_refusal_keeps_its_punctuation() =>
+        Assert.Equal("denied: a, b/c? 5%25 %C3%BC%0D%0A", PublicApiErrors.EncodeMessage("denied: a, b/c? 5% ü\r\n"));
+
+    [Fact]
     public async Task All_but_health_needs_the_credentials_of_the_rest_api()
     {
         await using var api = await StartAsync(options => options with { Credentials = new Dictionary<string, string> { ["a"] = "b" } });
