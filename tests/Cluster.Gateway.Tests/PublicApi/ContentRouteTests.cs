@@ -126,6 +126,20 @@ public sealed class ContentRouteTests : IAsyncLifetime
         await Assert.ThrowsAsync<HttpRequestException>(() => _api.Http.GetAsync($"/api/v1/content/{Root}{query}"));
     }
 
+    [Theory]
+    [InlineData("Title deed", "Title deed.pdf")]
+    [InlineData("deed.scan", "deed.scan")]
+    public async Task A_download_gets_the_extension_that_the_name_of_its_pin_lacks(string title, string expected)
+    {
+        _peer.Cluster.Pins[Cid.Parse(Root).ToByteString()].Options.Name = title;
+        _peer.Files.Contents[""] = "%PDF-1.7"u8.ToArray();
+        var link = await Content.CreateContentLinkAsync(new() { Cid = Root });
+
+        using var response = await _api.Http.GetAsync(link.Url + "&download=true");
+
+        Assert.Equal(expected, response.Content.Headers.ContentDisposition!.FileNameStar);
+    }
+
     [Fact]
     public async Task A_link_sends_a_directory_as_an_archive_under_a_safe_name()
     {

@@ -2,8 +2,10 @@ using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Access;
 using Cluster.Gateway.Clients;
+using Cluster.Gateway.Content.Links;
 using Cluster.Gateway.Http;
 using Cluster.Hosting.PublicApi;
+using Cluster.Web.Routing;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
@@ -104,6 +106,11 @@ internal sealed class ContentRoutes(ServiceClients peer, ContentLinks links, Can
             ? ($"\"{info.Cid}\"", info.MediaType)
             : (FormattableString.Invariant($"\"{info.Cid}.{start}.{size}\""), MediaTypes.Binary);
         var (status, offset, length) = FileSelection.FromHeaders(context.RequestHeaders, etag, size);
+        var fileName = target.FileName;
+
+        // The name of a pin is a title, and a file that is saved under it would not open.
+        if (isDownload && target.Path.Length == 0 && LinkNames.GetExtension(fileName) == "")
+            fileName += FileExtensions.Guess(await _reader.ReadStartAsync(target, FileExtensions.SampleLength, cancellationToken));
         if (length == 0 || context.Method == "HEAD")
             SetFileHeaders();
         else
@@ -111,7 +118,7 @@ internal sealed class ContentRoutes(ServiceClients peer, ContentLinks links, Can
 
         void SetFileHeaders()
         {
-            var headers = SetHeaders(context, status, type, target.FileName, isDownload);
+            var headers = SetHeaders(context, status, type, fileName, isDownload);
             headers.ETag = etag;
             headers.AcceptRanges = "bytes";
             headers.ContentLength = status == 304 ? null : length;
