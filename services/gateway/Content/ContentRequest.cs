@@ -36,9 +36,9 @@ internal sealed record ContentRequest(Cid Cid, string Name, string Path, Content
     public bool IsProbe => IsRoot && !IsPrivate && Cid.Bytes is [1, (byte)Multicodec.Raw, 0, 0];
 
     /// <summary>Returns the one spelling of a path.</summary>
-    /// <exception cref="ContentException">The path has a dot segment, a NUL or a bad escape.</exception>
+    /// <exception cref="ContentException">The path has a segment "..", a NUL or a bad escape.</exception>
     public static string NormalizePath(string rawPath) => UrlPath.Normalize(rawPath) ?? throw new ContentException(
-        400, "the path must contain no NUL, no segment that is \".\" or \"..\", and no percent sign without two hexadecimal digits");
+        400, "the path must contain no NUL, no segment that is \"..\", and no percent sign without two hexadecimal digits");
 
     /// <summary>Parses a normalized path that begins with <c>/ipfs/ROOT</c> or <c>/ipns/NAME</c>. Returns null for other paths.</summary>
     /// <exception cref="ContentException">The root is malformed.</exception>

@@ -164,6 +164,16 @@ public sealed class ContentGatewayTests
     }
 
     [Fact]
+    public async Task A_listing_links_to_folders_with_a_final_slash_and_a_dot_segment_is_ignored()
+    {
+        await using var content = await ContentFixture.StartAsync();
+        var root = content.AddSite("Packages=index", "pool/a.deb=package");
+
+        Assert.Contains("<a href=\"./pool/\">pool/</a>", await content.ReadAsync($"/ipfs/{root}/"));
+        Assert.Equal("200 index", await content.ReadAsync($"/ipfs/{root}/./Packages"));
+    }
+
+    [Fact]
     public async Task A_listing_shows_names_as_text_and_links_to_them()
     {
         await using var content = await ContentFixture.StartAsync();

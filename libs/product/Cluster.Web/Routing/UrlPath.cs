@@ -6,8 +6,8 @@ using Ipld;
 namespace Cluster.Web.Routing;
 
 /// <summary>
-/// Gives each path one spelling: percent-encoded in upper case, without empty segments, and beginning with a slash. The router works only
-/// on such paths. Names need not be UTF-8.
+/// Gives each path one spelling: percent-encoded in upper case, without empty segments or ".", and beginning with a slash. The router
+/// works only on such paths. Names need not be UTF-8.
 /// </summary>
 public static class UrlPath
 {
@@ -16,7 +16,7 @@ public static class UrlPath
     private static readonly SearchValues<char> PlainOrSlash = SearchValues.Create(Plain + "/");
     private static readonly SearchValues<byte> PlainBytes = SearchValues.Create(Encoding.ASCII.GetBytes(Plain));
 
-    /// <summary>Returns the one spelling of a path; null if it has a dot segment, a NUL or a bad escape.</summary>
+    /// <summary>Returns the one spelling of a path; null if it has a segment "..", a NUL or a bad escape.</summary>
     public static string? Normalize(string path)
     {
         if (path is ['/', ..] && !path.AsSpan().ContainsAnyExcept(PlainOrSlash)
@@ -31,13 +31,13 @@ public static class UrlPath
         foreach (var range in decoded.AsSpan().Split((byte)'/'))
         {
             var name = decoded.AsSpan(range);
-            if (name is [(byte)'.'] or [(byte)'.', (byte)'.'] || name.Contains((byte)0))
+            if (name is [(byte)'.', (byte)'.'] || name.Contains((byte)0))
                 return null;
-            if (!name.IsEmpty)
+            if (name is not ([] or [(byte)'.']))
                 text.Append('/').Append(Encode(name));
         }
 
-        return (text.Length == 0 || decoded[^1] == '/' ? text.Append('/') : text).ToString();
+        return (text.Length == 0 || decoded is [.., (byte)'/'] or [.., (byte)'/', (byte)'.'] ? text.Append('/') : text).ToString();
     }
 
     /// <summary>Returns the name of a file as a segment of a path.</summary>
@@ -53,7 +53,7 @@ public static class UrlPath
     public static string ToText(string path) =>
         path.Contains('%', StringComparison.Ordinal) && Decode(path) is { } bytes ? FileNameText.FromBytes(bytes) : path;
 
-    /// <summary>Reverses <see cref="ToText"/>. Returns null if the text has a dot segment or a NUL.</summary>
+    /// <summary>Reverses <see cref="ToText"/>. Returns null if the text has a segment ".." or a NUL.</summary>
     public static string? FromText(string text) =>
         Normalize(string.Join('/', text.Split('/').Select(static name => Encode(FileNameText.ToBytes(name)))));
 

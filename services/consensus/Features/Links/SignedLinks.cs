@@ -83,7 +83,7 @@ internal sealed class SignedLinks(UrlSigner signer, ReadablePins pins, PinStore 
     private static string ParsePath(string text) =>
         (Encoding.UTF8.GetByteCount(text) <= MaxPathBytes ? UrlPath.FromText("/" + text)?.TrimEnd('/') : null)
         ?? throw new ClusterException(
-            ClusterErrorKind.InvalidArgument, $"the path of a link has at most {MaxPathBytes} bytes, and no name that is \".\" or \"..\"");
+            ClusterErrorKind.InvalidArgument, $"the path of a link has at most {MaxPathBytes} bytes, and no name that is \"..\"");
 
     private static string GetName(V1.LinkTerms terms) => terms.Path.Length > 0 ? UrlPath.ToText(terms.Path.Split('/')[^1]) : terms.PinName;
 

@@ -31,7 +31,7 @@ internal sealed class ContentResponder
         var bodies = new FileBodies(cache, walks, timeProvider);
         _routes = new(holders, reader, new(holders, denylist, cache, timeProvider, logger), bodies, denylist, cache, timeProvider);
         _files = new(new(client, bodies, cache, timeProvider), bodies, relay);
-        _listings = new(walks, _routes, _takedowns, timeProvider);
+        _listings = new(walks, _routes, _takedowns);
         _blocks = new(reader, relay, timeProvider);
         _archives = new(client, reader, walks, _takedowns, timeProvider);
         _kubo = new(client, reader, relay, _takedowns, timeProvider);

@@ -60,7 +60,7 @@ internal static class ListingPage
             <main>
             <header><div><h1>{WebUtility.HtmlEncode(title)}</h1>{note}</div>{button}</header>
             <table>
-            <thead><tr><th>Name</th><th>{(request.Link is null ? "Stored size" : "Size")}</th></tr></thead>
+            <thead><tr><th>Name</th><th>Size</th></tr></thead>
             <tbody>{up}
             """;
     }

@@ -9,16 +9,12 @@ using Microsoft.Net.Http.Headers;
 namespace Cluster.Gateway.Content.Responses;
 
 /// <summary>Sends the page that lists a directory without an index page. A large one is streamed. Thread-safe.</summary>
-internal sealed class ListingResponder(DagWalks walks, RouteResolver routes, Takedowns takedowns, TimeProvider timeProvider)
+internal sealed class ListingResponder(DagWalks walks, RouteResolver routes, Takedowns takedowns)
 {
     // Unlike a file, the page may change with a release.
     private const string Caching = "public, max-age=604800, stale-while-revalidate=2678400";
 
     private const int ConcurrentReads = 8;
-
-    // A directory does not say which of its entries are folders. Finding that out takes a read for each, which must not hold up the
-    // page for long. A folder that is listed after this time looks like a file, but still opens.
-    private static readonly TimeSpan MaxExaminingTime = TimeSpan.FromSeconds(10);
 
     public async Task SendAsync(Download download, SiteEntry directory, string roots)
     {
@@ -29,7 +25,7 @@ internal sealed class ListingResponder(DagWalks walks, RouteResolver routes, Tak
         var known = EntityTagHeaderValue.TryParseList(context.RequestHeaders.IfNoneMatch, out var tags)
             ? tags.FirstOrDefault(tag => tag.Tag.EndsWith(end, StringComparison.Ordinal))?.Tag.Value
             : null;
-        var own = $"\"DirIndex-2{end}";
+        var own = $"\"DirIndex-3{end}";
         var status = Preconditions.Evaluate(context.RequestHeaders, known ?? own);
         var headers = ResponseHead.Begin(download, status, "text/html; charset=utf-8", own, roots);
         if (download.Request.IsImmutable)
@@ -43,12 +39,8 @@ internal sealed class ListingResponder(DagWalks walks, RouteResolver routes, Tak
         await WriteAsync(ListingPage.FormatTop(download.Request));
         await walks.RunAsync(download, directory.Cid, false, takedowns.CreateArchiveCheck(download), async reader =>
         {
-            var start = timeProvider.GetTimestamp();
             await foreach (var entries in reader.ListAsync(directory.Node!, context.Aborted).Chunk(ConcurrentReads))
-            {
-                var examines = download.Request.Link is not null && timeProvider.GetElapsedTime(start) < MaxExaminingTime;
-                await WriteAsync(string.Concat(await Task.WhenAll(entries.Select(entry => FormatRowAsync(download, entry, examines)))));
-            }
+                await WriteAsync(string.Concat(await Task.WhenAll(entries.Select(entry => FormatRowAsync(download, entry)))));
         });
         await WriteAsync(ListingPage.Bottom);
         await body.FlushAsync(context.Aborted);
@@ -59,9 +51,10 @@ internal sealed class ListingResponder(DagWalks walks, RouteResolver routes, Tak
     /// <summary>A raw block is always a file, and has the size that its directory states, unless that states none.</summary>
     private static bool NeedsRead(DagPbLink entry) => entry.Cid.Codec == Multicodec.DagPb || entry.Size == 0;
 
-    private async Task<string> FormatRowAsync(Download download, DagPbLink entry, bool examines)
+    private async Task<string> FormatRowAsync(Download download, DagPbLink entry)
     {
-        var route = examines && NeedsRead(entry) ? await ExamineAsync(download, entry.Cid) : null;
+        // A directory does not say which of its entries are folders, and programs that mirror a listing skip those that look like files.
+        var route = NeedsRead(entry) ? await ExamineAsync(download, entry.Cid) : null;
         var size = route is FileRoute { File.Node: { } file } ? (ulong)file.Size : entry.Size;
 
         // The router redirects a directory to its path with a slash.
