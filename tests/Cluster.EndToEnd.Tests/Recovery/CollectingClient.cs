@@ -43,6 +43,13 @@ internal sealed class CollectingClient(PeerProcess peer, Uri kubo, Uri source, b
         return response.IsSuccessStatusCode && !hasLateError ? text : throw new HttpRequestException($"{uri}: {text} {late?.First()}");
     }
 
+    /// <summary>Returns what Kubo answers for a file from its own disk.</summary>
+    public static async Task<byte[]> ReadAsync(Uri kubo, string cid)
+    {
+        using var response = await Http.PostAsync(new Uri(kubo, $"cat?offline=true&arg={cid}"), null);
+        return await response.Content.ReadAsByteArrayAsync();
+    }
+
     /// <summary>Creates the files, and offers them at the other Kubo.</summary>
     public async Task PrepareAsync()
     {
@@ -83,8 +90,7 @@ internal sealed class CollectingClient(PeerProcess peer, Uri kubo, Uri source, b
     {
         foreach (var item in _items.Where(static item => item.Way is not null))
         {
-            using var response = await Http.PostAsync(new Uri(kubo, $"cat?offline=true&arg={item.Cid}"), null);
-            var bytes = await response.Content.ReadAsByteArrayAsync();
+            var bytes = await ReadAsync(kubo, item.Cid);
             Assert.True(item.Bytes.AsSpan().SequenceEqual(bytes), $"{item.Cid} is lost after its {item.Way}\n{peer.Log}");
         }
     }

@@ -10,9 +10,10 @@ namespace Cluster.EndToEnd.Tests.Recovery;
 
 /// <summary>A peer with its own Kubo collects in a loop, while clients write, processes are killed and the power fails.</summary>
 [Trait("Category", "Long")]
-public sealed class OwnCollectionTests(ITestOutputHelper output) : IAsyncLifetime
+public sealed partial class OwnCollectionTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const string Power = "power";
+    private const string Supervisor = "supervisor";
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan QuietRound = TimeSpan.FromSeconds(15);
@@ -23,6 +24,9 @@ public sealed class OwnCollectionTests(ITestOutputHelper output) : IAsyncLifetim
     private PeerProcess _peer = null!;
     private CollectingClient[] _clients = [];
     private int _deleted;
+
+    /// <summary>The supervisor's children at the last fault.</summary>
+    private int[] _children = [];
 
     private Uri Kubo => new($"http://127.0.0.1:{_ports.First}/api/v0/");
 
@@ -77,10 +81,7 @@ public sealed class OwnCollectionTests(ITestOutputHelper output) : IAsyncLifetim
     /// <summary>Lets all work for a while, or until a victim is struck within a few steps of the move of a batch.</summary>
     private async Task RunRoundAsync(string? victim)
     {
-        await Eventually.HoldsAsync(Patience, async () => (await Record.ExceptionAsync(RecoverAsync))?.Message, () => _peer.Log);
-        foreach (var client in _clients)
-            await client.CheckAsync();
-
+        await RecoverAsync();
         using var ended = new CancellationTokenSource();
         Task[] work =
             [RepeatAsync(CollectAsync, pause: 0), .. _clients.Select((client, i) => RepeatAsync(client.StepAsync, i < 2 ? 1500 : 300))];
@@ -92,13 +93,9 @@ public sealed class OwnCollectionTests(ITestOutputHelper output) : IAsyncLifetim
         }
 
         await ended.CancelAsync();
-        if (victim == Power)
-            await CutPowerAsync();
-        else if (victim is not null)
-            ProcessTable.Signal(ProcessTable.ChildrenOf(_peer.Pid).Last(child => child.Name == victim).Pid, ProcessTable.SigKill);
+        if (victim is not null)
+            await StrikeAsync(victim);
         await Task.WhenAll(work);
-        if (victim == Power)
-            await StartAsync();
         if (victim is null)
             await Task.WhenAll(_clients.Select(static client => client.CheckAsync()));
 
@@ -131,18 +128,47 @@ public sealed class OwnCollectionTests(ITestOutputHelper output) : IAsyncLifetim
         await moved.Task.WaitAsync(Patience);
     }
 
+    private async Task StrikeAsync(string victim)
+    {
+        var children = ProcessTable.ChildrenOf(_peer.Pid).ToList();
+        _children = [.. children.Select(static child => child.Pid)];
+        if (victim == Power)
+        {
+            await CutPowerAsync();
+            return;
+        }
+
+        var pid = victim == Supervisor ? _peer.Pid : children.Last(child => child.Name == victim).Pid;
+        ProcessTable.Signal(pid, ProcessTable.SigKill);
+        await Eventually.HoldsAsync(
+            Patience, () => Task.FromResult((victim == Supervisor ? _peer.Runs : ProcessTable.Runs(pid)) ? $"{victim} runs" : null));
+    }
+
     private async Task CutPowerAsync()
     {
-        int[] processes = [.. ProcessTable.ChildrenOf(_peer.Pid).Select(static child => child.Pid)];
-        Array.ForEach([_peer.Pid, .. processes], static pid => ProcessTable.Signal(pid, ProcessTable.SigStop));
+        Array.ForEach([_peer.Pid, .. _children], static pid => ProcessTable.Signal(pid, ProcessTable.SigStop));
         _disk.CutPower();
-        Array.ForEach(processes, static pid => ProcessTable.Signal(pid, ProcessTable.SigKill));
+        Array.ForEach(_children, static pid => ProcessTable.Signal(pid, ProcessTable.SigKill));
         await _peer.KillDaemonAsync();
         await _disk.RestorePowerAsync();
         output.WriteLine($"{Directory.GetFiles(Trash).Length} files are in the trash after a power cut");
     }
 
+    /// <summary>Waits until the peer works again, and reads all that it has acknowledged.</summary>
     private async Task RecoverAsync()
+    {
+        if (!_peer.Runs)
+        {
+            await ProcessTable.WaitForEndAsync(_children, Patience);
+            await StartAsync();
+        }
+
+        await Eventually.HoldsAsync(Patience, async () => (await Record.ExceptionAsync(UsePeerAsync))?.Message, () => _peer.Log);
+        foreach (var client in _clients)
+            await client.CheckAsync();
+    }
+
+    private async Task UsePeerAsync()
     {
         await CallAsync(HttpMethod.Post, new(Kubo, $"swarm/connect?arg={_source.SwarmAddresses[0]}"));
         await CollectAsync();
