@@ -74,6 +74,15 @@ public static class CtlProgram
                 Option.Boolean("Send the credentials without TLS", "force-http", "f"),
             ],
             Commands = commands,
+            Topics =
+            [
+                ("Store and read content", ["add", "pin", "folder", "ls", "cat", "get", "uploads"]),
+                ("Watch the cluster", ["health", "status", "events", "webhooks", "id", "version"]),
+                ("Keep the copies safe", ["recover", "repair", "scrub", "backup"]),
+                ("Manage the machines", ["peers", "rebalance", "ipfs"]),
+                ("Share with others", ["link", "sites", "deny"]),
+                ("Control access", ["users", "keys", "login", "logout"]),
+            ],
             Before = StartAsync,
             AdviseOnFormer = FormerCommands.Advise,
         };

@@ -86,10 +86,12 @@ internal static class BackupCommands
             },
             new("restore", "Put a backup, or some of its pins, into the cluster")
             {
-                Description = """
+                Description = $"""
                     Chooses new holders for each pin, and never replaces what the cluster has.
                     With CIDs it restores only those pins, even if they have expired. It scrubs
                     them, and replaces damaged blocks with those of the backup.
+
+                    {HelpTexts.WhichRestore}
 
                     Examples:
                       ipfs-cluster-ctl backup restore /mnt/backup

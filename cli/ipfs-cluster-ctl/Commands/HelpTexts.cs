@@ -126,10 +126,25 @@ internal static class HelpTexts
 
         """;
 
-    public const string Recover = """
+    public const string WhichRemedy = """
+        Which of these three commands helps depends on what is wrong:
+          recover  a holder has failed to pin, and you have mended the cause
+          repair   a holder is down or full, so another peer must take its place
+          scrub    all looks fine, and you want to know that no block has rotted
+        """;
+
+    public const string WhichRestore = """
+        There are two ways to get a pin back:
+          pin restore     undoes an unpin, while the peers still have the content
+          backup restore  brings the content too, when the peers have lost it
+        """;
+
+    public const string Recover = $"""
 
         Peers retry by themselves; this saves the wait once the cause is mended. With a
         CID, its blocks are also checked and healed.
+
+        {WhichRemedy}
 
         Examples:
           ipfs-cluster-ctl recover

@@ -16,10 +16,12 @@ internal static class PlacementCommands
 
     public static Command Repair { get; } = new("repair", "Replace faulty holders once")
     {
-        Description = """
+        Description = $"""
             Gives new holders to pins below their minimum because a peer or its IPFS
             daemon is down, a disk is full or a copy is damaged. It does not wait for
             replicas.repair_delay, and works also with disable_repinning.
+
+            {HelpTexts.WhichRemedy}
 
             Example:
               ipfs-cluster-ctl repair --wait

@@ -12,13 +12,15 @@ internal static class ScrubCommand
 
     public static Command Command { get; } = new("scrub", "Hash the stored blocks now, and heal damaged copies")
     {
-        Description = """
+        Description = $"""
             Reads and hashes every block of one pin, or of all pins, on the peers that
             hold them. Missing and corrupt blocks are replaced with those of other peers.
 
             The peers continue if this command is interrupted or if they restart. Use
             --attach to wait for them again. The exit code is 1 if a copy stays damaged
             or a peer could not be checked.
+
+            {HelpTexts.WhichRemedy}
 
             Example:
               ipfs-cluster-ctl scrub --peer peer3

@@ -19,7 +19,7 @@ internal static class UndoCommands
 
     public static Command Restore { get; } = new("restore", "Undo the unpin of an item, or all recent unpins")
     {
-        Description = """
+        Description = $"""
             Pins removed items again, with their options and on their former peers.
             'pin ls --removed' takes the same arguments and shows them beforehand.
             With --owner, only the removed pins of that user come back. With the role pin
@@ -28,6 +28,8 @@ internal static class UndoCommands
             The peers keep the content for replicas.unpin_grace. After that it lasts
             until their IPFS daemons collect garbage. If no peer shows a copy, the
             pin is listed again all the same, and the exit code is 1.
+
+            {HelpTexts.WhichRestore}
 
             Examples:
               ipfs-cluster-ctl pin restore --since 30m

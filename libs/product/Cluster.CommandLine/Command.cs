@@ -59,6 +59,9 @@ public sealed record CommandLineApplication(string Name, string Usage, string Ve
 
     public IReadOnlyList<Command> Commands { get; init; } = [];
 
+    /// <summary>The headings under which the help lists the commands of these names. Without any, it has one list.</summary>
+    public IReadOnlyList<(string Heading, string[] Names)> Topics { get; init; } = [];
+
     /// <summary>Runs before any command, when the options were read; a result other than null ends the program with that code.</summary>
     public Func<Invocation, CancellationToken, Task<int?>>? Before { get; init; }
 

@@ -31,7 +31,7 @@ internal static class Help
         program.Usage,
         program.VersionText,
         program.Description,
-        program.Commands.Where(command => !command.Hidden).Concat(GetGenerators(program)).Append(HelpCommand).Select(Line),
+        ListCommands(program),
         GetOptions(program));
 
     /// <summary>Returns the output of <c>group help</c>, which differs from <c>group --help</c>.</summary>
@@ -68,6 +68,25 @@ internal static class Help
         return TabWriter.Format(text.Append('\n').ToString());
     }
 
+    private static IEnumerable<string> ListCommands(CommandLineApplication program)
+    {
+        var commands = program.Commands.Where(command => !command.Hidden).Concat(GetGenerators(program)).Append(HelpCommand).ToList();
+        if (program.Topics.Count == 0)
+            return commands.Select(Line);
+        string[] others = [.. commands.Select(command => command.Name).Except(program.Topics.SelectMany(topic => topic.Names))];
+        var width = commands.Max(command => string.Join(", ", command.Names).Length);
+        return program.Topics.Append((Heading: "Help", Names: others))
+            .SelectMany(topic => topic.Names.Select(FormatRow).Prepend(topic.Heading + ":").Prepend(""))
+            .Skip(1);
+
+        // The columns of all topics are aligned.
+        string FormatRow(string name)
+        {
+            var command = commands.First(command => command.Name == name);
+            return $"  {string.Join(", ", command.Names).PadRight(width)}\t{command.Usage}";
+        }
+    }
+
     private static string Format(
         string name, string usage, string version, string description, IEnumerable<string> commands, IReadOnlyList<Option> options)
     {
@@ -79,7 +98,7 @@ internal static class Help
             text.Append("\n\nDESCRIPTION:\n").Append(Indent(description));
         text.Append("\n\nCOMMANDS:\n");
         foreach (var line in commands)
-            text.Append("   ").Append(line).Append('\n');
+            text.Append(line.Length > 0 ? "   " : "").Append(line).Append('\n');
         text.Append("\nGLOBAL OPTIONS:\n");
         foreach (var option in options)
         {
