@@ -171,6 +171,7 @@ public sealed partial class OwnCollectionTests(ITestOutputHelper output) : IAsyn
     private async Task UsePeerAsync()
     {
         await CallAsync(HttpMethod.Post, new(Kubo, $"swarm/connect?arg={_source.SwarmAddresses[0]}"));
+        Assert.Equal(5, _peer.Services().Count);
         await CollectAsync();
         await CallAsync(HttpMethod.Post, new(_peer.Rest, "add"), "the peer takes uploads again"u8.ToArray());
         Assert.Empty(Directory.GetFiles(Trash));
