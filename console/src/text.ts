@@ -728,7 +728,7 @@ export const text = {
     min: 'At least',
     max: 'At most',
     only: 'Only on peers tagged',
-    onlyHint: 'For example region=eu. Repairs and moves obey this too.',
+    onlyHint: 'For example law=eu. Repairs and moves obey this too.',
     onePer: 'One copy per tag',
     onePerHint: 'For example org, so that no organization holds two copies.',
     otherExpiry: 'Custom…',

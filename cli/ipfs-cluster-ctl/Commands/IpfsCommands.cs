@@ -56,7 +56,7 @@ internal static class IpfsCommands
         if (session.Json)
             await JsonOutput.WriteAsync(invocation.Output, response);
         else if (response.Offering)
-            await invocation.Output.WriteAsync("The peer is still pinning the old blocks of listed pins; see \"health spare\".\n");
+            await invocation.Output.WriteAsync("The peer is still pinning the untracked blocks of listed pins; see \"health spare\".\n");
         else
             await invocation.Output.WriteAsync("The peer may collect garbage now.\n");
     }

@@ -134,16 +134,16 @@ public sealed class OldBlocks(
             return null;
         if (GetRemainingRetention(origin) is { Ticks: > 0 } remaining)
         {
-            return "this peer keeps its old blocks until it has run for its replicas.min_retention, because they may belong to removed "
-                + FormattableString.Invariant($"content. Repeat the command in {Math.Ceiling(remaining.TotalHours)}h of running time");
+            return "this peer keeps its untracked blocks until it has run for its replicas.min_retention, because they may belong to "
+                + FormattableString.Invariant($"removed content. Repeat the command in {Math.Ceiling(remaining.TotalHours)}h of uptime");
         }
 
         if (tracker.IsVolunteer)
             return "this peer is a volunteer, which collects garbage as soon as it has the pinset";
         if (!isPinsetComplete)
         {
-            return "this peer may not know the pins that need its old blocks: its pinset is empty, or no other peer has sent all of it "
-                + "since the start. Start another peer, or start this one with an invite of its cluster. If \"pin ls\" on this peer "
+            return "this peer may not know the pins that need its untracked blocks: its pinset is empty, or no other peer has sent all "
+                + "of it since the start. Start another peer, or start this one with an invite of its cluster. If \"pin ls\" on this peer "
                 + "shows all that you need, as on a single peer, repeat the command with --force";
         }
 

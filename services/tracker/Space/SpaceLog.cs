@@ -6,13 +6,13 @@ internal static partial class SpaceLog
         + "collected; \"ipfs-cluster-ctl health spare\" shows how to allow that")]
     public static partial void OldBlocksFound(ILogger logger);
 
-    [LoggerMessage(2646, LogLevel.Information, "found {Count} pins of other peers among the old blocks, and keeps them until their "
+    [LoggerMessage(2646, LogLevel.Information, "found {Count} pins of other peers among the untracked blocks, and keeps them until their "
         + "holders confirm copies")]
     public static partial void Offered(ILogger logger, int count);
 
     [LoggerMessage(2647, LogLevel.Debug, "could not inspect or offer the blocks of the IPFS daemon, retrying: {Reason}")]
     public static partial void OfferFailed(ILogger logger, string reason);
 
-    [LoggerMessage(2648, LogLevel.Information, "garbage collections may now delete the old blocks that no pin needs")]
+    [LoggerMessage(2648, LogLevel.Information, "garbage collections may now delete the untracked blocks that no pin needs")]
     public static partial void CollectionsAllowed(ILogger logger);
 }

@@ -45,7 +45,7 @@ public sealed class PlacementRule
         var only = Array.ConvertAll(Split(onlyText), static condition => condition.Split('=', StringSplitOptions.TrimEntries));
         var onePer = Split(onePerText);
         if (only.Any(static sides => sides is not [[.., not '!'], [_, ..]]))
-            error = $"--only ({PlacementKeys.Only}) cannot be \"{onlyText}\". Write TAG=VALUE, such as region=eu, or none";
+            error = $"--only ({PlacementKeys.Only}) cannot be \"{onlyText}\". Write TAG=VALUE, such as law=eu, or none";
         else if (only.DistinctBy(static sides => sides[0]).Count() < only.Length)
             error = $"--only ({PlacementKeys.Only}) names a tag twice, but all conditions must hold. Give those peers a common tag instead";
         else if (onePer.Any(static tag => tag.Length == 0 || tag.Contains('=', StringComparison.Ordinal)))

@@ -95,7 +95,7 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
 
     private static readonly Declaration<GoDuration> GcIntervalKey = Table.Add(
         "gc_interval", Duration, GoDuration.Zero,
-        "The running time after which the peer [collects garbage](../internals/space.md) in its IPFS daemon; 0s for never. With any "
+        "The uptime after which the peer [collects garbage](../internals/space.md) in its IPFS daemon; 0s for never. With any "
         + "other value it also collects when space is short, and ends `unpin_grace` early if that is not enough. `daemon --init "
         + "--with-ipfs` writes 24h if it [creates the repository](peer.md#the-peers-own-kubo).");
 
