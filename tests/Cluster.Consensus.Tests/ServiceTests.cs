@@ -51,6 +51,22 @@ public sealed class ServiceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Clients_see_when_a_pin_that_users_keep_expires_and_the_pinset_does_not()
+    {
+        var (peer, alice) = (_served.Peer, Users.UserActions.Alice);
+        await peer.ForceAsync(Pinset.SystemRecords.AccessRecordCodec.ToPin(alice));
+        await Users.UserActions.PinAsync(alice, peer, 1, new() { ExpireAt = GoTime.FromUnix(4_000_000_000) });
+        await Users.UserActions.PinAsync(alice, peer, 2);
+
+        var listed = await AllocationsAsync(new V1.AllocationsRequest());
+
+        Assert.Equal([4_000_000_000, null], listed.Select(static pin => pin.Options.ExpireAt?.Seconds));
+        var found = await _served.Cluster.AllocationAsync(new V1.AllocationRequest { Cid = Bytes(1) }, cancellationToken: Limit);
+        Assert.Equal(listed[0].Options, found.Options);
+        Assert.False(peer.State.Find(TestPeer.Cid(1))!.Options.HasExpiry);
+    }
+
+    [Fact]
     public async Task Every_record_reads_as_the_message_that_the_model_maps_to()
     {
         await _served.Peer.ForceAsync(

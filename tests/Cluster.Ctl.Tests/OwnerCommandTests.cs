@@ -100,13 +100,17 @@ public sealed class OwnerCommandTests : IDisposable
     public async Task The_usage_has_exact_numbers_and_no_formula()
     {
         await using var peer = new StubPeer(StubPeer.Json("""
-            {"users":[{"name":"alice","role":"USER_ROLE_PIN","usedPins":"2","usedBytes":"12345678901","limits":{"maxPins":"5"}},
+            {"users":[{"name":"alice","role":"USER_ROLE_PIN","usedPins":"2","usedBytes":"12345678901","limits":{"maxPins":"5"},
+            "suspendTime":"2026-12-26T03:25:41Z"},
             {"name":"=A1,\"","usedPins":"1","limits":{}}]}
             """));
 
         var run = await RunAsync(peer, "users usage");
 
-        Assert.Equal("user,role,pins,bytes,max_pins,max_bytes\nalice,pin,2,12345678901,5,0\n\"'=A1,\"\"\",removed,1,0,0,0\n", run.Output);
+        Assert.Equal(
+            "user,role,pins,bytes,max_pins,max_bytes,suspended\n"
+                + "alice,pin,2,12345678901,5,0,true\n\"'=A1,\"\"\",removed,1,0,0,0,false\n",
+            run.Output);
     }
 
     private static Task<CtlResult> RunAsync(StubPeer peer, string command) =>

@@ -94,8 +94,10 @@ internal static class PinOptionArguments
             var source = asked.HasExpiry ? null : await context.Client.AllocationAsync(asked.PinUpdate, cancellationToken);
             if (source?.Options.EndsBefore(updated.Options) != true)
                 return;
-            var kept = updated.Options.HasExpiry ? $"keeps its later expiry, {updated.Options.ExpireAt}" : "stays pinned for good";
-            await invocation.NoteAsync($"{updated.Cid} was pinned already, and {kept}. To shorten its life, give --expire-in.");
+
+            // Either the target was pinned already, or the expiry is that of a user's pin, which an administrator's does not inherit.
+            var kept = updated.Options.HasExpiry ? $"stays pinned until {updated.Options.ExpireAt}" : "stays pinned for good";
+            await invocation.NoteAsync($"{updated.Cid} outlasts the old version, and {kept}. To shorten its life, give --expire-in.");
         }
         catch (ClusterApiException error)
         {

@@ -53,8 +53,9 @@ internal static class SuspensionCommands
         await ApiCommand.PrintAsync(invocation, context, response, text);
         if (response.UnconfirmedPeers.Count > 0)
         {
-            await invocation.NoteAsync("these peers have not confirmed it. One that is running but cut off accepts the keys until it "
-                + $"has caught up: {string.Join(", ", response.UnconfirmedPeers)}");
+            await invocation.NoteAsync($"these peers have not confirmed the suspension: {string.Join(", ", response.UnconfirmedPeers)}. "
+                + $"Each accepts the keys, links and upload URLs of {name} until it reaches a peer that knows of it, even after a restart. "
+                + "One that runs 2.4.0 or v1.1.6 ignores the suspension until it is upgraded.");
         }
     }
 

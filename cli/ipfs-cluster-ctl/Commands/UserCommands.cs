@@ -151,6 +151,8 @@ internal static class UserCommands
         var content = response.KeptPins > 0 ? $"Pins kept: {response.KeptPins}; 'users rm --unpin {request.Name}' removes them."
             : response.RemovedPins > 0 ? $"Pins removed: {response.RemovedPins}; content that others pinned too stays."
             : "It had no pins.";
+        if (response.PassedSiteVersions > 0)
+            content += $" Versions of sites that now count for the owners of those sites: {response.PassedSiteVersions}.";
         await ApiCommand.PrintAsync(invocation, context, response, $"Removed {request.Name} and its keys. {content}\n");
     }
 

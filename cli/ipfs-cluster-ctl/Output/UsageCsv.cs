@@ -7,10 +7,11 @@ namespace Cluster.Ctl.Output;
 internal static class UsageCsv
 {
     public static string Format(IEnumerable<User> users) =>
-        "user,role,pins,bytes,max_pins,max_bytes\n" + string.Concat(users.Select(ToRow));
+        "user,role,pins,bytes,max_pins,max_bytes,suspended\n" + string.Concat(users.Select(ToRow));
 
     private static string ToRow(User user) => $"{ToCell(user.Name)},{UserOutput.FormatRole(user)},"
-        + FormattableString.Invariant($"{user.UsedPins},{user.UsedBytes},{user.Limits.MaxPins},{user.Limits.MaxBytes}\n");
+        + FormattableString.Invariant($"{user.UsedPins},{user.UsedBytes},{user.Limits.MaxPins},{user.Limits.MaxBytes},")
+        + (user.SuspendTime is null ? "false\n" : "true\n");
 
     /// <summary>A valid name needs no quotes and is no formula, but an imported pinset can have any name.</summary>
     private static string ToCell(string name)

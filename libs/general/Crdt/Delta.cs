@@ -18,6 +18,7 @@ public readonly record struct DeltaTombstone(string Key, string Id)
     public Stamp Stamp { get; init; }
 
     /// <summary>A text for readers, without effect on the set. It is sent as the value, which go-ds-crdt ignores in a tombstone.</summary>
+    /// <remarks>From its first NUL on, the text goes into a further field, which readers that know only the value skip.</remarks>
     public string Note { get; init; } = string.Empty;
 
     /// <summary>Returns the removal of a node's addition of a key.</summary>
@@ -33,6 +34,7 @@ public sealed class Delta
     // Fields that go-ds-crdt passes over.
     private const int StampField = 100;
     private const int LinkStampField = 101;
+    private const int NoteRestField = 102;
     private const int StampFieldSize = 3 + Stamp.Length;
 
     /// <summary>The stamp of the node.</summary>
@@ -74,8 +76,10 @@ public sealed class Delta
             ProtobufEncoder.Begin(output, 2, ContentSize(tombstone));
             ProtobufEncoder.Text(output, 1, tombstone.Key);
             ProtobufEncoder.Text(output, 2, tombstone.Id);
-            if (tombstone.Note.Length > 0) ProtobufEncoder.Text(output, 3, tombstone.Note);
+            var (note, rest) = SplitNote(tombstone.Note);
+            if (note.Length > 0) ProtobufEncoder.Text(output, 3, note);
             if (tombstone.Stamp.IsDefined) WriteStamp(output, StampField, tombstone.Stamp);
+            if (rest.Length > 0) ProtobufEncoder.Text(output, NoteRestField, rest);
         }
         if (Priority != 0) ProtobufEncoder.Number(output, 3, Priority);
         if (Stamp.IsDefined) WriteStamp(output, StampField, Stamp);
@@ -98,13 +102,13 @@ public sealed class Delta
         {
             if (withChanges && reader is { Field: 1, IsBytes: true })
             {
-                var (key, _, value, _) = ParseElement(reader.Bytes);
+                var (key, _, value, _, _) = ParseElement(reader.Bytes);
                 elements.Add(new DeltaElement(key, value));
             }
             else if (withChanges && reader is { Field: 2, IsBytes: true })
             {
-                var (key, id, note, target) = ParseElement(reader.Bytes);
-                tombstones.Add(new DeltaTombstone(key, id) { Stamp = target, Note = Encoding.UTF8.GetString(note) });
+                var (key, id, note, target, rest) = ParseElement(reader.Bytes);
+                tombstones.Add(new DeltaTombstone(key, id) { Stamp = target, Note = Encoding.UTF8.GetString(note) + rest });
             }
             else if (reader is { Field: 3, WireType: ProtobufCursor.VarintType })
             {
@@ -131,9 +135,9 @@ public sealed class Delta
         output.Advance(Stamp.Length);
     }
 
-    private static (string Key, string Id, byte[] Value, Stamp Stamp) ParseElement(ReadOnlySpan<byte> bytes)
+    private static (string Key, string Id, byte[] Value, Stamp Stamp, string NoteRest) ParseElement(ReadOnlySpan<byte> bytes)
     {
-        string key = "", id = "";
+        string key = "", id = "", rest = "";
         byte[] value = [];
         Stamp stamp = default;
         var reader = CrdtProtobuf.Read(bytes);
@@ -144,12 +148,20 @@ public sealed class Delta
             else if (reader.Field == 2) id = reader.Text;
             else if (reader.Field == 3) value = reader.Bytes.ToArray();
             else if (reader.Field == StampField) stamp = Stamp.FromBytes(reader.Bytes);
+            else if (reader.Field == NoteRestField) rest = Encoding.UTF8.GetString(reader.Bytes);
         }
-        return (key, id, value, stamp);
+        return (key, id, value, stamp, rest);
     }
 
-    private static int ContentSize(DeltaTombstone tombstone) =>
-        ContentSize(tombstone.Key, tombstone.Id, Encoding.UTF8.GetByteCount(tombstone.Note)) + (tombstone.Stamp.IsDefined ? StampFieldSize : 0);
+    private static (string Value, string Remainder) SplitNote(string note) =>
+        note.IndexOf('\0', StringComparison.Ordinal) is >= 0 and var end ? (note[..end], note[end..]) : (note, "");
+
+    private static int ContentSize(DeltaTombstone tombstone)
+    {
+        var (note, rest) = SplitNote(tombstone.Note);
+        return ContentSize(tombstone.Key, tombstone.Id, Encoding.UTF8.GetByteCount(note)) + (tombstone.Stamp.IsDefined ? StampFieldSize : 0)
+            + (rest.Length == 0 ? 0 : 1 + ProtobufEncoder.SizeOfBytes(Encoding.UTF8.GetByteCount(rest)));
+    }
 
     private static int ContentSize(string key, string? id, int value) =>
         ProtobufEncoder.SizeOfBytes(Encoding.UTF8.GetByteCount(key))

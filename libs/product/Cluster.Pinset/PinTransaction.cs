@@ -66,6 +66,9 @@ public sealed class PinTransaction : IDisposable
     /// </summary>
     public bool ComputesPins { get; set; } = true;
 
+    /// <summary>The ID of the key that the author of the following puts and removals has used. Only the journal records it.</summary>
+    public string? KeyId { get; set; }
+
     /// <summary>The entries that the commit appends to the journal.</summary>
     internal List<JournalEntry> Events { get; } = [];
 
@@ -105,7 +108,7 @@ public sealed class PinTransaction : IDisposable
     public bool Remove(Cid cid, string? remover = null)
     {
         if (AuditTrail.Covers(cid))
-            Audit.OnRemove(cid, remover);
+            Audit.OnRemove(cid, remover, KeyId);
         return RemovePin(cid, remover) || RemoveSystemRecord(cid, remover);
     }
 
@@ -125,7 +128,7 @@ public sealed class PinTransaction : IDisposable
         _staged[cid] = new StagedChange(number, null);
         _changes.Add(new StateChange(number, ChangeKind.Removed, record));
         if (!PinRecordView.IsPiece(record))
-            Events.Add(new JournalEntry(JournalKind.Removed, record) { Sequence = number });
+            Events.Add(new JournalEntry(JournalKind.Removed, KeyAttribution.AddToRecord(record, KeyId)) { Sequence = number });
         NotifyPinChanged(cid, CanBeRequested(record), null);
         return true;
     }
@@ -143,7 +146,6 @@ public sealed class PinTransaction : IDisposable
         Batch.Put(StateKeys.Totals, bytes);
         foreach (var records in _systemRecords)
             records.Prepare();
-        _store.Journal.Keys.Apply(CollectionsMarshal.AsSpan(Events));
         var journaled = _store.Journal.Stage(Batch, CollectionsMarshal.AsSpan(Events));
         _store.Database.Write(Batch, durability);
         _store.Journal.Publish(journaled);
@@ -171,7 +173,7 @@ public sealed class PinTransaction : IDisposable
         if (!pin.Cid.IsDefined)
             throw new ArgumentException("a pin without a CID", nameof(pin));
         if (AuditTrail.Covers(pin.Cid))
-            Audit.OnPut(pin);
+            Audit.OnPut(pin, KeyId);
         foreach (var records in _systemRecords)
         {
             if (records.TryPut(pin))
@@ -202,7 +204,9 @@ public sealed class PinTransaction : IDisposable
         });
         if (PutClassifier.GetKind(old, record, isPlain) is { } kind && !PinRecordView.IsPiece(record))
         {
-            var body = kind == JournalKind.Moved ? HolderChange.CreateBody(old, record) : record;
+            // Beside an administrator's claim, the pin does not name the author of the write.
+            var keyId = kind is JournalKind.Added or JournalKind.Updated && pin.Author == stored.Author ? KeyId : null;
+            var body = kind == JournalKind.Moved ? HolderChange.CreateBody(old, record) : KeyAttribution.AddToRecord(record, keyId);
             Events.Add(new JournalEntry(kind, body) { Sequence = number });
         }
 

@@ -110,7 +110,7 @@ internal sealed class FolderApi(ServiceClients peer, ILogger logger) : FolderSer
 
         // Consensus refuses this call if the caller may not name another owner.
         await _calls.ListAsync(new() { Folder = folder, Owner = owner, PageSize = 1 }, cancellationToken);
-        return new() { User = owner, Role = V1.Role.Pin, Administrator = caller?.User ?? "" };
+        return new() { User = owner, Role = V1.Role.Pin, Administrator = caller?.User ?? "", KeyId = caller?.KeyId ?? "" };
     }
 
     /// <summary>Returns an undefined CID if the version lacks the path, which then counts as an empty directory.</summary>

@@ -43,7 +43,8 @@ public sealed class HandoverTests : IAsyncLifetime
 
         var response = await _peer.HandOverAsync();
 
-        Assert.Equal((hers with { Owner = "bob" }).ToPin().Options.Metadata, Bob.FindRequest(_peer, 1)!.ToPin().Options.Metadata);
+        var given = hers with { Owner = "bob", IsHandedOver = true };
+        Assert.Equal(given.ToPin().Options.Metadata, Bob.FindRequest(_peer, 1)!.ToPin().Options.Metadata);
         Assert.Equal((hers.Id, "thesis"), (Bob.FindRequest(_peer, 1)!.Id, Bob.FindRequest(_peer, 1)!.Name));
         Assert.Equal(holders, _peer.State.Find(Cid(1))!.Allocations);
         Assert.Equal((default, new OwnerUsage(2, 750)), (GetUsage(Alice), GetUsage(Bob)));
@@ -160,6 +161,25 @@ public sealed class HandoverTests : IAsyncLifetime
         Assert.NotEmpty(Bob.FindRequest(_peer, 4)!.Failure);
         Assert.Equal(2, _peer.State.Find(Cid(1))!.Allocations!.Count);
         await AssertFailsAsync(ClusterErrorKind.Denied, "3 of 1 pins", Bob.PinAsync(_peer, 3));
+    }
+
+    [Fact]
+    public async Task No_limit_ends_a_fetch_on_a_peer_that_has_never_seen_it_as_the_givers_or_after_the_receiver_has_changed_it()
+    {
+        await Alice.PinAsync(_peer, 1, Factors(1, 1));
+        await Alice.PinAsync(_peer, 2, Factors(1, 1));
+        await Bob.PinAsync(_peer, 2, Factors(1, 1));
+        await _peer.HandOverAsync();
+        await Bob.PinAsync(_peer, 1, Factors(1, 1) with { Name = "renamed" });
+        await using var late = new TestPeer();
+
+        await late.ForceAsync([.. _peer.State.GetKeepers(1).Concat(_peer.State.GetKeepers(2)).Select(static each => each.ToPin())]);
+
+        foreach (var peer in (TestPeer[])[_peer, late])
+        {
+            Assert.False(peer.Get<RequestAuditor>().HasRequests(SizeQueue.Fetching));
+            Assert.True(peer.Get<RequestAuditor>().HasRequests(SizeQueue.Unmeasured));
+        }
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using System.Text;
 using Cluster.Consensus.Copies;
 using Cluster.Consensus.Figures;
 using Cluster.Consensus.Folders;
+using Cluster.Consensus.Handover;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Reach;
@@ -40,6 +41,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         ["gc-turn"] = ("00", "00", "00"),
         ["site-styles"] = ("00", "00", "00"),
         ["key-uses"] = ("05 0a03'ann'", "00", "02 1001"),
+        ["handover-turn"] = ("00", "00", "00"),
         ["holds"] = ($"0a 1208{Cid}", "02 0801", "1f 0804 121b'it does not trust this peer'"),
         ["exposure"] = ($"0c 0a08{Cid} 1001", "08 1a06 0a04'ipfs'", "26 0a24'it does not trust the contacted peer'"),
         ["purge"] = ($"0a 0a08{Cid}", "02 0801", "26 1224'it does not trust the contacted peer'"),
@@ -171,6 +173,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         await CheckAsync("gc-turn", CollectionTurn.Method, new(), null);
         await CheckAsync("site-styles", SiteStylesHandler.Method, new(), null);
         await CheckAsync("key-uses", KeyUses.Method, new() { User = "ann" }, PeerFailure.NotTrusted);
+        await CheckAsync("handover-turn", HandoverTurn.Method, new(), null);
         await CheckAsync("holds", HoldsHandler.Method, new() { Cid = cid }, PeerFailure.NotTrusted);
         await CheckAsync("exposure", ExposureHandler.Method, new() { SearchCid = cid, ForceSearch = true }, PeerFailure.NotTrusted);
         await CheckAsync("purge", PinPurger.Method, new() { Cids = { cid } }, PeerFailure.NotTrusted);

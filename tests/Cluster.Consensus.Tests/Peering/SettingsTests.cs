@@ -82,6 +82,7 @@ public sealed class SettingsTests
             "/cluster-micro/ancestors/1.0.0", "/cluster-micro/heads/1.0.0", "/cluster-micro/shared-identity/1.0.0", "/floodsub/1.0.0", "/ipfs/bitswap", "/ipfs/bitswap/1.0.0", "/ipfs/bitswap/1.1.0", "/ipfs/bitswap/1.2.0", "/ipfs/id/1.0.0",
             "/ipfs/id/push/1.0.0", "/ipfs/lan/kad/1.0.0", "/ipfs/ping/1.0.0", "/libp2p/autonat/1.0.0", "/libp2p/circuit/relay/0.2.0/stop",
             "/libp2p/dcutr", "/meshsub/1.0.0", "/meshsub/1.1.0", "/meshsub/1.2.0", "/meshsub/1.3.0", "/cluster-micro/meshsub/1.0.0",
+            "/cluster-micro/operations/relabel",
         ];
         var operations = Enum.GetValues<Cluster.Consensus.Replication.StateOperationKind>().Select(kind => $"/cluster-micro/operations/{(int)kind}");
         Assert.Equal(expected.Concat(operations).Order(StringComparer.Ordinal), peer.Network.Host.Protocols);

@@ -156,6 +156,37 @@ public abstract partial class ConsensusContractTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Every_peer_knows_the_key_of_each_change()
+    {
+        var peers = await StartAsync(OperationKinds.Current, OperationKinds.Current);
+        var request = new PinningRequest { Id = PinningRequestId.Create(1), Cid = TestPeer.Cid(3), Owner = "ben" };
+        var (user, held) = (Users.UserActions.Alice.ToPin(), RequestedContent.Mark(Put(3).Pin!));
+        StateOperation[] puts = [Put(1), StateOperation.Put(user), StateOperation.Put(request.ToPin()), StateOperation.Hold(held)];
+        StateOperation[] removals = [Remove(1), StateOperation.Remove(user.Cid), StateOperation.Remove(request.ToPin().Cid), Settle(3)];
+
+        await peers[0].CommitAsync([.. puts.Select(each => each with { Pin = each.Pin! with { Author = "ben" }, KeyId = "0a" })], Timeout);
+        await WaitAsync(peers[1], () => peers[1].State.Totals.Count == 2);
+        await peers[1].CommitAsync([.. removals.Select(each => each with { Remover = "ben", KeyId = "0b" })], Timeout);
+        await peers[1].CommitAsync([StateOperation.Put(Put(4).Pin! with { Author = "ben" })], Timeout);
+
+        string[] types = ["audit.user.added", "audit.user.removed", "pin.added", "pin.removed", "request.added", "request.removed"];
+        foreach (var peer in peers)
+        {
+            await WaitAsync(peer, () => peer.State.Contains(TestPeer.Cid(4)) && peer.State.Totals.Count == 1);
+            var events = EventLister.List(peer.State, new(), new(types.ToHashSet()), Timeout).Events.Where(each => each.Author == "ben");
+            var keys = events.ToLookup(each => each.Type, each => each.AuthorKeyId);
+            Assert.Equal(["0a", "0b", ",0a,0a", "0b,0b", "0a", "0b"], types.Select(type => string.Join(',', keys[type])));
+        }
+    }
+
+    [Fact]
+    public async Task New_labels_do_not_bring_back_a_pin_that_was_removed_since()
+    {
+        var peers = await StartAsync(OperationKinds.Current, OperationKinds.Current);
+        Assert.All(await RelabelRemovedPinAsync(peers), Assert.False);
+    }
+
+    [Fact]
     public async Task Every_peer_knows_who_added_and_who_removed_a_user()
     {
         var peers = await StartAsync(OperationKinds.Current, OperationKinds.Current);
@@ -250,6 +281,16 @@ public abstract partial class ConsensusContractTests : IAsyncLifetime
 
         await StopAsync(1);
         Assert.True(await peer.SupportsAsync(StateOperationKind.Settle, Timeout));
+    }
+
+    /// <summary>Commits new labels for a CID that is not in the pinset, and returns for each peer whether it is there afterwards.</summary>
+    protected async Task<bool[]> RelabelRemovedPinAsync(IConsensus[] peers)
+    {
+        Assert.True(await peers[0].SupportsAsync(StateOperationKind.Hold, Timeout));
+        await peers[0].CommitAsync([StateOperation.Relabel(RequestedContent.Mark(TestPeer.Request(1))), Put(9)], Timeout);
+        foreach (var peer in peers)
+            await WaitAsync(peer, () => peer.State.Contains(TestPeer.Cid(9)));
+        return Array.ConvertAll(peers, static peer => peer.State.Contains(TestPeer.Cid(1)));
     }
 
     /// <summary>Starts a cluster with one ready peer of each version.</summary>

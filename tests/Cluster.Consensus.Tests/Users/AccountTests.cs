@@ -99,6 +99,16 @@ public sealed class AccountTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_refusal_names_the_password_that_force_needs_while_no_other_peer_runs()
+    {
+        _other.Error = PeerError.TimedOut;
+        await RejectAsync("you must sign in with a password", SuspendAsync(new() { Name = "alice" }));
+
+        var withPassword = _peer.Get<Suspender>().SuspendAsync(new() { User = "operator" }, new() { Name = "alice" }, default);
+        Assert.DoesNotContain("sign in", (await Assert.ThrowsAsync<ClusterException>(() => withPassword)).Message);
+    }
+
+    [Fact]
     public async Task A_removed_user_leaves_no_record_and_no_suspension_for_a_namesake()
     {
         await Users.RevokeKeyAsync(_root, (await CreateKeyAsync("alice")).KeyId, default);

@@ -1,8 +1,11 @@
 using Cluster.Consensus.Events;
 using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Pins;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Search;
+using Cluster.Consensus.Sites;
 using Cluster.Consensus.Tests.Events;
+using Cluster.Consensus.Tests.Sites;
 using Cluster.Consensus.Users;
 using Cluster.Contracts;
 using Cluster.Model;
@@ -137,7 +140,7 @@ public sealed class SharedContentTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Events_name_the_key_of_each_change_that_this_peer_has_received()
+    public async Task Events_name_the_key_of_each_change()
     {
         var leaked = PinScope.FromCaller(new() { User = "alice", Role = V1.Role.Pin, KeyId = "1eaked" });
         await _peer.Operations.PinAsync(leaked, Request(1), default);
@@ -152,6 +155,28 @@ public sealed class SharedContentTests : IAsyncLifetime
             Assert.Equal(["1eaked", ""], Read(type).Select(static each => each.AuthorKeyId));
         Assert.Equal("00ff dave", Read(AuditTypes.UserAdded).Select(static each => $"{each.AuthorKeyId} {each.User}").Last());
         Assert.Equal("00ff dave", Read(AuditTypes.UserRemoved).Select(static each => $"{each.AuthorKeyId} {each.User}").Single());
+    }
+
+    [Fact]
+    public async Task The_event_of_a_published_site_names_the_key()
+    {
+        await _peer.AddSiteAsync();
+        await _peer.PublishAsync(1, Root);
+        await _peer.PromoteAsync();
+        await _peer.Create<SiteObserver>().StepAsync(default);
+
+        Assert.Equal("00ff", Assert.Single(Read(EventTypes.SitePublished)).AuthorKeyId);
+    }
+
+    [Fact]
+    public async Task An_unpin_for_a_mistyped_owner_says_that_there_is_no_such_user()
+    {
+        await Alice.PinAsync(_peer, 1);
+
+        await AssertFailsAsync(ClusterErrorKind.NotFound, "no user has the name", PlanAsync("alcie"));
+        await Assert.ThrowsAsync<Grpc.Core.RpcException>(() => PlanAsync("bob"));
+
+        Task PlanAsync(string owner) => _peer.Get<PinWritePlanner>().PlanUnpinAsync(Root.ForOwner(owner), $"{Cid(1)}", default);
     }
 
     [Fact]

@@ -120,7 +120,7 @@ public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
         Assert.Equal(caller.KeyId, Assert.Single(Access.Keys).Id);
         Assert.Empty(new PendingRevocations(_peer.State).Current.Ids);
         var revocations = Events.EventReader.ReadEvents(_peer.State, new(new HashSet<string> { Contracts.AuditTypes.KeyRevoked }));
-        Assert.Equal("root", Assert.Single(revocations).Author);
+        Assert.Equal(("root", caller.KeyId), (Assert.Single(revocations).Author, revocations[0].AuthorKeyId));
     }
 
     [Fact]

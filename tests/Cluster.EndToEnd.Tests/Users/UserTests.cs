@@ -145,6 +145,8 @@ public sealed partial class UserTests(UsersFixture fixture) : IClassFixture<User
         await First.RunAsAsync(nina, $"pin add --no-status --name hers {shared}");
         await First.RunAsAsync(otto, $"pin add --no-status --name his {shared}");
         await WaitAsync(Root, $"{Second.Rest}api/v1/pins/{InlineCids.Create(30, 72)}", "expireTime\": ?\"2");
+        await WaitAsync(Root, $"{Second.Rest}allocations/{InlineCids.Create(30, 72)}", "expire_at\":\"2");
+        Assert.Contains("no user has the name", await First.RunAsAsync(Root, $"pin rm --owner nnia {shared}", fails: true));
         await File.WriteAllTextAsync(list, await First.RunAsAsync(Root, "--enc json pin ls --owner nina"));
 
         Assert.Equal("Unpinned: 2 of 2", await First.RunAsAsync(Root, $"pin rm --wait --from {list}"));
@@ -157,6 +159,7 @@ public sealed partial class UserTests(UsersFixture fixture) : IClassFixture<User
         await First.RunAsAsync(otto, $"pin rm --no-status {shared}");
         var id = (await First.RunAsAsync(Root, $"keys ls {otto}")).Split('\n')[1].Split(' ')[0];
         Assert.Contains($"by otto | with the key {id}", await First.RunAsAsync(Root, $"events --last 1 --type request.removed {shared}"));
+        await WaitAsync(Root, $"{Second.Rest}api/v1/changes?types=request.removed&cid={shared}", $"authorKeyId\": ?\"{id}");
         Assert.Contains(id, await First.RunAsAsync(otto, "users ls --me"));
     }
 

@@ -24,6 +24,7 @@ public sealed record PinningRequest
     private const string LineageKey = "lineage";
     private const string UploadKey = "upload";
     private const string FirstTimeKey = "since";
+    private const string HandedOverKey = "handed";
 
     /// <summary>ID of the request, which contains its creation time.</summary>
     public required PinningRequestId Id { get; init; }
@@ -78,6 +79,9 @@ public sealed record PinningRequest
     /// </summary>
     public long FirstMicroseconds { get; init; }
 
+    /// <summary>Whether an administrator has given the request to its owner. The owner's limits then never make it fail.</summary>
+    public bool IsHandedOver { get; init; }
+
     /// <summary>The time since which the owner has kept the content, in microseconds since 1970. Share links are tied to it.</summary>
     public long KeptSince => FirstMicroseconds > 0 ? FirstMicroseconds : Id.Microseconds;
 
@@ -123,6 +127,7 @@ public sealed record PinningRequest
                 Size = Math.Max(0, ReadNumber(metadata, SizeKey)),
                 RetainedSize = Math.Max(0, ReadNumber(metadata, RetainedSizeKey)),
                 FirstMicroseconds = Math.Max(0, ReadNumber(metadata, FirstTimeKey)),
+                IsHandedOver = metadata.ContainsKey(HandedOverKey),
                 Failure = metadata.GetValueOrDefault(FailureKey, string.Empty),
                 Lineage = Lineage.Parse(metadata.GetValueOrDefault(LineageKey)),
                 Upload = metadata.TryGetValue(UploadKey, out var key) && Cid.TryParse(key, out var upload, out _) ? upload : default,
@@ -198,6 +203,8 @@ public sealed record PinningRequest
             yield return new(ExpiryKey, ExpireAt.UnixSeconds.ToString(CultureInfo.InvariantCulture));
         if (Upload.IsDefined)
             yield return new(UploadKey, Upload.ToString());
+        if (IsHandedOver)
+            yield return new(HandedOverKey, "1");
         if (Failure.Length == 0)
             yield break;
         yield return new(FailureKey, Failure);

@@ -2,6 +2,7 @@ using System.Text;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Claims;
+using Cluster.Pinset.Journal;
 using Cluster.Pinset.Records;
 using Cluster.Pinset.SystemRecords;
 using Crdt;
@@ -158,7 +159,12 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
         var key = CrdtPinEntry.FromCid(pin.Cid);
         if (Select(key) is not { } visible)
             return false;
-        Put(key, BasedOnCodec.Write(PinProtobuf.ToBytes(pin), visible.Base), nodes);
+
+        // A peer that catches up merges this write before its base, and takes the author of the pin from it.
+        var keyId = PinProtobuf.TryParse(visible.Value, out var written, out _) && written!.Author == pin.Author
+            ? KeyAttribution.ReadValue(visible.Value)
+            : null;
+        Put(key, BasedOnCodec.Write(KeyAttribution.AddToValue(PinProtobuf.ToBytes(pin), keyId), visible.Base), nodes);
         return true;
     }
 
@@ -177,14 +183,14 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
     }
 
     /// <summary>Writes a user's unpin. It also covers the additions that the user has seen only through automatic writes.</summary>
-    public void Unpin(string key, MerkleCrdt core, DagNodeWriter nodes, string remover = "")
+    public void Unpin(string key, MerkleCrdt core, DagNodeWriter nodes, string note = "")
     {
         NodeRef[] awaited = (core.Missing.Count > 0 || core.IsMergingState) && BasedOnCodec.Read(MerkleCrdt.Get(set, key)) is not null
             ? [.. _additions.Read(key).Select(GetBase).Where(node => _additions.IsAwaited(key, node))]
             : [];
-        nodes.Remove(key, remover);
+        nodes.Remove(key, note);
         foreach (var node in awaited)
-            nodes.Remove(DeltaTombstone.Create(key, node) with { Note = remover });
+            nodes.Remove(DeltaTombstone.Create(key, node) with { Note = note });
     }
 
     /// <summary>Returns whether a value is a hold or an automatic write.</summary>

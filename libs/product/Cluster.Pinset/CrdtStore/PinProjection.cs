@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Claims;
+using Cluster.Pinset.Journal;
 using Cluster.Pinset.SystemRecords;
 using Crdt;
 using Ipld;
@@ -29,7 +30,7 @@ public sealed class PinProjection
             var change = changes[i];
             ref var outcome = ref CollectionsMarshal.GetValueRefOrAddDefault(_outcomes, change.Key, out var isRepeated);
             // A removal that uncovered an older addition is not reported, unless another change came before it.
-            outcome = new Outcome(change.Value, outcome.IsNews || (change.Value is not null && !change.Restored), change.Note is { Length: > 0 } ? change.Note : outcome.Remover)
+            outcome = new Outcome(change.Value, outcome.IsNews || (change.Value is not null && !change.Restored), change.Note is { Length: > 0 } ? change.Note : outcome.Note)
             {
                 IsSoleAddition = !isRepeated && !change.Restored,
                 Existed = change.Existed,
@@ -52,6 +53,7 @@ public sealed class PinProjection
             {
                 if (CrdtPinEntry.TryRead(key, value.Span, out cid, out var pin, out var error))
                 {
+                    transaction.KeyId = KeyAttribution.ReadValue(value.Span);
                     if (Put(transaction, key, outcome, pin!, writes))
                         applied?.Add((cid, true));
                     continue;
@@ -66,12 +68,13 @@ public sealed class PinProjection
                 continue;
             }
 
-            (removed ??= []).Add((cid, outcome.Remover));
+            (removed ??= []).Add((cid, outcome.Note));
         }
 
         // A node has its removals first, but trackers must learn of a new version before the old one goes.
-        foreach (var (cid, remover) in CollectionsMarshal.AsSpan(removed))
+        foreach (var (cid, note) in CollectionsMarshal.AsSpan(removed))
         {
+            (var remover, transaction.KeyId) = KeyAttribution.ParseNote(note);
             if (transaction.Remove(cid, remover))
                 applied?.Add((cid, false));
         }
@@ -122,7 +125,7 @@ public sealed class PinProjection
         return true;
     }
 
-    private readonly record struct Outcome(ReadOnlyMemory<byte>? Value, bool IsNews, string? Remover)
+    private readonly record struct Outcome(ReadOnlyMemory<byte>? Value, bool IsNews, string? Note)
     {
         /// <summary>Whether the only change of the key is a new highest addition.</summary>
         public bool IsSoleAddition { get; init; }

@@ -19,7 +19,7 @@ internal sealed class AuditTrail(PinStore store, List<JournalEntry> entries)
     public static bool Covers(Cid cid) =>
         cid.Bytes.StartsWith(AccessRecordCodec.CidPrefix) || cid.Bytes.StartsWith(SiteRecordCodec.CidPrefix);
 
-    public void OnPut(Pin record)
+    public void OnPut(Pin record, string? keyId)
     {
         var before = Find(record.Cid);
         var after = _staged[record.Cid] = PinRecord.ToBytes(record);
@@ -28,11 +28,11 @@ internal sealed class AuditTrail(PinStore store, List<JournalEntry> entries)
         if (SiteRecordCodec.ReadVersion(record) is null
             && (before.Length == 0 || !Equals(PinRecord.Read(before).Options.Metadata, record.Options.Metadata)))
         {
-            entries.Add(new(JournalKind.Audited, AuditedChange.Encode(before, after)));
+            entries.Add(new(JournalKind.Audited, AuditedChange.Encode(before, KeyAttribution.AddToRecord(after, keyId))));
         }
     }
 
-    public void OnRemove(Cid cid, string? remover)
+    public void OnRemove(Cid cid, string? remover, string? keyId)
     {
         var before = Find(cid);
         if (before.Length == 0)
@@ -47,8 +47,8 @@ internal sealed class AuditTrail(PinStore store, List<JournalEntry> entries)
             siteName = PinRecord.Read(record).Options.Name;
         }
 
-        var body = AuditedChange.Encode(remover is null ? before : PinRecord.WithRemover(before, remover), []);
-        entries.Add(new(JournalKind.Audited, body, Reason: siteName));
+        var removed = remover is null ? before : KeyAttribution.AddToRecord(PinRecord.WithRemover(before, remover), keyId);
+        entries.Add(new(JournalKind.Audited, AuditedChange.Encode(removed, []), Reason: siteName));
     }
 
     private byte[] Find(Cid cid)

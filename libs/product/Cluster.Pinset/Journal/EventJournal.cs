@@ -29,9 +29,6 @@ public sealed class EventJournal
             _end = new(ReadEnd(rows), JournalRowCodec.ReadRun(rows.Value));
     }
 
-    /// <summary>The keys of the commits that are running on this peer.</summary>
-    public KeyAttribution Keys { get; } = new();
-
     /// <summary>The place after the newest entry.</summary>
     public JournalPosition End
     {

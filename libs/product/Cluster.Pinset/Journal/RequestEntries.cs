@@ -21,7 +21,7 @@ internal static class RequestEntries
                 var pin = request.ToOwnedPin(null) with { Author = change.Author ?? request.Owner };
                 yield return request.Failure.Length > 0
                     ? CreateFailure(request, request.Failure)
-                    : new JournalEntry(kind, PinRecord.ToBytes(pin), request.Owner);
+                    : new JournalEntry(kind, KeyAttribution.AddToRecord(PinRecord.ToBytes(pin), change.KeyId), request.Owner);
             }
 
             // A request that is handed over ends for one user and begins for another.
@@ -31,7 +31,7 @@ internal static class RequestEntries
             {
                 var record = PinRecord.ToBytes(gone.ToOwnedPin(null));
                 if (change.Author is { } remover)
-                    record = PinRecord.WithRemover(record, remover);
+                    record = KeyAttribution.AddToRecord(PinRecord.WithRemover(record, remover), change.KeyId);
                 yield return new(JournalKind.RequestRemoved, record, gone.Owner);
             }
         }

@@ -121,21 +121,6 @@ public static class PinRecord
         return [.. record, .. field];
     }
 
-    /// <summary>Reads only the CID of a record, and its author or its remover.</summary>
-    internal static (Cid Cid, string User) ReadWriter(ReadOnlySpan<byte> record, bool isRemoval)
-    {
-        var (cid, user) = (default(Cid), string.Empty);
-        for (var reader = new ProtobufReader(record, Name); reader.Next();)
-        {
-            if (reader.Field == 1)
-                cid = Cid.FromBytes(reader.Content);
-            else if (reader.Field == (isRemoval ? 11 : 10))
-                user = Encoding.UTF8.GetString(reader.Content);
-        }
-
-        return (cid, user);
-    }
-
     internal static GoTime ReadTime(ReadOnlySpan<byte> bytes)
     {
         long seconds = 0, nanos = 0;

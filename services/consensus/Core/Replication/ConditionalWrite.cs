@@ -45,5 +45,8 @@ public readonly record struct ConditionalWrite(bool Removes = false, Pin? Writte
     /// <summary>Returns whether a request is still what it was when it was found to have failed.</summary>
     private static bool IsUnchanged(PinTransaction pins, Pin failedEntry) =>
         PinningRequest.TryFromPin(failedEntry, out var failed) && pins.Requests.Find(failed!.Id) is { } present
-        && PinRecord.ToBytes(present.ToPin()).AsSpan().SequenceEqual(PinRecord.ToBytes((failed with { Failure = "" }).ToPin()));
+        && ToComparedBytes(present).AsSpan().SequenceEqual(ToComparedBytes(failed with { Failure = "" }));
+
+    // Raft members of release 2.4 do not see the mark, and must come to the same result.
+    private static byte[] ToComparedBytes(PinningRequest request) => PinRecord.ToBytes((request with { IsHandedOver = false }).ToPin());
 }

@@ -164,7 +164,10 @@ public readonly record struct StateOperation(StateOperationKind Kind, Cid Cid, P
     /// <summary>The user behind an unpin or a <see cref="StateOperationKind.Settle"/>, if there is one.</summary>
     public string? Remover { get; init; }
 
-    /// <summary>Whether this hold comes from <see cref="Relabel"/>. The Raft log does not carry that.</summary>
+    /// <summary>The ID of the key that the author or the remover has used, if there is one.</summary>
+    public string? KeyId { get; init; }
+
+    /// <summary>Whether this hold comes from <see cref="Relabel"/>, and so must not bring back a pin that is gone.</summary>
     public bool OnlyRelabels { get; private init; }
 
     /// <summary>

@@ -50,7 +50,7 @@ internal static class EventLister
             throw new ClusterException(ClusterErrorKind.InvalidArgument, "invalid page_token: give a next_page_token of this peer");
         var size = request.PageSize == 0 ? DefaultPageSize : Math.Min(request.PageSize, MaxPageSize);
         var response = new ListEventsResponse { Cursor = start.ToString() };
-        var groups = new Dictionary<(string Type, string Change, string Author, long Minute), (int Count, Event Last)>();
+        var groups = new Dictionary<(string Type, string Change, string Author, string KeyId, long Minute), (int Count, Event Last)>();
         var (bytes, name) = (0, SimilarNames.Fold(request.Name.Trim()));
         foreach (var entry in listBackFrom(start))
         {
@@ -59,7 +59,7 @@ internal static class EventLister
                 continue;
             if (name.Length > 0 && !ListNames(message).Any(each => SimilarNames.Fold(each).Contains(name, StringComparison.Ordinal)))
                 continue;
-            var key = (message.Type, message.Change, message.Author, message.EventTime.Seconds / 60);
+            var key = (message.Type, message.Change, message.Author, message.AuthorKeyId, message.EventTime.Seconds / 60);
             var group = groups.GetValueOrDefault(key);
             if (request.Group && message.IsAboutPin() && group.Count == MaxListedPerGroup)
             {

@@ -35,7 +35,7 @@ internal sealed class ChangeStarter(
 
         var folder = new FolderKey(scope.Owner ?? "", first.Name);
         var turn = new V1.FolderTurn { Id = request.Id, Seconds = Math.Min(TurnSeconds << Math.Min(request.Conflicts, 8), MaxTurnSeconds) };
-        while ((await coordinator.CallAsync(folder, scope.Author, new() { Turn = turn }, cancellationToken)).Again)
+        while ((await coordinator.CallAsync(folder, scope, new() { Turn = turn }, cancellationToken)).Again)
             cancellationToken.ThrowIfCancellationRequested();
         try
         {
@@ -44,7 +44,7 @@ internal sealed class ChangeStarter(
         }
         catch (ClusterException)
         {
-            await coordinator.CallAsync(folder, scope.Author, new() { End = new() { Id = request.Id } }, cancellationToken);
+            await coordinator.CallAsync(folder, scope, new() { End = new() { Id = request.Id } }, cancellationToken);
             throw;
         }
     }

@@ -62,8 +62,7 @@ internal sealed class FolderApiService(FolderFinder finder, FolderCoordinator co
             Version = request.Version,
             Message = ApiLimits.CheckFolderMessage(request.Message),
         };
-        var author = context.GetScope().Author;
-        return (await coordinator.CallAsync(folder, author, new() { Rollback = rollback }, context.CancellationToken)).Result;
+        return (await coordinator.CallAsync(folder, context.GetScope(), new() { Rollback = rollback }, context.CancellationToken)).Result;
     }
 
     public override async Task<Api.UpdateFolderResponse> UpdateFolder(Api.UpdateFolderRequest request, ServerCallContext context)
@@ -76,8 +75,7 @@ internal sealed class FolderApiService(FolderFinder finder, FolderCoordinator co
         var response = new Api.UpdateFolderResponse();
         for (var again = true; again;)
         {
-            var answer =
-                await coordinator.CallAsync(folder, context.GetScope().Author, new() { Limits = request }, context.CancellationToken);
+            var answer = await coordinator.CallAsync(folder, context.GetScope(), new() { Limits = request }, context.CancellationToken);
             (again, response.DroppedCount) = (answer.Again, response.DroppedCount + answer.DroppedCount);
         }
 

@@ -72,7 +72,7 @@ internal sealed class FolderChangeApiService(
     private Task<V1.FolderAnswer> CallAsync(string name, V1.FolderCall call, ServerCallContext context)
     {
         var scope = context.GetScope();
-        return coordinator.CallAsync(new(scope.Owner ?? "", name), scope.Author, call, context.CancellationToken);
+        return coordinator.CallAsync(new(scope.Owner ?? "", name), scope, call, context.CancellationToken);
     }
 
     private async Task<bool> IsDirectoryAsync(Cid root, CancellationToken cancellationToken)

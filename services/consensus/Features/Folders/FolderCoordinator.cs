@@ -42,10 +42,10 @@ internal sealed class FolderCoordinator(
 
     /// <summary>Has the coordinator act on a folder, and returns when the local pinset has the result.</summary>
     /// <exception cref="ClusterException">It has refused. If the kind is Unavailable, it may have acted all the same.</exception>
-    public async Task<V1.FolderAnswer> CallAsync(FolderKey folder, string? author, V1.FolderCall call, CancellationToken cancellationToken)
+    public async Task<V1.FolderAnswer> CallAsync(FolderKey folder, PinScope? scope, V1.FolderCall call, CancellationToken cancellationToken)
     {
         planner.ThrowIfFollower();
-        (call.Owner, call.Name, call.Author) = (folder.Owner, folder.Name, author ?? "");
+        (call.Owner, call.Name, call.Author, call.KeyId) = (folder.Owner, folder.Name, scope?.Author ?? "", scope?.KeyId ?? "");
         call.Position = ByteString.CopyFrom(consensus.GetPosition());
         var (peer, answer) = await AskAsync(call, cancellationToken);
         if (answer.Error is { } error)

@@ -23,9 +23,9 @@ internal static class FoldersRegistration
         services.AddSingleton<VersionPurger>();
 
         // Both are resolved at their use, because the coordinator itself needs the features that call them.
-        services.AddSingleton<UpdateRecorder>(static provider => (folder, author, source, target, token) =>
+        services.AddSingleton<UpdateRecorder>(static provider => (folder, scope, source, target, token) =>
             provider.GetRequiredService<FolderCoordinator>().CallAsync(
-                folder, author, new() { Update = new() { Base = source.ToByteString(), Root = target.ToByteString() } }, token));
+                folder, scope, new() { Update = new() { Base = source.ToByteString(), Root = target.ToByteString() } }, token));
         services.AddSingleton<PurgeRecorder>(
             static provider => (root, token) => provider.GetRequiredService<VersionPurger>().EraseAsync(root, token));
         services.AddGrpcService<FolderApiService>();

@@ -26,7 +26,7 @@ internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins,
         folder,
         async snapshot =>
         {
-            var step = new Step(snapshot, folder, call.Author, new(snapshot, folder));
+            var step = new Step(snapshot, folder, call.Author, new(snapshot, folder)) { KeyId = call.KeyId };
             var answer = call switch
             {
                 { Commit: { } version } => await CommitChangeAsync(step, version, cancellationToken),
@@ -271,14 +271,18 @@ internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins,
 
     private sealed record Step(StateSnapshot Snapshot, FolderKey Folder, string Author, FolderWrite Write)
     {
+        public required string KeyId { get; init; }
+
         public PlannedWrite? Pin { get; set; }
 
         public StateOperation? Limits { get; set; }
 
         /// <summary>The scope for records and checked unpins, which a user could not write directly.</summary>
-        public PinScope RecordScope => PinScope.FromCaller(Author.Length > 0 ? new() { User = Author } : null);
+        public PinScope RecordScope => PinScope.FromCaller(Author.Length > 0 ? new() { User = Author, KeyId = KeyId } : null);
 
-        public PinScope Scope =>
-            Folder.Owner.Length > 0 ? PinScope.FromCaller(new() { User = Folder.Owner, Role = V1.Role.Pin }) : RecordScope;
+        /// <summary>The scope for the pins of the folder's owner, in whose place an administrator may be acting.</summary>
+        public PinScope Scope => Folder.Owner.Length == 0 ? RecordScope : PinScope.FromCaller(Author == Folder.Owner
+            ? new() { User = Author, Role = V1.Role.Pin, KeyId = KeyId }
+            : new() { User = Folder.Owner, Role = V1.Role.Pin, KeyId = KeyId, Administrator = Author });
     }
 }

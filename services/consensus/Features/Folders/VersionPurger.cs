@@ -43,7 +43,7 @@ internal sealed class VersionPurger(PinStore state, FolderCoordinator coordinato
             var call = new V1.FolderCall { Purge = new() { Roots = { page }, Paths = { request.Paths } } };
             V1.FolderAnswer answer;
             do
-                answer = await coordinator.CallAsync(folder, scope.Author, call, cancellationToken);
+                answer = await coordinator.CallAsync(folder, scope, call, cancellationToken);
             while (answer.Again);
             warnings.AddRange(answer.Result.Warnings);
         }
@@ -65,7 +65,7 @@ internal sealed class VersionPurger(PinStore state, FolderCoordinator coordinato
         foreach (var history in state.Folders.Current.Histories.Values.Where(each => HistoryRule.EraseContent(each, root).Any()))
         {
             var call = new V1.FolderCall { PurgedRoot = root.ToByteString() };
-            while ((await coordinator.CallAsync(history.Key, author: null, call, cancellationToken)).Again)
+            while ((await coordinator.CallAsync(history.Key, scope: null, call, cancellationToken)).Again)
                 cancellationToken.ThrowIfCancellationRequested();
         }
     }

@@ -2,37 +2,31 @@ using Cluster.Consensus.Users;
 using Cluster.Contracts;
 using Cluster.Pinset;
 using Cluster.Pinset.SystemRecords;
+using Libp2p;
 using Api = Cluster.Contracts.Api.V1;
 using Caller = Cluster.Contracts.V1.Caller;
 
 namespace Cluster.Consensus.Handover;
 
 /// <summary>Checks a handover, carries it out and reports its effect. Thread-safe.</summary>
-internal sealed class HandoverAdministration(UserAdministration users, PinStore state, NameChecker names, OwnerChanger changer)
-    : IDisposable
+internal sealed class HandoverAdministration(
+    UserAdministration users, PinStore state, HandoverTurn turn, NameChecker names, OwnerChanger changer)
 {
-    // Two handovers at once could both find a name free.
-    private readonly SemaphoreSlim _lock = new(1);
-
     /// <exception cref="ClusterException">The handover is refused, or a commit has failed.</exception>
     public async Task<Api.HandOverResponse> HandOverAsync(
         Caller? caller, PinScope scope, Api.HandOverRequest request, CancellationToken cancellationToken)
     {
         var terms = HandoverTerms.Parse(request);
-        if (request.DryRun)
-            return await RunAsync(caller, scope, terms, isDryRun: true, cancellationToken);
-        await _lock.WaitAsync(cancellationToken);
-        try
+        return await turn.RunAsync(request.DryRun, RunInTurnAsync, cancellationToken);
+
+        async Task<Api.HandOverResponse> RunInTurnAsync(PeerId[] silent)
         {
-            return await RunAsync(caller, scope, terms, isDryRun: false, cancellationToken);
-        }
-        finally
-        {
-            _lock.Release();
+            var response = await RunAsync(caller, scope, terms with { KeepsBoth = silent.Length > 0 }, request.DryRun, cancellationToken);
+            if (silent.Length > 0 && response.SharedPinCount > 0)
+                response.Warnings.Add(HandoverTexts.DescribeSilence(terms, silent));
+            return response;
         }
     }
-
-    public void Dispose() => _lock.Dispose();
 
     private async Task<Api.HandOverResponse> RunAsync(
         Caller? caller, PinScope scope, HandoverTerms terms, bool isDryRun, CancellationToken cancellationToken)
@@ -61,7 +55,7 @@ internal sealed class HandoverAdministration(UserAdministration users, PinStore 
     /// <summary>Returns the receiver. The giver may have been removed, as long as anything is left of it.</summary>
     private User CheckUsers(HandoverTerms terms)
     {
-        if (state.Owners.GetUsage(terms.Giver) == default && !state.Folders.Current.ListRecords(terms.Giver).Any())
+        if (!UsageReader.HasContent(state, terms.Giver) && !state.Folders.Current.ListRecords(terms.Giver).Any())
             users.GetUser(terms.Giver);
         return users.GetUser(terms.Receiver) is { Role: UserRole.Pin } receiver ? receiver : throw new ClusterException(
             ClusterErrorKind.FailedPrecondition,

@@ -63,7 +63,7 @@ internal sealed class HandoverForecast
         var isShared = _snapshot.Owned.FindNewest(_terms.Receiver, content) is not null;
         Pins += given.Length;
         SharedPins += isShared ? given.Length : 0;
-        Usage = Usage.Add(isShared ? 0 : given.Length, 0);
+        Usage = Usage.Add(isShared && !_terms.KeepsBoth ? 0 : given.Length, 0);
         Replication = given.Select(static request => request.Replication).Aggregate(Replication, HoldRule.Max);
     }
 

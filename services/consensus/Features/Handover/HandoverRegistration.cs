@@ -1,3 +1,4 @@
+using Cluster.Consensus.PeerCalls;
 using Cluster.Hosting;
 
 namespace Cluster.Consensus.Handover;
@@ -9,6 +10,8 @@ internal static class HandoverRegistration
     {
         services.AddSingleton<NameChecker>();
         services.AddSingleton<OwnerChanger>();
+        services.AddSingleton<HandoverTurn>();
+        services.AddPeerHandler(HandoverTurn.Method, static provider => provider.GetRequiredService<HandoverTurn>().HandleAsync);
         services.AddSingleton<HandoverAdministration>();
         services.AddGrpcService<HandoverApiService>();
     }

@@ -15,6 +15,9 @@ internal sealed record HandoverTerms(string Giver, string Receiver, IReadOnlyDic
 {
     private const int MaxNameBytes = 255;
 
+    /// <summary>Whether the two requests for a CID that both users have stay two, because a trusted peer has not answered.</summary>
+    public bool KeepsBoth { get; init; }
+
     /// <exception cref="ClusterException">The request is invalid.</exception>
     public static HandoverTerms Parse(Api.HandOverRequest request)
     {
@@ -25,7 +28,7 @@ internal sealed record HandoverTerms(string Giver, string Receiver, IReadOnlyDic
             if (name.Length == 0 || (renamed != name && !IsUsable(renamed)))
             {
                 throw UserMapper.Invalid($"cannot rename {Quote(name)} to {Quote(renamed)}: give a present name, and a new one of 1 to "
-                    + $"{MaxNameBytes} bytes that is no CID and has no control characters");
+                    + $"{MaxNameBytes} bytes that is no CID and has no slash or control characters");
             }
         }
 
@@ -43,7 +46,7 @@ internal sealed record HandoverTerms(string Giver, string Receiver, IReadOnlyDic
     /// <summary>Returns the receiver's folder for a name of the giver.</summary>
     public FolderKey GetTarget(string name) => new(Receiver, GetName(name));
 
-    // A text that begins with a CID is never taken for a name.
+    // A CID is never taken for a name, and a name with a slash would hide that path of another folder.
     private static bool IsUsable(string name) => name.Length > 0 && Encoding.UTF8.GetByteCount(name) <= MaxNameBytes
-        && !name.Any(char.IsControl) && !Cid.TryParse(name.Split('/')[0], out _, out _);
+        && !name.Any(static each => each == '/' || char.IsControl(each)) && !Cid.TryParse(name, out _, out _);
 }

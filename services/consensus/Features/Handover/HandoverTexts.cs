@@ -1,6 +1,7 @@
 using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
+using Libp2p;
 
 namespace Cluster.Consensus.Handover;
 
@@ -36,6 +37,10 @@ internal static class HandoverTexts
 
     public static string DescribeUnusedRenames(HandoverTerms terms, List<string> names) =>
         $"{terms.Giver} has no folder or pin to rename with these names: {Quote(names)}";
+
+    public static string DescribeSilence(HandoverTerms terms, PeerId[] peers) =>
+        $"some peers do not answer, and may be changing the same pins. So that nothing is lost, {terms.Receiver} keeps two pins of each "
+        + $"CID that both users had, and 'pin rm' removes both. The peers: {string.Join(", ", peers)}";
 
     public static string DescribeRest(HandoverTerms terms, long pins) =>
         $"{terms.Giver} has gone on pinning meanwhile (pins left: {pins}). Revoke that user's keys, and repeat the handover";

@@ -66,7 +66,10 @@ internal sealed class OwnerChanger(IConsensus consensus, PinOperations pins, Sit
             var staysTogether = name.Length > 0 && name == pin.Options.Name;
             name = pin.Options.Name;
             var requests = Read(now => RequestTransfer.Join(
-                new Holdings(now, terms).GetGiven(pin.Cid), now.Owned.FindNewest(terms.Receiver, pin.Cid), timeProvider.GetUtcNow()));
+                new Holdings(now, terms).GetGiven(pin.Cid),
+                now.Owned.FindNewest(terms.Receiver, pin.Cid),
+                timeProvider.GetUtcNow(),
+                terms.KeepsBoth));
             foreach (var step in requests.Chunk(MaxRequestsPerStep))
                 await writer.AddAsync(RequestTransfer.Plan(step, State.Find(pin.Cid)), staysTogether, cancellationToken);
         }

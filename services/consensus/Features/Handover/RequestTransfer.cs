@@ -16,6 +16,7 @@ internal static class RequestTransfer
     public static PinningRequest Give(PinningRequest request, HandoverTerms terms) => request with
     {
         Owner = terms.Receiver,
+        IsHandedOver = true,
         Name = request.GetPurpose() == RequestPurpose.SiteVersion ? request.Name : terms.GetName(request.Name),
     };
 
@@ -27,7 +28,11 @@ internal static class RequestTransfer
     /// <param name="given">The results of <see cref="Give"/> for the giver's visible requests.</param>
     /// <param name="own">The receiver's newest request; null if there is none.</param>
     /// <param name="now">The current time.</param>
-    public static PinningRequest[] Join(PinningRequest[] given, PinningRequest? own, DateTimeOffset now)
+    /// <param name="keepsBoth">
+    /// Whether a peer that is cut off may be rewriting these requests too. Its write could win over the joined one, so the others stay
+    /// visible and get the same terms.
+    /// </param>
+    public static PinningRequest[] Join(PinningRequest[] given, PinningRequest? own, DateTimeOffset now, bool keepsBoth)
     {
         if (own is null || given.Length == 0)
             return given;
@@ -36,8 +41,12 @@ internal static class RequestTransfer
 
         // The receiver's ID stays if it can, because its share links and its clients refer to it.
         var kept = Array.Find(live, request => !RequestExpirer.MayBeExpiring(request, now)) ?? live.FirstOrDefault() ?? own;
-        var joined = live.Length == 0 ? kept : live.Aggregate(Strengthen) with { Id = kept.Id, FirstMicroseconds = kept.FirstMicroseconds };
-        return [joined, .. all.Where(request => request.Id != kept.Id).Select(request => request with { Parent = kept.Id.ToEntryCid() })];
+        var joined = (live.Length == 0 ? kept : live.Aggregate(Strengthen)) with { IsHandedOver = true };
+        return [GetJoined(kept), .. all.Where(request => request.Id != kept.Id).Select(GetOther)];
+
+        PinningRequest GetJoined(PinningRequest request) => joined with { Id = request.Id, FirstMicroseconds = request.FirstMicroseconds };
+
+        PinningRequest GetOther(PinningRequest request) => keepsBoth ? GetJoined(request) : request with { Parent = kept.Id.ToEntryCid() };
     }
 
     /// <summary>

@@ -176,6 +176,7 @@ public sealed class OwnedPinPlanner
             Size = Math.Max(request.Size, Math.Max(paid.UploadedBytes, same?.Size ?? 0)),
             RetainedSize = isUploadedInPart ? paid.WholeBytes : same?.RetainedSize ?? 0,
             Lineage = paid.Lineage ?? same?.Lineage,
+            IsHandedOver = same is { IsHandedOver: true } && existing is not null,
             FirstMicroseconds = same is null ? 0 : GetFirstTime(same, request.Id, isPinned: existing is not null),
         };
         var isNewContent = paid.Requests == 0 && same is null;

@@ -11,7 +11,7 @@ using Libp2p;
 namespace Cluster.Consensus.Pinning;
 
 /// <summary>Makes the pinned target of a <c>pin update</c> the newest version of a folder, if its source still is that.</summary>
-public delegate Task UpdateRecorder(FolderKey folder, string? author, Cid source, Cid target, CancellationToken cancellationToken);
+public delegate Task UpdateRecorder(FolderKey folder, PinScope scope, Cid source, Cid target, CancellationToken cancellationToken);
 
 /// <summary>Pins and unpins within a <see cref="PinScope"/>: plans the operation, commits it, and returns when it is durable.</summary>
 public sealed class PinOperations
@@ -98,7 +98,7 @@ public sealed class PinOperations
 
         // A plan that is not ready at once gets a commit of its own, so the other writes of a batch do not wait for the coordinator.
         await Task.Yield();
-        return write with { AfterCommit = token => _recordUpdate(folder, scope.Author, source, write.Pin.Cid, token) };
+        return write with { AfterCommit = token => _recordUpdate(folder, scope, source, write.Pin.Cid, token) };
     }
 
     private ValueTask<PlannedWrite> PlanOwnPinAsync(PinScope scope, Pin requested, long? uploadedBytes, CancellationToken cancellationToken)

@@ -1,7 +1,6 @@
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model.PinningService;
-using Cluster.Pinset.Journal;
 using Cluster.Pinset.Records;
 using Cluster.Pinset.SystemRecords;
 using Ipld;
@@ -24,7 +23,6 @@ public sealed class UserWriteBatch
     private List<(Cid Content, IReadOnlyList<PeerId> Receivers)>? _uploads;
     private List<QuotaCharge>? _charges;
     private List<Func<CancellationToken, Task>>? _laterSteps;
-    private List<KeyUse>? _keys;
     private bool _hasHolds;
 
     internal UserWriteBatch(IConsensus consensus, QuotaGuard quotas, IUploadPlacement placement) =>
@@ -75,7 +73,7 @@ public sealed class UserWriteBatch
     /// <returns>The sequence number of the pinset's last change.</returns>
     public ValueTask<ulong> CommitAsync(CancellationToken cancellationToken)
     {
-        var committing = _hasHolds || _keys is not null ? CommitToEndAsync() : CommitWithLabelsAsync(cancellationToken);
+        var committing = _hasHolds ? CommitToEndAsync() : CommitWithLabelsAsync(cancellationToken);
         return _laterSteps is null ? committing : RunAfterAsync(committing, _laterSteps, cancellationToken);
     }
 
@@ -154,24 +152,21 @@ public sealed class UserWriteBatch
         {
             _hasHolds |= operation.Kind == StateOperationKind.Hold;
             var name = author ?? string.Empty;
-            if (keyId is not null && !PinningRequestId.IsEntry(operation.Cid.Bytes))
-                (_keys ??= []).Add(new(operation.Cid, name, keyId));
-            _operations.Add(operation.Pin is not { } pin ? operation with { Remover = author }
-                : pin.Author != name ? operation with { Pin = pin with { Author = name } }
-                : operation);
+            _operations.Add(operation.Pin is not { } pin
+                ? operation with { Remover = author, KeyId = keyId }
+                : operation with { Pin = pin.Author == name ? pin : pin with { Author = name }, KeyId = keyId });
         }
     }
 
     private async ValueTask<ulong> CommitWithLabelsAsync(CancellationToken cancellationToken) =>
         await _consensus.CommitAsync(await LabelPlanner.AppendAsync(_consensus, _operations, cancellationToken), cancellationToken);
 
-    // A commit goes on when its caller has left, so its reservations and its keys must last too. Each mode has its own timeout.
+    // A commit goes on when its caller has left, so its reservations must last too. Each mode has its own timeout.
     private async ValueTask<ulong> CommitToEndAsync()
     {
         try
         {
-            using var attribution = _keys is null ? null : _consensus.State.Journal.Keys.Announce(_keys);
-            if (_hasHolds && !await _consensus.SupportsAsync(StateOperationKind.Hold, CancellationToken.None))
+            if (!await _consensus.SupportsAsync(StateOperationKind.Hold, CancellationToken.None))
                 await ReplaceHoldsAsync();
             var sequence = await CommitWithLabelsAsync(CancellationToken.None);
             return _uploads is null ? sequence : await PlaceUploadsAsync(sequence);

@@ -52,12 +52,21 @@ internal sealed class PinWritePlanner(PinOperations operations, IConsensus conse
         {
             return await operations.PlanUnpinAsync(scope, cid, cancellationToken);
         }
+        catch (ClusterException error) when (error.GetCause() == ErrorCause.NotPinned && scope.Owner is { } owner && IsUnknown(owner))
+        {
+            throw new ClusterException(ClusterErrorKind.NotFound, "no user has the name that is given as the owner: see 'users ls'")
+                .WithCause(ErrorCause.UserNotFound, ("user", owner[..Math.Min(owner.Length, 64)]));
+        }
         catch (ClusterException error) when (error.GetCause() == ErrorCause.NotPinned && !IsPath(text))
         {
             var found = cid.TryGetOtherVersion(out var other) ? await operations.FindAsync(scope, other, cancellationToken) : null;
             throw ServiceErrors.NotPinned(found?.Cid);
         }
     }
+
+    /// <summary>A removed user is known for as long as it has pins.</summary>
+    private bool IsUnknown(string owner) =>
+        !consensus.State.Access.Current.Users.ContainsKey(owner) && consensus.State.Owners.GetUsage(owner) == default;
 
     private ValueTask<Cid> ResolveAsync(string text, CancellationToken cancellationToken) =>
         IsPath(text) ? operations.ResolveAsync(text, cancellationToken) : new(ApiFields.ParseCid(text, "cid").ToCid());

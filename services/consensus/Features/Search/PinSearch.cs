@@ -56,7 +56,7 @@ public sealed class PinSearch(
 
     /// <summary>The stored pin has no expiry while requests keep it, but it ends when all its claims have expired.</summary>
     private Pin WithExpiry(Pin pin) =>
-        HasOwner ? pin : pin with { Options = pin.Options with { ExpireAt = snapshot.Requests.GetExpiry(pin) } };
+        HasOwner ? pin : snapshot.Requests.ShowExpiry(pin);
 
     /// <returns>The range that remains; null at the end.</returns>
     private async Task<IndexRange?> ScanAsync(CancellationToken cancellationToken)

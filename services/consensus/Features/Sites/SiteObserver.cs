@@ -77,6 +77,7 @@ internal sealed class SiteObserver(PinStore state, TimeProvider timeProvider) : 
         SiteVersion = version.Number,
         Cid = version.Cid.ToString(),
         Author = version.Author,
+        AuthorKeyId = version.AuthorKeyId,
         Owner = site.Owner,
         Reason = failure ?? string.Empty,
     }.ToEntry();

@@ -131,6 +131,7 @@ internal sealed class SitePublisher(
         var version = new SiteVersion(pins.Requests.CreateId(), site.Id, VersionRule.GetNextNumber(versions, now), draft.Cid)
         {
             Author = scope.Author ?? string.Empty,
+            AuthorKeyId = scope.KeyId ?? string.Empty,
             ShortNumber = VersionRule.GetNextShortNumber(versions),
             RestoredNumber = draft.RestoredNumber,
             RolledBackNumbers = string.Join(' ', RollbackRule.ListRolledBack(versions)),

@@ -1,4 +1,3 @@
-using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Pinset;
@@ -9,21 +8,19 @@ namespace Cluster.Consensus.Users;
 
 /// <summary>The contract <c>ipfscluster.v1.AccessService</c>.</summary>
 public sealed class AccessApiService(
-    IConsensus consensus,
+    KeyCatchUp catchUp,
     PinStore state,
     PendingRevocations pending,
     KeyUses uses,
     IClosureWatcher closure,
     INetworkView network,
     IHostApplicationLifetime lifetime,
-    TimeProvider timeProvider,
-    ILoggerFactory loggers) : AccessService.AccessServiceBase
+    TimeProvider timeProvider) : AccessService.AccessServiceBase
 {
     // The first peer of a new cluster may know the addresses of others that do not run yet.
     private static readonly TimeSpan ContactTimeout = TimeSpan.FromSeconds(5);
 
     private readonly long _started = timeProvider.GetTimestamp();
-    private readonly ILogger _logger = loggers.CreateLogger("cluster");
     private readonly long _run = Random.Shared.NextInt64();
     private readonly Lock _lock = new();
     private Task? _catchingUp;
@@ -89,15 +86,7 @@ public sealed class AccessApiService(
     private async Task CatchUpAsync(CancellationToken cancellationToken)
     {
         await network.NamesPeers.WaitAsync(cancellationToken);
-        try
-        {
-            if (await consensus.CatchUpWithPeersAsync(cancellationToken) != PeerContact.Current)
-                UsersLog.KeysUnconfirmed(_logger, "no other peer responds");
-        }
-        catch (ClusterException error)
-        {
-            UsersLog.KeysUnconfirmed(_logger, error.Message);
-        }
+        await catchUp.RunAsync(cancellationToken);
     }
 
     private static WatchAccessResponse.Types.Grant ToMessage(ApiKey key, User user) => new()

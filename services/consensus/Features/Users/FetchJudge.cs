@@ -64,7 +64,9 @@ internal sealed class FetchJudge(StateSnapshot snapshot, User user)
             .Sum(same => Math.Max(0, snapshot.Owned.GetCharge(user.Name, same.Key).Bytes - GetFetchedBytes(same)));
 
     private PinningRequest? Reread(PinningRequest request) =>
-        snapshot.Requests.FindRequest(request.Id) is { Failure.Length: 0 } present && present.Size == request.Size ? present : null;
+        snapshot.Requests.FindRequest(request.Id) is { Failure.Length: 0, IsHandedOver: false } present && present.Size == request.Size
+            ? present
+            : null;
 
     private long GetFetchedBytes(IGrouping<Cid, PinningRequest> requests) =>
         Math.Max(snapshot.Requests.GetTally(requests.Key.Bytes).Size, requests.Max(request => request.Size));

@@ -3,6 +3,7 @@ using System.Text;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
 using Cluster.Storage;
+using Google.Protobuf;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
@@ -49,7 +50,9 @@ public sealed class KeyUses(IConsensus consensus, KnownMembers known, IPeerCalls
     }
 
     public Task<V1.KeyUsesResponse> HandleAsync(PeerId caller, V1.KeyUsesRequest request, CancellationToken cancellationToken) =>
-        Task.FromResult(new V1.KeyUsesResponse { Times = { Read(request.User) } });
+        Task.FromResult<V1.KeyUsesResponse>(request.WithPosition
+            ? new() { Position = ByteString.CopyFrom(consensus.GetPosition()) }
+            : new() { Times = { Read(request.User) } });
 
     /// <summary>Returns the last use of each key on any trusted peer, and the peers that have not told theirs.</summary>
     /// <param name="user">The user whose keys are wanted; empty for all.</param>

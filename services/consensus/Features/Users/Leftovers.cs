@@ -4,6 +4,7 @@ using Cluster.Consensus.Replication;
 using Cluster.Pinset;
 using Cluster.Pinset.Claims;
 using Cluster.Pinset.Search;
+using Cluster.Pinset.SystemRecords;
 
 namespace Cluster.Consensus.Users;
 
@@ -18,11 +19,33 @@ internal sealed class Leftovers(IConsensus consensus, PinOperations pins)
     private PinStore State => consensus.State;
 
     /// <summary>The uploads of a removed user can never be finished, so they go even if the pins stay.</summary>
-    public async Task DiscardUploadsAsync(PinScope scope, string user, CancellationToken cancellationToken)
+    public Task DiscardUploadsAsync(PinScope scope, string user, CancellationToken cancellationToken) =>
+        DiscardAsync(scope, snapshot => snapshot.Uploads.ListOfUser(user), cancellationToken);
+
+    /// <summary>Spares the uploads of an administrator, who may be signed in with a password under the same name.</summary>
+    public Task DiscardChargedUploadsAsync(PinScope scope, string user, CancellationToken cancellationToken) =>
+        DiscardAsync(scope, snapshot => snapshot.Uploads.List(new(user, IsCharged: true)), cancellationToken);
+
+    /// <summary>
+    /// Charges the versions that the user has paid for to the present owners of their sites, or to nobody if a site has no owner.
+    /// <c>sites set --owner</c> leaves them with the former owner, who could neither read nor remove them.
+    /// </summary>
+    /// <returns>The number of versions.</returns>
+    public async Task<long> PassVersionsOnAsync(PinScope scope, string user, CancellationToken cancellationToken)
     {
-        using var snapshot = State.CreateSnapshot();
-        foreach (var page in snapshot.Uploads.ListOfUser(user).SelectMany(static upload => upload.Parts).Chunk(MaxWritesPerCommit))
-            await pins.WriteAsync(scope, page[0].Cid, RequestPlanner.PlanRemoval(page), cancellationToken);
+        var passed = 0L;
+        foreach (var site in State.Sites.Current.Sites.Where(site => site.Owner != user))
+        {
+            using var snapshot = State.CreateSnapshot();
+            var versions = snapshot.Requests.ListChildren(site.RecordCid).Where(request => request.Owner == user);
+            StateOperation[] writes =
+                [.. versions.Select(request => StateOperation.Put((request with { Owner = site.Owner, IsHandedOver = true }).ToPin()))];
+            if (writes.Length > 0)
+                await pins.WriteAsync(scope, writes[0].Cid, writes, cancellationToken);
+            passed += writes.Length;
+        }
+
+        return passed;
     }
 
     /// <summary>A later user of the same name must not see the paths in the records.</summary>
@@ -37,11 +60,14 @@ internal sealed class Leftovers(IConsensus consensus, PinOperations pins)
     {
         var removed = 0L;
         using var snapshot = State.CreateSnapshot();
-        foreach (var page in snapshot.Owned.ListRequests(owner).Chunk(MaxWritesPerCommit))
+
+        // The replaced versions would end by themselves, but only with a majority, and a namesake could read them until then.
+        var replaced = snapshot.Owned.GetUsage(owner).Hidden > 0 ? snapshot.Requests.ListReplaced().Where(each => each.Owner == owner) : [];
+        foreach (var page in snapshot.Owned.ListRequests(owner).Concat(replaced).Chunk(MaxWritesPerCommit))
         {
             cancellationToken.ThrowIfCancellationRequested();
             await pins.WriteAsync(scope, page[0].Cid, RequestPlanner.PlanRemoval(page), cancellationToken);
-            removed += page.Length;
+            removed += page.Count(static request => !request.IsHidden);
         }
 
         return removed;
@@ -69,5 +95,13 @@ internal sealed class Leftovers(IConsensus consensus, PinOperations pins)
         }
 
         static Model.Pin? Relabel(StateSnapshot snapshot, Model.Pin pin) => LabelRule.Relabel(pin, snapshot.Requests.ListAll(pin.Cid));
+    }
+
+    private async Task DiscardAsync(
+        PinScope scope, Func<StateSnapshot, IEnumerable<UnfinishedUpload>> select, CancellationToken cancellationToken)
+    {
+        using var snapshot = State.CreateSnapshot();
+        foreach (var page in select(snapshot).SelectMany(static upload => upload.Parts).Chunk(MaxWritesPerCommit))
+            await pins.WriteAsync(scope, page[0].Cid, RequestPlanner.PlanRemoval(page), cancellationToken);
     }
 }

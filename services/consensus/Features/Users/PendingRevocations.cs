@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using Cluster.Pinset;
+using Cluster.Pinset.Journal;
 using Cluster.Storage;
 
 namespace Cluster.Consensus.Users;
@@ -30,11 +31,11 @@ public sealed class PendingRevocations(PinStore state)
         }
     }
 
-    public void Add(string id, string? revoker)
+    public void Add(string id, string? revoker, string? keyId)
     {
         lock (_lock)
         {
-            state.Database.Put(GetKey(id), Encoding.UTF8.GetBytes(revoker ?? string.Empty), Durability.Synced);
+            state.Database.Put(GetKey(id), Encoding.UTF8.GetBytes(KeyAttribution.CreateNote(revoker, keyId)), Durability.Synced);
             _ids = Current.Ids.Add(id);
             _version++;
             _added.SetResult();
@@ -42,8 +43,9 @@ public sealed class PendingRevocations(PinStore state)
         }
     }
 
-    /// <summary>Returns the user who has revoked a key; null if there was none.</summary>
-    public string? FindRevoker(string id) => state.Database.GetBytes(GetKey(id)) is [_, ..] name ? Encoding.UTF8.GetString(name) : null;
+    /// <summary>Returns the user who has revoked a key, and the key of that call; each is null if there was none.</summary>
+    public (string? User, string? KeyId) FindRevoker(string id) =>
+        KeyAttribution.ParseNote(state.Database.GetBytes(GetKey(id)) is [_, ..] note ? Encoding.UTF8.GetString(note) : null);
 
     /// <summary>Forgets a key that has left the pinset.</summary>
     public void Remove(string id)

@@ -24,9 +24,9 @@ internal sealed class RevocationWorker(IConsensus consensus, PendingRevocations 
             ClusterErrorKind.Unavailable, $"{ids.Count} keys are revoked only on this peer, because it reaches no majority of the members");
         foreach (var key in FindKeys(ids).DistinctBy(static key => key.FirstId))
         {
-            var revoker = pending.FindRevoker(key.FirstId);
+            var (revoker, keyId) = pending.FindRevoker(key.FirstId);
             var plan = RevocationRule.Plan(consensus.State.Access.Current, key, permit.Time.ToDateTimeOffset());
-            var signed = plan.Select(each => each.Pin is null ? each with { Remover = revoker } : each);
+            var signed = plan.Select(each => each.Pin is null ? each with { Remover = revoker, KeyId = keyId } : each);
             await permit.TryCommitAsync([.. signed], cancellationToken);
         }
 

@@ -17,7 +17,7 @@ public sealed class Suspender(UserAdministration users, KeyUses uses, IPeerCalls
     public async Task<Api.SuspendUserResponse> SuspendAsync(
         Caller? caller, Api.SuspendUserRequest request, CancellationToken cancellationToken)
     {
-        var unconfirmed = await CheckPeersAsync(UserMapper.CheckName(request.Name), request.Force, cancellationToken);
+        var unconfirmed = await CheckPeersAsync(caller, UserMapper.CheckName(request.Name), request.Force, cancellationToken);
         var user = await users.SuspendAsync(caller, request.Name, request.ValidateOnly, cancellationToken);
         var response = new Api.SuspendUserResponse { User = user, UnconfirmedPeers = { unconfirmed.Select(static peer => $"{peer}") } };
         AddExpiring(response, cancellationToken);
@@ -28,7 +28,7 @@ public sealed class Suspender(UserAdministration users, KeyUses uses, IPeerCalls
         new(ClusterErrorKind.FailedPrecondition, $"{problem}: {string.Join(", ", peers)}");
 
     /// <summary>Returns the trusted members that have not answered, of which there can be some only by force.</summary>
-    private async Task<List<PeerId>> CheckPeersAsync(string name, bool force, CancellationToken cancellationToken)
+    private async Task<List<PeerId>> CheckPeersAsync(Caller? caller, string name, bool force, CancellationToken cancellationToken)
     {
         var others = await uses.ListOthersAsync(cancellationToken);
         var results = await calls.CallAllAsync(others, KeyUses.Method, new() { User = name }, cancellationToken);
@@ -37,10 +37,14 @@ public sealed class Suspender(UserAdministration users, KeyUses uses, IPeerCalls
             throw Refuse($"some peers are too old for a suspension, and would let {name} in. Upgrade them, or revoke the keys", older);
         if (silent.Count > 0 && !force)
         {
+            // A peer that has caught up with no other one cannot tell whether the caller's own key is still valid.
+            var needsPassword = !UserAdministration.HasPassword(caller)
+                && results.All(static each => each.Result.Error is { Kind: not PeerFailure.Unsupported });
             var named = string.Join(',', silent.Take(UserAdministration.MaxNamedPeers));
             throw Refuse(
-                $"some peers may let {name} in, because they do not answer or are too old to check keys. If they are upgraded and only "
-                + "switched off, or if passwords protect their APIs, use --force",
+                $"some peers may let {name} in, because they do not answer or are too old to check keys. "
+                + (needsPassword ? "While no other trusted peer is running, you must sign in with a password to go on. " : "")
+                + "If they are upgraded and only switched off, or if passwords protect their APIs, use --force",
                 silent).WithCause(ErrorCause.PeersMayStayOpen, ("peers", named), ("count", silent.Count));
         }
 

@@ -6,13 +6,17 @@ namespace Cluster.Consensus.Users;
 /// <summary>Reads what users store. It costs a row for each user, whatever the number of pins.</summary>
 internal static class UsageReader
 {
-    /// <summary>Lists the removed users who still have pins, by name.</summary>
+    /// <summary>Returns whether a name has pins, owns a site or is charged for anything. Its user need not exist.</summary>
+    public static bool HasContent(PinStore state, string name) =>
+        state.Owners.GetUsage(name) != default || state.Sites.Current.Sites.Any(site => site.Owner == name);
+
+    /// <summary>Lists the removed users for whom <see cref="HasContent"/> is true, by name.</summary>
     public static List<Api.User> ListRemoved(PinStore state)
     {
         using var snapshot = state.CreateSnapshot();
         var users = state.Access.Current.Users;
-        var removed = snapshot.Owned.ListOwners().Where(name => !users.ContainsKey(name)).Select(Describe);
-        return [.. removed.Where(static user => user.UsedPins > 0)];
+        var names = snapshot.Owned.ListOwners().Union(state.Sites.Current.Sites.Select(static site => site.Owner));
+        return [.. names.Where(name => name.Length > 0 && !users.ContainsKey(name)).Order(StringComparer.Ordinal).Select(Describe)];
 
         Api.User Describe(string name)
         {

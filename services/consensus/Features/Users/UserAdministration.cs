@@ -61,17 +61,8 @@ public sealed class UserAdministration(
             if (Access.Users.Count >= MaxRecords)
                 throw Rejected($"a cluster has at most {MaxRecords} users: remove some");
             ThrowIfConfusable(user.Name);
-            if (consensus.State.Owners.GetUsage(user.Name).Pins is > 0 and var kept && !request.AdoptPins)
-            {
-                throw Rejected($"a removed user named {user.Name} has left {kept} pins, which the new user could read. Choose another "
-                    + $"name, remove them with 'users rm --unpin {user.Name}', pass them on with 'users handover', "
-                    + "or give them to the new user with --adopt-pins")
-                    .WithCause(ErrorCause.UserLeftPins, ("user", user.Name), ("count", kept));
-            }
-
-            // Folders outlast kept pins that have expired or were unpinned one by one.
             if (!request.AdoptPins)
-                await _leftovers.ForgetFoldersAsync(PinScope.FromCaller(caller), user.Name, cancellationToken);
+                await ClearNameAsync(PinScope.FromCaller(caller), user.Name, cancellationToken);
             var follows = !request.AdoptPins && consensus.State.History.Requests.MayHaveOwner(user.Name);
             return await PutAsync(caller, "added", user with { FollowsNamesake = follows }, cancellationToken);
         },
@@ -128,13 +119,15 @@ public sealed class UserAdministration(
         // Outside the lock: a revocation must not wait for a million unpins.
         var scope = PinScope.FromCaller(caller);
         await _leftovers.DiscardUploadsAsync(scope, request.Name, cancellationToken);
+        var passed = await _leftovers.PassVersionsOnAsync(scope, request.Name, cancellationToken);
         if (!request.Unpin && owned > 0)
-            return new() { KeptPins = owned };
+            return new() { KeptPins = owned, PassedSiteVersions = passed };
         await _leftovers.ForgetFoldersAsync(scope, request.Name, cancellationToken);
 
         // Before the unpins, because an interrupted removal can be repeated only while pins are left.
         await _leftovers.RelabelAsync(request.Name, cancellationToken);
-        return new() { RemovedPins = request.Unpin ? await _leftovers.UnpinAsync(scope, request.Name, cancellationToken) : 0 };
+        var removed = request.Unpin ? await _leftovers.UnpinAsync(scope, request.Name, cancellationToken) : 0;
+        return new() { RemovedPins = removed, PassedSiteVersions = passed };
     }
 
     public Task<Api.CreateKeyResponse> CreateKeyAsync(
@@ -182,7 +175,7 @@ public sealed class UserAdministration(
         Task<Api.Key> RevokeLocallyAsync()
         {
             var key = GetRevocableKey(caller, id);
-            pending.Add(key.FirstId, caller?.User);
+            pending.Add(key.FirstId, caller?.User, PinScope.FromCaller(caller).KeyId);
             LogChange(caller, $"revoked the key {key.Id} of {key.User} on this peer");
             var message = key.ToMessage();
             message.RevocationPending = true;
@@ -197,7 +190,7 @@ public sealed class UserAdministration(
 
     public void Dispose() => _lock.Dispose();
 
-    private static bool HasPassword(Caller? caller) => caller is { Role: Contracts.V1.Role.Unspecified };
+    internal static bool HasPassword(Caller? caller) => caller is { Role: Contracts.V1.Role.Unspecified };
 
     private static ClusterException Rejected(string text) => new(ClusterErrorKind.FailedPrecondition, text);
 
@@ -210,6 +203,37 @@ public sealed class UserAdministration(
         new(ClusterErrorKind.NotFound, ErrorCause.KeyNotFound, "there is no key with this ID: see 'keys ls'");
 
     private bool IsInForce(ApiKey key) => !pending.Current.Ids.Contains(key.FirstId);
+
+    /// <summary>Makes sure that a new user gets nothing of a removed one with the same name.</summary>
+    private async Task ClearNameAsync(PinScope scope, string name, CancellationToken cancellationToken)
+    {
+        const string Choices = "pass them on with 'users handover', or give them to the new user with --adopt-pins";
+        var state = consensus.State;
+        if (state.Owners.GetUsage(name).Pins is > 0 and var kept)
+        {
+            throw Rejected($"a removed user named {name} has left {kept} pins, which the new user could read. Choose another "
+                + $"name, remove them with 'users rm --unpin {name}', {Choices}")
+                .WithCause(ErrorCause.UserLeftPins, ("user", name), ("count", kept));
+        }
+
+        if (state.Sites.Current.Sites.FirstOrDefault(each => each.Owner == name) is { } site)
+        {
+            throw Rejected($"a removed user named {name} has left sites, such as {site.Name}, which the new user could change. Choose "
+                + $"another name, remove them with 'sites rm', {Choices}");
+        }
+
+        // An earlier release, an interrupted removal or a peer that was cut off can have left these.
+        await _leftovers.DiscardChargedUploadsAsync(scope, name, cancellationToken);
+        await _leftovers.PassVersionsOnAsync(scope, name, cancellationToken);
+        if (UsageReader.HasContent(state, name))
+        {
+            throw Rejected($"a removed user named {name} has left earlier versions of its pins or sites. They end by themselves while "
+                + "a majority of the peers is up. Try again then, choose another name, or give them to the new user with --adopt-pins");
+        }
+
+        // Folders outlast kept pins that have expired or were unpinned one by one.
+        await _leftovers.ForgetFoldersAsync(scope, name, cancellationToken);
+    }
 
     /// <summary>An administrator who mixes up two such names would give a key or pins to the wrong person.</summary>
     private void ThrowIfConfusable(string name)
@@ -363,15 +387,22 @@ public sealed class UserAdministration(
     {
         if (request is { Unpin: true, KeepPins: true })
             throw UserMapper.Invalid("give --unpin or --keep-pins, not both");
-        var owned = consensus.State.Owners.GetUsage(request.Name).Pins;
+        var owned = consensus.State.Owners.GetUsage(UserMapper.CheckName(request.Name)).Pins;
+
+        if (consensus.State.Sites.Current.Sites.FirstOrDefault(each => each.Owner == request.Name) is { } site)
+        {
+            throw Rejected($"{site.Owner} owns the site {site.Name}: give it away with 'users handover', or remove it with 'sites rm'")
+                .WithCause(ErrorCause.UserOwnsSite, ("user", site.Owner), ("site", site.Name));
+        }
 
         // The pins were kept, or their removal was interrupted.
-        if (request is { Unpin: true, OpenApis: false } && owned > 0 && !Access.Users.ContainsKey(request.Name))
+        if (request is { Unpin: true, OpenApis: false } && !Access.Users.ContainsKey(request.Name)
+            && UsageReader.HasContent(consensus.State, request.Name))
+        {
             return owned;
+        }
+
         var user = GetUser(request.Name);
-        if (consensus.State.Sites.Current.Sites.FirstOrDefault(each => each.Owner == user.Name) is { } site)
-            throw Rejected($"{user.Name} owns the site {site.Name}: give it away with 'users handover', or remove it with 'sites rm'")
-                .WithCause(ErrorCause.UserOwnsSite, ("user", user.Name), ("site", site.Name));
         if (owned > 0 && request is { Unpin: false, KeepPins: false })
             throw Rejected($"{user.Name} has {owned} pins: give --unpin to remove them (content that others pinned stays), or --keep-pins")
                 .WithCause(ErrorCause.UserHasPins, ("user", user.Name), ("count", owned));

@@ -17,6 +17,7 @@ internal static class UsersRegistration
             provider, (PeerId peer) => provider.GetRequiredService<INetworkView>().HasAnnounced(peer, StateOperationKind.Hold)));
         services.AddSingleton<PendingRevocations>();
         services.AddSingleton<KeyUses>();
+        services.AddSingleton<KeyCatchUp>();
         services.AddSingleton<Suspender>();
         services.AddPeerHandler(KeyUses.Method, static provider => provider.GetRequiredService<KeyUses>().HandleAsync);
         services.AddGrpcService<AccessApiService>();

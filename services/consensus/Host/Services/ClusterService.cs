@@ -174,7 +174,7 @@ public class ClusterService(
 
         using var snapshot = consensus.State.CreateSnapshot();
         var filter = new PinFilter { Types = StateService.TypesOf(request.Types_), OmitsPieces = true };
-        await PinRecordStreamer.WriteAsync(snapshot, filter, (message, _) => { }, responseStream, context.CancellationToken);
+        await PinRecordStreamer.WriteAsync(snapshot, filter, showsExpiry: true, (_, _) => { }, responseStream, context.CancellationToken);
     }
 
     /// <summary>See the contract.</summary>

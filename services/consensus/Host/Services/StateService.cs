@@ -74,7 +74,7 @@ public class StateService(
         };
         using var snapshot = _state.CreateSnapshot();
         await PinRecordStreamer.WriteAsync(
-            snapshot, filter, static (message, s) => message.Number(V1.StateListResponse.SequenceFieldNumber, s.Totals.Sequence), responseStream, context.CancellationToken);
+            snapshot, filter, showsExpiry: false, static (message, s) => message.Number(V1.StateListResponse.SequenceFieldNumber, s.Totals.Sequence), responseStream, context.CancellationToken);
     }
 
     /// <summary>Served from the records as they are; see <see cref="StateBinding"/>.</summary>

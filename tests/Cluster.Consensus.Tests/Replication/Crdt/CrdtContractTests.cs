@@ -30,14 +30,6 @@ public sealed class CrdtContractTests : ConsensusContractTests
         await base.DisposeAsync();
     }
 
-    [Fact]
-    public async Task New_labels_do_not_bring_back_a_pin_that_was_removed_since()
-    {
-        var peer = (await StartAsync(OperationKinds.Current))[0];
-        await peer.CommitAsync([StateOperation.Relabel(Model.PinningService.RequestedContent.Mark(TestPeer.Request(1)))], Timeout);
-        Assert.False(peer.State.Contains(TestPeer.Cid(1)));
-    }
-
     protected override async Task<IConsensus[]> StartAsync(params OperationKinds[] versions)
     {
         _keys = [.. versions.Select(static _ => PrivateKey.GenerateEd25519())];

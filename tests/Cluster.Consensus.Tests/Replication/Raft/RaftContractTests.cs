@@ -17,6 +17,13 @@ public sealed class RaftContractTests : ConsensusContractTests
         Assert.False(leader.IsMember(old.Id));
     }
 
+    [Fact]
+    public async Task Beside_a_member_that_takes_new_labels_for_a_hold_all_members_do()
+    {
+        var peers = await StartAsync(OperationKinds.Current, OperationKinds.Current with { KnowsRelabeling = false });
+        Assert.All(await RelabelRemovedPinAsync(peers), Assert.True);
+    }
+
     public override async Task DisposeAsync()
     {
         await _cluster.DisposeAsync();

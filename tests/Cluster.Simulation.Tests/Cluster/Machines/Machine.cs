@@ -55,6 +55,9 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
     /// <summary>Machines reach each other if they are on the same side of a partition.</summary>
     public int Side { get; set; }
 
+    /// <summary>Whether the peer announces and answers none of the calls that v1.1.6 lacks. It replicates as before.</summary>
+    public bool LacksProtocols { get; set; }
+
     public bool IsFollower => number >= cluster.Settings.Peers;
 
     /// <summary>Whether it gives up a copy without asking the new holders, as a follower usually does.</summary>

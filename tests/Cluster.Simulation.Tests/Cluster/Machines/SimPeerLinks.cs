@@ -29,9 +29,9 @@ internal sealed class SimPeerLinks(PeerProcess process) : IPeerTransport, IRemot
 
     public Task WhenContacted => Task.CompletedTask;
 
-    public bool HasAnnounced(PeerId peer, StateOperationKind kind) => true;
+    public bool HasAnnounced(PeerId peer, StateOperationKind kind) => !LacksProtocols(peer);
 
-    public bool HasAnnounced(PeerId peer, string protocol) => true;
+    public bool HasAnnounced(PeerId peer, string protocol) => !LacksProtocols(peer);
 
     public bool IsConnected(PeerId peer) => _network.FindNeighbor(process, peer) is not null;
 
@@ -40,7 +40,7 @@ internal sealed class SimPeerLinks(PeerProcess process) : IPeerTransport, IRemot
     {
         var frames = new List<byte[]>();
         var isForShare = method.Protocol == DisplacementHandler.Method.Protocol;
-        if (isForShare && process.Machine.Cluster.BrokenFeature == BrokenFeature.BelievesPings)
+        if (LacksProtocols(peer) || (isForShare && process.Machine.Cluster.BrokenFeature == BrokenFeature.BelievesPings))
             throw new PeerError(PeerFailure.Unsupported, "it passes for an older peer").ToException();
         await CallAsync(peer, ServeAsync, cancellationToken);
         _network.Traffic?.CountCall(process.Machine, peer, method.Protocol, request.Length, frames.Select(frame => frame.Length));
@@ -89,6 +89,8 @@ internal sealed class SimPeerLinks(PeerProcess process) : IPeerTransport, IRemot
     public Task RemoveAsync(PeerId peer, PeerId removed, CancellationToken cancellationToken) => throw new NotSupportedException();
 
     public IAsyncEnumerable<PeerInfo> MembersOfAsync(PeerId peer, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+    private bool LacksProtocols(PeerId peer) => process.Machine.Cluster.Machines.Exists(each => each.LacksProtocols && each.Id == peer);
 
     /// <summary>Creates a channel for the calls of v1.1.6 that another peer passes on to its tracker or connector.</summary>
     private CallInvoker CreateChannel(PeerId peer) => process.CreateChannel(

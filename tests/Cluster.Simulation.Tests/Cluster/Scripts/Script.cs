@@ -93,4 +93,10 @@ public enum Script
     DrainedPeerAcceptsUpload,
     DrainBeginsDuringUpload,
     HandoverMeetsCrash,
+    HandoversBeginAtOnce,
+    HandoversCrossInPartition,
+    HandoverMeetsSuspension,
+    LatePeerSeesHandedOverFetch,
+    PeersRestartAfterSuspension,
+    OlderMemberMeetsSuspension,
 }

@@ -1,5 +1,8 @@
 using Cluster.Consensus;
 using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Users;
+using Cluster.Contracts;
+using Cluster.Hosting;
 using Cluster.Model;
 using Grpc.Core;
 using Api = Cluster.Contracts.Api.V1;
@@ -7,7 +10,7 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
-// The history in which a user's content changes hands beside a crash and a partition.
+// The histories in which a user's content changes hands beside crashes, partitions, suspensions and other handovers.
 internal sealed partial class ScriptedScenario
 {
     private static readonly V1.Caller Alice = new() { User = "alice", Role = V1.Role.Pin };
@@ -39,7 +42,9 @@ internal sealed partial class ScriptedScenario
         Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(() => HandOverAsync(second))).StatusCode);
         first.StartPeer();
         await PassAsync(30);
-        Assert.Equal(3, (await HandOverAsync(second)).After.UsedPins);
+
+        // Bob keeps both pins of the shared content, because a peer does not answer.
+        Assert.Equal(4, (await HandOverAsync(second)).After.UsedPins);
         await new Api.UserService.UserServiceClient(second.Process!.Channel).DeleteUserAsync(new() { Name = Alice.User, Unpin = true });
 
         parted.Side = 0;
@@ -47,17 +52,128 @@ internal sealed partial class ScriptedScenario
         Assert.All(contents, content => Assert.Equal(2, cluster.Machines.Count(machine => machine.Repo.Keeps(content))));
         foreach (var state in cluster.Machines.Select(machine => machine.Replica!.State))
         {
-            Assert.Equal((default, 3, 0), (state.Owners.GetUsage(Alice.User), GetBobs().Pins, GetBobs().Hidden));
+            Assert.Equal((default, 4, 0), (state.Owners.GetUsage(Alice.User), GetBobs().Pins, GetBobs().Hidden));
             Assert.All(contents, content => Assert.Equal(Bob.User, state.Find(content.Root.Cid)!.Author));
             Assert.Equal(new(Bob.User, "docs"), Assert.Single(state.Folders.Current.Histories).Key);
             Assert.Equal(contents[2].Root.Cid, state.Sites.Current.GetServed(state.Sites.Current.Sites.Single().Id)!.Cid);
 
             Pinset.SystemRecords.OwnerUsage GetBobs() => state.Owners.GetUsage(Bob.User);
         }
+    }
 
-        static async Task<Api.HandOverResponse> HandOverAsync(Machine machine) =>
-            await new Api.HandoverService.HandoverServiceClient(machine.Process!.Channel)
-                .HandOverAsync(new() { Giver = Alice.User, Receiver = Bob.User });
+    /// <summary>
+    /// Alice keeps the subject for good, and Bob for an hour. One peer gives her pins to Bob while another gives his to Ann, which rewrites
+    /// his request with its old expiry. The subject must outlast that hour.
+    /// </summary>
+    private async Task HandOverTwiceAsync(bool isPartitioned)
+    {
+        var (near, far) = (cluster.Machines[0], cluster.Machines[2]);
+        await AddUsersAsync(Alice, Ann);
+        Subject.IsPublished = true;
+        await PinAsUserAsync(Alice, Subject, copies: 2);
+        var brief = Copies(1) with { ExpireAt = GoTime.FromDateTimeOffset(Peer.Clock.GetUtcNow().AddHours(1)) };
+        await Peer.Get<PinOperations>().PinAsync(PinScope.FromCaller(Bob), Pin.WithOptions(Subject.Root.Cid, brief), default);
+        await PassAsync(60);
+        Subject.IsPublished = false;
+
+        if (isPartitioned)
+        {
+            far.Side = 1;
+            await HandOverAsync(near, caller: Operator);
+            await PassAsync(60);
+
+            // Further writes make those of the far side the higher ones, which win.
+            var users = far.Process!.Get<UserAdministration>();
+            for (var limit = 1; limit < 10; limit++)
+                await users.UpdateUserAsync(Operator, new() { Name = Ann.User, Limits = new() { MaxPins = limit } }, default);
+            await HandOverAsync(far, Bob, Ann, Operator);
+            far.Side = 0;
+        }
+        else
+        {
+            var errors = await Task.WhenAll(
+                Record.ExceptionAsync(() => HandOverAsync(near)), Record.ExceptionAsync(() => HandOverAsync(far, Bob, Ann)));
+            Assert.Contains(errors, error => error is RpcException refusal && refusal.Status.Detail.Contains("another handover"));
+            await HandOverAsync(near);
+            await HandOverAsync(far, Bob, Ann);
+            Assert.Equal(1, far.Replica!.State.Owners.GetUsage(Ann.User).Pins);
+        }
+
+        await PassDaysAsync();
+        Assert.Equal(2, cluster.Machines.Count(machine => machine.Repo.Keeps(Subject)));
+        Assert.All(cluster.Machines, machine => Assert.True(machine.Replica!.State.Contains(Subject.Root.Cid)));
+    }
+
+    /// <summary>
+    /// Alice is suspended and her pins are handed over while a peer is cut off, through which her key goes on pinning and unpinning. Bob
+    /// must lose nothing, every peer must know the key, and the late pin must not fall to a namesake.
+    /// </summary>
+    private async Task HandOverWhileSuspendedAsync()
+    {
+        var (parted, late) = (cluster.Machines[2], cluster.Contents[1]);
+        await AddUsersAsync(Alice);
+        var (users, key) = (Peer.Get<UserAdministration>(), await CreateKeyAsync(Alice));
+        Subject.IsPublished = late.IsPublished = true;
+        await PinAsUserAsync(Alice, Subject, copies: 2);
+        await PassAsync(60);
+        Subject.IsPublished = false;
+
+        parted.Side = 1;
+        await Peer.Get<Suspender>().SuspendAsync(Operator, new() { Name = Alice.User, Force = true }, default);
+        Assert.Equal(1, (await HandOverAsync(Peer.Machine, caller: Operator)).After.UsedPins);
+        await users.DeleteUserAsync(Operator, new() { Name = Alice.User }, default);
+        var (pins, scope) = (parted.Process!.Get<PinOperations>(), PinScope.FromCaller(new(Alice) { KeyId = key }));
+        await pins.UnpinAsync(scope, Subject.Root.Cid, default);
+        await pins.PinAsync(scope, Pin.WithOptions(late.Root.Cid, Copies(1)), default);
+        parted.Side = 0;
+        await UntilAsync(() => cluster.Machines.TrueForAll(machine => machine.Replica!.State.Owners.GetUsage(Alice.User).Pins == 1));
+
+        foreach (var machine in cluster.Machines)
+        {
+            var request = new Api.ListEventsRequest { Types_ = { EventTypes.RequestAdded }, Cid = late.CidText };
+            var events = await new Api.EventService.EventServiceClient(machine.Process!.Channel).ListEventsAsync(request);
+            Assert.Equal(key, Assert.Single(events.Events).AuthorKeyId);
+        }
+
+        await Assert.ThrowsAsync<ClusterException>(() => users.CreateUserAsync(Operator, new() { Name = Alice.User }, default));
+        Assert.Equal(2, (await HandOverAsync(parted, caller: Operator)).After.UsedPins);
+        await PassDaysAsync();
+        Assert.Equal(2, cluster.Machines.Count(machine => machine.Repo.Keeps(Subject)));
+        Assert.All(cluster.Machines, machine => Assert.Equal(2, machine.Replica!.State.Owners.GetUsage(Bob.User).Pins));
+    }
+
+    /// <summary>A peer that was down first sees a young request as Bob's, whose fetch timeout must not end it.</summary>
+    private async Task HandOverUnfoundFetchAsync()
+    {
+        var late = cluster.Machines[2];
+        await AddUsersAsync(Alice);
+        var limits = new Api.UserLimits { FetchTimeout = new() { Seconds = 5 } };
+        await Peer.Get<UserAdministration>().UpdateUserAsync(Operator, new() { Name = Bob.User, Limits = limits }, default);
+        await PassAsync(5);
+
+        late.Side = 1;
+        await PassAsync(60);
+        await PinAsUserAsync(Alice, Subject, copies: 2);
+        await HandOverAsync(Peer.Machine);
+        late.Side = 0;
+        await PassAsync(200);
+        Subject.IsPublished = true;
+
+        await PassDaysAsync();
+        Assert.Equal(2, cluster.Machines.Count(machine => machine.Repo.Keeps(Subject)));
+    }
+
+    /// <summary>Hands Alice's content to Bob, unless other users are given.</summary>
+    private static async Task<Api.HandOverResponse> HandOverAsync(
+        Machine machine, V1.Caller? giver = null, V1.Caller? receiver = null, V1.Caller? caller = null) =>
+        await new Api.HandoverService.HandoverServiceClient(machine.Process!.Channel).HandOverAsync(
+            new() { Giver = (giver ?? Alice).User, Receiver = (receiver ?? Bob).User },
+            caller is null ? [] : [CallerHeader.Create(caller)]);
+
+    private async Task AddUsersAsync(params V1.Caller[] users)
+    {
+        foreach (var user in users)
+            await Peer.Get<UserAdministration>().CreateUserAsync(Operator, new() { Name = user.User }, default);
     }
 
     /// <summary>Gives Alice the subject, a folder, a site, and a content of which Bob has one copy for an hour.</summary>

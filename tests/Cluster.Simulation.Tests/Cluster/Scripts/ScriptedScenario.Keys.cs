@@ -7,26 +7,99 @@ namespace Cluster.Simulation.Tests.Clusters;
 // Changes of users and keys that race with each other.
 internal sealed partial class ScriptedScenario
 {
+    /// <summary>An administrator with a password, who needs no other peer.</summary>
+    private static readonly V1.Caller Operator = new() { User = "operator" };
+
     private async Task ChangeKeysInPartitionAsync()
     {
-        // A caller with a password needs no other peer.
         var (near, far) = (Peer.Get<UserAdministration>(), cluster.Machines[^1].Process!.Get<UserAdministration>());
-        var admin = new V1.Caller { User = "operator" };
-        var stolen = (await near.CreateKeyAsync(admin, new() { User = Bob.User }, default)).Key.Id;
+        var stolen = (await near.CreateKeyAsync(Operator, new() { User = Bob.User }, default)).Key.Id;
         await UntilAsync(() => cluster.Machines.TrueForAll(machine => machine.Replica!.State.Access.Current.Keys.Count == 1));
         cluster.Machines[2..].ForEach(machine => machine.Side = 1);
 
-        await near.RevokeKeyAsync(admin, stolen, default);
+        await near.RevokeKeyAsync(Operator, stolen, default);
         var suspender = Peer.Get<Suspender>();
-        await Assert.ThrowsAsync<ClusterException>(() => suspender.SuspendAsync(admin, new() { Name = Bob.User }, default));
-        var suspended = await suspender.SuspendAsync(admin, new() { Name = Bob.User, Force = true }, default);
+        await Assert.ThrowsAsync<ClusterException>(() => suspender.SuspendAsync(Operator, new() { Name = Bob.User }, default));
+        var suspended = await suspender.SuspendAsync(Operator, new() { Name = Bob.User, Force = true }, default);
         Assert.Equal(2, suspended.UnconfirmedPeers.Count);
         await far.RotateKeyAsync(new(Bob) { KeyId = stolen }, string.Empty, default);
-        await far.UpdateUserAsync(admin, new() { Name = Bob.User, Limits = new() { MaxPins = 7 } }, default);
+        await far.UpdateUserAsync(Operator, new() { Name = Bob.User, Limits = new() { MaxPins = 7 } }, default);
         cluster.Machines.ForEach(machine => machine.Side = 0);
 
         await UntilAsync(() => cluster.Machines.TrueForAll(machine =>
             machine.Replica!.State.Access.Current is { VoidKeys.Count: 1, Keys.Count: 0, IsClosed: true } access
             && access.Users[Bob.User] is { MaxPins: 7, Suspended: not null }));
+    }
+
+    /// <summary>
+    /// Two peers miss a suspension. They restart together and find each other at once, but reach the third only some seconds later. The
+    /// first list that their gateways get must have the suspension all the same, and a peer that stays alone must get a list too.
+    /// </summary>
+    private async Task RestartAfterSuspensionAsync()
+    {
+        var absent = cluster.Machines[1..];
+        await CreateKeyAsync(Bob);
+        absent.ForEach(machine => machine.KillPeer());
+        await PassAsync(60);
+        var suspender = Peer.Get<Suspender>();
+        await Assert.ThrowsAsync<ClusterException>(() => suspender.SuspendAsync(Operator, new() { Name = Bob.User }, default));
+        await suspender.SuspendAsync(Operator, new() { Name = Bob.User, Force = true }, default);
+
+        absent.ForEach(machine => machine.Side = 1);
+        absent.ForEach(machine => machine.StartPeer());
+        var lists = Task.WhenAll(absent.Select(IsSuspendedAtFirstAsync));
+        await PassAsync(4);
+        absent.ForEach(machine => machine.Side = 0);
+        Assert.All(await lists, Assert.True);
+
+        cluster.Machines.ForEach(machine => machine.KillPeer());
+        await PassAsync(5);
+        absent[0].StartPeer();
+        var started = cluster.Scheduler.Now;
+        Assert.True(await IsSuspendedAtFirstAsync(absent[0]));
+        Assert.InRange(cluster.Scheduler.Now - started, TimeSpan.Zero, TimeSpan.FromSeconds(15));
+
+        static async Task<bool> IsSuspendedAtFirstAsync(Machine machine)
+        {
+            using var watch = new V1.AccessService.AccessServiceClient(machine.Process!.Channel).WatchAccess(new());
+            Assert.True(await watch.ResponseStream.MoveNext(default));
+            return watch.ResponseStream.Current.Grants.Single().Suspended;
+        }
+    }
+
+    /// <summary>A member of v1.1.6 checks no keys, so a suspension needs force. It delays no restart, and makes no handover.</summary>
+    private async Task SuspendBesideOlderMemberAsync()
+    {
+        var (restarted, older) = (cluster.Machines[1], cluster.Machines[2]);
+        await AddUsersAsync(Alice);
+        await CreateKeyAsync(Alice);
+        Subject.IsPublished = true;
+        await PinAsUserAsync(Alice, Subject, copies: 2);
+        await PinAsUserAsync(Bob, Subject, copies: 1);
+        await PassAsync(60);
+        older.LacksProtocols = true;
+
+        var suspender = Peer.Get<Suspender>();
+        await Assert.ThrowsAsync<ClusterException>(() => suspender.SuspendAsync(Operator, new() { Name = Alice.User }, default));
+        var forced = await suspender.SuspendAsync(Operator, new() { Name = Alice.User, Force = true }, default);
+        Assert.Equal([$"{older.Id}"], forced.UnconfirmedPeers);
+        Assert.True(await HandOverAsync(Peer.Machine, caller: Operator) is { After.UsedPins: 1, Warnings.Count: 0 });
+
+        restarted.KillPeer();
+        await PassAsync(5);
+        restarted.StartPeer();
+        var started = cluster.Scheduler.Now;
+        await restarted.Process!.Get<KeyCatchUp>().RunAsync(default);
+        Assert.InRange(cluster.Scheduler.Now - started, TimeSpan.Zero, TimeSpan.FromSeconds(5));
+        await PassAsync(120);
+        Assert.Equal(2, cluster.Machines.Count(machine => machine.Repo.Keeps(Subject)));
+    }
+
+    /// <summary>Returns the ID of a new key when every peer has it.</summary>
+    private async Task<string> CreateKeyAsync(V1.Caller user)
+    {
+        var id = (await Peer.Get<UserAdministration>().CreateKeyAsync(Operator, new() { User = user.User }, default)).Key.Id;
+        await UntilAsync(() => cluster.Machines.TrueForAll(machine => machine.Replica!.State.Access.Current.FindKey(id) is not null));
+        return id;
     }
 }

@@ -61,7 +61,8 @@ internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte
     public void Apply(RequestChange change, DateTimeOffset now, bool isNewContent)
     {
         var (before, after) = change;
-        var continues = before is not null && after is not null && before.Owner == after.Owner && before.HeldCid == after.HeldCid;
+        var continues = before is not null && after is not null && before.Owner == after.Owner && before.HeldCid == after.HeldCid
+            && (before.IsHandedOver || !after.IsHandedOver);
         if (before is { Owner.Length: > 0 })
         {
             WriteRows(before, -1, isNewContent);
@@ -77,7 +78,7 @@ internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte
         WriteRows(after, 1, isNewContent);
 
         // The limits of a user do not end a fetch that was handed over to it.
-        var isNew = now.ToUnixTimeSeconds() - after.Id.Created.UnixSeconds < MaxNewSeconds && (before ?? after).Owner == after.Owner;
+        var isNew = now.ToUnixTimeSeconds() - after.Id.Created.UnixSeconds < MaxNewSeconds && !after.IsHandedOver;
         if (continues || after.Failure.Length > 0 || getTally(after.Cid).IsSizeFinal)
             return;
 
@@ -139,7 +140,7 @@ internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte
 
     /// <summary>A restored request returns with its ID, and may have had a copy before its removal.</summary>
     private bool IsOriginal(PinningRequest request, string? author) =>
-        author == request.Owner && !RequestHistory.Contains(database, request);
+        author == request.Owner && !request.IsHandedOver && !RequestHistory.Contains(database, request);
 
     /// <summary>Adds (1) or removes (-1) a request.</summary>
     private void WriteRows(PinningRequest request, int change, bool isNewContent)

@@ -7,4 +7,7 @@ internal readonly record struct RequestChange(PinningRequest? Before, PinningReq
 {
     /// <summary>The user who wrote or removed the request, if one did.</summary>
     public string? Author { get; init; }
+
+    /// <summary>The ID of the key that the author used, if there was one.</summary>
+    public string? KeyId { get; init; }
 }

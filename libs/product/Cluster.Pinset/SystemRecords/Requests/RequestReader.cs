@@ -1,3 +1,4 @@
+using System.Text;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Claims;
@@ -11,6 +12,8 @@ namespace Cluster.Pinset.SystemRecords;
 /// <summary>The requests of the Pinning Service API in a snapshot.</summary>
 public readonly struct RequestReader(StateSnapshot snapshot)
 {
+    private static readonly byte[] MarkKey = Encoding.UTF8.GetBytes(RequestedContent.Key);
+
     /// <summary>Numbers of the requests.</summary>
     public RequestTotals Totals => RequestTotals.Read(Database, Generation, Native);
 
@@ -48,6 +51,18 @@ public readonly struct RequestReader(StateSnapshot snapshot)
 
     /// <summary>Returns the time at which the last claim for a pin of the pinset expires; zero for never.</summary>
     public GoTime GetExpiry(Pin pin) => RequestedContent.IsMarked(pin) ? ClaimRule.GetExpiry(pin, ListAll(pin.Cid)) : pin.Options.ExpireAt;
+
+    /// <summary>
+    /// Returns a pin of the pinset as clients see it, with the result of <see cref="GetExpiry"/>. It must never be replicated, because an
+    /// older peer would remove it at that time even if a request has been extended.
+    /// </summary>
+    public Pin ShowExpiry(Pin pin) => pin with { Options = pin.Options with { ExpireAt = GetExpiry(pin) } };
+
+    /// <summary>Does the same for a record. One that no request keeps is not parsed.</summary>
+    public ReadOnlySpan<byte> ShowExpiry(ReadOnlySpan<byte> record) =>
+        record.IndexOf(MarkKey) >= 0 && ShowExpiry(PinRecord.Read(record)) is { Options.HasExpiry: true } pin
+            ? PinRecord.ToBytes(pin)
+            : record;
 
     /// <summary>Lists the hidden requests that have this <see cref="PinningRequest.Parent"/>.</summary>
     public IEnumerable<PinningRequest> ListChildren(Cid parent) => Read(new KeyBuilder().BeginParent(Generation, parent).Span.ToArray());

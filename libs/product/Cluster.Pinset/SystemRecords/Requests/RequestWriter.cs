@@ -102,7 +102,8 @@ public sealed class RequestWriter : ISystemRecordWriter
         if (change.After is { } replaced)
             WriteRows(replaced, null);
         WriteRows(request, PinRecord.ToBytes(entry));
-        _changes[request.Id] = change with { After = request, Author = entry.Author.Length > 0 ? entry.Author : null };
+        var author = entry.Author.Length > 0 ? entry.Author : null;
+        _changes[request.Id] = change with { After = request, Author = author, KeyId = _transaction.KeyId };
         if (change.After is { } earlier && earlier.HeldCid != request.HeldCid)
             RecomputePin(earlier.HeldCid);
         RecomputePin(request.HeldCid);
@@ -116,7 +117,7 @@ public sealed class RequestWriter : ISystemRecordWriter
         if (!PinningRequestId.TryFromEntry(entry.Bytes, out var id) || GetChange(id) is not { After: { } request } change)
             return false;
         WriteRows(request, null);
-        _changes[id] = change with { After = null, Author = remover };
+        _changes[id] = change with { After = null, Author = remover, KeyId = _transaction.KeyId };
         RecomputePin(request.HeldCid);
         return true;
     }

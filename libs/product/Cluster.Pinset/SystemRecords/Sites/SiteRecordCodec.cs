@@ -50,6 +50,7 @@ public static class SiteRecordCodec
             ("restored", version.RestoredNumber),
             .. OmitEmpty(
                 ("short", version.ShortNumber > 0 ? version.ShortNumber.ToString(CultureInfo.InvariantCulture) : ""),
+                ("authorkey", version.AuthorKeyId),
                 ("rolledback", version.RolledBackNumbers),
                 ("previewname", version.PreviewName),
                 ("message", version.Message),
@@ -93,6 +94,7 @@ public static class SiteRecordCodec
             ? new SiteVersion(id, site, number, cid)
             {
                 Author = ReadText(pin, "author"),
+                AuthorKeyId = ReadText(pin, "authorkey"),
                 HadCopies = ReadText(pin, "live") == "1",
                 RestoredNumber = ReadNumber(pin, "restored", 0, MaxMilliseconds) ?? 0,
                 ShortNumber = (int)(ReadNumber(pin, "short", 1, int.MaxValue - 1) ?? 0),

@@ -19,6 +19,9 @@ public sealed record SiteVersion(PinningRequestId Id, Guid SiteId, long Number, 
     /// <summary>The user who published it; empty if there is none.</summary>
     public string Author { get; init; } = string.Empty;
 
+    /// <summary>The ID of the key that the author used; empty if there is none.</summary>
+    public string AuthorKeyId { get; init; } = string.Empty;
+
     /// <summary>The publisher's note about it; empty if there is none.</summary>
     public string Message { get; init; } = string.Empty;
 

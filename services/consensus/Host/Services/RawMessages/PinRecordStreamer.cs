@@ -19,6 +19,7 @@ internal static class PinRecordStreamer
     internal static async Task WriteAsync(
         StateSnapshot snapshot,
         PinFilter filter,
+        bool showsExpiry,
         Action<RawMessage, StateSnapshot> finish,
         IServerStreamWriter<RawMessage> responses,
         CancellationToken cancellationToken)
@@ -26,7 +27,10 @@ internal static class PinRecordStreamer
         using var cursor = snapshot.List(filter);
         using var message = new RawMessage(MessageBytes + 4096);
         var size = FirstMessageBytes;
-        while (Fill(cursor, message, size))
+
+        // While no request has an expiry, every pin that requests keep lasts for good, and none of them need be read.
+        var expiries = showsExpiry && snapshot.Owned.ListExpiring().Any() ? snapshot : null;
+        while (Fill(cursor, expiries, message, size))
         {
             finish(message, snapshot);
             await responses.WriteAsync(message, cancellationToken);
@@ -35,10 +39,14 @@ internal static class PinRecordStreamer
         }
     }
 
-    private static bool Fill(PinCursor cursor, RawMessage message, int size)
+    private static bool Fill(PinCursor cursor, StateSnapshot? expiries, RawMessage message, int size)
     {
         while (message.Length < size && cursor.MoveNext())
-            message.Field(V1.StateListResponse.PinsFieldNumber, cursor.Record);
+        {
+            var record = expiries is null ? cursor.Record : expiries.Requests.ShowExpiry(cursor.Record);
+            message.Field(V1.StateListResponse.PinsFieldNumber, record);
+        }
+
         return message.Length > 0;
     }
 }

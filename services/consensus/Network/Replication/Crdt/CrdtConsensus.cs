@@ -6,6 +6,7 @@ using Cluster.Hosting.Workers;
 using Cluster.Model;
 using Cluster.Pinset;
 using Cluster.Pinset.CrdtStore;
+using Cluster.Pinset.Journal;
 using Cluster.Pinset.Transfer;
 using Ipld;
 using Libp2p;
@@ -228,7 +229,7 @@ public sealed partial class CrdtConsensus : IConsensus, ICrdtReplica
             throw new ClusterException(ClusterErrorKind.InvalidArgument, "bad pin object");
         var value = operation.Kind switch
         {
-            StateOperationKind.Pin => PinProtobuf.ToBytes(operation.Pin!),
+            StateOperationKind.Pin => KeyAttribution.AddToValue(PinProtobuf.ToBytes(operation.Pin!), operation.KeyId),
             StateOperationKind.Unpin or StateOperationKind.Settle or StateOperationKind.Reallocate or StateOperationKind.Hold
                 or StateOperationKind.Recompute or StateOperationKind.FailRequest or StateOperationKind.Expire => [],
             _ => throw OperationKinds.CreateUnknownError(operation.Kind),

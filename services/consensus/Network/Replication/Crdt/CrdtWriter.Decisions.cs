@@ -3,6 +3,7 @@ using Cluster.Model;
 using Cluster.Pinset;
 using Cluster.Pinset.Claims;
 using Cluster.Pinset.CrdtStore;
+using Cluster.Pinset.Journal;
 using Cluster.Pinset.SystemRecords;
 using Crdt;
 using Ipld;
@@ -28,6 +29,8 @@ internal sealed partial class CrdtWriter
         return MissingNodes.IsAnyAwaited(missing);
     }
 
+    private static string GetNote(StateOperation removal) => KeyAttribution.CreateNote(removal.Remover, removal.KeyId);
+
     /// <summary>Writes the holds into the open node, which has their requests. The pinset must show the merges already.</summary>
     private static void Hold(IReadOnlyList<CommitRequest> requests, LocalWrite write)
     {
@@ -39,15 +42,18 @@ internal sealed partial class CrdtWriter
                 written[cid] = (pin, IsPlain: pin is not null);
         }
 
-        foreach (var (_, cid, planned) in operations.Where(each => each is { Kind: StateOperationKind.Hold, OnlyRelabels: false }))
+        foreach (var hold in operations.Where(each => each is { Kind: StateOperationKind.Hold, OnlyRelabels: false }))
         {
+            var (_, cid, planned) = hold;
+
             // A node has one value for a key. An administrator's pin in it protects the request as well as a hold would.
             var (present, isPlain) = written.TryGetValue(cid, out var earlier) ? earlier : (write.Pins.Find(cid), false);
             if (isPlain)
                 continue;
             var pin = ClaimRule.Hold(present, planned!);
             written[cid] = (pin, IsPlain: false);
-            write.Automatic.Put(CrdtPinEntry.FromCid(cid), HoldCodec.Write(pin), write.Nodes);
+            var value = KeyAttribution.AddToValue(HoldCodec.Write(pin), pin.Author == planned!.Author ? hold.KeyId : null);
+            write.Automatic.Put(CrdtPinEntry.FromCid(cid), value, write.Nodes);
         }
     }
 
@@ -103,7 +109,7 @@ internal sealed partial class CrdtWriter
         }
         else
         {
-            write.Nodes.Remove(key, operation.Remover ?? string.Empty);
+            write.Nodes.Remove(key, GetNote(operation));
         }
     }
 

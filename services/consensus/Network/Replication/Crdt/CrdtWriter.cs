@@ -228,7 +228,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
                         automatic.Put(key, request.Values![i], nodes);
                         break;
                     case StateOperationKind.Unpin:
-                        automatic.Unpin(key, _core, nodes, request.Operations[i].Remover ?? string.Empty);
+                        automatic.Unpin(key, _core, nodes, GetNote(request.Operations[i]));
                         _removals.ApplyLocalRemoval(key, output.Changes);
                         break;
                     case StateOperationKind.Hold when !request.Operations[i].OnlyRelabels:

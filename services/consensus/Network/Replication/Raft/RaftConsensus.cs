@@ -127,7 +127,7 @@ public sealed class RaftConsensus : IConsensus
     {
         cancellationToken.ThrowIfCancellationRequested();
         operations = _gate.Admit(operations);
-        var values = RemoverMarks.Insert(operations).ConvertAll(ValueOf);
+        var values = OperationMarks.Insert(operations).ConvertAll(ValueOf);
 
         // From here on the operations will be written: a caller that goes away does not undo what was accepted.
         return new ValueTask<ulong>(_writer.CommitAsync(operations, values).WaitAsync(cancellationToken));

@@ -81,7 +81,7 @@ public sealed record RaftEntry(PeerId Origin, RaftWriteId Id, IReadOnlyList<Stat
             rest = rest[(4 + length)..];
         }
 
-        RemoverMarks.Resolve(operations);
+        OperationMarks.Resolve(operations);
         return new RaftEntry(origin, id, operations);
     }
 

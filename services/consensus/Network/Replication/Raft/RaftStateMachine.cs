@@ -103,6 +103,7 @@ internal sealed class RaftStateMachine
     /// <summary>Carries out one operation.</summary>
     internal static void Apply(PinTransaction transaction, StateOperation operation)
     {
+        transaction.KeyId = operation.KeyId;
         switch (operation.Kind)
         {
             case StateOperationKind.Pin:
@@ -113,6 +114,8 @@ internal sealed class RaftStateMachine
                 break;
             case StateOperationKind.Settle when !transaction.ComputesPins:
                 SettleWithoutClaims(transaction, operation);
+                break;
+            case StateOperationKind.Hold when operation.OnlyRelabels && transaction.Find(operation.Cid) is null:
                 break;
             case StateOperationKind.Hold when !transaction.ComputesPins:
                 transaction.Put(HoldRule.Merge(transaction.Find(operation.Cid), operation.Pin!));
