@@ -4,6 +4,7 @@ using Cluster.Connector.Clients;
 using Cluster.Connector.Deletion;
 using Cluster.Connector.Healing;
 using Cluster.Connector.HostedServices;
+using Cluster.Connector.Resuming;
 using Cluster.Connector.Services;
 using Cluster.Connector.Space;
 using Cluster.Connector.Stalls;
@@ -40,6 +41,7 @@ internal static class ConnectorRegistration
         {
             service.Services.AddSingleton(folder);
             service.AddCollector(folder, logger);
+            service.AddPinResumer(folder, options.PinTimeout, logger);
             options = options with { Signature = $"{Guid.NewGuid():N}" };
         }
 

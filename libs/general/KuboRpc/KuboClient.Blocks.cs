@@ -69,6 +69,13 @@ public sealed partial class KuboClient
     public async Task PutBlockAsync(KuboBlock block, CancellationToken cancellationToken = default) =>
         await PutBlocksAsync(new[] { block }.ToAsyncEnumerable(), cancellationToken).CountAsync(cancellationToken);
 
+    /// <summary>
+    /// Writes a node with a CID of version 1, and pins it recursively. Kubo does not look at the blocks below it, so the caller must know
+    /// that they are stored. Like an unpin, the request waits for the end of a garbage collection.
+    /// </summary>
+    public Task PutPinnedAsync(KuboBlock node, CancellationToken cancellationToken = default) =>
+        PutSingleAsync(node, BlockPutParameters.FromCid(node.Cid).PinnedTarget, _options.UnpinTimeout, cancellationToken);
+
     private async Task<int> PutOneAsync(PeekableBlockSource source, CancellationToken cancellationToken)
     {
         var block = source.Current;
@@ -131,10 +138,13 @@ public sealed partial class KuboClient
         && await source.PeekAsync(_options.BlockIdle)
         && format.IsCompatibleWith(BlockPutParameters.FromCid(source.Current.Cid));
 
-    private async Task PutSingleAsync(KuboBlock block, CancellationToken cancellationToken)
+    private Task PutSingleAsync(KuboBlock block, CancellationToken cancellationToken) =>
+        PutSingleAsync(block, BlockPutParameters.FromCid(block.Cid).SingleTarget, _options.RequestTimeout, cancellationToken);
+
+    private async Task PutSingleAsync(KuboBlock block, string target, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var limit = _transport.Limit(_options.RequestTimeout, cancellationToken);
-        using var answer = await _transport.PostAsync(BlockPutParameters.FromCid(block.Cid).SingleTarget, () => new MultipartBlockContent(block), limit);
+        using var limit = _transport.Limit(timeout, cancellationToken);
+        using var answer = await _transport.PostAsync(target, () => new MultipartBlockContent(block), limit);
         var pending = new UnacknowledgedBlocks();
         pending.Sent(block);
         await ReadAcknowledgementsAsync(answer, pending);

@@ -30,7 +30,30 @@ public sealed class ContentHealer(IBlockRepository repository, PinSuspender pins
 
     /// <summary>Heals a copy, and leaves out the blocks whose hashes count for a check.</summary>
     /// <inheritdoc cref="HealAsync(Cid, bool, CancellationToken)"/>
-    public async Task<string?> HealAsync(Cid root, bool direct, HashCheck check, CancellationToken cancellationToken)
+    public Task<string?> HealAsync(Cid root, bool direct, HashCheck check, CancellationToken cancellationToken) =>
+        HealAsync(root, new DamageWalker(check, root, direct), cancellationToken);
+
+    /// <summary>Heals one block of a pin that is still being fetched.</summary>
+    /// <returns>The reason why it is still damaged, or null.</returns>
+    public Task<string?> HealBlockAsync(Cid block, Cid pin, CancellationToken cancellationToken) =>
+        HealAsync(pin, new DamageWalker(repository, block, direct: true), cancellationToken);
+
+    /// <inheritdoc/>
+    public void Dispose() => _lock.Dispose();
+
+    private static async Task AttemptAsync(Task step, List<string> obstacles)
+    {
+        try
+        {
+            await step;
+        }
+        catch (Exception error) when (error is KuboException { IsDaemonAway: false } or IOException or UnauthorizedAccessException)
+        {
+            obstacles.Add(error.Message);
+        }
+    }
+
+    private async Task<string?> HealAsync(Cid root, DamageWalker damaged, CancellationToken cancellationToken)
     {
         await _lock.WaitAsync(cancellationToken);
         try
@@ -38,7 +61,7 @@ public sealed class ContentHealer(IBlockRepository repository, PinSuspender pins
             HashSet<Cid> handled = [root, .. pins.Pins.Select(pin => pin.Cid)];
             List<Cid> healed = [root];
             List<string> obstacles = [];
-            await AttemptAsync(HealBlocksAsync(root, new(check, root, direct), obstacles, cancellationToken), obstacles);
+            await AttemptAsync(HealBlocksAsync(root, damaged, obstacles, cancellationToken), obstacles);
 
             // A pin that shares a block may have further damage, with which it cannot be restored.
             while (pins.Pins.FirstOrDefault(pin => handled.Add(pin.Cid)) is { } other)
@@ -55,21 +78,6 @@ public sealed class ContentHealer(IBlockRepository repository, PinSuspender pins
         finally
         {
             _lock.Release();
-        }
-    }
-
-    /// <inheritdoc/>
-    public void Dispose() => _lock.Dispose();
-
-    private static async Task AttemptAsync(Task step, List<string> obstacles)
-    {
-        try
-        {
-            await step;
-        }
-        catch (Exception error) when (error is KuboException { IsDaemonAway: false } or IOException or UnauthorizedAccessException)
-        {
-            obstacles.Add(error.Message);
         }
     }
 

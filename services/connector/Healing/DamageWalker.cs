@@ -3,8 +3,8 @@ using Ipld;
 
 namespace Cluster.Connector.Healing;
 
-/// <summary>Finds the damaged blocks of a DAG one by one, and goes on below those that have been healed. Not thread-safe.</summary>
-public sealed class DamageWalker(HashCheck check, Cid root, bool direct)
+/// <summary>Finds the damaged blocks of a DAG by hashing it. Not thread-safe.</summary>
+public sealed class DamageWalker(HashCheck check, Cid root, bool direct) : IDamageWalker
 {
     private readonly Queue<Cid> _roots = new([root]);
     private IAsyncEnumerator<BlockDamage>? _walk;
@@ -15,7 +15,7 @@ public sealed class DamageWalker(HashCheck check, Cid root, bool direct)
     {
     }
 
-    /// <summary>Returns the next damaged block, without following its links; null at the end. All calls must have the same token.</summary>
+    /// <inheritdoc/>
     public async Task<BlockDamage?> FindNextAsync(CancellationToken cancellationToken)
     {
         while (_walk is null || !await _walk.MoveNextAsync())
@@ -28,7 +28,7 @@ public sealed class DamageWalker(HashCheck check, Cid root, bool direct)
         return _walk.Current;
     }
 
-    /// <summary>Returns the damage of one block. If it has none, as after healing, the walk will continue with its links.</summary>
+    /// <inheritdoc/>
     public async Task<BlockDamage?> VisitAsync(Cid cid, CancellationToken cancellationToken)
     {
         var damage = await check.RereadAsync(cid, cancellationToken);

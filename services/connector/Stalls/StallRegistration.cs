@@ -1,4 +1,5 @@
 using Cluster.Connector.Healing;
+using Cluster.Connector.Resuming;
 using Cluster.Connector.Space;
 using Cluster.Hosting;
 using Cluster.Model;
@@ -18,16 +19,21 @@ internal static class StallRegistration
             var (kubo, timeProvider) = (parts.GetRequiredService<KuboClient>(), parts.GetRequiredService<TimeProvider>());
             var stopping = parts.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
             var reconnector = mayConnect ? new SwarmReconnector(kubo, timeProvider, logger, stopping) : null;
-            return new StallRemedies(kubo, parts.GetRequiredService<IBlockRepository>(), consensus, reconnector, timeProvider, logger);
+            return new StallRemedies(kubo, parts.GetRequiredService<IBlockRepository>(), consensus, reconnector, timeProvider, logger)
+            {
+                Resumer = parts.GetService<PinResumer>(),
+            };
         });
-        service.Services.AddSingleton(parts => new StallGuard(
+        service.Services.AddSingleton(parts =>
             new MeasuredRepository(parts.GetRequiredService<KuboClient>(), parts.GetRequiredService<TimeProvider>(), Random.Shared, logger)
             {
                 Folders = MeasuredRepository.GetUsualFolders(service.Context),
                 CollectsGarbage = service.Configuration.Replicas.GcInterval > GoDuration.Zero,
                 Footprint = parts.GetService<Volunteering.RepositoryFootprint>(),
                 Trash = parts.GetService<Hosting.Stores.BlockTrash>(),
-            },
+            });
+        service.Services.AddSingleton(parts => new StallGuard(
+            parts.GetService<PinResumer>() ?? (IKuboRepository)parts.GetRequiredService<MeasuredRepository>(),
             parts.GetRequiredService<IStallRemedies>(),
             pinTimeout,
             parts.GetRequiredService<TimeProvider>()));

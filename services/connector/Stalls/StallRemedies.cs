@@ -1,4 +1,5 @@
 using Cluster.Connector.Healing;
+using Cluster.Connector.Resuming;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Clients;
@@ -23,13 +24,17 @@ internal sealed class StallRemedies(
     private readonly HolderService.HolderServiceClient _holders = new(consensus);
     private readonly SemaphoreSlim _batches = new(MaxConcurrentBatches);
 
+    /// <summary>Set beside the peer's own Kubo, where the missing blocks of a large pin are found without reading the others.</summary>
+    public PinResumer? Resumer { get; init; }
+
     public void RedialOrigins(KuboPinRequest request) => kubo.RedialOrigins(request);
 
     public async Task<Reconnection> ReconnectAsync(KuboPinRequest request, CancellationToken cancellationToken)
     {
         try
         {
-            if (await FindMissingAsync(CreateWalker(request), 1, cancellationToken) is not [var block])
+            using var resumed = Resumer?.TryBeginWalk(request);
+            if (await FindMissingAsync(ChooseWalker(request, resumed), 1, cancellationToken) is not [var block])
                 return Reconnection.NoHolder;
             using var deadline = new Deadline(SearchTimeout, timeProvider, cancellationToken);
             var search = new FindHolderRequest { Block = block.ToByteString(), Pin = request.Cid.ToByteString() };
@@ -51,7 +56,8 @@ internal sealed class StallRemedies(
 
     public async Task<bool> CopyAsync(KuboPinRequest request, Action<int> onReceived, CancellationToken cancellationToken)
     {
-        var walker = CreateWalker(request);
+        using var resumed = Resumer?.TryBeginWalk(request);
+        var walker = ChooseWalker(request, resumed);
         try
         {
             while (await FindMissingAsync(walker, MaxBatchBlocks, cancellationToken) is { Count: > 0 } missing)
@@ -80,7 +86,7 @@ internal sealed class StallRemedies(
     public void Dispose() => _batches.Dispose();
 
     // A corrupt block stalls no fetch, and is left to healing.
-    private static async Task<List<Cid>> FindMissingAsync(DamageWalker walker, int count, CancellationToken cancellationToken)
+    private static async Task<List<Cid>> FindMissingAsync(IDamageWalker walker, int count, CancellationToken cancellationToken)
     {
         List<Cid> missing = [];
         while (missing.Count < count && await walker.FindNextAsync(cancellationToken) is { } damage)
@@ -93,7 +99,7 @@ internal sealed class StallRemedies(
     }
 
     /// <summary>Continues the walk below the blocks that are stored now, and returns the others.</summary>
-    private static async Task<List<Cid>> VisitAsync(DamageWalker walker, List<Cid> blocks, CancellationToken cancellationToken)
+    private static async Task<List<Cid>> VisitAsync(IDamageWalker walker, List<Cid> blocks, CancellationToken cancellationToken)
     {
         List<Cid> left = [];
         foreach (var block in blocks)
@@ -105,7 +111,8 @@ internal sealed class StallRemedies(
         return left;
     }
 
-    private DamageWalker CreateWalker(KuboPinRequest request) => new(repository, request.Cid, direct: request.MaxDepth == 0);
+    private IDamageWalker ChooseWalker(KuboPinRequest request, IDamageWalker? resumed) =>
+        resumed ?? new DamageWalker(repository, request.Cid, direct: request.MaxDepth == 0);
 
     private async Task CopyBatchAsync(List<Cid> blocks, Cid pin, Action<int> onReceived, CancellationToken cancellationToken)
     {

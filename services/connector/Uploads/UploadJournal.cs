@@ -47,13 +47,15 @@ public sealed class UploadJournal : IDisposable
     }
 
     /// <summary>Adds an entry, unless there is one with its pin and root.</summary>
-    public bool TryAdd(UploadPin entry)
+    /// <param name="entry">The entry.</param>
+    /// <param name="syncs">Whether the entry of an anchor must survive a power cut, because its pin keeps very much.</param>
+    public bool TryAdd(UploadPin entry, bool syncs = false)
     {
         lock (_lock)
         {
             if (!TryIndex(entry))
                 return false;
-            _folder.Add(entry);
+            _folder.Add(entry, syncs);
             Added.Set();
             return true;
         }

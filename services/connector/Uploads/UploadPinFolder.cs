@@ -5,8 +5,8 @@ using DurableFiles;
 namespace Cluster.Connector.Uploads;
 
 /// <summary>
-/// The files of the journal. They are not synced, and errors are only logged: a lost entry leaves a pin behind, and costs no content.
-/// Not thread-safe.
+/// The files of the journal. They are synced only on request, and errors are only logged: a lost entry leaves a pin behind, and costs no
+/// content. Not thread-safe.
 /// </summary>
 /// <remarks>
 /// The tracker takes the pin of a root over within moments, so a new entry of a root gets a slot in the <see cref="UploadPinTable"/>. An
@@ -36,10 +36,10 @@ internal sealed class UploadPinFolder(string path, ILogger logger) : IDisposable
     }
 
     /// <summary>Writes a new entry.</summary>
-    public void Add(UploadPin entry) => Change(entry, () =>
+    public void Add(UploadPin entry, bool syncs = false) => Change(entry, () =>
     {
         if (entry.IsAnchor || !_table.TryAdd(entry))
-            WriteFile(entry);
+            WriteFile(entry, syncs);
     });
 
     /// <summary>Writes an entry that has changed.</summary>
@@ -62,10 +62,10 @@ internal sealed class UploadPinFolder(string path, ILogger logger) : IDisposable
     private string GetFile(UploadPin entry) =>
         Path.Combine(path, Convert.ToHexStringLower(SHA256.HashData([.. entry.Pin.Bytes, .. entry.Root.Bytes])) + ".json");
 
-    private void WriteFile(UploadPin entry)
+    private void WriteFile(UploadPin entry, bool syncs = false)
     {
         var draft = Path.Combine(Directory.CreateDirectory(path).FullName, "draft");
-        AtomicFile.Write(GetFile(entry), UploadPinCodec.Encode(entry), new() { TemporaryPath = draft, Syncs = false });
+        AtomicFile.Write(GetFile(entry), UploadPinCodec.Encode(entry), new() { TemporaryPath = draft, Syncs = syncs });
     }
 
     private void Change(UploadPin entry, Action change)

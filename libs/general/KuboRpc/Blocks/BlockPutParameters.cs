@@ -20,12 +20,17 @@ internal readonly record struct BlockPutParameters(string Codec, string Hash, in
     public bool IsCompatibleWith(BlockPutParameters other) => Hash == other.Hash && HashLength == other.HashLength;
 
     /// <summary>The request target of v1.1.6, for any number of parts.</summary>
-    public string StreamTarget => string.Create(
-        CultureInfo.InvariantCulture,
-        $"block/put?allow-big-block=true&cid-codec={JsonFields.Escape(Codec)}&mhlen={HashLength}&mhtype={JsonFields.Escape(Hash)}&pin=false");
+    public string StreamTarget => $"{Target}&pin=false";
+
+    /// <summary>The request target that also pins the block recursively, under a CID of version 1.</summary>
+    public string PinnedTarget => $"{Target}&pin=true";
 
     /// <summary>The request target that JS-IPFS supports, for one part.</summary>
     public string SingleTarget => string.Create(
         CultureInfo.InvariantCulture,
         $"block/put?format={JsonFields.Escape(Codec)}&version=1&mhtype={JsonFields.Escape(Hash)}&mhlen={HashLength}&pin=false");
+
+    private string Target => string.Create(
+        CultureInfo.InvariantCulture,
+        $"block/put?allow-big-block=true&cid-codec={JsonFields.Escape(Codec)}&mhlen={HashLength}&mhtype={JsonFields.Escape(Hash)}");
 }
