@@ -111,6 +111,7 @@ internal sealed partial class SimConnector : IKuboRepository
 
         var (content, start) = (Find(request.Cid), process.Clock.GetTimestamp());
         var (blocks, fetched) = (request.MaxDepth == 0 ? [content.Root] : content.Blocks, new List<SimBlock>());
+        CheckContinuedFetch(request, content);
 
         for (var received = 2; content.IsEndless && !request.IsBatchOnly; received++)
         {
@@ -136,8 +137,8 @@ internal sealed partial class SimConnector : IKuboRepository
             await Task.Delay(_machine.ExtraFetchTime, process.Clock, cancellationToken);
             await SearchAsync(content, missing, cancellationToken);
 
-            // The bytes of an unfinished fetch count against a quota.
-            if (!_cluster.HasLimits || !ReachRepo().Has(missing))
+            // The bytes of an unfinished fetch count against a quota, and its blocks decide whether it is continued.
+            if (!(_cluster.HasLimits || ContinuesFetches) || !ReachRepo().Has(missing))
                 continue;
             fetched.Add(missing);
             progress?.Report(new KuboPinProgress(fetched.Count, fetched.Sum(block => block.Size)));

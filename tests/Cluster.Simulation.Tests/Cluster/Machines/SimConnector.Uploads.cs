@@ -21,17 +21,20 @@ internal sealed partial class SimConnector
 
     public UploadRecords Records { get; } = OpenRecords(process);
 
+    private Deleter Deleter => field ??= new(this, Index, Records, new(), process.Clock, new SimLogger(process))
+    {
+        OwnKubo = _cluster.Has(RunFeature.OwnKubo) ? this : null,
+        Garbage = new(TimeSpan.FromMinutes(5), process.Clock),
+    };
+
     private PinKeeper Keeper => field ??= new(
         this,
         Records,
-        new Deleter(this, Index, Records, new(), process.Clock, new SimLogger(process))
-        {
-            OwnKubo = _cluster.Has(RunFeature.OwnKubo) ? this : null,
-            Garbage = new(TimeSpan.FromMinutes(5), process.Clock),
-        },
+        Deleter,
         new PinsetClient(process.CreateGatewayChannel(), process.CreateGatewayChannel(), process.Clock, new SimLogger(process)),
         process.Clock,
-        new SimLogger(process));
+        new SimLogger(process),
+        CreateResumer());
 
     private UploadImporter Importer => field ??= new(
         this,

@@ -63,6 +63,7 @@ public enum Script
     TableOfBlocksIsLost,
     SharedBlockRots,
     OldTableOfBlocksReturns,
+    FetchOutlastsRestarts,
     FollowerHasGapOfLostPeer,
     PinMovesDuringStopCheck,
     SiteIsInSharedGap,

@@ -69,6 +69,25 @@ internal sealed partial class ScriptedScenario
         }
     }
 
+    /// <summary>The peer dies after the first leaf, and again beside the anchor. It then loses a block whose row stays.</summary>
+    private async Task FetchAcrossRestartsAsync()
+    {
+        var repo = TableHolder.Repo;
+        (Subject.IsPublished, TableHolder.HasScriptedTable, TableHolder.ExtraFetchTime) = (true, true, TimeSpan.FromSeconds(2));
+        await PutAsync(CreatePin(Subject, TableHolder));
+        await UntilAsync(() => repo.Has(Subject.Leaf));
+        TableHolder.KillPeer();
+        await PassAsync(1);
+        TableHolder.StartPeer();
+        await UntilAsync(() => repo.Anchors.Count > 0);
+        Assert.Empty(repo.Pins);
+
+        await CrashTableHolderAsync(() => repo.Delete(Subject.Leaf));
+
+        await UntilAsync(() => repo.Keeps(Subject) && repo.Anchors.Count == 0);
+        Assert.Equal(2, repo.Nodes.Count);
+    }
+
     private async Task HoldAsync(Content content)
     {
         TableHolder.HasScriptedTable = true;

@@ -50,6 +50,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             or Script.VolunteerMissesUpdates => [RunFeature.Volunteers],
         Script.DeltaHasRuledBase or Script.RestoreSpreadsRuledPin => [RunFeature.Rules],
         Script.QuotaHoldsWhileMemberIsOff => [RunFeature.Limits],
+        Script.FetchOutlastsRestarts => [RunFeature.OwnKubo, RunFeature.Versions],
         _ => [],
     };
 
@@ -163,6 +164,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.TableOfBlocksIsLost => LoseTableAsync(),
             Script.SharedBlockRots => RotSharedBlockAsync(restoresTable: false),
             Script.OldTableOfBlocksReturns => RotSharedBlockAsync(restoresTable: true),
+            Script.FetchOutlastsRestarts => FetchAcrossRestartsAsync(),
             Script.FollowerHasGapOfLostPeer => LeaveGapOnFollowerAsync(),
             Script.PinMovesDuringStopCheck => MoveDuringStopCheckAsync(),
             Script.SiteIsInSharedGap => KeepVersionWithoutSiteAsync(),
