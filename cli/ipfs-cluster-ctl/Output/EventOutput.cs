@@ -1,6 +1,7 @@
 using System.Globalization;
 using Cluster.CommandLine;
 using Cluster.Contracts.Api.V1;
+using Google.Protobuf.Collections;
 
 namespace Cluster.Ctl.Output;
 
@@ -35,7 +36,7 @@ internal static class EventOutput
         $"{webhook.DeliveredCount} delivered, {webhook.QueuedCount} queued, {webhook.AbandonedCount} given up",
         webhook.LastError);
 
-    private static string FormatPeers(string preposition, IReadOnlyCollection<PeerName> peers) =>
+    private static string FormatPeers(string preposition, RepeatedField<PeerName> peers) =>
         peers.Count == 0 ? "" : $"{preposition} {string.Join(", ", peers.Select(peer => peer.Name.Length > 0 ? peer.Name : peer.Id))}";
 
     private static string FormatSettings(Event message) => string.Join(
