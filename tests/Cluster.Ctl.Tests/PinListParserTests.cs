@@ -88,6 +88,12 @@ public sealed class PinListParserTests
         Assert.Equal(new PinListItem(1, A, name, isDirect), PinListParser.Parse(text, format)[0]);
 
     [Theory]
+    [InlineData($"{A}/a.txt\tMy notes")]
+    [InlineData($"https://example.org/ipfs/{A}/a.txt My notes")]
+    public void A_name_may_follow_a_path_whose_end_is_clear(string text) =>
+        Assert.Equal(new PinListItem(1, $"/ipfs/{A}/a.txt", "My notes", null), Assert.Single(PinListParser.Parse(text)));
+
+    [Theory]
     [InlineData($"Qmbroken\n{A}", "line 1: \"Qmbroken\" is neither")]
     [InlineData($"{A},{B}", "line 1: it is unclear")]
     [InlineData($"{A}\n/ipfs/{A}/my file", "line 2: it is unclear")]

@@ -94,13 +94,27 @@ public sealed class SiteCommandTests : IDisposable
         await File.WriteAllTextAsync(Path.Combine(_folder, "index.html"), "text");
         await using var peer = new StubPeer(
             Json("""{"name":"docs","id":"1a","replicationMin":2,"replicationMax":3,"style":2,"upload":{"name":"announced","ttl":"60s"}}"""),
+            Json("{}"),
             Stream([Added("site")]),
             Version("PREVIEW", """ "url":"http://docs--a.localhost/", "unchanged":true, """));
         var result = await CtlResult.OfAsync("-l", peer.Host, "sites", "publish", "--preview", "-m", "New prices", "docs", _folder);
         Assert.Equal((0, $"Version 7 of docs is a preview: {Cid}\nhttp://docs--a.localhost/\n"), (result.Exit, result.Output));
         Assert.Contains("no version was added", result.Error);
-        Assert.Contains("name=announced", peer.Requests.ElementAt(1));
-        Assert.Contains("\"preview\": true, \"message\": \"New prices\"", peer.Requests.ElementAt(2));
+        Assert.Contains("name=announced", peer.Requests.ElementAt(2));
+        Assert.Contains("\"preview\": true, \"message\": \"New prices\"", peer.Requests.ElementAt(3));
+    }
+
+    [Theory]
+    [InlineData("a message has at most 2000 characters", false)]
+    [InlineData("validateOnly: unknown field; known are: name", true)]
+    public async Task A_message_is_checked_before_the_upload_unless_the_peer_is_older(string error, bool isOlder)
+    {
+        await File.WriteAllTextAsync(Path.Combine(_folder, "index.html"), "text");
+        var refusal = Json($$"""{"code":400,"message":"{{error}}"}""", 400);
+        await using var peer = new StubPeer(Json(Site), refusal, Stream([Added("site")]), Version("LIVE", """ "served":true, """));
+        var result = await CtlResult.OfAsync("-l", peer.Host, "sites", "publish", "-m", "New prices", "docs", _folder);
+        Assert.Equal((isOlder, isOlder ? 4 : 2), (result.Exit == 0, peer.Requests.Count));
+        Assert.Contains("\"validateOnly\": true", peer.Requests.ElementAt(1));
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using Cluster.Hosting.Clients;
 using Cluster.Hosting.PublicApi;
 using Cluster.Hosting.Workers;
 using Grpc.Core;
+using PinResult = Cluster.Contracts.Api.V1.PinResult;
 
 namespace Cluster.Consensus;
 
@@ -61,6 +62,21 @@ internal sealed class ApiSteps(TimeProvider timeProvider, ILogger logger)
             {
                 await Task.Delay(RetryDelay, timeProvider, context.CancellationToken);
             }
+        }
+    }
+
+    /// <summary>Checks one CID of a batch that changes nothing. A refusal becomes the error of that item.</summary>
+    public PinResult CheckItem(string cid, Func<Ipld.Cid, PinResult> check)
+    {
+        try
+        {
+            var result = check(ApiFields.ParseCid(cid, "cids").ToCid());
+            result.Cid = cid;
+            return result;
+        }
+        catch (Exception error) when (error is ClusterException or RpcException)
+        {
+            return new() { Cid = cid, Error = ApiStatus.ToPinError(Translate(error)) };
         }
     }
 

@@ -13,6 +13,9 @@ internal sealed class UploadMeter(string user, long remainingBytes, ConcurrentDi
     private readonly Dictionary<int, long> _sizes = [];
     private long _reserved;
 
+    /// <summary>The error of a limit that the user has reached already; null if there is none.</summary>
+    public Contracts.V1.ItemError? FullQuota { get; init; }
+
     /// <summary>Whether the user has a quota of bytes.</summary>
     public bool IsLimited => remainingBytes < long.MaxValue;
 
@@ -23,9 +26,11 @@ internal sealed class UploadMeter(string user, long remainingBytes, ConcurrentDi
         _sizes[root] = GetSize(root) + bytes;
         if (Reserve(bytes) > remainingBytes)
         {
-            var text = $"{Denials.QuotaExceeded}the upload does not fit into the quota of {user}: "
-                + "upload less, remove pins or old versions of sites ('sites drop'), or ask an administrator for more";
-            throw new Status(StatusCode.PermissionDenied, text).ToException(ErrorCause.QuotaExceeded);
+            var text = $"{Denials.QuotaExceeded}the upload does not fit into the {SizeText.Format(remainingBytes)} "
+                + $"that {user} may store: upload less, remove pins or old versions of sites ('sites drop'), "
+                + "or ask an administrator for more";
+            throw FullQuota?.ToException() ?? new Status(StatusCode.PermissionDenied, text).ToException(ErrorCause.QuotaExceeded)
+                .WithFacts(Quotas.CreateFacts(user, Quotas.Bytes, remainingBytes));
         }
     }
 

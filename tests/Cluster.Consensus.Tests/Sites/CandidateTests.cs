@@ -209,11 +209,11 @@ public sealed class CandidateTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("a\u001bb", 1)]
-    [InlineData("a", 2001)]
-    public Task A_message_is_short_and_has_no_control_characters(string text, int times) => AssertFailsAsync(
+    [InlineData("a\u001bb", 1, "control characters")]
+    [InlineData("a", 2001, "at most 2000 characters, and this one has 2001")]
+    public Task A_message_is_short_and_has_no_control_characters(string text, int times, string error) => AssertFailsAsync(
         ClusterErrorKind.InvalidArgument,
-        "2000 characters",
+        error,
         _peer.PublishAsync(new VersionDraft(TestPeer.Cid(2)) { Message = string.Concat(Enumerable.Repeat(text, times)) }));
 
     [Fact]

@@ -40,7 +40,9 @@ async function callPins(call, each) {
   await call('GetUploadProgress', { id: 'unknown' });
   await call('DiscardUpload', { id: 'unknown' }, FAILS);
   await each('ListDirectory GetPin RetryPin DeletePin GetRemovedPin RestorePin', { cid });
-  await each('BatchGetPinStatuses BatchRetryPins BatchWaitPins BatchDeletePins BatchRestorePins BatchDeletePins', { cids: [cid] });
+  await call('BatchUpdatePins', { requests: [{ cid, options: { name: 'renamed' } }] });
+  await each('BatchGetPinStatuses BatchRetryPins BatchWaitPins BatchCheckUnpins BatchDeletePins', { cids: [cid] });
+  await each('BatchCheckRestores BatchRestorePins BatchDeletePins', { cids: [cid] });
   await each('ListRemovedPins RestorePins', { maxAge: '600s' });
   await call('BatchDeletePins', { cids: (await call('ListPins')).pins.map((pin) => pin.cid), wait: {} });
   await call('PurgePin', { cid });

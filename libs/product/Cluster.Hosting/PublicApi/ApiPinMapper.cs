@@ -34,6 +34,7 @@ public static class ApiPinMapper
     {
         var pin = ToApi(found.Pin);
         pin.Owners.Add(found.Owners);
+        pin.Editable = found.Editable;
         return pin;
     }
 

@@ -68,9 +68,17 @@ internal sealed class TextPinList(string text, PinListFormat format)
     }
 
     /// <summary>Rejects a name that may be a further item, or the rest of a path.</summary>
-    public static PinListItem CheckName(PinListItem item) => item.Name.Length > 0 && (item.Target[0] == '/' || HasTarget(item.Name))
-        ? throw PinListItem.CreateError(item.Line, "it is unclear whether a name follows; write one item a line, or a header \"cid,name\"")
-        : item;
+    /// <param name="item">The item.</param>
+    /// <param name="hasClearEnd">Whether the separator after a path cannot be a part of it.</param>
+    public static PinListItem CheckName(PinListItem item, bool hasClearEnd = false)
+    {
+        const string Unclear = "it is unclear whether a name follows";
+        if (HasTarget(item.Name))
+            throw PinListItem.CreateError(item.Line, $"{Unclear}; write one item a line, or a header \"cid,name\"");
+        return item is { Name.Length: > 0, Target: ['/', ..] } && !hasClearEnd
+            ? throw PinListItem.CreateError(item.Line, $"{Unclear} or the path goes on; put a tab before a name, or add a header cid,name")
+            : item;
+    }
 
     /// <summary>Returns whether the words after a CID are a comment. "#1 hit" and "#summer.jpg" are names.</summary>
     private static bool IsComment(string words) => words switch
@@ -144,7 +152,13 @@ internal sealed class TextPinList(string text, PinListFormat format)
         if (separator == ' ')
         {
             ReadLine();
-            _spaced.Add(item with { Name = IsComment(name) ? "" : name });
+            item = item with { Name = IsComment(name) ? "" : name };
+
+            // A link has no spaces, and "ipfs pin ls" prints no paths.
+            if (item is { Name.Length: > 0, Target: ['/', ..] } && target.Contains("://", StringComparison.Ordinal))
+                _items.Add(CheckName(item, hasClearEnd: true));
+            else
+                _spaced.Add(item);
             return;
         }
 
@@ -170,7 +184,7 @@ internal sealed class TextPinList(string text, PinListFormat format)
 
         if (fields.Skip(2).Any(field => field.Length > 0))
             throw PinListItem.CreateError(line, "more than two columns need a header that names \"cid\" and \"name\"");
-        _items.Add(CheckName(item with { Name = fields.ElementAtOrDefault(1) ?? "" }));
+        _items.Add(CheckName(item with { Name = fields.ElementAtOrDefault(1) ?? "" }, hasClearEnd: separator == '\t'));
     }
 
     /// <summary>Reads a line of <c>ipfs add</c>, <c>ipfs pin add</c> or <c>ipfs pin remote ls</c>, if it is one.</summary>

@@ -57,7 +57,20 @@ public sealed class ClusterFigures(
     public V1.PreviewAllocationResponse PreviewAllocation(PinScope scope, V1.PinOptions requested)
     {
         var pin = Pin.WithOptions(default, requested.ToModel());
-        var options = planner.CompleteOptions(scope.Owner is { } owner ? pins.Owned.PlanPreview(owner, pin) : pin);
+        return Preview(scope.Owner is { } owner ? pins.Owned.PlanPreview(owner, pin) : pin);
+    }
+
+    /// <summary>Does the same for an upload, and also returns whether the caller's quota admits it only as a repetition.</summary>
+    public (V1.PreviewAllocationResponse Preview, bool OnlyIfRepeated) PreviewUpload(PinScope scope, V1.PinOptions requested, long bytes)
+    {
+        var given = Pin.WithOptions(default, requested.ToModel());
+        var (pin, onlyIfRepeated) = scope.Owner is { } owner ? pins.Owned.PlanUploadPreview(owner, given, bytes) : (given, false);
+        return (Preview(pin), onlyIfRepeated);
+    }
+
+    private V1.PreviewAllocationResponse Preview(Pin pin)
+    {
+        var options = planner.CompleteOptions(pin);
         var peers = options.Replication.IsAllPeers ? peerset.ReachablePeers() : Allocate(options);
         return new V1.PreviewAllocationResponse
         {

@@ -114,15 +114,25 @@ public sealed class OwnedPinPlanner
 
     /// <summary>
     /// Checks an upload before its first block. Returns its pin, and the bytes that it may have; null for any number. Until its CID is
-    /// known it may be a repetition, which needs no further quota, so only what cannot fit in any case is stopped early.
+    /// known it may be a repetition, which needs no further quota, so only what cannot fit in any case is stopped early. If the user has
+    /// reached a limit, <c>Full</c> is the error for a larger upload.
     /// </summary>
-    public (Pin Pin, long? MaxBytes) PlanUpload(string owner, Pin requested)
+    public (Pin Pin, long? MaxBytes, ClusterException? Full) PlanUpload(string owner, Pin requested)
     {
         var (user, usage) = (GetUser(owner), _state.Owners.GetUsage(owner));
         if (FindFull(user, usage) is not { } error)
-            return (Confine(user, requested), user.MaxBytes > 0 ? user.MaxBytes : null);
+            return (Confine(user, requested), user.MaxBytes > 0 ? user.MaxBytes : null, null);
         var mayBeRepeated = usage.Bytes > 0 && (!requested.Cid.IsDefined || _state.Owners.GetCharge(owner, requested.Cid).Requests > 0);
-        return mayBeRepeated ? (Confine(user, requested), usage.Bytes) : throw error;
+        return mayBeRepeated ? (Confine(user, requested), usage.Bytes, error) : throw error;
+    }
+
+    /// <summary>Returns the pin of an upload of a known size, and whether the quota admits that upload only as a repetition.</summary>
+    /// <exception cref="ClusterException">It cannot fit in any case.</exception>
+    public (Pin Pin, bool OnlyIfRepeated) PlanUploadPreview(string owner, Pin requested, long bytes)
+    {
+        var (pin, maxBytes, _) = PlanUpload(owner, requested);
+        var error = _quotas.FindError(GetUser(owner), _state.Owners.GetUsage(owner), new OwnerUsage(1, bytes), isNewContent: true);
+        return error is not null && bytes > maxBytes ? throw error : (pin, error is not null);
     }
 
     /// <summary>A name selects the newest request, and a request is dated by its ID, so a restored version needs a new ID.</summary>
@@ -255,7 +265,10 @@ public sealed class OwnedPinPlanner
             if (Math.Min(wanted.Minimum, wanted.Maximum) < 0 || Math.Max(wanted.Minimum, wanted.Maximum) > max)
             {
                 var text = $"{Denials.QuotaExceeded}the highest replication factor of {user.Name} is {max}";
-                throw new ClusterException(ClusterErrorKind.Denied, ErrorCause.QuotaExceeded, text);
+                throw new ClusterException(ClusterErrorKind.Denied, ErrorCause.QuotaExceeded, text)
+                {
+                    Facts = Quotas.CreateFacts(user.Name, Quotas.Replication, max),
+                };
             }
 
             defaults = defaults.IsAllPeers ? new(1, max) : new(Math.Min(defaults.Minimum, max), Math.Min(defaults.Maximum, max));

@@ -14,6 +14,9 @@ public sealed class PinEditor(PinOperations operations)
     // Two edits of one pin take turns, because each writes back what it has read.
     private readonly SemaphoreSlim[] _locks = [.. Enumerable.Range(0, 32).Select(_ => new SemaphoreSlim(1))];
 
+    /// <summary>Returns whether an administrator can change all options of a pin of the pinset.</summary>
+    public static bool IsEditable(Pin shown) => !RequestedContent.IsOwned(ClaimRule.GetOwn(shown) ?? shown) && !IsPart(shown);
+
     public async Task<Pin> EditAsync(PinScope scope, V1.EditPinRequest request, CancellationToken cancellationToken)
     {
         var cid = request.Cid.ToCid();
@@ -67,6 +70,8 @@ public sealed class PinEditor(PinOperations operations)
             operation.Pin is { } pin && pin.Cid == write.Pin.Cid ? operation with { Pin = pin with { Timestamp = time } } : operation),
     };
 
+    private static bool IsPart(Pin pin) => pin.Type is PinType.Shard or PinType.ClusterDag;
+
     private static void ThrowIfNotEditable(Pin pin, IEnumerable<Field> fields)
     {
         if (RequestedContent.IsOwned(pin))
@@ -77,7 +82,7 @@ public sealed class PinEditor(PinOperations operations)
         }
 
         // A part takes its factors and its expiry from its roots.
-        if (pin.Type is PinType.Shard or PinType.ClusterDag && fields.Any(field => field is not (Field.Name or Field.Metadata)))
+        if (IsPart(pin) && fields.Any(field => field is not (Field.Name or Field.Metadata)))
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, "this is a part of sharded content; change its root instead");
     }
 

@@ -20,9 +20,12 @@ internal sealed class QuotaGuard(PinStore state)
     {
         var pending = countsPending ? ", counting what is just being pinned" : "";
         if (growth.Pins > 0 && user.MaxPins > 0 && usage.Pins + growth.Pins > user.MaxPins)
-            return CreateError($"{user.Name} has {usage.Pins} of {user.MaxPins} pins{pending}");
-        if (growth.Hidden > 0 && user.MaxPins > 0 && usage.Hidden >= Math.Max(user.MaxPins, MinReplacedVersions))
-            return CreateError($"{user.Name} has {usage.Hidden} replaced versions whose successors lack their copies");
+            return CreateError(user, Quotas.Pins, user.MaxPins, $"{user.Name} has {usage.Pins} of {user.MaxPins} pins{pending}");
+        if (growth.Hidden > 0 && user.MaxPins > 0 && Math.Max(user.MaxPins, MinReplacedVersions) is var max && usage.Hidden >= max)
+        {
+            var versions = $"{user.Name} has {usage.Hidden} replaced versions whose successors lack their copies";
+            return CreateError(user, Quotas.ReplacedVersions, max, versions);
+        }
 
         // Content of an unknown size needs at least a byte.
         var needed = growth.Bytes + (growth.Bytes > 0 ? 0 : 1);
@@ -30,7 +33,7 @@ internal sealed class QuotaGuard(PinStore state)
             return null;
         var more = growth.Bytes > 0 ? $", and this needs {SizeText.Format(growth.Bytes)}" : "";
         var text = $"{user.Name} uses {SizeText.Format(usage.Bytes)} of {SizeText.Format(user.MaxBytes)}{pending}{more}";
-        return CreateError(text, AdviseOnPieces(user) + AdviseOnBytes(user, usage));
+        return CreateError(user, Quotas.Bytes, user.MaxBytes, text, AdviseOnPieces(user) + AdviseOnBytes(user, usage));
     }
 
     /// <summary>
@@ -89,8 +92,11 @@ internal sealed class QuotaGuard(PinStore state)
         }
     }
 
-    private static ClusterException CreateError(string text, string advice = Denials.BytesAdvice) =>
-        new(ClusterErrorKind.Denied, ErrorCause.QuotaExceeded, $"{Denials.QuotaExceeded}{text}: {advice}");
+    private static ClusterException CreateError(User user, string quota, long limit, string text, string advice = Denials.BytesAdvice) =>
+        new(ClusterErrorKind.Denied, ErrorCause.QuotaExceeded, $"{Denials.QuotaExceeded}{text}: {advice}")
+        {
+            Facts = Quotas.CreateFacts(user.Name, quota, limit),
+        };
 
     /// <summary>The versions of a site are no pins that its owner could remove.</summary>
     private string AdviseOnBytes(User user, OwnerUsage usage) => state.Sites.Current.Sites.Any(site => site.Owner == user.Name)

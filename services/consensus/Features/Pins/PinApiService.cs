@@ -37,12 +37,8 @@ internal sealed class PinApiService(
         return pin;
     }
 
-    public override async Task<Pin> UpdatePin(UpdatePinRequest request, ServerCallContext context)
-    {
-        var (scope, edit) = (context.GetScope(), PinEdits.Parse(request));
-        edit.Cid = (await ChooseCidAsync(scope, request.Cid, context.CancellationToken)).ToByteString();
-        return ToApi(await editor.EditAsync(scope, edit, context.CancellationToken));
-    }
+    public override async Task<Pin> UpdatePin(UpdatePinRequest request, ServerCallContext context) =>
+        ToApi(await EditAsync(context.GetScope(), request, context.CancellationToken));
 
     public override async Task<Pin> DeletePin(DeletePinRequest request, ServerCallContext context)
     {
@@ -72,8 +68,9 @@ internal sealed class PinApiService(
             SearchedCount = page.SearchedCount,
             TotalCount = page.TotalCount,
         };
+        var showsOthers = request.Owner.Length > 0 && context.GetScope().Owner is null;
         foreach (var pin in response.Pins)
-            pin.Owner = request.Owner;
+            (pin.Owner, pin.Editable) = (request.Owner, pin.Editable && !showsOthers);
         if (page.HasSiteContentCount)
             response.SiteContentCount = page.SiteContentCount;
         return response;
@@ -115,6 +112,29 @@ internal sealed class PinApiService(
             });
     }
 
+    public override async Task<BatchPinsResponse> BatchUpdatePins(BatchUpdatePinsRequest request, ServerCallContext context)
+    {
+        ApiLimits.ThrowIfTooMany(request.Requests.Count, "requests");
+        var scope = context.GetScope();
+        var results = await batches.RunEachAsync(request.Requests, static item => item.Cid, RunAsync, context.CancellationToken);
+        return new() { Results = { results } };
+
+        async Task<PinResult> RunAsync(UpdatePinRequest item, CancellationToken cancellationToken) =>
+            new() { Cid = (await EditAsync(scope, item, cancellationToken)).Cid.ToString() };
+    }
+
+    public override async Task<BatchPinsResponse> BatchCheckUnpins(BatchCheckUnpinsRequest request, ServerCallContext context)
+    {
+        ApiLimits.ThrowIfTooMany(request.Cids.Count, "cids");
+        var scope = context.GetScope().ForOwner(request.Owner);
+        await planner.SynchronizeAsync(context.CancellationToken);
+        return new() { Results = { request.Cids.Select(cid => steps.CheckItem(cid, Check)) } };
+
+        PinResult Check(Cid cid) => operations.Find(scope, cid) is null
+            ? throw ServiceErrors.NotPinned()
+            : new() { Owners = { operations.ListLosingOwners(scope, cid) }, Sites = { operations.ListLosingSites(scope, cid) } };
+    }
+
     public override Task<BatchPinsResponse> BatchDeletePins(BatchDeletePinsRequest request, ServerCallContext context)
     {
         ApiLimits.ThrowIfTooMany(request.Cids.Count, "cids");
@@ -147,6 +167,13 @@ internal sealed class PinApiService(
 
     private Task<Cid> ChooseCidAsync(PinScope scope, string text, CancellationToken cancellationToken) =>
         PinnedCid.ChooseAsync(text, cid => operations.FindAsync(scope, cid, cancellationToken));
+
+    private async Task<Model.Pin> EditAsync(PinScope scope, UpdatePinRequest request, CancellationToken cancellationToken)
+    {
+        var edit = PinEdits.Parse(request);
+        edit.Cid = (await ChooseCidAsync(scope, request.Cid, cancellationToken)).ToByteString();
+        return await editor.EditAsync(scope, edit, cancellationToken);
+    }
 
     private async Task<PinResult> RetryAsync(PinScope scope, string text, CancellationToken cancellationToken)
     {

@@ -69,5 +69,21 @@ internal sealed class PinWritePlanner(PinOperations operations, IConsensus conse
         !consensus.State.Access.Current.Users.ContainsKey(owner) && consensus.State.Owners.GetUsage(owner) == default;
 
     private ValueTask<Cid> ResolveAsync(string text, CancellationToken cancellationToken) =>
-        IsPath(text) ? operations.ResolveAsync(text, cancellationToken) : new(ApiFields.ParseCid(text, "cid").ToCid());
+        IsPath(text) ? ResolvePathAsync(text, cancellationToken) : new(ApiFields.ParseCid(text, "cid").ToCid());
+
+    /// <summary>The error of the IPFS daemon begins with its request and the status 500, also if the path is merely wrong.</summary>
+    private async ValueTask<Cid> ResolvePathAsync(string path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await operations.ResolveAsync(path, cancellationToken);
+        }
+        catch (ClusterException error) when (error.Kind != ClusterErrorKind.Unavailable)
+        {
+            var reason = error.Cause == ErrorCause.PathNotFound
+                ? "the content has no such file or directory"
+                : OlderPeerErrors.RemoveRequest(error.Message);
+            throw new ClusterException(error.Kind, error.Cause, $"could not resolve the path: {reason}", error);
+        }
+    }
 }

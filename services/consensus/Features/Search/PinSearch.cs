@@ -171,7 +171,9 @@ public sealed class PinSearch(
         foreach (var (cid, _) in _found)
         {
             var owners = HasOwner ? [request.Owner] : snapshot.Owned.GetOwners(cid).Order(StringComparer.Ordinal).Take(MaxOwners);
-            var found = new V1.FoundPin { Pin = WithExpiry(Find(cid)!).ToMessage(), Owners = { owners } };
+            var pin = Find(cid)!;
+            var found = new V1.FoundPin { Pin = WithExpiry(pin).ToMessage(), Owners = { owners } };
+            found.Editable = HasOwner || Pinning.PinEditor.IsEditable(pin);
             bytes += found.CalculateSize() + (TextBytesPerIdentifier * (found.Pin.Allocations.Count + found.Pin.Options.Origins.Count));
             if (pins.Count == _query.PageSize || (pins.Count > 0 && bytes > MaxPageBytes))
             {

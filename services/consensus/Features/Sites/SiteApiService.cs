@@ -43,7 +43,7 @@ internal sealed class SiteApiService(
 
     public override async Task<SiteVersion> PublishSite(PublishSiteRequest request, ServerCallContext context)
     {
-        var draft = new VersionDraft(ParseCid(request.Cid))
+        var draft = new VersionDraft(request.ValidateOnly ? default : ParseCid(request.Cid))
         {
             Message = request.Message,
             IsPreview = request.Preview || request.PreviewName.Length > 0,
@@ -51,6 +51,12 @@ internal sealed class SiteApiService(
             SkipsBadRules = request.SkipBadRules,
             EndsUpload = request.EndUpload,
         };
+        if (request.ValidateOnly)
+        {
+            await publisher.ValidateAsync(context.GetScope(), request.Name, draft, context.CancellationToken);
+            return new();
+        }
+
         var publishing = publisher.PublishAsync(context.GetScope(), request.Name, draft, context.CancellationToken);
         var message = await DescribeAsync(publishing);
 

@@ -17,6 +17,8 @@ namespace Cluster.Consensus.Sites;
 internal sealed class SitePublisher(
     SiteStore sites, PinStore state, PinOperations pins, PinPlanner planner, PromotionWorker promotion, TimeProvider timeProvider)
 {
+    private const string PinNamePrefix = "site ";
+
     /// <summary>The expiry that clients are told to give the pin of an upload. It matters only if they never publish it.</summary>
     public static readonly TimeSpan UploadTtl = TimeSpan.FromDays(1);
 
@@ -24,15 +26,37 @@ internal sealed class SitePublisher(
     private static readonly TimeSpan MaxUploadTtl = UploadTtl + TimeSpan.FromHours(1);
 
     /// <summary>Returns the name of the pins of a site. An upload has it too, because the pin keeps the name that it got first.</summary>
-    public static string GetPinName(Site site) => $"site {site.Name}";
+    public static string GetPinName(Site site) => PinNamePrefix + site.Name;
 
     /// <summary>Returns whether a pin has the options that clients are told to give the upload of a site's next version.</summary>
     /// <remarks>The time of the expiry does not matter, because a client may have computed it with a wrong clock.</remarks>
     public static bool IsUpload(Site site, PinOptions options) => options.Name == GetPinName(site) && options.HasExpiry;
 
-    /// <summary>Adds a waiting version for a client.</summary>
+    /// <summary>Throws the refusals of <see cref="PublishAsync"/> that do not depend on the content.</summary>
+    public async Task ValidateAsync(PinScope scope, string name, VersionDraft draft, CancellationToken cancellationToken)
+    {
+        planner.ThrowIfFollower();
+        await sites.GetAsync(scope, name, cancellationToken);
+        _ = GetPublishable(scope, name);
+        _ = draft.Normalize();
+    }
+
+    /// <summary>Adds a waiting version for a client. A refusal removes the pin of its upload, which would fill the quota.</summary>
     public Task<Publication> PublishAsync(PinScope scope, string name, VersionDraft draft, CancellationToken cancellationToken) =>
-        sites.ChangeAsync(() => AddAsync(scope, GetPublishable(scope, name), draft), cancellationToken);
+        sites.ChangeAsync(
+            async () =>
+            {
+                try
+                {
+                    return await AddAsync(scope, GetPublishable(scope, name), draft);
+                }
+                catch (ClusterException error) when (draft.EndsUpload && IsRefusal(error))
+                {
+                    await EndUploadAsync(scope, draft.Cid, PlanEndOfClaim(scope, draft.Cid, IsOnlyUpload));
+                    throw;
+                }
+            },
+            cancellationToken);
 
     /// <summary>Adds a waiting version to a site that follows a name. Its rules are another's, so they do not reject it.</summary>
     public Task<Publication> AddVersionAsync(PinScope scope, Site site, Cid cid, CancellationToken cancellationToken) => sites.ChangeAsync(
@@ -100,6 +124,18 @@ internal sealed class SitePublisher(
             ClusterErrorKind.NotFound, $"the site {site.Name} has no version {SiteSettingsRule.Shorten(target)}: see 'sites versions'")
             .WithCause(ErrorCause.VersionNotFound, ("site", site.Name));
 
+    /// <summary>After any other error the client may repeat its call, which needs the upload.</summary>
+    private static bool IsRefusal(ClusterException error) => error.Kind
+        is ClusterErrorKind.InvalidArgument or ClusterErrorKind.NotFound or ClusterErrorKind.FailedPrecondition or ClusterErrorKind.Denied;
+
+    /// <summary>
+    /// Returns whether a claim exists only for the upload to a site, which may be gone by now. An upload also renames an older claim that
+    /// expires sooner. That one must stay, because no version keeps its content.
+    /// </summary>
+    private static bool IsOnlyUpload(PinOptions options, DateTimeOffset keptSince) =>
+        options.Name.StartsWith(PinNamePrefix, StringComparison.Ordinal)
+        && options.IsExpired(GoTime.FromDateTimeOffset(keptSince + MaxUploadTtl));
+
     private static ClusterException Rejected(string text) => new(ClusterErrorKind.FailedPrecondition, text);
 
     private static void ThrowIfFull(IReadOnlyList<SiteVersion> versions, bool isPreview)
@@ -144,8 +180,7 @@ internal sealed class SitePublisher(
         var endOfUpload = draft.EndsUpload ? PlanEndOfUpload(scope, site, draft.Cid) : [];
         if (VersionRule.FindSame(versions, version, now) is { } same && HasPresentTerms(site, same))
         {
-            if (endOfUpload.Length > 0)
-                await pins.WriteAsync(scope, draft.Cid, [.. endOfUpload, StateOperation.Settle(draft.Cid)], CancellationToken.None);
+            await EndUploadAsync(scope, draft.Cid, endOfUpload);
             return new(same, IsUnchanged: true);
         }
 
@@ -203,17 +238,30 @@ internal sealed class SitePublisher(
     private StateOperation[] PlanEndOfUpload(PinScope scope, Site site, Cid cid)
     {
         var latest = GoTime.FromDateTimeOffset(timeProvider.GetUtcNow() + MaxUploadTtl);
+        return PlanEndOfClaim(scope, cid, (options, _) => IsUpload(site, options) || options.IsExpired(latest));
+    }
+
+    /// <summary>Plans the end of those claims of the caller that a rule selects by their options and by the time of their start.</summary>
+    private StateOperation[] PlanEndOfClaim(PinScope scope, Cid cid, Func<PinOptions, DateTimeOffset, bool> ends)
+    {
         using var snapshot = state.CreateSnapshot();
         if (scope.Owner is { } owner)
         {
-            var uploads = snapshot.Owned.ListRequests(owner, cid).Where(request => IsTemporary(request.ToOwnedPin(null).Options));
+            var uploads = snapshot.Owned.ListRequests(owner, cid)
+                .Where(request => ends(request.ToOwnedPin(null).Options, DateTimeOffset.UnixEpoch.AddMicroseconds(request.KeptSince)));
             return [.. uploads.Select(static request => StateOperation.Remove(request.Id.ToEntryCid()))];
         }
 
-        return snapshot.Find(cid) is { Type: PinType.Data } shown && ClaimRule.GetOwn(shown) is { } own && IsTemporary(own.Options)
+        return snapshot.Find(cid) is { Type: PinType.Data } shown && ClaimRule.GetOwn(shown) is { } own
+            && ends(own.Options, own.KeptSince.ToDateTimeOffset())
             ? [StateOperation.Put(ClaimRule.MarkAsRequested(shown))]
             : [];
+    }
 
-        bool IsTemporary(PinOptions options) => IsUpload(site, options) || options.IsExpired(latest);
+    /// <summary>Commits the end of an upload that no new version takes over. The content goes unless something else keeps it.</summary>
+    private async Task EndUploadAsync(PinScope scope, Cid cid, StateOperation[] end)
+    {
+        if (end.Length > 0)
+            await pins.WriteAsync(scope, cid, [.. end, StateOperation.Settle(cid)], CancellationToken.None);
     }
 }

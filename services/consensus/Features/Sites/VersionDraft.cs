@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Pinset.SystemRecords;
 using Ipld;
 
@@ -33,13 +34,24 @@ internal sealed record VersionDraft(Cid Cid)
     public VersionDraft Normalize()
     {
         var message = Message.ReplaceLineEndings("\n").Trim();
-        if (message.EnumerateRunes().Count() > MaxMessageLength || message.Any(static c => char.IsControl(c) && c is not ('\n' or '\t')))
-            throw Invalid($"a message has at most {MaxMessageLength} characters, and no control characters except line ends and tabs");
-        if (PreviewName.Length > MaxNameLength || PreviewName.Any(char.IsControl))
-            throw Invalid($"the name of a preview is one line of at most {MaxNameLength} characters");
+        ThrowIfTooLong("message", "a message", message.EnumerateRunes().Count(), MaxMessageLength);
+        ThrowIfTooLong("preview_name", "the name of a preview", PreviewName.Length, MaxNameLength);
+        if (message.Any(static c => char.IsControl(c) && c is not ('\n' or '\t')))
+            throw Invalid("a message cannot have control characters, except line ends and tabs");
+        if (PreviewName.Any(char.IsControl))
+            throw Invalid("the name of a preview is one line without control characters");
         if (PreviewName.Length > 0 && PreviewName.All(char.IsAsciiDigit))
             throw Invalid($"this name of a preview would be taken for the number of a version: use one such as pr-{PreviewName}");
         return this with { Message = message };
+    }
+
+    private static void ThrowIfTooLong(string field, string subject, int length, int limit)
+    {
+        if (length > limit)
+        {
+            throw Invalid($"{subject} has at most {limit} characters, and this one has {length}")
+                .WithCause(ErrorCause.TextTooLong, ("field", field), ("limit", limit));
+        }
     }
 
     private static ClusterException Invalid(string text) => new(ClusterErrorKind.InvalidArgument, text);

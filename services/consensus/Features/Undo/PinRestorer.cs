@@ -18,14 +18,22 @@ public sealed class PinRestorer(PinStore state, RemovedPinReader reader, PinOper
     /// <summary>The plans that this restorer follows.</summary>
     public RestorePlanner Plans { get; } = new(state, reader, clock);
 
+    /// <summary>Plans the restore of a CID that the caller has named, without the parts of sharded content.</summary>
+    /// <exception cref="ClusterException">The history lacks the pin, or it is only a part.</exception>
+    public Restoration PlanRoot(PinScope scope, Cid cid)
+    {
+        planner.ThrowIfFollower();
+        var root = Plans.Get(scope, cid);
+        return root.Pin.Type is PinType.Shard or PinType.ClusterDag
+            ? throw new ClusterException(ClusterErrorKind.InvalidArgument, $"{cid} is a part of sharded content; restore its root CID")
+            : root;
+    }
+
     /// <summary>Restores one pin, a sharded one with its parts, and returns the written records.</summary>
     /// <exception cref="ClusterException">The history lacks the pin, or it is only a part.</exception>
     public async Task<IReadOnlyList<Restoration>> RestoreAsync(PinScope scope, Cid cid, CancellationToken cancellationToken)
     {
-        planner.ThrowIfFollower();
-        var root = Plans.Get(scope, cid);
-        if (root.Pin.Type is PinType.Shard or PinType.ClusterDag)
-            throw new ClusterException(ClusterErrorKind.InvalidArgument, $"{cid} is a part of sharded content; restore its root CID");
+        var root = PlanRoot(scope, cid);
         var parts = (await reader.GetPartsAsync(new(root.Pin, root.RemovedAt), cancellationToken)).SkipLast(1);
         return await CommitAsync(scope, [.. parts.Select(part => Plans.Plan(part, maxAge: null)), root], skipped: null, cancellationToken);
     }
@@ -34,13 +42,19 @@ public sealed class PinRestorer(PinStore state, RemovedPinReader reader, PinOper
     /// Restores the recent removals page by page: first the pins, and then the requests whose content never left the pinset. Expired claims
     /// stay removed, because their owners wanted that. So does the content of a failed request, which would be fetched outside its quota.
     /// </summary>
+    public IAsyncEnumerable<(IReadOnlyList<Restoration> Restored, IReadOnlyList<Restoration> Skipped)> RestoreAsync(
+        PinScope scope, TimeSpan maxAge, CancellationToken cancellationToken) =>
+        RestoreAsync(scope, maxAge, DateTimeOffset.MaxValue, cancellationToken);
+
+    /// <summary>Does the same, but leaves out the removals after <paramref name="end"/>.</summary>
     public async IAsyncEnumerable<(IReadOnlyList<Restoration> Restored, IReadOnlyList<Restoration> Skipped)> RestoreAsync(
-        PinScope scope, TimeSpan maxAge, [EnumeratorCancellation] CancellationToken cancellationToken)
+        PinScope scope, TimeSpan maxAge, DateTimeOffset end, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         planner.ThrowIfFollower();
         foreach (var page in Plans.ListPins(scope, maxAge).Concat(Plans.ListRequests(scope, maxAge)))
         {
             cancellationToken.ThrowIfCancellationRequested();
+            page.RemoveAll(each => each.RemovedAt > end);
             var skipped = page.FindAll(each => each.Plan.Skipped is not null);
             yield return (await CommitAsync(scope, page.FindAll(each => each.Plan.Skipped is null), skipped, cancellationToken), skipped);
         }

@@ -2,6 +2,7 @@ using System.Globalization;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Hosting.PublicApi;
+using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Ipld;
 using V1 = Cluster.Contracts.V1;
@@ -9,10 +10,14 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Undo;
 
 /// <summary>The handlers of <see cref="RemovedPinService"/>.</summary>
-internal sealed class RemovedPinApiService(UndoRequests undo, ApiSteps steps) : RemovedPinService.RemovedPinServiceBase
+internal sealed class RemovedPinApiService(UndoRequests undo, ApiSteps steps, TimeProvider timeProvider)
+    : RemovedPinService.RemovedPinServiceBase
 {
     // Restores that run at the same time share a commit.
     private const int MaxConcurrentRestores = 64;
+
+    // The end of the year 9999.
+    private const long MaxEndSeconds = 253_402_300_799;
 
     // Begins a page token that continues in the history of requests.
     private const string RequestMark = "r";
@@ -22,11 +27,12 @@ internal sealed class RemovedPinApiService(UndoRequests undo, ApiSteps steps) : 
         var selection = request.PageToken.Length > 0 ? ParseToken(request.PageToken) : new();
         if (request.MaxAge is not null)
             selection.SinceNanos = OperationFields.ParseNanoseconds(request.MaxAge, "max_age");
+        EndAt(selection, request.EndTime);
         selection.NewestFirst = request.NewestFirst;
         var (query, scope) = (request.Query.Trim(), context.GetScope().ForOwner(request.Owner));
         var pins = (await undo.ListAsync(scope, selection, context.CancellationToken))
             .Select(item => ToMessage(item, scope)).Where(removed => Matches(removed.Pin, query));
-        var response = new ListRemovedPinsResponse();
+        var response = new ListRemovedPinsResponse { EndTime = request.EndTime ?? timeProvider.GetUtcNow().ToTimestamp() };
         var filler = new PageFiller<RemovedPin>(response.RemovedPins, request.PageSize, FormatToken);
         if (!pins.All(filler.TryAdd))
             response.NextPageToken = filler.NextToken;
@@ -62,10 +68,18 @@ internal sealed class RemovedPinApiService(UndoRequests undo, ApiSteps steps) : 
         return new() { Results = { results } };
     }
 
+    public override async Task<BatchPinsResponse> BatchCheckRestores(BatchCheckRestoresRequest request, ServerCallContext context)
+    {
+        ApiLimits.ThrowIfTooMany(request.Cids.Count, "cids");
+        var check = await undo.BeginChecksAsync(context.GetScope().ForOwner(request.Owner), context.CancellationToken);
+        return new() { Results = { request.Cids.Select(cid => steps.CheckItem(cid, check)) } };
+    }
+
     public override async Task RestorePins(
         RestorePinsRequest request, IServerStreamWriter<RestorePinsResponse> responseStream, ServerCallContext context)
     {
         var selection = new V1.RemovedSelection { SinceNanos = OperationFields.ParseNanoseconds(request.MaxAge, "max_age") };
+        EndAt(selection, request.EndTime);
         var scope = context.GetScope().ForOwner(request.Owner);
         await foreach (var page in undo.RestoreAsync(scope, selection, context.CancellationToken))
         {
@@ -81,6 +95,19 @@ internal sealed class RemovedPinApiService(UndoRequests undo, ApiSteps steps) : 
         var peers = response.Items.Select(item =>
             new PeerPurge { Peer = ApiFields.FormatPeer(item.Peer), Purged = item.Result.Ended > 0, Error = item.Result.Error });
         return new() { Peers = { peers } };
+    }
+
+    /// <summary>Makes a selection end at a time, from which its age then counts back.</summary>
+    private void EndAt(V1.RemovedSelection selection, Timestamp? end)
+    {
+        if (end is null)
+            return;
+        if (end is not { Seconds: >= 0 and <= MaxEndSeconds, Nanos: >= 0 and < 1_000_000_000 })
+            throw ApiStatus.InvalidArgument("end_time", "expected the end_time of a list of removed pins");
+        selection.EndTime = new() { Seconds = end.Seconds, Nanos = end.Nanos };
+        var elapsed = Math.Max(0, (timeProvider.GetUtcNow() - end.ToDateTimeOffset()).Ticks) * TimeSpan.NanosecondsPerTick;
+        if (selection.SinceNanos > 0)
+            selection.SinceNanos += Math.Min(elapsed, long.MaxValue - selection.SinceNanos);
     }
 
     // The parts of sharded content precede its root.

@@ -34,13 +34,17 @@ public static class RestoreRule
         var live = Select(requests, now);
         var isKept = isRequested || live.Length > 0;
         if (own is not null && (isNamed || !HasExpired(own.Options.ExpireAt, now)))
-            return new RestorePlan(HasExpired(own.Options.ExpireAt, now) ? WithoutExpiry(own) : own, IsClaim: true, live);
+        {
+            var hasExpired = HasExpired(own.Options.ExpireAt, now);
+            return new RestorePlan(hasExpired ? WithoutExpiry(own) : own, IsClaim: true, live) { DropsExpiry = hasExpired };
+        }
+
         if (isKept)
             return new RestorePlan(ClaimRule.MarkAsRequested(removed) with { Timestamp = now }, IsClaim: false, live);
         if (isNamed)
         {
             var named = RequestedContent.Unmark(removed) with { Timestamp = now, FirstTimestamp = default, Basis = null };
-            return new RestorePlan(named, IsClaim: true, []);
+            return new RestorePlan(named, IsClaim: true, []) { DropsExpiry = requests.Count > 0 };
         }
 
         return new RestorePlan(removed, IsClaim: false, []) { Skipped = own is null && requests.Count == 0 ? Unclaimed : Expired };
@@ -70,7 +74,8 @@ public static class RestoreRule
             ? [.. requests.Select(request => HasExpired(request.ExpireAt, now) ? request with { ExpireAt = GoTime.Zero } : request)]
             : Select(requests, now);
         var hold = ClaimRule.MarkAsRequested(content) with { Timestamp = now, RemovedBy = string.Empty };
-        return new(hold, IsClaim: false, live) { Skipped = live.Length == 0 ? Expired : null };
+        var dropsExpiry = isNamed && requests.Any(request => HasExpired(request.ExpireAt, now));
+        return new(hold, IsClaim: false, live) { Skipped = live.Length == 0 ? Expired : null, DropsExpiry = dropsExpiry };
     }
 
     /// <summary>Returns whether a user may undo a removal without an administrator: it must be the work of this very account.</summary>
@@ -98,6 +103,9 @@ public sealed record RestorePlan(Pin Pin, bool IsClaim, IReadOnlyList<PinningReq
 {
     /// <summary>The reason why nothing is written; null if something is.</summary>
     public string? Skipped { get; init; }
+
+    /// <summary>Whether an expiry has passed, so that the content comes back without it.</summary>
+    public bool DropsExpiry { get; init; }
 
     /// <summary>The requests that have stayed although the pin was removed. They get their content back too.</summary>
     public IReadOnlyList<PinningRequest> Waiting { get; init; } = [];

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model;
+using PinResult = Cluster.Contracts.Api.V1.PinResult;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Undo;
@@ -26,7 +27,20 @@ public sealed class UndoRequests(
         var maxAge = request.HasSinceNanos ? GetMaxAge(request) : TimeSpan.MaxValue;
         ((DateTimeOffset, Ipld.Cid), bool)? after =
             request.AfterTime is { } time ? ((time.ToDateTimeOffset(), request.AfterCid.ToCid()), request.AfterRequest) : null;
-        return restorer.Plans.List(scope, maxAge, after, request.NewestFirst, cancellationToken).Select(each => ToMessage(scope, each));
+        var end = GetEnd(request);
+        return restorer.Plans.List(scope, maxAge, after, request.NewestFirst, cancellationToken)
+            .Where(each => each.RemovedAt <= end).Select(each => ToMessage(scope, each));
+    }
+
+    /// <summary>Returns a function that tells what the restore of a named CID would do.</summary>
+    public async Task<Func<Ipld.Cid, PinResult>> BeginChecksAsync(PinScope scope, CancellationToken cancellationToken)
+    {
+        await consensus.SynchronizeAsync(cancellationToken);
+        return cid =>
+        {
+            var plan = restorer.PlanRoot(scope, cid).Plan;
+            return new() { DropsExpiry = plan.DropsExpiry, Owners = { ListOwners(scope, plan) } };
+        };
     }
 
     public async IAsyncEnumerable<V1.RemovedPins> RestoreAsync(
@@ -41,7 +55,7 @@ public sealed class UndoRequests(
             yield break;
         }
 
-        await foreach (var (restored, skipped) in restorer.RestoreAsync(scope, GetMaxAge(request), cancellationToken))
+        await foreach (var (restored, skipped) in restorer.RestoreAsync(scope, GetMaxAge(request), GetEnd(request), cancellationToken))
         {
             foreach (var message in await ReportAsync(restored, skipped))
                 yield return message;
@@ -72,6 +86,11 @@ public sealed class UndoRequests(
         ? new GoDuration(request.SinceNanos).ToTimeSpan()
         : throw new ClusterException(ClusterErrorKind.InvalidArgument, "give a CID, or a positive duration for 'since'");
 
+    private static DateTimeOffset GetEnd(V1.RemovedSelection request) => request.EndTime?.ToDateTimeOffset() ?? DateTimeOffset.MaxValue;
+
+    private static string[] ListOwners(PinScope scope, RestorePlan plan) =>
+        scope.IsConfined ? [] : RestorePlanner.ListOwners(plan.Requests.Concat(plan.Waiting));
+
     private static V1.RemovedPins.Types.Item ToMessage(PinScope scope, Restoration removed, bool isUnconfirmed = false) => new()
     {
         Pin = removed.Pin.ToMessage(),
@@ -82,6 +101,6 @@ public sealed class UndoRequests(
 
         // Users must not learn what others keep.
         StillPinned = removed.IsStillPinned && !scope.IsConfined,
-        Owners = { scope.IsConfined ? [] : RestorePlanner.ListOwners(removed.Plan.Requests.Concat(removed.Plan.Waiting)) },
+        Owners = { ListOwners(scope, removed.Plan) },
     };
 }

@@ -2,6 +2,7 @@ using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
+using Microsoft.Extensions.Logging.Abstractions;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Services;
@@ -15,8 +16,9 @@ internal sealed class BlockAllocator(
     {
         var pin = Model.Pin.WithOptions(request.Cid.ToOptionalCid(), request.Options.ToModel());
         long? remainingBytes = null;
+        ClusterException? full = null;
         if (scope.Owner is { } owner)
-            (pin, remainingBytes) = operations.Owned.PlanUpload(owner, pin);
+            (pin, remainingBytes, full) = operations.Owned.PlanUpload(owner, pin);
         planner.ThrowIfRuleWouldBeLost(pin.Options, scope.Owner);
         pin = pin with { Options = planner.ConfineBase(pin.Options, scope.Owner) };
         var draining = operations.GetDraining();
@@ -29,6 +31,8 @@ internal sealed class BlockAllocator(
         response.Pinset = consensus.State.CreateMark();
         if (remainingBytes is { } bytes)
             response.RemainingBytes = bytes;
+        if (full is not null)
+            response.FullQuota = GrpcErrors.ItemOf(full, NullLogger.Instance);
 
         // The gateway would otherwise put the contacted peer in the place of any holder, beside one that shares its tag.
         var preferred = isLocal && planner.HasRule(ruled) ? [local] : request.Preferred.Select(IdentifierMapper.ToPeerId).ToList();

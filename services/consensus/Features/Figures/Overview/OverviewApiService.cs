@@ -17,6 +17,9 @@ internal sealed class OverviewApiService(
 {
     private const int DefaultMaxCids = 100;
 
+    // A larger size could overflow when it is added to a user's usage.
+    private const long MaxUploadBytes = 1L << 60;
+
     public override async Task<Overview> GetOverview(GetOverviewRequest request, ServerCallContext context)
     {
         var caller = context.GetCaller();
@@ -63,7 +66,13 @@ internal sealed class OverviewApiService(
             options.Metadata[Model.PlacementKeys.Only] = request.Only;
         if (request.OnePer.Length > 0)
             options.Metadata[Model.PlacementKeys.OnePer] = request.OnePer;
-        var plan = PinPreview.ToPlan(figures.PreviewAllocation(context.GetScope(), options));
+        if (request.UploadBytes is < 0 or > MaxUploadBytes)
+            throw ApiStatus.InvalidArgument("upload_bytes", "expected the size of an upload");
+        var (preview, onlyIfRepeated) = request.HasUploadBytes
+            ? figures.PreviewUpload(context.GetScope(), options, request.UploadBytes)
+            : (figures.PreviewAllocation(context.GetScope(), options), false);
+        var plan = PinPreview.ToPlan(preview);
+        plan.OnlyIfRepeated = onlyIfRepeated;
         if (!context.GetCaller().SeesCluster())
             plan.Peers.Clear();
         return Task.FromResult(plan);
