@@ -9,6 +9,7 @@ const pins = (count: Count) => counted(count, 'pin');
 const copies = (count: Count) => counted(count, 'copy', 'copies');
 const holdings = (pinCount: Count, folders: Count, sites: Count) =>
   `${pins(pinCount)}, ${counted(folders, 'folder')} and ${counted(sites, 'site')}`;
+const few = (names: string[]) => list(names.length > 10 ? [...names.slice(0, 9), `${number(names.length - 9)} more`] : names);
 const forTime = (seconds: number) => (seconds > 0 ? ` for ${duration(seconds)}` : '');
 
 export const text = {
@@ -34,8 +35,6 @@ export const text = {
   of: (part: Count, total: Count) => `${number(part)} of ${number(total)}`,
   ago: (seconds: number) => `${duration(seconds)} ago`,
   failed: (attempt: string, reason: string) => rich`${attempt}: ${reason}`,
-  partlyFailed: (failed: number, all: number, item: string, reason: string) =>
-    all === 1 ? reason : `${number(failed)} of ${number(all)} items failed. The first was ${item}: ${reason}`,
   follower: 'This peer is a follower, so you can view pins here but not change them.',
   spans: { '900s': '15 minutes', '3600s': '1 hour', '14400s': '4 hours', '86400s': '1 day', '604800s': '7 days' },
   expiries: { '': 'Never', '86400s': 'In 1 day', '604800s': 'In 7 days', '2592000s': 'In 30 days', '31536000s': 'In 1 year' },
@@ -76,6 +75,14 @@ export const text = {
   refusals: {
     showSite: 'View site',
     causes: {
+      QUOTA_EXCEEDED: ({ user, quota, limit = 0 }) =>
+        `${
+          {
+            max_pins: `${user} has reached the limit of ${pins(limit)}. Unpin something`,
+            max_bytes: `This does not fit into the storage limit of ${user}, which is ${bytes(limit)}. Remove pins or old versions of sites`,
+            max_replication: `${user} may keep at most ${copies(limit)} of a pin. Choose fewer`,
+          }[quota ?? ''] ?? `${user} has ${limit} replaced versions whose successors lack their copies. Wait for those`
+        }, or ask an administrator for more.`,
       USER_EXISTS: ({ user }) => `The user ${user} exists already. Choose another name, or Edit in that user's row.`,
       USER_NOT_FOUND: ({ user }) => `The user ${user} no longer exists.`,
       USER_LEFT_PINS: ({ user, count = 0 }) =>
@@ -520,20 +527,47 @@ export const text = {
     copyCids: 'Copy CIDs',
     select: (name: string) => `Select ${name}`,
     selected: (count: number, isMax: boolean) => `${number(count)} selected${isMax ? ' (maximum)' : ''}`,
-    batches: {
-      retry: {
-        title: (count: number) => `Retry ${pins(count)}?`,
-        meaning: 'The peers will try again to fetch the copies that failed.',
-        done: (count: number) => `Retried ${pins(count)}.`,
-      },
-      unpin: {
-        title: (count: number) => `Unpin ${pins(count)}?`,
-        meaning: 'The peers will stop keeping this content, and may delete it at their next garbage collection.',
-        done: (count: number) => `Unpinned ${pins(count)}.`,
-      },
-    },
     onlyOwner: (owner: string) => named`Only the pins of ${owner} are removed. Content that others keep stays.`,
-    ownersLost: (count: number, owners: string[]) => `Unpinned ${pins(count)}, which also ended the pins of ${visible(list(owners))}.`,
+  },
+
+  work: { title: 'Running and finished work', retrying: 'Trying again…' },
+
+  bulk: {
+    missing: (count: number) => `${counted(count, 'pin was', 'pins were')} already unpinned.`,
+    failed: (attempt: string, count: number, all: number) => (all === 1 ? `${attempt}:` : `${number(count)} of ${number(all)} failed:`),
+    stopped: (count: number) => `Stopped before the peer confirmed ${counted(count, 'item')}.`,
+    unconfirmed: (count: number) => `The peer has not confirmed ${counted(count, 'item')}.`,
+    retry: {
+      title: (count: number) => `Retry ${pins(count)}?`,
+      meaning: 'The peers will try again to fetch the copies that failed.',
+      running: 'Retrying pins…',
+      done: (count: number) => `Retried ${pins(count)}.`,
+    },
+    unpin: {
+      title: (count: number) => (count > 0 ? `Unpin ${pins(count)}?` : 'Nothing to unpin'),
+      meaning: 'The peers will stop keeping this content, and may delete it at their next garbage collection.',
+      linksEnd: 'Expiring links to this content stop working. Those of administrators do not work again after Undo or Restore.',
+      linksPause: 'Expiring links to this content stop working until it is restored.',
+      servedStay: (sites: string[]) => named`The live content of the site ${few(sites)} is left out, and stays pinned.`,
+      servedGo: (sites: string[]) => named`Readers of the site ${few(sites)} will get an older version, or the site will go offline.`,
+      force: 'Also unpin live content',
+      running: 'Unpinning…',
+      done: (count: number, owners: string[]) => [
+        `Unpinned ${pins(count)}`,
+        owners.length > 0 && rich`, which also ended the pins of ${few(owners)}`,
+        '.',
+      ],
+    },
+    edit: {
+      title: (count: number) => `Edit ${pins(count)}`,
+      leftOut: (count: number) => `This leaves out ${pins(count)} that you cannot edit, such as those of users and sites:`,
+      removedKeys: 'Metadata keys to remove',
+      removedKeysHint: 'Enter one key per line. The keys that you neither set nor remove keep their values.',
+      fewerCopies: 'A pin that has more copies than the new maximum loses the surplus.',
+      expires: 'These pins are unpinned when they expire, also those that have a later expiry or none now.',
+      running: 'Editing pins…',
+      done: (count: number) => `Edited ${pins(count)}.`,
+    },
   },
 
   copyStates: {
@@ -591,7 +625,7 @@ export const text = {
       `The cluster will stop keeping ${count === 1 ? 'its only copy' : `its ${copies(count)}`}, ` +
       'and may delete the content at the next garbage collection.',
     unpinned: (name: string) => named`Unpinned ${name}.`,
-    ownersLose: (owners: string[]) => named`This also removes the pins of ${list(owners)}.`,
+    ownersLose: (owners: string[]) => named`This also removes the pins of ${few(owners)}.`,
     siteServes: (sites: string[]) =>
       named`This is the live content of the site ${list(sites)}. Readers will get an older version, or the site will go offline.`,
     unpinServed: 'Unpin it although it is live',
@@ -671,7 +705,7 @@ export const text = {
 
   add: {
     title: 'Add',
-    running: 'Adding…',
+    running: 'Preparing the upload…',
     drop: 'Drop files or a folder here.',
     dropNow: 'Drop to add',
     chooseFiles: 'Choose files',
@@ -680,7 +714,7 @@ export const text = {
     cids: 'Or pin content that is already on IPFS',
     cidsHint:
       'Enter one CID, path or link per line, optionally followed by a name, or paste a table with a "cid" column. ' +
-      'Pinning a CID again replaces its name and options.',
+      'A path needs a tab before its name. Pinning a CID again replaces its name and options.',
     emptyList: 'The list contains no CIDs.',
     format: 'Format of the list',
     formats: { '': 'Detect it', PIN_LIST_FORMAT_NAMES: 'CIDs with names', PIN_LIST_FORMAT_PIN_LS: 'Output of "ipfs pin ls"' },
@@ -712,7 +746,14 @@ export const text = {
       `This pin needs ${counted(needed, 'peer')}, but only ${available} can store it under this rule. Change the copies or the rule.`,
     tooMany: (max: number) => `The console can upload at most ${number(max)} files at a time. Use this command instead:`,
     repeated: (path: string) => named`Two of the files are named ${path}. Rename one, or add them separately.`,
-    overQuota: (size: number, left: number) => `The upload needs ${bytes(size)}, but only ${bytes(left)} of your quota is left.`,
+    onlyIfRepeated: 'Your quota has no room for this upload, unless you already store the same content.',
+    replaced: (names: string) => named`The new choice has replaced the earlier ${names}.`,
+    pinning: 'Pinning…',
+    uploading: (name: string, position: number, count: number) => [
+      rich`Uploading ${name}`,
+      count > 1 && ` (${position} of ${number(count)})`,
+    ],
+    notPinned: (name: string) => named`${name} was not pinned.`,
     preparing: (read: number) => `Reading the files, ${percent(read)}`,
     sending: (sent: number, speed: number, seconds: number) => `${percent(sent)}, ${bytes(speed)}/s, ${duration(seconds)} left`,
     added: (name: string) => named`${name} is pinned.`,
@@ -733,6 +774,8 @@ export const text = {
     onePerHint: 'For example org, so that no organization holds two copies.',
     otherExpiry: 'Custom…',
     days: 'Days',
+    badDays: (max: number) => `Enter an expiry of 1 to ${number(max)} days, or choose Never.`,
+    kept: 'Keep as it is',
     key: 'Key',
     value: 'Value',
     repeatedKey: 'A key is entered twice. It can have only one value.',
@@ -840,16 +883,25 @@ export const text = {
     start: 'Restore',
     span: 'Removed within the last',
     pinnedAgain: 'Pinned again',
+    noneLeft: 'Nothing left to restore',
+    restoreGroup: (count: number) => `Restore ${pins(count)}…`,
+    running: 'Restoring pins…',
+    question: (count: number) => (count > 0 ? `Restore ${pins(count)}?` : 'Nothing to restore'),
+    dropsExpiry: (count: number) => `${counted(count, 'pin has', 'pins have')} expired, and will come back without an expiry.`,
+    leftOut: (count: number) => `${pins(count)} cannot be restored:`,
+    skipped: (count: number) =>
+      `This leaves out ${counted(count, 'pin that has', 'pins that have')} expired, been denied or lost every request:`,
     preview: (count: number, hasMore: boolean) =>
-      count > 0
-        ? `This restores ${hasMore ? 'more than ' : ''}${pins(count)}. Content that the peers have already deleted must be fetched again.`
-        : 'No pins were removed in this period.',
-    repinned: (count: number) => `Created ${pins(count)} again.`,
-    done: (listed: number, unconfirmed: number, skipped = 0) =>
+      count > 0 || hasMore
+        ? `This restores ${hasMore ? 'at least ' : ''}${pins(count)}. Content that the peers have already deleted must be fetched again.`
+        : 'There is nothing to restore in this period.',
+    brokeOff: 'The restore has ended early, so the other pins may still be removed.',
+    fewer: (count: number) =>
+      `${counted(count, 'pin was', 'pins were')} skipped, because of a quota, an expiry or another change meanwhile.`,
+    done: (listed: number, unconfirmed: number) =>
       [
         (listed > unconfirmed || listed === 0) && `Restored ${pins(listed - unconfirmed)}.`,
         unconfirmed > 0 && `Listed ${pins(unconfirmed)} again, but no peer has shown a copy. The content may be gone.`,
-        skipped > 0 && `Skipped ${number(skipped)}, for example because they have expired or exceed a quota.`,
       ]
         .filter(Boolean)
         .join(' '),
@@ -988,17 +1040,24 @@ export const text = {
     previewNameHint: 'Optional. A later preview of the same name replaces this one, under the same address.',
     messageHint: 'Optional. It is shown in the list of versions.',
     skipBadRules: 'Accept unusable lines in _redirects and _headers',
+    show: 'View site',
+    publishing: (site: string) => rich`Publishing ${site}`,
+    couldNotPublish: (site: string) => `Could not publish ${site}`,
+    stillUploading: 'Another version of this site is still being uploaded. Wait for it, or cancel it.',
+    wentLive: (site: string) => named`The new version of ${site} is live.`,
+    previewReady: (site: string) => named`The preview of ${site} is ready.`,
+    wasRejected: (site: string) => named`The new version of ${site} was rejected. Correct these lines, and publish it again.`,
+    hasFailed: (site: string) => named`The new version of ${site} has failed.`,
+    wasRemoved: (site: string) => named`The new version of ${site} was removed before it went live.`,
     unchanged: 'The newest version already has this content, so none was added.',
     noIndex: 'There is no index.html at the top level, so the site will have no front page.',
     openVersion: 'Open',
     promote: 'Make live',
-    promoting: 'The content of the preview was published as a new version.',
     warnings: (count: number) => (count === 1 ? '1 warning' : `${count} warnings`),
     published: 'Published',
     versions: 'Versions',
     noVersions: 'Nothing has been published yet.',
     rollBack: 'Roll back to this',
-    rollingBack: 'The earlier content was published as a new version.',
     isRollBack: 'rollback',
     isRolledBack: 'rolled back',
     number: 'No.',

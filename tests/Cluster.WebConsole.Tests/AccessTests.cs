@@ -73,10 +73,12 @@ public sealed class AccessTests(BrowserFixture browser)
         await Expect(tab.PinNames).ToHaveTextAsync(["mine"]);
         await Expect(tab.Fact("Your storage")).ToContainTextAsync("of 1 MB");
         using var files = new TemporaryFiles();
+        tab.ExpectedErrors.Add("status of 403");
         await tab.PressAsync("Add");
         await tab.ChooseFilesAsync("Choose files", files.Create("large", 2_000_000));
         await tab.PressAsync("Upload and pin");
-        await tab.SeeAsync("The upload needs 2 MB, but only 1 MB of your quota is left.");
+        await tab.SeeAsync("The upload failed: This does not fit into the storage limit of alice, which is 1 MB.");
+        await tab.PressAsync("Clear");
         await tab.ChooseFilesAsync("Choose files", files.Create("a"), files.Create("b"));
         await tab.PressAsync(tab.Field("Put them into one folder"), "Space");
         await tab.PressAsync("Upload and pin");

@@ -50,7 +50,8 @@ public sealed partial class TaskTests
         var missing = $"/ipfs/{cids[0]}/missing";
         await Tab.TypeAsync(field, $"{cids[0]}\r\n{missing}\n\n{cids[1]}");
         await Tab.PressAsync("Pin");
-        await Tab.SeeAsync($"Could not pin: 1 of 3 items failed. The first was {missing}:");
+        await Tab.SeeAsync("1 of 3 failed:");
+        await Tab.SeeAsync($"{missing}: could not resolve the path");
         await Expect(Tab.Field(field)).ToHaveValueAsync(missing);
         await fixture.ResetAsync();
 

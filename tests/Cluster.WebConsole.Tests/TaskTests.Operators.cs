@@ -69,7 +69,7 @@ public sealed partial class TaskTests
         var before = (int)(await Peer.JsonAsync($"pins/{cid}?local=true"))!["peer_map"]![Peer.Id]!["attempt_count"]!;
         await Tab.PressAsync(device == InputDevice.Mouse ? "Retry" : "Retry all");
 
-        await Tab.SeeAsync("The failed copies will be retried.");
+        await Tab.SeeAsync("Retried 1 pin.");
         await Peer.WaitAsync("PinService/GetPin", new { cid }, pin => (int)pin["status"]!["copies"]![0]!["attempts"]! > before);
         await Expect(Tab.Control("View pins")).ToHaveAttributeAsync("href", $"/console/pins?status=failed&peer={Peer.Id}");
 

@@ -4,6 +4,7 @@ import type { RequestOf } from '../api/client';
 import type { Event } from '../api/schema';
 import { links } from '../links';
 import { RestoreButton } from '../removed/RestoreButton';
+import { RestoreGroupButton } from '../removed/RestoreGroupButton';
 import { changes } from '../state/changes';
 import { mayManage } from '../state/cluster';
 import { useCall } from '../state/useCall';
@@ -17,15 +18,14 @@ import { UserText } from '../ui/UserText';
 import { Absent, Time } from '../ui/values';
 import { EventSentence } from './EventSentence';
 
-function EventTable({ events }: { events: Event[] }) {
+function EventTable({ events, filter }: { events: Event[]; filter: RequestOf<'EventService/ListEvents'> }) {
   const cids = events.filter(({ type }) => type === 'pin.removed').map(({ cid }) => cid);
   const { data } = useCall('PinService/BatchGetPinStatuses', mayManage.value && cids.length > 0 && { cids }, 15_000);
-  const undo = (cid: string) =>
-    data?.statuses.some((status) => status.cid === cid && status.found) ? (
-      <Absent>{text.restore.pinnedAgain}</Absent>
-    ) : (
-      mayManage.value && <RestoreButton cid={cid} />
-    );
+  function undo(event: Event) {
+    const isPinned = data?.statuses.some((status) => status.cid === event.cid && status.found) ?? false;
+    if (event.similarCount > 0) return <RestoreGroupButton event={event} filter={filter} isPinned={isPinned} />;
+    return isPinned ? <Absent>{text.restore.pinnedAgain}</Absent> : <RestoreButton items={[{ cid: event.cid, name: event.name }]} />;
+  }
   return (
     <Table
       rows={events}
@@ -44,7 +44,7 @@ function EventTable({ events }: { events: Event[] }) {
         events.some(({ authorKeyId }) => authorKeyId) && { title: text.keys.key, cell: ({ authorKeyId }) => <code>{authorKeyId}</code> },
         { title: text.columns.time, cell: (event) => <Time isInList value={event.eventTime} /> },
         mayManage.value &&
-          cids.length > 0 && { title: text.columns.actions, kind: 'actions', cell: ({ type, cid }) => type === 'pin.removed' && undo(cid) },
+          cids.length > 0 && { title: text.columns.actions, kind: 'actions', cell: (event) => event.type === 'pin.removed' && undo(event) },
       ]}
     />
   );
@@ -73,7 +73,7 @@ export function EventList({ filter }: { filter: RequestOf<'EventService/ListEven
       <Loaded query={list}>
         {({ events, nextPageToken }) =>
           events.length > 0 ? (
-            <EventTable events={events} />
+            <EventTable events={events} filter={filter} />
           ) : (
             <Empty icon={Activity}>
               {nextPageToken ? text.activity.noneHere : filter.name ? text.activity.noMatch : text.activity.none}

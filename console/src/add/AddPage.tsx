@@ -1,7 +1,7 @@
-import { useMemo, useState } from 'preact/hooks';
+import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { useLocation } from 'preact-iso';
-import { sendBatches } from '../api/batches';
 import { call } from '../api/client';
+import type { PinListFormat } from '../api/schema';
 import { links } from '../links';
 import { text } from '../text';
 import { Button } from '../ui/Button';
@@ -10,17 +10,17 @@ import { Failure } from '../ui/Failure';
 import { LinesField, Select } from '../ui/fields';
 import { Page } from '../ui/layout';
 import { Notice } from '../ui/Status';
-import { notify } from '../ui/Toast';
 import { useAction } from '../ui/useAction';
-import { type Draft, EMPTY_DRAFT, toOptions } from './draft';
+import { findWork } from '../work/work';
+import { EMPTY_DRAFT } from './draft';
 import { FileChooser } from './FileChooser';
-import { chosenEntries, type Entry, entriesToSend, findRepeatedPath, hasSeveral, isWrapped, MAX_FILES } from './files';
+import { chosenEntries, type Entry, entriesToSend, findRepeatedPath, isSeparate, MAX_FILES, suggestName } from './files';
+import { changeDraft, draft, openForm, pastedList } from './form';
 import { MoreFields } from './MoreFields';
 import { OptionFields } from './OptionFields';
 import { Plan } from './Plan';
-import { formatPinList, readPinList, withOptions } from './pinList';
-import { UploadStatus } from './UploadStatus';
-import { startUpload, suggestName, upload } from './upload';
+import { pinPasted } from './pinPasted';
+import { largestSize, readParts, startUpload } from './upload';
 
 function findObstacle(entries: Entry[]) {
   if (entries.length > MAX_FILES)
@@ -34,44 +34,42 @@ function findObstacle(entries: Entry[]) {
   return repeated && text.add.repeated(repeated);
 }
 
+function setList(list: string) {
+  pastedList.value = list;
+}
+
 export function AddPage() {
   const { query, route } = useLocation();
-  const [cids, setCids] = useState(query.cid ?? '');
+  useLayoutEffect(openForm, []);
+  // A link that names a CID asks for a form with that CID alone.
+  useLayoutEffect(() => {
+    if (query.cid) [chosenEntries.value, pastedList.value, draft.value] = [[], query.cid, { ...EMPTY_DRAFT, name: query.name ?? '' }];
+  }, [query.cid, query.name]);
   // The choice appears only after the peer has refused the list.
   const [format, setFormat] = useState<string>();
-  const [draft, setDraft] = useState({ ...EMPTY_DRAFT, name: query.name ?? '' });
-  const change = (changed: Partial<Draft>) => setDraft((last) => ({ ...last, ...changed }));
   const chosen = chosenEntries.value;
   const hasFiles = chosen.length > 0;
-  const isSeparate = hasSeveral.value && !isWrapped.value;
   const [obstacle, suggestion] = useMemo(() => [findObstacle(chosen), suggestName(chosen)] as const, [chosen]);
+  const size = useMemo(() => (hasFiles ? largestSize(readParts()) : undefined), [entriesToSend.value, isSeparate.value]);
 
-  function clearForm() {
-    if (chosenEntries.value !== chosen) return;
-    chosenEntries.value = [];
-    isWrapped.value = false;
-    change({ name: '' });
+  function showPins([cid, ...others]: string[]) {
+    if (location.pathname === links.add()) route(cid && others.length === 0 ? links.pin(cid) : links.pins());
   }
 
-  async function pinCids() {
-    if (upload.value?.isDone) upload.value = undefined;
-    const pins = await readPinList(cids, format ?? '').catch((error) => {
+  // The peer reads the whole list first, so that a doubtful line changes nothing.
+  async function pinList() {
+    const list = { text: pastedList.value, format: (format || undefined) as PinListFormat | undefined };
+    const { requests } = await call('PinService/ParsePinList', list).catch((error) => {
       setFormat(format ?? '');
       throw error;
     });
-    if (pins.size === 0) throw new Error(text.add.emptyList);
-    const [items, options] = [[...pins.keys()], toOptions(draft)];
-    const toRequests = (part: string[]) => part.flatMap((cid) => pins.get(cid) ?? []).map((listed) => withOptions(listed, options));
-    const { done, failed } = await sendBatches(items, (part) => call('PinService/BatchCreatePins', { requests: toRequests(part) }));
+    if (requests.length === 0) throw new Error(text.add.emptyList);
     setFormat(undefined);
-    if (done.length > 0) notify(text.add.pinned(done.length));
-    setCids(formatPinList(failed.flatMap(({ item }) => pins.get(item) ?? [])));
-    if (failed[0]) throw new Error(text.partlyFailed(failed.length, items.length, failed[0].item, failed[0].reason));
-    route(done[0] && done.length === 1 ? links.pin(done[0]) : links.pins());
+    pinPasted(requests, showPins);
   }
 
-  const { run, isBusy, error } = useAction(() => (hasFiles ? startUpload(entriesToSend.value, draft, isSeparate, clearForm) : pinCids()));
-  const isBlocked = isBusy || (hasFiles ? Boolean(obstacle) || upload.value?.isRunning : !cids.trim());
+  const { run, isBusy, error } = useAction(async () => (hasFiles ? startUpload() : pinList()), text.attempts.pin);
+  const isBlocked = isBusy || findWork(hasFiles ? 'upload' : 'pin')?.needsPage || (hasFiles ? Boolean(obstacle) : !pastedList.value.trim());
   return (
     <Page title={text.add.title}>
       <form class="card" onSubmit={run}>
@@ -83,20 +81,19 @@ export function AddPage() {
                 {obstacle}
               </Notice>
             )}
-            {!hasFiles && <LinesField label={text.add.cids} hint={text.add.cidsHint} value={cids} onChange={setCids} />}
+            {!hasFiles && <LinesField label={text.add.cids} hint={text.add.cidsHint} value={pastedList.value} onChange={setList} />}
             {!hasFiles && format !== undefined && (
               <Select label={text.add.format} options={text.add.formats} value={format} onChange={setFormat} />
             )}
           </div>
           <div class="stack">
-            <OptionFields draft={draft} onChange={change} namePlaceholder={suggestion} hidesName={isSeparate} />
-            <MoreFields draft={draft} onChange={change} hasFiles={hasFiles} />
+            <OptionFields draft={draft.value} onChange={changeDraft} namePlaceholder={suggestion} hidesName={isSeparate.value} />
+            <MoreFields draft={draft.value} onChange={changeDraft} hasFiles={hasFiles} />
           </div>
         </div>
-        <UploadStatus />
         {error && <Failure attempt={text.attempts.pin} error={error} onRetry={run} />}
         <footer class="row end">
-          <Plan draft={draft} />
+          <Plan draft={draft.value} uploadSize={size} />
           <Button kind="primary" isBlocked={isBlocked}>
             {hasFiles ? text.add.upload : text.add.pin}
           </Button>

@@ -5,12 +5,19 @@ import { Button } from '../ui/Button';
 import { Checkbox } from '../ui/fields';
 import { Icon } from '../ui/Icon';
 import { UserText } from '../ui/UserText';
-import { chosenEntries, type Entry, entriesToSend, fromFiles, hasSeveral, includesHidden, isHidden, isWrapped, totalBytes } from './files';
-import { suggestName } from './upload';
-
-function choose(entries: Entry[]) {
-  chosenEntries.value = entries;
-}
+import {
+  choose,
+  chosenEntries,
+  type Entry,
+  entriesToSend,
+  fromFiles,
+  hasSeveral,
+  includesHidden,
+  isHidden,
+  isWrapped,
+  suggestName,
+  totalBytes,
+} from './files';
 
 export function ChooseButton({ isFolder = false, onChoose }: { isFolder?: boolean; onChoose: (entries: Entry[]) => void }) {
   const input = useRef<HTMLInputElement>(null);

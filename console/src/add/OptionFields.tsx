@@ -5,7 +5,7 @@ import { text } from '../text';
 import { Button } from '../ui/Button';
 import { NumberField, Select, TextField } from '../ui/fields';
 import { Status } from '../ui/Status';
-import type { DraftProps } from './draft';
+import { type DraftProps, MAX_DAYS } from './draft';
 
 const words = text.options;
 
@@ -47,22 +47,32 @@ function MetadataFields({ draft: { metadata }, onChange }: DraftProps) {
   );
 }
 
-export function OptionFields({
-  draft,
-  onChange,
-  namePlaceholder,
-  hidesName,
-}: DraftProps & { namePlaceholder?: string; hidesName?: boolean }) {
+interface Props extends DraftProps {
+  namePlaceholder?: string;
+  hidesName?: boolean;
+  /** Whether the fields change several pins, each of which keeps its name and can keep every other option. */
+  isPartial?: boolean;
+}
+
+export function OptionFields({ draft, onChange, namePlaceholder, hidesName, isPartial }: Props) {
   const { minCopies = 0, maxCopies = 0 } = settings.value ?? {};
+  const kept = isPartial ? { kept: words.kept } : undefined;
   // A user's limit can lower the default.
-  const copies = { default: words.default(seesCluster.value ? words.range(minCopies, maxCopies) : ''), ...words.copies };
-  const expiries = { ...(draft.keptExpireTime && { kept: date(draft.keptExpireTime) }), ...text.expiries, days: words.otherExpiry };
+  const copies = { ...kept, default: words.default(seesCluster.value ? words.range(minCopies, maxCopies) : ''), ...words.copies };
+  const expiries = {
+    ...kept,
+    ...(draft.keptExpireTime && { kept: date(draft.keptExpireTime) }),
+    ...text.expiries,
+    days: words.otherExpiry,
+  };
   return (
     <>
       {hidesName ? (
         <p class="muted">{text.add.separate}</p>
       ) : (
-        <TextField label={text.columns.name} placeholder={namePlaceholder} value={draft.name} onChange={(name) => onChange({ name })} />
+        !isPartial && (
+          <TextField label={text.columns.name} placeholder={namePlaceholder} value={draft.name} onChange={(name) => onChange({ name })} />
+        )
       )}
       <div class="fields">
         <Select label={text.columns.copies} options={copies} value={draft.copies} onChange={(chosen) => onChange({ copies: chosen })} />
@@ -74,7 +84,7 @@ export function OptionFields({
         )}
         <Select label={text.columns.expires} options={expiries} value={draft.expiry} onChange={(expiry) => onChange({ expiry })} />
         {draft.expiry === 'days' && (
-          <NumberField required min={1} label={words.days} value={draft.days} onChange={(days) => onChange({ days })} />
+          <NumberField required min={1} max={MAX_DAYS} label={words.days} value={draft.days} onChange={(days) => onChange({ days })} />
         )}
       </div>
       <MetadataFields draft={draft} onChange={onChange} />

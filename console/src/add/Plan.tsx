@@ -3,11 +3,11 @@ import { useCall } from '../state/useCall';
 import { text } from '../text';
 import { Status } from '../ui/Status';
 import { UserText } from '../ui/UserText';
-import { type Draft, toPlacement } from './draft';
+import { type Draft, toPlanRequest } from './draft';
 
 /** Says where a pin with these options would go, or why it would be rejected. */
-export function Plan({ draft }: { draft: Draft }) {
-  const placement = { ...toPlacement(draft), only: draft.only.trim(), onePer: draft.onePer.trim() };
+export function Plan({ draft, uploadSize }: { draft: Draft; uploadSize?: number }) {
+  const placement = { ...toPlanRequest(draft), uploadBytes: uploadSize?.toString() };
   const hasRule = [placement.only, placement.onePer].some((part) => part && part !== 'none');
   const lacksCopies = hasRule && (placement.minCopies || settings.value?.minCopies) === -1;
   const isComplete = placement.minCopies <= placement.maxCopies && !lacksCopies;
@@ -22,6 +22,7 @@ export function Plan({ draft }: { draft: Draft }) {
   if (!data) return null;
   const tooFew = hasRule ? text.add.tooFewForRule : text.add.tooFew;
   if (!data.possible) return <Status tone="bad">{tooFew(data.needed, data.available)}</Status>;
+  if (data.onlyIfRepeated) return <Status tone="warning">{text.add.onlyIfRepeated}</Status>;
   return (
     <small>
       {text.add.goesTo(

@@ -1,9 +1,13 @@
 import type { Pin, PinOptions } from '../api/schema';
 import { now } from '../state/cluster';
+import { text } from '../text';
+
+export const MAX_DAYS = 36_500;
 
 /** The options of a pin as its form holds them. */
 export const EMPTY_DRAFT = {
   name: '',
+  /** "default", "all", "range" or "kept". */
   copies: 'default',
   min: '2',
   max: '3',
@@ -43,13 +47,17 @@ export const fromPin = (pin: Pin): Draft => ({
   origins: pin.origins.join('\n'),
 });
 
-export function toPlacement({ copies, min, max, preferredPeers }: Draft) {
+function toPlacement({ copies, min, max, preferredPeers }: Draft) {
   const factor = (typed: string) => (copies === 'range' ? Number(typed) : copies === 'all' ? -1 : 0);
   return { minCopies: factor(min), maxCopies: factor(max), preferredPeers };
 }
 
+export const toPlanRequest = (draft: Draft) => ({ ...toPlacement(draft), only: draft.only.trim(), onePer: draft.onePer.trim() });
+
 function toExpireTime({ expiry, days, keptExpireTime }: Draft) {
-  if (expiry === 'kept') return keptExpireTime;
+  if (expiry === 'kept') return keptExpireTime || undefined;
+  // The field checks this too, but a retry does not submit the form.
+  if (expiry === 'days' && !(Number(days) >= 1 && Number(days) <= MAX_DAYS)) throw new Error(text.options.badDays(MAX_DAYS));
   return expiry
     ? new Date(now() + 1000 * (expiry === 'days' ? Number(days) * 86_400 : Number.parseFloat(expiry))).toISOString()
     : undefined;

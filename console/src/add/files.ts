@@ -1,4 +1,7 @@
 import { computed, signal } from '@preact/signals';
+import { list } from '../format';
+import { text } from '../text';
+import { notify } from '../ui/Toast';
 
 export const MAX_FILES = 50_000;
 
@@ -9,6 +12,8 @@ export interface Entry {
 }
 
 export const chosenEntries = signal<Entry[]>([]);
+/** The chosen entries that are being uploaded. */
+export const sentEntries = signal<Entry[] | undefined>(undefined);
 export const includesHidden = signal(false);
 /** Whether several chosen files or folders become one pin. */
 export const isWrapped = signal(false);
@@ -20,6 +25,21 @@ export const isHidden = ({ path }: Entry) => HIDDEN_PART.test(path);
 export const totalBytes = (entries: Entry[]) => entries.reduce((sum, { file }) => sum + (file?.size ?? 0), 0);
 const topName = ({ path }: Entry) => path.replace(/\/.*/s, '');
 export const topNames = (entries: Entry[]) => [...new Set(entries.map(topName))];
+
+export function suggestName(entries: Entry[]) {
+  const names = topNames(entries);
+  return list(names.length > 3 ? [...names.slice(0, 2), text.add.more(names.length - 2)] : names);
+}
+
+/** Adds files to the chosen ones, unless those are being uploaded. Of two files or folders with the same name, the new one counts. */
+export function choose(entries: Entry[]) {
+  if (entries.length === 0) return;
+  const earlier = chosenEntries.value === sentEntries.value ? [] : chosenEntries.value;
+  const names = new Set(topNames(entries));
+  const replaced = earlier.filter((entry) => names.has(topName(entry)));
+  if (replaced.length > 0) notify(text.add.replaced(suggestName(replaced)));
+  chosenEntries.value = [...earlier.filter((entry) => !names.has(topName(entry))), ...entries];
+}
 
 /** Returns the entries of each chosen file or folder, by its name. */
 export function splitByTopName(entries: Entry[]) {
@@ -39,6 +59,7 @@ export function arrange(entries: Entry[], keepsHidden: boolean, hiddenPart = HID
 
 export const entriesToSend = computed(() => arrange(chosenEntries.value, includesHidden.value));
 export const hasSeveral = computed(() => topNames(chosenEntries.value).length > 1);
+export const isSeparate = computed(() => hasSeveral.value && !isWrapped.value);
 
 export const fromFiles = (files: Iterable<File>) => Array.from(files, (file) => ({ path: file.webkitRelativePath || file.name, file }));
 

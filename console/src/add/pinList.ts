@@ -1,11 +1,4 @@
-import { call } from '../api/client';
-import type { CreatePinRequest, PinListFormat, PinOptions } from '../api/schema';
-
-/** Has the peer read a pasted list whole, so that a doubtful line changes nothing. Returns the request of each CID or path. */
-export async function readPinList(text: string, format: string) {
-  const { requests } = await call('PinService/ParsePinList', { text, format: (format || undefined) as PinListFormat | undefined });
-  return new Map(requests.map((request) => [request.cid, request]));
-}
+import type { CreatePinRequest, PinOptions } from '../api/schema';
 
 /** Joins an item with the form, which outranks the list. Only its name does not, since it is for the items that have none. */
 export function withOptions({ cid, options: listed }: CreatePinRequest, form: PinOptions) {

@@ -5,7 +5,7 @@ import { links } from '../links';
 import { mayPin } from '../state/cluster';
 import { text } from '../text';
 import { InfoDialog, openDialog } from '../ui/Dialog';
-import { chosenEntries, type Entry, fromDrop } from './files';
+import { choose, type Entry, fromDrop } from './files';
 
 interface DropTarget {
   hint: string;
@@ -39,7 +39,7 @@ export function useFileDrop() {
       try {
         const entries = await fromDrop(event.dataTransfer);
         if (target) target.take(entries);
-        else chosenEntries.value = entries;
+        else choose(entries);
       } catch (error) {
         openDialog(
           <InfoDialog title={text.add.title}>

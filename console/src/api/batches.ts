@@ -1,51 +1,79 @@
-import { text } from '../text';
-import { call } from './client';
-import type { BatchPinsResponse } from './schema';
+import { toError } from './ApiError';
+import type { BatchPinsResponse, PinError, PinResult } from './schema';
 
 const BATCH_SIZE = 500;
 
-type BatchMethod = 'PinService/BatchDeletePins' | 'PinService/BatchRetryPins';
-
-export interface BatchControl {
-  signal?: AbortSignal;
-  onProgress?: (done: number) => void;
+/** A pin that an action is about. */
+export interface Item {
+  cid: string;
+  name?: string;
+  /** The user whose pin alone is meant. */
+  owner?: string;
 }
 
-/** Sends items in batches until it is stopped. A running batch is completed, so that the count is exact. */
-export async function sendBatches(items: string[], send: (part: string[]) => Promise<BatchPinsResponse>, control: BatchControl = {}) {
-  const done: string[] = [];
-  const failed: { item: string; reason: string }[] = [];
-  for (let start = 0; start < items.length && !control.signal?.aborted; start += BATCH_SIZE) {
-    const part = items.slice(start, start + BATCH_SIZE);
-    for (const [i, { cid, error }] of (await send(part)).results.entries()) {
-      if (error) failed.push({ item: part[i] ?? cid, reason: error.message });
-      else done.push(cid);
+export type Answered<T> = T & { result: PinResult };
+export type Refused<T> = T & { error: PinError };
+
+export interface Outcome<T> {
+  done: Answered<T>[];
+  failed: Refused<T>[];
+  /** The items without a response, because the batches were stopped or a call has failed. */
+  rest: T[];
+  error?: Error;
+}
+
+export interface Batches<T> {
+  send: (part: T[], signal: AbortSignal) => Promise<BatchPinsResponse>;
+  /** Names the items that can share a batch. By default these are the items of one owner. */
+  groupOf?: (item: T) => unknown;
+}
+
+/** Returns the request for a batch of the methods that take CIDs and an owner. */
+export const toBatch = (part: Item[]) => ({ cids: part.map(({ cid }) => cid), owner: part[0]?.owner });
+
+function split<T extends Item>(items: T[], groupOf: (item: T) => unknown) {
+  const batches: T[][] = [];
+  const open = new Map<unknown, T[]>();
+  for (const item of items) {
+    const batch = open.get(groupOf(item));
+    if (batch && batch.length < BATCH_SIZE) batch.push(item);
+    else open.set(groupOf(item), batches[batches.push([item]) - 1] ?? []);
+  }
+  return batches;
+}
+
+/** Sends items in batches until it is stopped, and accounts for every item. It never throws. */
+export async function sendBatches<T extends Item>(
+  items: T[],
+  { send, groupOf = ({ owner }) => owner }: Batches<T>,
+  signal: AbortSignal,
+  beforeBatch?: (sent: number) => Promise<void>,
+) {
+  const outcome: Outcome<T> = { done: [], failed: [], rest: [] };
+  for (const part of split(items, groupOf)) {
+    let results: PinResult[] = [];
+    try {
+      if (!signal.aborted && !outcome.error) {
+        await beforeBatch?.(outcome.done.length + outcome.failed.length);
+        ({ results } = await send(part, signal));
+      }
+    } catch (error) {
+      if (!signal.aborted) outcome.error = toError(error);
     }
-    control.onProgress?.(start + part.length);
+    for (const [i, item] of part.entries()) {
+      const result = results[i];
+      if (!result) outcome.rest.push(item);
+      else if (result.error) outcome.failed.push({ ...item, error: result.error });
+      else outcome.done.push({ ...item, result });
+    }
   }
+  return outcome;
+}
+
+/** Asks the peer what an action would do with each item. */
+export async function checkBatches<T extends Item>(items: T[], send: Batches<T>['send'], signal = new AbortController().signal) {
+  const { done, failed, error } = await sendBatches(items, { send }, signal);
+  if (error) throw error;
+  signal.throwIfAborted();
   return { done, failed };
-}
-
-/** Throws the first error of a batch, if there is one. */
-export function throwIfFailed({ done, failed }: Awaited<ReturnType<typeof sendBatches>>) {
-  if (failed[0]) throw new Error(text.partlyFailed(failed.length, done.length + failed.length, failed[0].item, failed[0].reason));
-}
-
-/**
- * Unpins or retries pins, and returns the CIDs that it changed with the users who have lost content. A pin that is not found needs no
- * change any more. With an owner, an unpin removes only the pins of that user.
- */
-export async function changePins(method: BatchMethod, all: string[], control?: BatchControl, owner?: string) {
-  const gone = new Set<string>();
-  const losers = new Set<string>();
-  async function send(cids: string[]) {
-    const { results } = await call(method, { cids, ...(owner ? { owner } : {}) });
-    for (const loser of results.flatMap(({ owners }) => owners)) losers.add(loser);
-    for (const { cid, error } of results) if (error?.status === 'NOT_FOUND') gone.add(cid);
-    const succeed = (cid: string) => ({ cid, keepsMoreCopies: false, contentUnconfirmed: false, owners: [] });
-    return { results: results.map((result) => (gone.has(result.cid) ? succeed(result.cid) : result)) };
-  }
-  const outcome = await sendBatches(all, send, control);
-  throwIfFailed(outcome);
-  return { changed: outcome.done.filter((cid) => !gone.has(cid)), losers: [...losers].sort() };
 }

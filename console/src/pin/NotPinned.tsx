@@ -15,7 +15,7 @@ export function NotPinned({ cid }: { cid: string }) {
   if (!removal && !error) return <Loading />;
   const actions = mayPin.value && (
     <>
-      {removal && <RestoreButton kind="primary" cid={cid} />}
+      {removal && <RestoreButton kind="primary" items={[{ cid, name: removal.pin?.name }]} />}
       {(removal || hasStatus(error, 404)) && (
         <a class={removal ? 'button' : 'button primary'} href={links.add({ cid })}>
           {removal ? text.pin.pinAnew : text.pin.pinIt}

@@ -82,7 +82,7 @@ function PinList() {
           <PinFilters hiddenSitePins={omitted} />
           {isSearch ? <SearchProgress list={list} /> : total > omitted && <small>{text.pins.total(total - omitted)}</small>}
         </div>
-        <SelectionBar selection={selection} onUnpinned={selection.clear} />
+        <SelectionBar selection={selection} />
         {rows.length > 0 ? (
           <PinTable list={list} selection={selection} />
         ) : next === undefined ? (

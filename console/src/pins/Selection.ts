@@ -1,34 +1,40 @@
 import { signal } from '@preact/signals';
 import { toError } from '../api/ApiError';
+import type { Item } from '../api/batches';
 import { call } from '../api/client';
 import type { Pin } from '../api/schema';
 import type { PinFilter } from './filter';
 
 export const MAX_SELECTED = 100_000;
-const MAX_KNOWN = 2000;
 
-/** The chosen CIDs. All are collected before an action, so that it affects exactly the number that was confirmed. */
+type Selected = Item & { editable: boolean };
+
+/** The chosen pins by their CIDs. All are collected before an action, so that it affects exactly the number that was confirmed. */
 export class Selection {
-  readonly cids = signal<ReadonlySet<string>>(new Set());
-  /** The first of the chosen pins with their options, which undoing an unpin can need. */
-  readonly known = new Map<string, Pin>();
+  readonly cids = signal<ReadonlyMap<string, Selected>>(new Map());
   readonly collecting = signal<AbortController | undefined>(undefined);
   readonly error = signal<Error | undefined>(undefined);
 
   constructor(private readonly filter: PinFilter) {}
 
   set(pins: Pin[], isSelected: boolean) {
-    const next = new Set(this.cids.value);
-    for (const pin of pins) {
-      if (!isSelected) next.delete(pin.cid);
-      else if (next.size < MAX_SELECTED) next.add(pin.cid);
-      if (isSelected && this.known.size < MAX_KNOWN) this.known.set(pin.cid, pin);
+    if (!isSelected) return this.remove(pins);
+    const next = new Map(this.cids.value);
+    // The list of an owner shows that user's pins, so an action on them must leave those of others alone.
+    for (const { cid, name, owner, editable } of pins) {
+      if (next.size < MAX_SELECTED) next.set(cid, { cid, name: name.slice(0, 200), owner: owner || undefined, editable });
     }
     this.cids.value = next;
   }
 
+  remove = (items: Item[]) => {
+    const next = new Map(this.cids.value);
+    for (const { cid } of items) next.delete(cid);
+    this.cids.value = next;
+  };
+
   clear = () => {
-    this.cids.value = new Set();
+    this.cids.value = new Map();
   };
 
   stop = () => this.collecting.value?.abort();

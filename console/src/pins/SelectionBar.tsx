@@ -1,36 +1,50 @@
 import { X } from 'lucide';
+import type { VNode } from 'preact';
+import type { Item } from '../api/batches';
+import { BulkDialog } from '../bulk/BulkDialog';
+import { EditPinsDialog } from '../bulk/EditPinsDialog';
+import { ItemList } from '../bulk/ItemList';
+import { retryPins } from '../bulk/retryPins';
+import { UnpinDialog } from '../bulk/UnpinDialog';
 import { mayPin } from '../state/cluster';
 import { text } from '../text';
 import { Button } from '../ui/Button';
 import { CopyButton } from '../ui/CopyButton';
 import { openDialog } from '../ui/Dialog';
 import { Failure } from '../ui/Failure';
-import { BatchDialog } from './BatchDialog';
 import { MAX_SELECTED, type Selection } from './Selection';
 
-export function SelectionBar({ selection, onUnpinned }: { selection: Selection; onUnpinned: () => void }) {
-  const cids = selection.cids.value;
+const RetryDialog = ({ items }: { items: Item[] }) => (
+  <BulkDialog
+    title={text.bulk.retry.title(items.length)}
+    attempt={text.attempts.retry}
+    confirm={text.pin.retry}
+    start={() => retryPins(items)}
+  >
+    <p>{text.bulk.retry.meaning}</p>
+    <ItemList items={items} />
+  </BulkDialog>
+);
+
+export function SelectionBar({ selection }: { selection: Selection }) {
+  const items = [...selection.cids.value.values()];
   const isCollecting = selection.collecting.value !== undefined;
-  if (cids.size === 0) return null;
+  if (items.length === 0) return null;
+  const offer = (label: string, dialog: VNode) => (
+    <Button isBlocked={isCollecting} onClick={() => openDialog(dialog)}>
+      {label}
+    </Button>
+  );
   return (
     <section class="selection row" aria-label={text.pins.selection}>
-      <b>{text.pins.selected(cids.size, cids.size === MAX_SELECTED)}</b>
+      <b>{text.pins.selected(items.length, items.length === MAX_SELECTED)}</b>
       <Button onClick={isCollecting ? selection.stop : selection.collectAll}>{isCollecting ? text.stop : text.pins.selectMatching}</Button>
-      <CopyButton showsLabel label={text.pins.copyCids} value={() => [...cids].join('\n')} />
+      <CopyButton showsLabel label={text.pins.copyCids} value={() => items.map(({ cid }) => cid).join('\n')} />
       {mayPin.value && (
         <>
-          <Button
-            isBlocked={isCollecting}
-            onClick={() => openDialog(<BatchDialog kind="retry" selection={selection} onDone={selection.clear} />)}
-          >
-            {text.pin.retry}
-          </Button>
-          <Button
-            isBlocked={isCollecting}
-            onClick={() => openDialog(<BatchDialog kind="unpin" selection={selection} onDone={onUnpinned} />)}
-          >
-            {text.pin.unpin}
-          </Button>
+          {items.some(({ editable }) => editable) && offer(text.edit, <EditPinsDialog items={items} />)}
+          {offer(text.pin.retry, <RetryDialog items={items} />)}
+          {offer(text.pin.unpin, <UnpinDialog items={items} onGone={selection.remove} />)}
         </>
       )}
       <Button kind="quiet" icon={X} isBlocked={isCollecting} label={text.pins.clearSelection} onClick={selection.clear} />

@@ -1,6 +1,6 @@
-import { changePins } from '../api/batches';
 import { call } from '../api/client';
 import type { FailureGroup } from '../api/schema';
+import { retryPins } from '../bulk/retryPins';
 import { number } from '../format';
 import { links } from '../links';
 import { mayManage } from '../state/cluster';
@@ -20,12 +20,12 @@ const keyOf = ({ peer, status, cause }: FailureGroup) =>
 async function retry(only?: FailureGroup) {
   const { groups } = await call('OverviewService/ListFailures', { maxCids: 10_000 });
   const cids = groups.filter((group) => !only || keyOf(group) === keyOf(only)).flatMap((group) => group.cids);
-  await changePins('PinService/BatchRetryPins', [...new Set(cids)]);
+  if (cids.length > 0) await retryPins([...new Set(cids)].map((cid) => ({ cid }))).ended;
 }
 
 const RetryButton = ({ group }: { group?: FailureGroup }) =>
   mayManage.value ? (
-    <ActionButton attempt={text.attempts.retry} action={() => retry(group)} done={text.pin.retried}>
+    <ActionButton attempt={text.attempts.retry} action={() => retry(group)}>
       {group ? text.pin.retry : text.problems.retryAll}
     </ActionButton>
   ) : null;

@@ -1,12 +1,10 @@
-import { ArchiveRestore, Undo2 } from 'lucide';
+import { ArchiveRestore } from 'lucide';
 import { useState } from 'preact/hooks';
-import type { Pin, RemovedPin } from '../api/schema';
 import { shortId, visible } from '../format';
 import { mayPin, seesCluster } from '../state/cluster';
 import { useCall } from '../state/useCall';
 import { useUrlQuery } from '../state/useUrlQuery';
 import { text } from '../text';
-import { ActionButton } from '../ui/ActionButton';
 import { Button } from '../ui/Button';
 import { openDialog } from '../ui/Dialog';
 import { Checkbox, TextField } from '../ui/fields';
@@ -16,25 +14,18 @@ import { Pager, usePages } from '../ui/Pager';
 import { Table } from '../ui/Table';
 import { UserText } from '../ui/UserText';
 import { PinLink, Time } from '../ui/values';
+import { RestoreButton } from './RestoreButton';
 import { RestoreRecentDialog } from './RestoreRecentDialog';
-import { type Removal, restorePins } from './restorePins';
+import { isRoot, type Removal, toItems } from './removals';
 import { SpareCopies } from './SpareCopies';
 
-type Row = RemovedPin & { pin: Pin };
-
-// Sharded content is restored through its root, which brings the parts back with it.
-const isRestorable = (removed: RemovedPin): removed is Row =>
-  removed.pin?.type === 'PIN_TYPE_DATA' || removed.pin?.type === 'PIN_TYPE_META';
-
-// A pin that others have kept can only be restored for a named user.
-function toRemovals({ pin: { cid, owner, owners }, stillPinned }: Row): Removal[] {
-  return owner ? [{ cid, owner }] : stillPinned ? owners.map((user) => ({ cid, owner: user })) : [{ cid }];
-}
+/** A pin that is restored and removed again is a new row, which is not ticked. */
+const keyOf = ({ pin, removeTime }: Removal) => `${pin.cid} ${removeTime}`;
 
 interface TableProps {
-  rows: Row[];
-  chosen: ReadonlyMap<string, Removal[]>;
-  onChoose: (rows: Row[], isChosen: boolean) => void;
+  rows: Removal[];
+  chosen: ReadonlySet<string>;
+  onChoose: (rows: Removal[], isChosen: boolean) => void;
 }
 
 const RemovedTable = ({ rows, chosen, onChoose }: TableProps) => (
@@ -46,11 +37,11 @@ const RemovedTable = ({ rows, chosen, onChoose }: TableProps) => (
         title: text.columns.name,
         cell: (row) => (
           <div class="choosable">
-            {mayPin.value && toRemovals(row).length > 0 && (
+            {mayPin.value && toItems(row).length > 0 && (
               <Checkbox
                 hidesLabel
                 label={text.pins.select(visible(row.pin.name.slice(0, 200)) || row.pin.cid)}
-                value={chosen.has(row.pin.cid)}
+                value={chosen.has(keyOf(row))}
                 onChange={(isOn) => onChoose([row], isOn)}
               />
             )}
@@ -75,18 +66,20 @@ const RemovedTable = ({ rows, chosen, onChoose }: TableProps) => (
 
 export function RemovedPinsPage() {
   const [{ filter = '', owner = '' }, setQuery] = useUrlQuery();
-  const pages = usePages();
-  const [chosen, setChosen] = useState<TableProps['chosen']>(new Map());
+  const pages = usePages('removed');
+  const [chosen, setChosen] = useState<TableProps['chosen']>(new Set());
   // A filter can cost the peer a pass over all removals.
   const request = { query: filter, owner: owner.trim(), newestFirst: true, pageSize: 100, pageToken: pages.token };
   const list = useCall('RemovedPinService/ListRemovedPins', request, filter || owner ? 120_000 : 15_000);
-  const rows = list.data?.removedPins.filter(isRestorable) ?? [];
+  const rows = list.data?.removedPins.filter(isRoot) ?? [];
+  // Only rows in view count, so a filter or another page cannot hide what is restored.
+  const items = rows.filter((row) => chosen.has(keyOf(row))).flatMap(toItems);
 
-  function choose(changed: Row[], isChosen: boolean) {
-    const next = new Map(chosen);
+  function choose(changed: Removal[], isChosen: boolean) {
+    const next = new Set(chosen);
     for (const row of changed) {
-      if (isChosen) next.set(row.pin.cid, toRemovals(row));
-      else next.delete(row.pin.cid);
+      if (isChosen) next.add(keyOf(row));
+      else next.delete(keyOf(row));
     }
     setChosen(next);
   }
@@ -98,7 +91,7 @@ export function RemovedPinsPage() {
 
   function selectOwner(typed: string) {
     pages.setTokens([]);
-    setChosen(new Map());
+    setChosen(new Set());
     setQuery({ owner: typed }, true);
   }
 
@@ -126,18 +119,10 @@ export function RemovedPinsPage() {
             <div class="row">
               <Checkbox
                 label={text.restore.selectPage}
-                value={rows.length > 0 && rows.every(({ pin }) => chosen.has(pin.cid))}
+                value={rows.length > 0 && rows.every((row) => chosen.has(keyOf(row)))}
                 onChange={(isOn) => choose(rows, isOn)}
               />
-              <ActionButton
-                kind="primary"
-                icon={Undo2}
-                isBlocked={chosen.size === 0}
-                attempt={text.attempts.restore}
-                action={() => restorePins([...chosen.values()].flat()).finally(() => setChosen(new Map()))}
-              >
-                {text.restore.restoreSelected(chosen.size)}
-              </ActionButton>
+              <RestoreButton kind="primary" items={items} label={text.restore.restoreSelected(items.length)} />
             </div>
           )}
         </div>

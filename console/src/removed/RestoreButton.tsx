@@ -1,18 +1,25 @@
 import { Undo2 } from 'lucide';
-import { call } from '../api/client';
+import type { Item } from '../api/batches';
 import { mayPin } from '../state/cluster';
 import { text } from '../text';
 import { ActionButton } from '../ui/ActionButton';
-import { notify } from '../ui/Toast';
+import type { ButtonProps } from '../ui/Button';
+import { restore } from './restore';
 
-async function restore(cid: string) {
-  const { contentUnconfirmed } = await call('RemovedPinService/RestorePin', { cid });
-  notify(text.restore.done(1, contentUnconfirmed ? 1 : 0));
+interface Props extends Pick<ButtonProps, 'kind'> {
+  items: Item[];
+  label?: string;
+  onStart?: () => void;
 }
 
-export const RestoreButton = ({ cid, kind }: { cid: string; kind?: 'primary' }) =>
-  mayPin.value ? (
-    <ActionButton kind={kind} icon={Undo2} attempt={text.attempts.restore} action={() => restore(cid)}>
-      {text.restore.start}
+export function RestoreButton({ items, kind, label = text.restore.start, onStart }: Props) {
+  function run() {
+    onStart?.();
+    return restore(items);
+  }
+  return mayPin.value ? (
+    <ActionButton kind={kind} icon={Undo2} isBlocked={items.length === 0} attempt={text.attempts.restore} action={run}>
+      {label}
     </ActionButton>
   ) : null;
+}

@@ -9,6 +9,7 @@ import { closeDialog, DialogHost } from '../ui/Dialog';
 import { Notice } from '../ui/Status';
 import { Toast } from '../ui/Toast';
 import { OwnSecretDialog } from '../users/SecretDialog';
+import { Tray } from '../work/Tray';
 import { ConnectionBanner } from './ConnectionBanner';
 import { Navigation } from './Navigation';
 import { PageBoundary } from './PageBoundary';
@@ -36,6 +37,7 @@ export function Shell() {
         </PageBoundary>
         <ProblemAnnouncer />
       </main>
+      <Tray />
       {dropHint && <div class="drop-cover">{dropHint}</div>}
       <DialogHost />
       <OwnSecretDialog />

@@ -1,5 +1,4 @@
 import { CircleUser, Plus } from 'lucide';
-import { upload } from '../add/upload';
 import { clockWithSeconds } from '../format';
 import { links } from '../links';
 import { connectionError, mayPin, settings } from '../state/cluster';
@@ -25,7 +24,7 @@ export function TopBar() {
       {mayPin.value && (
         <a class="button primary" href={links.add()}>
           <Icon shape={Plus} />
-          {upload.value?.isRunning ? text.add.running : text.add.title}
+          {text.add.title}
         </a>
       )}
     </header>

@@ -11,7 +11,7 @@ import { PublishDialog } from './PublishDialog';
 /** While this is shown, files that are dropped anywhere on the page are meant for the site. */
 export function PublishZone({ site }: { site: Site }) {
   function take(entries: Entry[]) {
-    // An open dialog may be in the middle of an upload.
+    // An open dialog would lose what was typed into it.
     if (entries.length > 0 && !currentDialog.value) openDialog(<PublishDialog site={site} chosen={entries} />);
   }
   useDropTarget({ hint: text.sites.dropNow, take });

@@ -2,6 +2,7 @@ import type { Site, SiteVersion } from '../api/schema';
 import { text } from '../text';
 import { Notice, Status } from '../ui/Status';
 import { UserText } from '../ui/UserText';
+import { findWork } from '../work/work';
 import { Findings } from './Findings';
 
 const words = text.sites.states;
@@ -17,12 +18,15 @@ export function VersionStatus({ version }: { version: SiteVersion }) {
   return hasFailed(version) ? <Status tone="bad">{words.failed}</Status> : <Status tone="neutral">{words.kept}</Status>;
 }
 
-export function SiteStatus({ site: { served, latest, conflicts } }: { site: Site }) {
+export function SiteStatus({ site: { id, served, latest, conflicts } }: { site: Site }) {
   if (conflicts.length > 0) return <Status tone="warning">{words.conflict}</Status>;
   // A preview changes nothing for the readers of the site.
   const update = latest?.preview ? undefined : latest;
-  if (isWaiting(update)) return <Status tone="busy">{words.publishing}</Status>;
-  if (hasFailed(update)) return <Status tone={served ? 'warning' : 'bad'}>{served ? words.updateFailed : words.failed}</Status>;
+  // The peer knows nothing of a version that this tab is still uploading, or has failed to upload.
+  const work = findWork('publish', id);
+  if (isWaiting(update) || work?.needsPage) return <Status tone="busy">{words.publishing}</Status>;
+  if (hasFailed(update) || work?.report.value?.error)
+    return <Status tone={served ? 'warning' : 'bad'}>{served ? words.updateFailed : words.failed}</Status>;
   return served ? <Status tone="good">{words.live}</Status> : <Status tone="neutral">{words.empty}</Status>;
 }
 

@@ -54,7 +54,7 @@ export function SitesPage() {
             sites.length === 0 ? (
               <Empty icon={Globe}>{seesCluster.value ? text.sites.none : text.sites.noneOwned}</Empty>
             ) : (
-              <Paged size={PAGE_SIZE} items={sites}>
+              <Paged name="sites" size={PAGE_SIZE} items={sites}>
                 {(page) => <SiteTable sites={page} />}
               </Paged>
             )

@@ -8,7 +8,6 @@ import { MAX_CIDS } from '../pins/useStatuses';
 import { mayPin, seesCluster } from '../state/cluster';
 import { useCall } from '../state/useCall';
 import { text } from '../text';
-import { ActionButton } from '../ui/ActionButton';
 import { Button } from '../ui/Button';
 import { CopyButton } from '../ui/CopyButton';
 import { openDialog } from '../ui/Dialog';
@@ -19,7 +18,9 @@ import { Card, Empty } from '../ui/layout';
 import { Table } from '../ui/Table';
 import { UserText } from '../ui/UserText';
 import { Absent, Time } from '../ui/values';
+import { findWork } from '../work/work';
 import { Findings } from './Findings';
+import { addVersion } from './publish';
 import { isLink } from './SiteAddress';
 import { VersionStatus } from './SiteStatus';
 
@@ -33,6 +34,7 @@ interface Props {
 function Actions({ site, mayPublish, version }: Props & { version: SiteVersion }) {
   const request = { name: site.id, version: version.id };
   const number = String(version.shortNumber || version.number);
+  const isBusy = findWork('publish', site.id)?.needsPage;
   const removal = (
     <FormDialog
       isDangerous
@@ -52,24 +54,22 @@ function Actions({ site, mayPublish, version }: Props & { version: SiteVersion }
         </a>
       )}
       {mayPublish && version.state === 'SITE_VERSION_STATE_PREVIEW' && version.cid !== site.served?.cid && (
-        <ActionButton
+        <Button
           icon={Rocket}
-          attempt={text.attempts.promote}
-          action={() => call('SiteService/PromoteSite', request)}
-          done={words.promoting}
+          isBlocked={isBusy}
+          onClick={() => addVersion(site, text.attempts.promote, () => call('SiteService/PromoteSite', request))}
         >
           {words.promote}
-        </ActionButton>
+        </Button>
       )}
       {mayPublish && version.state === 'SITE_VERSION_STATE_LIVE' && version.cid !== site.served?.cid && (
-        <ActionButton
+        <Button
           icon={Undo2}
-          attempt={text.attempts.rollBack}
-          action={() => call('SiteService/RollBackSite', request)}
-          done={words.rollingBack}
+          isBlocked={isBusy}
+          onClick={() => addVersion(site, text.attempts.rollBack, () => call('SiteService/RollBackSite', request))}
         >
           {words.rollBack}
-        </ActionButton>
+        </Button>
       )}
       {mayPin.value && !version.served && (
         <Button kind="quiet" icon={Trash2} label={words.removeVersion(number)} onClick={() => openDialog(removal)} />

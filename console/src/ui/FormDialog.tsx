@@ -27,7 +27,7 @@ export function FormDialog({ title, children, attempt, confirm, isDangerous, isB
     const own = currentDialog.value;
     await action();
     if (currentDialog.value === own) closeDialog();
-  });
+  }, attempt);
   return (
     <Dialog title={title} isRequired={isBusy}>
       <form ref={form} class="stack" onSubmit={run}>

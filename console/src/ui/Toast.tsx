@@ -12,7 +12,8 @@ let timer: number | undefined;
 export function notify(content: ComponentChildren, action?: ComponentChildren) {
   message.value = content ? { content, action } : null;
   clearTimeout(timer);
-  if (content) timer = window.setTimeout(() => notify(null), action ? 30_000 : 8000);
+  // Nobody reads a hidden tab, so there the message begins again.
+  if (content) timer = window.setTimeout(() => notify(document.hidden ? content : null, action), action ? 30_000 : 8000);
 }
 
 export const Toast = () => (

@@ -57,7 +57,9 @@ export const PasswordField = (props: Props<string>) => (
   </Field>
 );
 
-export const NumberField = (props: Props<string> & { min?: number; step?: 'any'; required?: boolean; placeholder?: string }) => (
+export const NumberField = (
+  props: Props<string> & { min?: number; max?: number; step?: 'any'; required?: boolean; placeholder?: string },
+) => (
   <Field {...props}>
     {(identity) => (
       <input
@@ -65,6 +67,7 @@ export const NumberField = (props: Props<string> & { min?: number; step?: 'any';
         {...identity}
         {...bind(props)}
         min={props.min ?? 0}
+        max={props.max}
         step={props.step}
         required={props.required}
         placeholder={props.placeholder}

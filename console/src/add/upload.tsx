@@ -1,0 +1,138 @@
+import { hasStatus, toError } from '../api/ApiError';
+import { toAddUrl } from '../api/add';
+import { ItemList } from '../bulk/ItemList';
+import { links } from '../links';
+import { ShareDialog } from '../pin/ShareDialog';
+import { text } from '../text';
+import { Button } from '../ui/Button';
+import { openDialog } from '../ui/Dialog';
+import { type Control, type Report, startWork } from '../work/work';
+import { type Draft, toOptions, toPlanRequest } from './draft';
+import {
+  chosenEntries,
+  type Entry,
+  entriesToSend,
+  isSeparate,
+  isWrapped,
+  sentEntries,
+  splitByTopName,
+  suggestName,
+  topNames,
+  totalBytes,
+} from './files';
+import { changeDraft, draft, followForm, tidyForm } from './form';
+import { checkUpload, sendFiles } from './transfer';
+
+const words = text.add;
+
+/** The files that become one pin. */
+interface Part {
+  name: string;
+  entries: Entry[];
+}
+
+interface AddedPin {
+  name: string;
+  cid: string;
+}
+
+/** Returns the pins that the form would make: one, or one for each chosen file or folder. */
+export function readParts(): Part[] {
+  const entries = entriesToSend.value;
+  if (!isSeparate.value) return [{ name: draft.value.name || suggestName(entries), entries }];
+  return Array.from(splitByTopName(entries), ([name, entries]) => ({ name, entries }));
+}
+
+export const largestSize = (parts: Part[]) => parts.reduce((max, { entries }) => Math.max(max, totalBytes(entries)), 0);
+
+function toUrl({ name, entries }: Part, options: Draft) {
+  // The content may be pinned already. It then keeps the labels that the form leaves empty, and a file's name replaces no title.
+  const labels = new URLSearchParams({ merge: 'true', 'default-name': name });
+  return `${toAddUrl(toOptions(options), options.chunker, topNames(entries).length > 1)}&${labels}`;
+}
+
+function reportOne({ name, cid }: AddedPin): Report {
+  const content = (
+    <>
+      <p>
+        <b>{words.added(name)}</b>
+      </p>
+      <code>{cid}</code>
+    </>
+  );
+  const actions = (
+    <>
+      <a class="button" href={links.pin(cid)}>
+        {words.showPin}
+      </a>
+      <Button onClick={() => openDialog(<ShareDialog cid={cid} />)}>{text.share.title}</Button>
+    </>
+  );
+  return { tone: 'good', content, actions };
+}
+
+function reportSeveral(added: AddedPin[]): Report {
+  // Files with the same content are one pin, which keeps the name that was uploaded first.
+  const pins = [...new Map(added.toReversed().map((pin) => [pin.cid, pin])).values()].reverse();
+  const content = (
+    <>
+      <p>
+        <b>{words.pinned(pins.length)}</b> {pins.length < added.length && words.shared}
+      </p>
+      <ItemList items={pins} />
+    </>
+  );
+  const actions = (
+    <a class="button" href={links.pins()}>
+      {words.showPins}
+    </a>
+  );
+  return { tone: 'good', content, actions };
+}
+
+/** Uploads what the form has, pin by pin. "Try again" continues with the first that is not pinned, and with the form's present options. */
+export function startUpload() {
+  const chosen = chosenEntries.value;
+  const isInForm = () => chosenEntries.value === chosen;
+  const read = followForm(isInForm, () => ({ parts: readParts(), options: isSeparate.value ? { ...draft.value, name: '' } : draft.value }));
+  const pinned = new Map<string, AddedPin>();
+
+  async function run(control: Control): Promise<Report | undefined> {
+    const { parts, options } = read();
+    const listAdded = () => parts.flatMap(({ name }) => pinned.get(name) ?? []);
+    const rest = parts.filter(({ name }) => !pinned.has(name));
+    let [name, sent] = [rest[0]?.name ?? '', 0];
+    sentEntries.value = chosen;
+    try {
+      await checkUpload(toPlanRequest(options), largestSize(rest), control.signal);
+      for (const [i, part] of rest.entries()) {
+        [name, sent] = [part.name, 0];
+        const before = parts.length - rest.length + i;
+        const title = words.uploading(name, before + 1, parts.length);
+        const cid = await sendFiles(toUrl(part, options), part.entries, control, ({ fraction = 0, detail, stage }) => {
+          sent = fraction;
+          control.show({ title, detail, fraction: (before + fraction) / parts.length, stage: part === rest.at(-1) ? stage : undefined });
+        });
+        pinned.set(name, { name, cid });
+      }
+    } catch (error) {
+      const count = listAdded().length;
+      if (control.signal.aborted) return count > 0 ? { tone: 'neutral', content: words.partlyAdded(count, parts.length) } : undefined;
+      const continues = count > 0 && words.continues(count, parts.length, name);
+      if (!hasStatus(error, 0)) return { tone: 'bad', error: toError(error), content: continues || words.notPinned(name) };
+      return { tone: 'bad', canRetry: true, content: [sent < 1 ? words.brokeOff(name, sent) : words.unconfirmed(name), ' ', continues] };
+    } finally {
+      sentEntries.value = undefined;
+    }
+
+    if (isInForm()) {
+      [chosenEntries.value, isWrapped.value] = [[], false];
+      changeDraft({ name: '' });
+      tidyForm();
+    }
+    const [first, ...others] = listAdded();
+    return first && others.length === 0 ? reportOne(first) : reportSeveral(listAdded());
+  }
+
+  startWork({ kind: 'upload', subject: 'upload', title: words.running, attempt: text.attempts.upload, run });
+}
