@@ -250,7 +250,7 @@ public sealed class PinResumerTests : IAsyncLifetime, IResumingKubo, IProgress<K
         await RestartAsync();
         await source.PutBlocksAsync(_blocks.ToAsyncEnumerable()).CountAsync();
 
-        Cid AddLeaf(int index) => version == 0 ? AddNode(0, []) : Add(1, Multicodec.Raw, RandomNumberGenerator.GetBytes(100));
+        Cid AddLeaf(int _) => version == 0 ? AddNode(0, []) : Add(1, Multicodec.Raw, RandomNumberGenerator.GetBytes(100));
     }
 
     private async Task RestartAsync()

@@ -111,8 +111,8 @@ internal sealed class StallRemedies(
         return left;
     }
 
-    private IDamageWalker ChooseWalker(KuboPinRequest request, IDamageWalker? resumed) =>
-        resumed ?? new DamageWalker(repository, request.Cid, direct: request.MaxDepth == 0);
+    private IDamageWalker ChooseWalker(KuboPinRequest request, ArrivalWalk? resumed) =>
+        (IDamageWalker?)resumed ?? new DamageWalker(repository, request.Cid, direct: request.MaxDepth == 0);
 
     private async Task CopyBatchAsync(List<Cid> blocks, Cid pin, Action<int> onReceived, CancellationToken cancellationToken)
     {

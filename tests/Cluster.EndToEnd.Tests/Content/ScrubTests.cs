@@ -76,6 +76,34 @@ public sealed class ScrubTests
         }
     }
 
+    [KuboTheory]
+    [InlineData(0, false)]
+    [InlineData(65536, true)]
+    public async Task Health_has_a_note_only_if_a_put_could_not_heal_a_block(int keyCache, bool isLongWay)
+    {
+        await using var cluster = await ClusterBuilder.Peers(2).WithoutRepinning()
+            .WithIpfs(new() { ConfigureKubo = json => json["Datastore"]!["BlockKeyCacheSize"] = keyCache }).StartAsync();
+        var (first, second) = (cluster.Members[0], cluster.Members[1]);
+        var file = IpfsContent.CreateFile();
+        var cid = await first.Ipfs.AddFileAsync(file);
+        var block = await first.Ipfs.AddFileAsync(file[..262_144], "only-hash=true");
+        await first.Peer.PinAsync(cid, "replication-min=2&replication-max=2");
+        await Eventually.HoldsAsync(async () => (await first.Peer.StatusAsync(cid)).Values.Count(status => status == "pinned") == 2);
+        await File.WriteAllTextAsync(second.Ipfs.GetBlockFile(block), "rotten");
+        await second.Ipfs.CallAsync("diag/cmds/set-time?arg=1h");
+        string[] host = ["--host", $"/ip4/127.0.0.1/tcp/{first.Peer.RestPort}"];
+
+        var scrub = await PublishedPrograms.RunAsync(PublishedPrograms.Ctl, [.. host, "scrub", cid]);
+
+        Assert.True(scrub.ExitCode == 0 && await second.Ipfs.HasFileAsync(cid, file) && await second.Ipfs.HasPinAsync(cid), scrub.Output);
+        var commands = await second.Ipfs.CallAsync("diag/cmds");
+        Assert.Contains("block/put", commands);
+        Assert.Equal((isLongWay, isLongWay), (commands.Contains("pin/rm"), commands.Contains("block/rm")));
+        await Eventually.HoldsAsync(TimeSpan.FromMinutes(1), async () =>
+            await PublishedPrograms.RunAsync(PublishedPrograms.Ctl, [.. host, "health", "summary"]) is var (_, report)
+            && report.Contains("peer2") && report.Contains("peer2 has had to heal the long way") == isLongWay ? null : report);
+    }
+
     [KuboFact]
     public async Task The_metrics_and_the_overview_follow_a_scrub_within_one_pin()
     {
