@@ -183,7 +183,8 @@ internal sealed class PeerRpcClient(Libp2pHost host, TimeProvider clock, PeerRpc
         }
     }
 
-    private PeerConcurrency GateOf(PeerId peer) => _gates.GetOrAdd(peer, static (_, l) => new PeerConcurrency(new(l.CallsPerPeer), new(l.StreamsPerPeer)), limits);
+    private PeerConcurrency GateOf(PeerId peer) =>
+        _gates.GetOrAdd(peer, static (_, l) => new PeerConcurrency(new(l.CallsPerPeer), new(l.StreamsPerPeer)), limits);
 
     private sealed record PeerConcurrency(SemaphoreSlim Calls, SemaphoreSlim Streams);
 
