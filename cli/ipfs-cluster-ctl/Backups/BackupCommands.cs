@@ -91,7 +91,7 @@ internal static class BackupCommands
                     With CIDs it restores only those pins, even if they have expired. It scrubs
                     them, and replaces damaged blocks with those of the backup.
 
-                    {HelpTexts.WhichRestore}
+                    {Commands.HelpTexts.WhichRestore}
 
                     Examples:
                       ipfs-cluster-ctl backup restore /mnt/backup

@@ -5,7 +5,6 @@ using Cluster.Gateway.Clients;
 using Cluster.Gateway.Content.Links;
 using Cluster.Gateway.Http;
 using Cluster.Hosting.PublicApi;
-using Cluster.Web.Routing;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
@@ -109,7 +108,7 @@ internal sealed class ContentRoutes(ServiceClients peer, ContentLinks links, Can
         var fileName = target.FileName;
 
         // The name of a pin is a title, and a file that is saved under it would not open.
-        if (isDownload && target.Path.Length == 0 && LinkNames.GetExtension(fileName) == "")
+        if (isDownload && target.Path.Length == 0 && Web.Routing.LinkNames.GetExtension(fileName) == "")
             fileName += FileExtensions.Guess(await _reader.ReadStartAsync(target, FileExtensions.SampleLength, cancellationToken));
         if (length == 0 || context.Method == "HEAD")
             SetFileHeaders();
