@@ -1,3 +1,6 @@
+using System.Security.Cryptography;
+using System.Text;
+
 namespace Ipld.Tests;
 
 public sealed class SimilarNamesTests
@@ -12,6 +15,18 @@ public sealed class SimilarNamesTests
     {
         Assert.Equal(composed, SimilarNames.Compose(decomposed));
         Assert.Equal(composed, SimilarNames.Compose(composed));
+        Assert.Equal(SimilarNames.GetSortKey(composed), SimilarNames.GetSortKey(decomposed));
+    }
+
+    [Fact]
+    public void The_sort_keys_that_databases_store_stay_the_same()
+    {
+        var letters = string.Concat(Enumerable.Range(0, 0x10000).Select(static code => (char)code).Where(static c => !char.IsSurrogate(c)));
+
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(SimilarNames.GetSortKey(letters)));
+
+        Assert.Equal("apfel \u03c3\u03c3 viet", SimilarNames.GetSortKey("\u00c4PFEL \u03a3\u03c2 Vi\u1ec7t"));
+        Assert.Equal("4E5A55F9982B361D", Convert.ToHexString(hash, 0, 8));
     }
 
     [Theory]

@@ -44,6 +44,23 @@ public sealed class PinEditorTests : IAsyncLifetime
         Assert.Equal(before.Allocations, after.Allocations);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task An_edit_of_single_keys_keeps_the_other_metadata(bool isUser)
+    {
+        var options = Full with { Metadata = Metadata.From([new("team", "a"), new("year", "2026"), new("draft", "yes")]) };
+        if (isUser)
+            await Alice.PinAsync(_peer, 1, options);
+        else
+            await _peer.PinAsync(Request(1, options));
+        var edit = Consensus.Pins.PinEdits.Parse(
+            new() { Cid = Cid(1).ToString(), SetMetadata = { ["team"] = "b", ["new"] = "" }, RemoveMetadata = { "draft", "absent" } });
+
+        await _editor.EditAsync(isUser ? Alice.GetScope() : PinScope.All, edit, default);
+
+        var metadata = isUser ? Alice.FindRequest(_peer, 1)!.Meta : _peer.State.Find(Cid(1))!.Options.Metadata!;
+        Assert.Equal(["new=", "team=b", "year=2026"], metadata.Select(entry => $"{entry.Key}={entry.Value}").Order());
+    }
+
     [Fact]
     public async Task An_edit_keeps_the_time_at_which_the_pin_was_made()
     {

@@ -47,6 +47,9 @@ public sealed class PinSearchTests : IAsyncLifetime
             (new() { Name = "Report 1" }, i => i % 12 == 1),
             (new() { NamePrefix = "Report 1" }, i => i % 12 is 1 or 10 or 11),
             (new() { Query = "PORT 2" }, i => i % 12 == 2),
+            (new() { Query = "rePORT 1*" }, i => i % 12 is 1 or 10 or 11),
+            (new() { Query = "port*" }, _ => false),
+            (new() { NamePrefix = "report" }, _ => false),
             (new() { Query = "team=3" }, i => i % 5 == 3),
             (new() { Query = TestPeer.Cid(7).ToString() }, i => i == 7),
             (new() { Metadata = { ["team"] = "3" }, Peer = TestPeer.Id(1).ToByteString() }, i => i % 10 == 3),
@@ -85,6 +88,35 @@ public sealed class PinSearchTests : IAsyncLifetime
         }
 
         static bool HasStart(int number, string start) => TestPeer.Cid(number).ToString().StartsWith(start, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("M\u00fcller", 1, 2)]
+    [InlineData("mu\u0308ller", 1, 2)]
+    [InlineData("M\u00dc*", 1, 2)]
+    [InlineData("mu*", 3)]
+    [InlineData("Pho*", 4, 5)]
+    [InlineData("city=K\u00f6ln", 1, 2)]
+    [InlineData("city = Ko\u0308ln ", 1, 2)]
+    [InlineData("city=*/*", 3)]
+    [InlineData("*", 6, 3, 1, 2, 4, 5, 7)]
+    public async Task A_search_finds_and_sorts_names_as_people_read_them(string query, params int[] expected)
+    {
+        (string Name, string City)[] entries =
+        [
+            ("Mu\u0308ller 1", "Ko\u0308ln"), ("m\u00fcller 2", "K\u00f6ln "), ("Mull", "*/*"), ("photo.png", ""), ("Photos", ""),
+            ("\u00c4pfel", ""), ("Zebra", ""),
+        ];
+        await _peer.ForceAsync([.. entries.Select((entry, i) => Pins[i] with
+        {
+            Author = "carl",
+            Options = Pins[i].Options with { Name = entry.Name, Metadata = Metadata.From([new("city", entry.City)]) },
+        })]);
+        _timeProvider.AutoAdvanceAmount = TimeSpan.Zero;
+
+        var page = await SearchAsync(new() { Query = query, Author = "carl", Order = (int)PinOrder.Name });
+
+        Assert.Equal(expected.Select(number => TestPeer.Cid(number)), page.Pins.Select(found => found.Pin.Cid.ToCid()));
     }
 
     [Fact]
