@@ -51,7 +51,7 @@ function EventTable({ events, filter }: { events: Event[]; filter: RequestOf<'Ev
 }
 
 export function EventList({ filter }: { filter: RequestOf<'EventService/ListEvents'> }) {
-  const pages = usePages();
+  const pages = usePages('events');
   const [seen, setSeen] = useState(changes.value.all);
   const list = useCall('EventService/ListEvents', { ...filter, pageSize: 50, pageToken: pages.token });
 

@@ -37,7 +37,7 @@ const describeCause = (pin: CountedPin) => (
 );
 
 export function PinsAtRisk({ health, title }: { health: PinHealth; title: string }) {
-  const pages = usePages();
+  const pages = usePages(health);
   // A page costs the peers a pass over the pinset.
   const interval = Number(overview.value?.pinCount) > 10_000 ? 60_000 : 5000;
   const list = useCall('CopyService/ListCopies', { health, byRisk: true, pageSize: 10, pageToken: pages.token }, interval);
