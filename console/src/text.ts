@@ -83,6 +83,8 @@ export const text = {
             max_replication: `${user} may keep at most ${copies(limit)} of a pin. Choose fewer`,
           }[quota ?? ''] ?? `${user} has ${limit} replaced versions whose successors lack their copies. Wait for those`
         }, or ask an administrator for more.`,
+      RULE_ON_ALL_PEERS: () => 'A pin with a rule cannot be on all peers. Choose "Custom…" under Copies, or remove the rule.',
+      STORED_IN_SHARDS: () => 'This content is already stored in shards. To store it whole, first choose Unpin on the page of its pin.',
       USER_EXISTS: ({ user }) => `The user ${user} exists already. Choose another name, or Edit in that user's row.`,
       USER_NOT_FOUND: ({ user }) => `The user ${user} no longer exists.`,
       USER_LEFT_PINS: ({ user, count = 0 }) =>

@@ -1,4 +1,5 @@
 using Cluster.Consensus.Allocation;
+using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Claims;
@@ -27,7 +28,8 @@ public sealed partial class PinPlanner
         {
             throw RejectRule(
                 $"a pin on all peers cannot have the rule \"{rule}\". Give the number of copies with --rmin and --rmax, and use "
-                + "\"pin add\" if the content is on all peers already. The value none removes a rule");
+                + "\"pin add\" if the content is on all peers already. The value none removes a rule")
+                .WithCause(ErrorCause.RuleOnAllPeers);
         }
 
         rule.ThrowIfNotAdmitted(pin.Options.UserAllocations ?? []);

@@ -10,7 +10,7 @@ internal sealed record PinRejection(ErrorCause Cause, string Message)
     public static PinRejection? Find(Pin pin, Pin? existing, GoTime now)
     {
         if (ShardRule.FindConflict(pin, existing) is { } conflict)
-            return new(ErrorCause.Unspecified, conflict);
+            return new(pin.Type == PinType.Data ? ErrorCause.StoredInShards : ErrorCause.Unspecified, conflict);
         if (pin.Cid.IsDefined && FindInOptions(pin.Options, now) is { } wrong)
             return wrong;
         return PinValidation.Check(pin, existing, now) is { } text
