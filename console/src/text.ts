@@ -716,7 +716,7 @@ export const text = {
     cids: 'Or pin content that is already on IPFS',
     cidsHint:
       'Enter one CID, path or link per line, optionally followed by a name, or paste a table with a "cid" column. ' +
-      'A path needs a tab before its name. Pinning a CID again replaces its name and options.',
+      'To name a path, use such a table or the field Name. Pinning a CID again replaces its name and options.',
     emptyList: 'The list contains no CIDs.',
     format: 'Format of the list',
     formats: { '': 'Detect it', PIN_LIST_FORMAT_NAMES: 'CIDs with names', PIN_LIST_FORMAT_PIN_LS: 'Output of "ipfs pin ls"' },

@@ -81,7 +81,8 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
         BlockAllocateResponse response = await peer.AllocateBlocksAsync(request, cancellationToken).ConfigureAwait(false);
         // The base may be unpinned before the commit.
         if (response.BaseRule is { } rule) parameters = parameters with { Options = parameters.Options with { BaseRule = rule.ToModel() } };
-        if (owner is not null) Meter = new UploadMeter(owner, response.HasRemainingBytes ? response.RemainingBytes : long.MaxValue, peer.UploadedBytes) { FullQuota = response.FullQuota };
+        long maxBytes = response.HasRemainingBytes ? response.RemainingBytes : long.MaxValue;
+        if (owner is not null) Meter = new UploadMeter(owner, maxBytes, peer.UploadedBytes) { FullQuota = response.FullQuota };
         List<ByteString> allocations = [.. response.Peers];
         (_isDraining, _minCopies, _allocation) = (response.Draining, response.ReplicationFactorMin, response);
         List<ByteString> destinations = IsLocal ? [_localPeer] : allocations;
