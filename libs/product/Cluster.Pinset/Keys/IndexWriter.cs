@@ -9,11 +9,14 @@ internal sealed class IndexWriter(WriteBatch batch)
 {
     private readonly KeyBuilder _key = new();
 
+    private static ReadOnlySpan<byte> Kinds =>
+        [StateKeys.ByName, StateKeys.ByNameBytes, StateKeys.ByExpiry, StateKeys.ByType, StateKeys.ByCreation];
+
     internal void Add(byte generation, PinRecordView pin) => Add(generation, pin, batch);
 
     internal void Add(byte generation, PinRecordView pin, IRowWriter rows)
     {
-        foreach (var kind in (ReadOnlySpan<byte>)[StateKeys.ByName, StateKeys.ByExpiry, StateKeys.ByType, StateKeys.ByCreation])
+        foreach (var kind in Kinds)
         {
             if (Begin(generation, kind, pin))
                 rows.Put(_key.Add(pin.Cid).Span, default);
@@ -29,7 +32,7 @@ internal sealed class IndexWriter(WriteBatch batch)
 
     internal void Remove(byte generation, PinRecordView pin)
     {
-        foreach (var kind in (ReadOnlySpan<byte>)[StateKeys.ByName, StateKeys.ByExpiry, StateKeys.ByType, StateKeys.ByCreation])
+        foreach (var kind in Kinds)
         {
             if (Begin(generation, kind, pin))
                 batch.Delete(_key.Add(pin.Cid).Span);
@@ -49,6 +52,9 @@ internal sealed class IndexWriter(WriteBatch batch)
         {
             case StateKeys.ByName when !pin.Name.IsEmpty:
                 _key.Begin(generation, kind).AddPinName(pin.Name);
+                return true;
+            case StateKeys.ByNameBytes when !pin.Name.IsEmpty:
+                _key.Begin(generation, kind).AddName(pin.Name);
                 return true;
             case StateKeys.ByExpiry when pin.HasExpiry:
                 _key.Begin(generation, kind).AddTime(pin.ExpireAt);

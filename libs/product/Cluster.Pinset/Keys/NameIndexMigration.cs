@@ -6,7 +6,8 @@ using Cluster.Storage;
 namespace Cluster.Pinset.Keys;
 
 /// <summary>
-/// Replaces the indexes of names that format 2 has sorted by their bytes. The old rows are deleted last, so after a kill it starts again.
+/// Builds the indexes of names in dictionary order if an earlier release has made the last commit, because those releases do not keep
+/// them up to date. The marks are written last, so after a kill it starts again.
 /// </summary>
 internal static class NameIndexMigration
 {
@@ -14,12 +15,14 @@ internal static class NameIndexMigration
 
     internal static void Run(Database database, byte generation)
     {
-        var key = new KeyBuilder();
-        byte[] ofPins = [.. key.Begin(generation, StateKeys.ByNameBytes).Span];
-        byte[] ofOwners = [.. key.BeginOrder(generation, StateKeys.ByNameBytes).Span];
-        if (database.IsReadOnly || !(HasRows(database, ofPins) || HasRows(database, ofOwners)))
+        var totals = database.GetBytes(StateKeys.Totals);
+        var lacksOwned = RequestTotals.LacksSortedNames(database, generation);
+        if (database.IsReadOnly || (!lacksOwned && database.GetBytes(StateKeys.IndexedTotals).AsSpan().SequenceEqual(totals)))
             return;
+        var key = new KeyBuilder();
         using var batch = new WriteBatch();
+        batch.DeletePrefix(key.Begin(generation, StateKeys.ByName).Span);
+        batch.DeletePrefix(key.BeginOrder(generation, StateKeys.ByName).Span);
         using var pins = database.CreateCursor(CursorRange.Prefix(key.Begin(generation, StateKeys.Pins).Span), fillCache: false);
         while (pins.MoveNext())
         {
@@ -34,9 +37,10 @@ internal static class NameIndexMigration
                 Put(row.AddId(request.Id));
         }
 
-        batch.DeletePrefix(ofPins);
-        batch.DeletePrefix(ofOwners);
-        database.Write(batch, Durability.Synced);
+        batch.Put(StateKeys.IndexedTotals, totals);
+        if (lacksOwned)
+            RequestTotals.Read(database, generation).Write(batch, generation);
+        database.Write(batch, Durability.Buffered);
 
         void Put(KeyBuilder row)
         {
@@ -46,11 +50,5 @@ internal static class NameIndexMigration
             database.Write(batch, Durability.Buffered);
             batch.Clear();
         }
-    }
-
-    private static bool HasRows(Database database, byte[] prefix)
-    {
-        using var rows = database.CreateCursor(CursorRange.Prefix(prefix), fillCache: false);
-        return rows.MoveNext();
     }
 }

@@ -32,9 +32,9 @@ internal static class StateKeys
     internal const byte Removals = (byte)'r';
 
     /// <summary>name (see <see cref="KeyBuilder.AddPinName"/>), cid → nothing.</summary>
-    internal const byte ByName = (byte)'N';
+    internal const byte ByName = (byte)'O';
 
-    /// <summary>The index of names up to format 2, which <see cref="NameIndexMigration"/> replaces.</summary>
+    /// <summary>name, end mark, cid → nothing. Only 2.4.0 reads this index, and it is kept so that a peer can go back.</summary>
     internal const byte ByNameBytes = (byte)'n';
 
     /// <summary>expiry, cid → nothing.</summary>
@@ -57,6 +57,9 @@ internal static class StateKeys
 
     /// <summary>The totals, see <see cref="StateMetadata"/>.</summary>
     internal static ReadOnlySpan<byte> Totals => [0x0F, (byte)'m'];
+
+    /// <summary>The totals as of the last commit that has kept <see cref="ByName"/> up to date.</summary>
+    internal static ReadOnlySpan<byte> IndexedTotals => [0x0F, (byte)'n'];
 
     /// <summary>See <see cref="Changes.RunHistory"/>.</summary>
     internal static ReadOnlySpan<byte> Runs => [0x0F, (byte)'r'];
