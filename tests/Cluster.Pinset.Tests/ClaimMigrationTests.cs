@@ -50,7 +50,7 @@ public sealed class ClaimMigrationTests
         var generation = state.Store.Totals.Generation;
         byte[] totalsKey = [(byte)(StateKeys.Generation0 + generation), RequestKeys.Totals];
         using var batch = new WriteBatch();
-        batch.Put(totalsKey, [.. state.Database.GetBytes(totalsKey)![..^1], 2]);
+        batch.Put(totalsKey, [.. state.Database.GetBytes(totalsKey)![..24], 2]);
         if (killed == KilledAt.Never)
             batch.Put([totalsKey[0], RequestKeys.Counts, .. content.Cid.Bytes], BitConverter.GetBytes(1L));
         state.Database.Write(batch, Durability.Buffered);
