@@ -34,6 +34,20 @@ public sealed class RoomTests
         Assert.Equal("2 4", cluster.GetHolders());
     }
 
+    [Theory]
+    [InlineData(1000, "2 3")]
+    [InlineData(1L << 30, "2 4")]
+    public async Task A_peer_that_can_collect_garbage_is_asked_to_make_room_only_if_no_other_has_any(long otherRoom, string expected)
+    {
+        await using var cluster = new MoveFixture(Automatic with { GcInterval = TimeSpan.FromHours(1) }, 1, 2, 3, 4);
+        await cluster.PinAsync([1, 2]);
+        cluster.Kill(1);
+        cluster.ReportRoom(3, 69_000_000);
+        cluster.ReportRoom(4, otherRoom);
+        await cluster.RunAsync();
+        Assert.Equal(expected, cluster.GetHolders());
+    }
+
     [Fact]
     public async Task Moves_that_fit_one_by_one_do_not_overfill_a_peer_together()
     {

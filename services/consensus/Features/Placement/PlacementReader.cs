@@ -46,6 +46,7 @@ public sealed class PlacementReader(
         IsRemoved = peer => !consensus.IsMember(peer),
         GetRoom = GetRoom,
         HoldsVersion = HoldsVersion,
+        PeersMakeRoom = options.GcInterval > TimeSpan.Zero,
     };
 
     /// <summary>Takes the pins from which a pin was made, and those with its name, for its versions.</summary>

@@ -41,6 +41,9 @@ public sealed record PlacementView(PeerMetrics Metrics)
     /// <summary>Returns whether a peer holds another version of a pin, and so may have most of its blocks.</summary>
     public Func<Pin, PeerId, bool> HoldsVersion { get; init; } = static (_, _) => false;
 
+    /// <summary>Whether peers collect garbage and end graces by themselves when a pin waits for room.</summary>
+    public bool PeersMakeRoom { get; init; }
+
     /// <summary>Returns whether the whole content of a pin fits on a peer or is there already. What is unknown fits.</summary>
     public bool Fits(PinCensus pin, PeerId peer) =>
         pin.GetSize() is var size && (size == 0 || GetRoom(peer) is not { } room || size <= room.Bytes || pin.GetCopy(peer).IsGood());

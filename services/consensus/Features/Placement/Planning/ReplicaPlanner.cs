@@ -115,10 +115,10 @@ public static class ReplicaPlanner
         var pin = census.Pin;
         var roomy = Choose(holders, count, peer => view.Fits(census, peer));
 
-        // A peer with another version needs room only for the difference, which it alone can measure.
+        // Only a peer itself can measure what it shares with another version, or what it can free. It frees that for a pin that waits.
         return [.. roomy, .. Choose([.. holders, .. roomy], count - roomy.Length, MayFit)];
 
-        bool MayFit(PeerId peer) => !view.Fits(census, peer) && view.HoldsVersion(pin, peer);
+        bool MayFit(PeerId peer) => !view.Fits(census, peer) && (view.PeersMakeRoom || view.HoldsVersion(pin, peer));
 
         PeerId[] Choose(PeerId[] chosen, int more, Func<PeerId, bool> hasRoom) => more > 0
             ? [.. Allocator.Choose(pin.Cid, chosen, more, view.Metrics, peer => IsCandidate(peer) && hasRoom(peer), view.GetRule(pin))]
