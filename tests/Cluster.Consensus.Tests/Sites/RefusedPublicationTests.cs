@@ -36,12 +36,12 @@ public sealed class RefusedPublicationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_upload_for_a_site_that_is_gone_is_removed()
+    public async Task The_upload_for_an_unknown_site_stays_because_nothing_proves_what_it_is()
     {
         await UploadAsync(Alice.GetScope(), "site docs", hours: 24);
         await _peer.Get<SiteAdministration>().DeleteAsync(PinScope.All, "docs", default);
         await AssertFailsAsync(ClusterErrorKind.NotFound, "owns no site", _peer.PublishAsync(1, Alice.GetScope(), endsUpload: true));
-        Assert.Empty(_peer.GetPinned());
+        Assert.Equal([1], _peer.GetPinned());
     }
 
     [Theory]
@@ -52,8 +52,7 @@ public sealed class RefusedPublicationTests : IAsyncLifetime
     public async Task A_refusal_keeps_a_pin_that_was_there_before_the_upload(bool isOwner, int hours)
     {
         var scope = isOwner ? Alice.GetScope() : PinScope.All;
-        await UploadAsync(scope, "draft", hours);
-        _peer.Clock.Advance(TimeSpan.FromHours(2));
+        await UploadAsync(scope, "site plan", hours);
         await UploadAsync(scope, "site docs", hours: 24);
         await Assert.ThrowsAsync<ClusterException>(() => _peer.PublishAsync(Refused, scope));
         Assert.Equal([1], _peer.GetPinned());

@@ -9,6 +9,9 @@ namespace Cluster.Consensus.Pinning;
 /// </summary>
 public static class UploadRule
 {
+    /// <summary>The beginning of the names of a site's pins, and of the uploads for its next version.</summary>
+    public const string SitePrefix = "site ";
+
     /// <summary>Returns the options of an upload with the later expiry and the higher factors of itself and the sender's pin.</summary>
     /// <param name="uploaded">The options of the upload, with the default factors applied.</param>
     /// <param name="existing">The options that the same party has given the CID before.</param>
@@ -20,9 +23,12 @@ public static class UploadRule
             : uploaded;
 
         // A pin that outlives the upload also keeps its labels. A lasting pin named "preview" would invite its removal.
-        return uploaded.EndsBefore(existing)
-            ? merged with { ExpireAt = existing.ExpireAt, Name = existing.Name, Metadata = existing.Metadata }
-            : merged;
+        var labeled = merged with { Name = existing.Name, Metadata = existing.Metadata };
+        if (uploaded.EndsBefore(existing))
+            return labeled with { ExpireAt = existing.ExpireAt };
+
+        // A refused publication removes the pin that has the name of its upload, so an earlier pin must not get that name.
+        return uploaded.HasExpiry && uploaded.Name.StartsWith(SitePrefix, StringComparison.Ordinal) ? labeled : merged;
     }
 
     /// <summary>Applies <see cref="PinOptions.KeepsLabels"/>: returns the options with the labels that they do not set.</summary>

@@ -17,8 +17,6 @@ namespace Cluster.Consensus.Sites;
 internal sealed class SitePublisher(
     SiteStore sites, PinStore state, PinOperations pins, PinPlanner planner, PromotionWorker promotion, TimeProvider timeProvider)
 {
-    private const string PinNamePrefix = "site ";
-
     /// <summary>The expiry that clients are told to give the pin of an upload. It matters only if they never publish it.</summary>
     public static readonly TimeSpan UploadTtl = TimeSpan.FromDays(1);
 
@@ -26,7 +24,7 @@ internal sealed class SitePublisher(
     private static readonly TimeSpan MaxUploadTtl = UploadTtl + TimeSpan.FromHours(1);
 
     /// <summary>Returns the name of the pins of a site. An upload has it too, because the pin keeps the name that it got first.</summary>
-    public static string GetPinName(Site site) => PinNamePrefix + site.Name;
+    public static string GetPinName(Site site) => UploadRule.SitePrefix + site.Name;
 
     /// <summary>Returns whether a pin has the options that clients are told to give the upload of a site's next version.</summary>
     /// <remarks>The time of the expiry does not matter, because a client may have computed it with a wrong clock.</remarks>
@@ -46,13 +44,15 @@ internal sealed class SitePublisher(
         sites.ChangeAsync(
             async () =>
             {
+                var site = sites.Get(scope, name);
                 try
                 {
                     return await AddAsync(scope, GetPublishable(scope, name), draft);
                 }
                 catch (ClusterException error) when (draft.EndsUpload && IsRefusal(error))
                 {
-                    await EndUploadAsync(scope, draft.Cid, PlanEndOfClaim(scope, draft.Cid, IsOnlyUpload));
+                    var end = PlanEndOfClaim(scope, draft.Cid, (options, keptSince) => IsOnlyUpload(site, options, keptSince));
+                    await EndUploadAsync(scope, draft.Cid, end);
                     throw;
                 }
             },
@@ -129,12 +129,11 @@ internal sealed class SitePublisher(
         is ClusterErrorKind.InvalidArgument or ClusterErrorKind.NotFound or ClusterErrorKind.FailedPrecondition or ClusterErrorKind.Denied;
 
     /// <summary>
-    /// Returns whether a claim exists only for the upload to a site, which may be gone by now. An upload also renames an older claim that
-    /// expires sooner. That one must stay, because no version keeps its content.
+    /// Returns whether an upload to a site has created a claim. An earlier claim keeps its own name (<see cref="UploadRule"/>). An older
+    /// peer renames it, so a claim that began long before the upload stays as well.
     /// </summary>
-    private static bool IsOnlyUpload(PinOptions options, DateTimeOffset keptSince) =>
-        options.Name.StartsWith(PinNamePrefix, StringComparison.Ordinal)
-        && options.IsExpired(GoTime.FromDateTimeOffset(keptSince + MaxUploadTtl));
+    private static bool IsOnlyUpload(Site site, PinOptions options, DateTimeOffset keptSince) =>
+        IsUpload(site, options) && options.IsExpired(GoTime.FromDateTimeOffset(keptSince + MaxUploadTtl));
 
     private static ClusterException Rejected(string text) => new(ClusterErrorKind.FailedPrecondition, text);
 
