@@ -23,12 +23,13 @@ public static class UploadRule
             : uploaded;
 
         // A pin that outlives the upload also keeps its labels. A lasting pin named "preview" would invite its removal.
-        var labeled = merged with { Name = existing.Name, Metadata = existing.Metadata };
         if (uploaded.EndsBefore(existing))
-            return labeled with { ExpireAt = existing.ExpireAt };
+            return merged with { ExpireAt = existing.ExpireAt, Name = existing.Name, Metadata = existing.Metadata };
 
         // A refused publication removes the pin that has the name of its upload, so an earlier pin must not get that name.
-        return uploaded.HasExpiry && uploaded.Name.StartsWith(SitePrefix, StringComparison.Ordinal) ? labeled : merged;
+        return uploaded.HasExpiry && uploaded.Name.StartsWith(SitePrefix, StringComparison.Ordinal)
+            ? merged with { Name = existing.Name }
+            : merged;
     }
 
     /// <summary>Applies <see cref="PinOptions.KeepsLabels"/>: returns the options with the labels that they do not set.</summary>
