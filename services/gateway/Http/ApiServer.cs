@@ -265,7 +265,12 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         {
             if (gate.LacksKeys(exchange)) return HandleWithKeysAsync(exchange);
             // The caller lasts until ProcessRequestAsync returns.
-            if (gate.Admit(exchange, permission) is { } denial) return exchange.SendErrorAsync(denial.Status, denial.Message);
+            if (gate.Admit(exchange, permission) is { } denial)
+            {
+                // A page of a named origin must be able to tell a wrong key from a broken network.
+                if (isPublicApi) publicApiPages?.GetCors(isOpen: true).Decorate(exchange.Method, request, exchange.ResponseHeaders);
+                return exchange.SendErrorAsync(denial.Status, denial.Message);
+            }
         }
 
         WebPagePolicy? policy = route is { AllowsAnyOrigin: true } ? null : isPublicApi ? publicApiPages : pages;
