@@ -30,8 +30,8 @@ public sealed class CompletionTests
         Assert.Contains(part, (await CtlResult.OfAsync("completion", shell)).Output, StringComparison.Ordinal);
 
     [Theory]
-    [InlineData("--help", "COMMANDS:\n   Store and read content:\n     add  ")]
-    [InlineData("--help", "\n\n   Help:\n     completion  ")]
+    [InlineData("--help", "COMMANDS:\n Store and read content:\n   add  ")]
+    [InlineData("--help", "\n\n Help:\n   completion  ")]
     [InlineData("help completion", "completion bash|zsh|fish")]
     [InlineData("manual -h", "man -l")]
     [InlineData("help pin", "\n   update  ")]

@@ -72,18 +72,18 @@ internal static class Help
     {
         var commands = program.Commands.Where(command => !command.Hidden).Concat(GetGenerators(program)).Append(HelpCommand).ToList();
         if (program.Topics.Count == 0)
-            return commands.Select(Line);
+            return commands.Select(command => "   " + Line(command));
         string[] others = [.. commands.Select(command => command.Name).Except(program.Topics.SelectMany(topic => topic.Names))];
         var width = commands.Max(command => string.Join(", ", command.Names).Length);
         return program.Topics.Append((Heading: "Help", Names: others))
-            .SelectMany(topic => topic.Names.Select(FormatRow).Prepend(topic.Heading + ":").Prepend(""))
+            .SelectMany(topic => topic.Names.Select(FormatRow).Prepend($" {topic.Heading}:").Prepend(""))
             .Skip(1);
 
-        // The columns of all topics are aligned.
+        // The rows keep the indentation of v1.1.6, and the columns of all topics are aligned.
         string FormatRow(string name)
         {
             var command = commands.First(command => command.Name == name);
-            return $"  {string.Join(", ", command.Names).PadRight(width)}\t{command.Usage}";
+            return $"   {string.Join(", ", command.Names).PadRight(width)}\t{command.Usage}";
         }
     }
 
@@ -98,7 +98,7 @@ internal static class Help
             text.Append("\n\nDESCRIPTION:\n").Append(Indent(description));
         text.Append("\n\nCOMMANDS:\n");
         foreach (var line in commands)
-            text.Append(line.Length > 0 ? "   " : "").Append(line).Append('\n');
+            text.Append(line).Append('\n');
         text.Append("\nGLOBAL OPTIONS:\n");
         foreach (var option in options)
         {
