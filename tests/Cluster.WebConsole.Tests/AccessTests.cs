@@ -188,7 +188,7 @@ public sealed class AccessTests(BrowserFixture browser)
         using var response = await peer.Http.PostAsync(new Uri("token?expires-in=1s", UriKind.Relative), null);
         var brief = JsonNode.Parse(await response.Content.ReadAsStringAsync())!["token"];
         await tab.Page.RouteAsync(
-            "**/GetOverview", route => route.ContinueAsync(new() { Headers = [new("Authorization", $"Bearer {brief}")] }));
+            "**/{GetOverview,caller}", route => route.ContinueAsync(new() { Headers = [new("Authorization", $"Bearer {brief}")] }));
         await tab.SeeAsync("Your session has ended. Sign in again to continue.");
         await tab.Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.Wait });
         await SignInAsync("pä:ss");

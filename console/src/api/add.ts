@@ -34,7 +34,7 @@ export async function postFiles(url: string, body: Blob, signal: AbortSignal, on
     request.onloadend = resolve;
     request.send(body);
   });
-  if (request.status === 401) reject(sent);
+  if (request.status === 401) await reject(sent);
   if (request.status === 0) throw new ApiError(0);
   if (request.status !== 200)
     throw ApiError.fromBody(request.status, request.responseText, request.getResponseHeader('X-Error-Cause') ?? '');

@@ -21,7 +21,7 @@ export async function send(path: string, init: RequestInit & { headers?: Record<
   // With credentials, a 401 would open the browser's own password window.
   const response = await fetch(path, { ...init, headers, credentials: 'omit', cache: 'no-store' }).catch(throwDisconnected);
   if (response.ok) return response;
-  if (response.status === 401 && !init.headers?.Authorization) reject(sent);
+  if (response.status === 401 && !init.headers?.Authorization) await reject(sent);
   throw ApiError.fromBody(response.status, await response.text().catch(throwDisconnected));
 }
 

@@ -70,9 +70,21 @@ export function signOut() {
   leave();
 }
 
-/** Asks for a sign-in, unless one has happened since the rejected request was sent. */
-export function reject(sent: string | null) {
-  if (sent !== token.peek()) return;
+/** A change of the role ends the running requests with 401, although their key stays valid. In doubt it counts as invalid. */
+const isAccepted = (value: string) =>
+  fetch('/api/v1/caller', {
+    headers: { Authorization: `Bearer ${value}` },
+    credentials: 'omit',
+    cache: 'no-store',
+    signal: AbortSignal.timeout(5000),
+  }).then(
+    ({ ok }) => ok,
+    () => false,
+  );
+
+/** Asks for a sign-in, unless the token still works or a sign-in has happened since the rejected request was sent. */
+export async function reject(sent: string | null) {
+  if ((sent && (await isAccepted(sent))) || sent !== token.peek()) return;
   rejectedToken = sent ?? rejectedToken;
   forget();
 }
