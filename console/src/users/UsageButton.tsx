@@ -10,12 +10,14 @@ function toCell(name: string) {
   return /[,;"\r\n]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell;
 }
 
-const toRow = ({ name, role, usedPins, usedBytes, limits }: User) =>
-  [toCell(name), text.users.roles[role] ?? text.users.removed, usedPins, usedBytes, limits?.maxPins ?? 0, limits?.maxBytes ?? 0].join();
+function toRow({ name, role, usedPins, usedBytes, limits, suspendTime }: User) {
+  const figures = [usedPins, usedBytes, limits?.maxPins ?? 0, limits?.maxBytes ?? 0];
+  return [toCell(name), text.users.roles[role] ?? text.users.removed, ...figures, !!suspendTime].join();
+}
 
 async function download() {
   const { users } = await call('UserService/ListUsage', {});
-  const lines = ['user,role,pins,bytes,max_pins,max_bytes', ...users.map(toRow), ''];
+  const lines = ['user,role,pins,bytes,max_pins,max_bytes,suspended', ...users.map(toRow), ''];
   const href = URL.createObjectURL(new Blob([lines.join('\n')], { type: 'text/csv' }));
   Object.assign(document.createElement('a'), { href, download: 'usage.csv' }).click();
   URL.revokeObjectURL(href);
