@@ -36,7 +36,7 @@ internal static class Help
 
     /// <summary>Returns the output of <c>group help</c>, which differs from <c>group --help</c>.</summary>
     public static string OfGroupAsProgram(string path, Command group, string version) => Format(
-        path, group.Usage, version, Description(group), Visible(group), [.. group.Options, HelpOption]);
+        path, group.Usage, version, Description(group), Visible(group).Select(line => "   " + line), [.. group.Options, HelpOption]);
 
     /// <summary>Returns the output of a group without a subcommand.</summary>
     public static string ForGroup(string path, Command group)
