@@ -1,6 +1,6 @@
 namespace Cluster.Tracker.Operations;
 
-/// <summary>What the queue must still know of an unfinished pin after a retry or a restart.</summary>
+/// <summary>The facts about an unfinished pin that the queue keeps over a retry or a restart.</summary>
 public readonly record struct QueueFacts
 {
     /// <summary>A hash of the name of the user who wrote the pin; 0 without one. Owners share the slots.</summary>
@@ -24,7 +24,7 @@ public readonly record struct QueueFacts
     /// <summary>Whether the pin is being moved off some of its holders.</summary>
     public bool IsMoving { get; init; }
 
-    /// <summary>Whether the last attempt has asked for the content in vain, so that the pause after it belongs to the search.</summary>
+    /// <summary>Whether the last attempt has not found the content, so that the pause after it belongs to the search.</summary>
     public bool IsBetweenSearches { get; init; }
 
     /// <summary>The time for which this peer has tried to get the content, without the time in a queue.</summary>

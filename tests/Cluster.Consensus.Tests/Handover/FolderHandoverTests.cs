@@ -9,7 +9,7 @@ using static Cluster.Consensus.Tests.Users.UserActions;
 
 namespace Cluster.Consensus.Tests.Handover;
 
-/// <summary>What a handover from Alice to Bob makes of her folders, and of the names that both have.</summary>
+/// <summary>The effect of a handover from Alice to Bob on her folders, and on the names that both have.</summary>
 public sealed class FolderHandoverTests : IAsyncLifetime
 {
     private readonly TestPeer _peer = new(

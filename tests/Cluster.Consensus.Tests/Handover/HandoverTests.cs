@@ -13,7 +13,7 @@ using static Cluster.Consensus.Tests.Users.UserActions;
 
 namespace Cluster.Consensus.Tests.Handover;
 
-/// <summary>What a handover from Alice to Bob makes of her pins and sites.</summary>
+/// <summary>The effect of a handover from Alice to Bob on her pins and sites.</summary>
 public sealed class HandoverTests : IAsyncLifetime
 {
     private readonly TestPeer _peer = new(

@@ -4,7 +4,7 @@ using Libp2p;
 namespace Cluster.Consensus.Users;
 
 /// <summary>
-/// The peers that the audit of fetches has asked in vain. A call to a machine that is off takes seconds to fail, and a fetch would run
+/// The peers that the audit of fetches has failed to reach. A call to a machine that is off takes seconds to fail, and a fetch would run
 /// far past its quota if every pass waited for that. Not thread-safe.
 /// </summary>
 internal sealed class SilentPeers(TimeProvider timeProvider)
