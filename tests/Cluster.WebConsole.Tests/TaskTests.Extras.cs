@@ -142,7 +142,7 @@ public sealed partial class TaskTests
         await Tab.ChooseAsync("Role", "read");
         await Tab.ConfirmAsync("Save");
         var saved = await Tab.Page.RunAndWaitForDownloadAsync(() => Tab.PressAsync("Download usage"));
-        Assert.Matches(@"\nkim,read,1,\d+,5,0\n", await File.ReadAllTextAsync(await saved.PathAsync()));
+        Assert.Matches(@"\nkim,read,1,\d+,5,0,false\n", await File.ReadAllTextAsync(await saved.PathAsync()));
         await Tab.PressAsync("Find a leaked key");
         await Tab.TypeAsync("Key", keys[0]);
         await Tab.SeeAsync("(laptop)");
