@@ -44,7 +44,7 @@ public sealed class OutageEventTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_outage_that_lasts_costs_the_count_of_one_pin()
+    public async Task An_outage_that_lasts_without_a_repair_costs_no_count()
     {
         await _cluster.PinAsync([2, 3], count: 200);
         await _cluster.PinAsync([1, 2], count: 200);
@@ -54,7 +54,7 @@ public sealed class OutageEventTests : IAsyncLifetime
         await observer.StepAsync(default);
         var before = Peer.Copies.Counted;
         await observer.StepAsync(default);
-        Assert.Equal(before + 1, Peer.Copies.Counted);
+        Assert.Equal(before, Peer.Copies.Counted);
     }
 
     [Theory]

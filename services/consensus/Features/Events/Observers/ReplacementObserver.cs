@@ -3,6 +3,8 @@ using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Hosting.Workers;
+using Cluster.Model;
+using Cluster.Pinset;
 using Cluster.Storage;
 using Ipld;
 using Libp2p;
@@ -55,8 +57,8 @@ internal sealed class ReplacementObserver(IConsensus consensus, MetricCache metr
                 continue;
             }
 
-            watched[peer] = pin.Pin.Cid;
-            if (!outage.NeedsRepair && !pin.Pin.IsOnAllPeers)
+            watched[peer] = pin.Cid;
+            if (!outage.NeedsRepair && !pin.IsOnAllPeers)
                 consensus.State.Database.Put(Outage.GetKey(peer), (outage with { NeedsRepair = true }).ToBytes(), Durability.Buffered);
         }
 
@@ -69,23 +71,58 @@ internal sealed class ReplacementObserver(IConsensus consensus, MetricCache metr
     public Task WaitAsync(CancellationToken cancellationToken) => _signal.WaitAsync(cancellationToken);
 
     /// <summary>Returns a pin that the peer has or had, and that is below its minimum; null if there is none.</summary>
-    private async Task<PinCensus?> FindShortPinAsync(PeerId peer, CancellationToken cancellationToken)
+    /// <remarks>Every peer does this, and a count that finds a missing copy asks all others. So the pinset decides where it can.</remarks>
+    private async Task<Pin?> FindShortPinAsync(PeerId peer, CancellationToken cancellationToken)
     {
-        var all = new CensusQuery { Filter = static count => count.Good < count.Needed, SilentUnlessPinging = [peer] };
-        CensusQuery[] queries = _watched.TryGetValue(peer, out var last)
-            ? [all with { Cids = [last] }, all with { After = last }, all]
+        var all = new CensusQuery
+        {
+            Filter = static count => count.Good < count.Needed,
+            SilentUnlessPinging = [peer],
+            StartsWithHolders = true,
+        };
+        Pin? found = null;
+        if (_watched.TryGetValue(peer, out var last) && consensus.State.Find(last) is { } watched)
+        {
+            if (AwaitsHolder(watched))
+                return watched;
+            await census.TakeAsync(all with { Cids = [last] }, Visit, cancellationToken);
+        }
+
+        var pins = found is null ? ListPins(peer, cancellationToken) : [];
+        found ??= pins.Find(AwaitsHolder);
+        CensusQuery[] queries = pins.Count <= CopyLimits.MaxCids ? [all with { Cids = pins.ConvertAll(static pin => pin.Cid) }]
+            : last.IsDefined ? [all with { After = last }, all]
             : [all];
-        PinCensus? found = null;
         for (var i = 0; i < queries.Length && found is null; i++)
             await census.TakeAsync(queries[i], Visit, cancellationToken);
         return found;
 
+        bool AwaitsHolder(Pin pin) =>
+            pin is { IsOnAllPeers: false, Allocations: { } holders } && holders.Contains(peer)
+            && holders.Count <= pin.Options.Replication.Minimum;
+
         ValueTask<bool> Visit(PinCensus pin)
         {
             if (pin.Pin.ReplacedPeers.Contains(peer) || pin.Copies.Any(copy => copy.Peer == peer))
-                found = pin;
+                found = pin.Pin;
             return new(found is null);
         }
+    }
+
+    /// <summary>Lists the pins that a peer has or had. It stops at one more than a count can name.</summary>
+    private List<Pin> ListPins(PeerId peer, CancellationToken cancellationToken)
+    {
+        List<Pin> listed = [];
+        using var snapshot = consensus.State.CreateSnapshot();
+        using var pins = snapshot.List(new PinFilter { OmitsPieces = true });
+        while (listed.Count <= CopyLimits.MaxCids && pins.MoveNext())
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            if (pins.Current is var pin && (!pin.IsRemoteFor(peer) || pin.ReplacedPeers.Contains(peer)))
+                listed.Add(pin);
+        }
+
+        return listed;
     }
 
     private void End(PeerId peer, Outage outage)
