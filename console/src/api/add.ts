@@ -21,22 +21,34 @@ export const toAddUrl = (options: PinOptions, chunker: string, isWrapped: boolea
     .map(([key, value]) => `&${new URLSearchParams([[`meta-${key}`, value]])}`)
     .join('');
 
-/** Uploads a multipart body, and returns the CID of its root. Only XMLHttpRequest reports the progress. */
-export async function postFiles(url: string, body: Blob, signal: AbortSignal, onProgress: (fraction: number) => void): Promise<string> {
+interface Transfer {
+  signal: AbortSignal;
+  headers?: Record<string, string>;
+  onProgress?: (fraction: number) => void;
+}
+
+/** Sends a request with a large body, and returns it after a successful response. Only XMLHttpRequest reports the progress. */
+export async function sendBody(method: string, url: string, body: Blob | null, { signal, headers, onProgress }: Transfer) {
   const sent = token.peek();
   const request = new XMLHttpRequest();
-  request.open('POST', url);
+  const abort = () => request.abort();
+  request.open(method, url);
   if (sent) request.setRequestHeader('Authorization', `Bearer ${sent}`);
-  request.setRequestHeader('X-Expects-Error-Cause', '1');
-  request.upload.onprogress = ({ loaded, total }) => total > 0 && onProgress(loaded / total);
-  signal.addEventListener('abort', () => request.abort());
+  for (const header of Object.entries({ 'X-Expects-Error-Cause': '1', ...headers })) request.setRequestHeader(...header);
+  request.upload.onprogress = ({ loaded, total }) => total > 0 && onProgress?.(loaded / total);
+  signal.addEventListener('abort', abort);
   await new Promise((resolve) => {
     request.onloadend = resolve;
     request.send(body);
   });
+  signal.removeEventListener('abort', abort);
   if (request.status === 401) await reject(sent);
   if (request.status === 0) throw new ApiError(0);
-  if (request.status !== 200)
+  if (request.status >= 300)
     throw ApiError.fromBody(request.status, request.responseText, request.getResponseHeader('X-Error-Cause') ?? '');
-  return JSON.parse(request.responseText).at(-1).cid;
+  return request;
 }
+
+/** Uploads a multipart body, and returns the CID of its root. */
+export const postFiles = async (url: string, body: Blob, signal: AbortSignal, onProgress: (fraction: number) => void): Promise<string> =>
+  JSON.parse((await sendBody('POST', url, body, { signal, onProgress })).responseText).at(-1).cid;

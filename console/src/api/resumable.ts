@@ -1,0 +1,108 @@
+import { ApiError, hasStatus } from './ApiError';
+import { sendBody } from './add';
+import type { Input } from './client';
+import type { AddOptions } from './schema';
+
+/** Smaller files are quicker to send again than to keep in pieces. */
+export const MIN_RESUMABLE_BYTES = 32 * 2 ** 20;
+
+// A browser reads no response before the end of its request, so a refusal costs at most this much.
+const REQUEST_BYTES = 64 * 2 ** 20;
+const MAX_RETRIES = 16;
+const MAX_PAUSE = 15_000;
+const STALL_TIMEOUT = 120_000;
+
+/** What a file becomes: a pin, which gets the file's name unless the options have one, or the file at a path of a folder. */
+export type Destination = { options: Input<AddOptions> } | { folder: string; path: string; message?: string };
+
+const tus = { 'Tus-Resumable': '1.0.0' };
+const toBase64 = (value: string) => btoa(String.fromCharCode(...new TextEncoder().encode(value)));
+
+const toMetadata = (values: object) =>
+  Object.entries(values)
+    .filter(([, value]) => value)
+    .map(([key, value]) => `${key} ${toBase64(typeof value === 'string' ? value : JSON.stringify(value))}`)
+    .join();
+
+/** Names an upload in the local storage. An expiry counts by its distance, because the form computes its date anew for each attempt. */
+const toStorageKey = ({ name, size, lastModified }: File, destination: Destination) =>
+  JSON.stringify(['upload', name, size, lastModified, destination], (key, value) =>
+    key === 'expireTime' && value ? Math.round((Date.parse(value) - Date.now()) / 3_600_000) : value,
+  );
+
+function pause(milliseconds: number, cancel: AbortSignal) {
+  const ended = AbortSignal.any([cancel, AbortSignal.timeout(milliseconds)]);
+  return new Promise((resolve) => ended.addEventListener('abort', resolve));
+}
+
+/** Sends the next bytes. A connection that has died silently is given up, but the peer may take any time after the last byte. */
+async function sendPart(url: string, part: Blob, offset: number, cancel: AbortSignal, onSent: (bytes: number) => void) {
+  const stalled = new AbortController();
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  function onProgress(fraction: number) {
+    clearTimeout(timer);
+    if (fraction < 1) timer = setTimeout(() => stalled.abort(), STALL_TIMEOUT);
+    onSent(offset + fraction * part.size);
+  }
+  const headers = { ...tus, 'Upload-Offset': String(offset), 'Content-Type': 'application/offset+octet-stream' };
+  onProgress(0);
+  try {
+    return await sendBody('PATCH', url, part, { signal: AbortSignal.any([cancel, stalled.signal]), headers, onProgress });
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/**
+ * Uploads a file with the tus protocol, and returns its CID when it has its copies. After a break it keeps trying for three minutes.
+ * A later call with the same file and destination continues too, even after a reload. Aborting the signal discards what was sent.
+ * It fails with the cause FULL_UPLOAD_NEEDED if the cluster takes only plain uploads.
+ */
+export async function sendResumable(file: File, destination: Destination, signal: AbortSignal, onProgress: (fraction: number) => void) {
+  const key = toStorageKey(file, destination);
+  let url = localStorage.getItem(key);
+  let [retries, furthest] = [0, 0];
+
+  async function begin() {
+    try {
+      if (url) return await sendBody('HEAD', url, null, { signal, headers: tus });
+    } catch (error) {
+      if (!hasStatus(error, 404)) throw error;
+    }
+    const headers = { ...tus, 'Upload-Length': String(file.size), 'Upload-Metadata': toMetadata({ filename: file.name, ...destination }) };
+    const created = await sendBody('POST', '/api/v1/tus', null, { signal, headers });
+    url = String(created.getResponseHeader('Location'));
+    localStorage.setItem(key, url);
+    return created;
+  }
+
+  async function attempt() {
+    for (let response = await begin(); ; ) {
+      const cid = response.getResponseHeader('Upload-Cid');
+      if (cid) return cid;
+      const offset = Number(response.getResponseHeader('Upload-Offset'));
+      if (offset > furthest) [retries, furthest] = [0, offset];
+      if (offset >= file.size) throw new ApiError(0);
+      signal.throwIfAborted();
+      const part = file.slice(offset, offset + REQUEST_BYTES);
+      response = await sendPart(String(url), part, offset, signal, (sent) => onProgress(sent / file.size));
+    }
+  }
+
+  while (true) {
+    try {
+      signal.throwIfAborted();
+      const cid = await attempt();
+      localStorage.removeItem(key);
+      return cid;
+    } catch (error) {
+      if (url && (signal.aborted || hasStatus(error, 400))) {
+        localStorage.removeItem(key);
+        // If this request fails too, the pieces expire by themselves.
+        await Promise.allSettled([sendBody('DELETE', url, null, { signal: AbortSignal.timeout(10_000), headers: tus })]);
+      }
+      if (signal.aborted || !hasStatus(error, 0, 409, 429, 502, 503, 504) || retries === MAX_RETRIES) throw error;
+      await pause(Math.min(500 * 2 ** retries++, MAX_PAUSE), signal);
+    }
+  }
+}
