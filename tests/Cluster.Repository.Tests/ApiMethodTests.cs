@@ -9,6 +9,7 @@ public sealed class ApiMethodTests
         // These carry content, manage a stream or need the HTTP request. Only such methods may be added here.
         .. In("BackupService", "ReadBlocks", "RestoreContent"),
         .. In("ContentService", "Add", "ReadContent", "ListDirectory", "GetContentInfo", "CreateContentLink", "ListKnownBlocks"),
+        .. In("ContentService", "SearchFiles"),
         .. In("EventService", "WatchEvents"),
         .. In("UploadService", "CreateUploadUrl"),
 

@@ -152,7 +152,11 @@ internal sealed class DirectoryLister(
     private IEnumerable<Item> Expand(Item directory, List<DagPbLink> links)
     {
         links.Sort(static (first, second) => first.NameBytes.Span.SequenceCompareTo(second.NameBytes.Span));
-        return Select(directory, links.ConvertAll(static link => (link, false)), default);
+
+        // This sort is stable, so names with the same key have the same order on every page.
+        IEnumerable<DagPbLink> ordered =
+            query.NaturalOrder ? links.OrderBy(static link => SimilarNames.GetNaturalKey(link.Name), StringComparer.Ordinal) : links;
+        return Select(directory, [.. ordered.Select(static link => (link, false))], default);
     }
 
     private IEnumerable<Item> Expand(Item directory, FileNode node)

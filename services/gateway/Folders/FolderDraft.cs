@@ -113,7 +113,7 @@ internal sealed class FolderDraft(FolderCalls calls, FolderBlocks blocks, Folder
         if (removes && to.AsSpan().StartsWith(from))
             throw ApiStatus.InvalidArgument("to", $"\"{step.From}\" cannot be moved into itself");
         if (await IsDirectoryAsync(to, cancellationToken) is { } isDirectory
-            && (isDirectory || await IsDirectoryAsync(from, cancellationToken) == true))
+            && (isDirectory || step.NoReplace || await IsDirectoryAsync(from, cancellationToken) == true))
         {
             throw CreateObstacleError(to, isDirectory);
         }

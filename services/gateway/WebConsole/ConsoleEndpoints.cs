@@ -14,7 +14,7 @@ internal sealed class ConsoleEndpoints(Func<string, Stream?> open)
 
     // The only frame is the preview of a PDF file. The console itself cannot be framed, and a page among users' content is sandboxed.
     private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
-        + "frame-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+        + "media-src 'self'; frame-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
         + "require-trusted-types-for 'script'; trusted-types 'none'";
 
     public static ConsoleEndpoints FromResources() =>

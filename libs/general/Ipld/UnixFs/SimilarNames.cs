@@ -55,6 +55,24 @@ public static class SimilarNames
         return key.ToString();
     }
 
+    /// <summary>Returns a key like that of <see cref="GetSortKey"/>, in whose ordinal order numbers also follow their value.</summary>
+    public static string GetNaturalKey(string name)
+    {
+        var rest = GetSortKey(name).AsSpan();
+        var key = new StringBuilder(rest.Length + 4);
+        while (rest.IndexOfAnyInRange('0', '9') is >= 0 and var start)
+        {
+            var end = rest[start..].IndexOfAnyExceptInRange('0', '9') is >= 0 and var length ? start + length : rest.Length;
+            var digits = rest[start..end].TrimStart('0');
+
+            // The zero keeps the place of digits among other characters, and after it the shorter number comes first.
+            key.Append(rest[..start]).Append('0').Append((char)Math.Min(digits.Length, char.MaxValue)).Append(digits);
+            rest = rest[end..];
+        }
+
+        return key.Append(rest).ToString();
+    }
+
     /// <summary>Returns a test of whole names if the pattern has the wildcard * or ?, and otherwise of any part of a name.</summary>
     public static Predicate<string> CreateFilter(string pattern)
     {

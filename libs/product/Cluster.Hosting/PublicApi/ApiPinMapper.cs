@@ -35,6 +35,7 @@ public static class ApiPinMapper
         var pin = ToApi(found.Pin);
         pin.Owners.Add(found.Owners);
         pin.Editable = found.Editable;
+        pin.Folder = found.Folder;
         return pin;
     }
 
@@ -82,6 +83,7 @@ public static class ApiPinMapper
         EndTime = ToMessage(request.EndTime, "end_time"),
         Reverse = request.Reverse,
         OmitSiteContent = request.OmitSiteContent,
+        OmitOldVersions = request.OmitOldVersions,
         Health = { request.Health.Distinct().Select(ToMessage) },
     };
 

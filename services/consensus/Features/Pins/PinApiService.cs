@@ -73,6 +73,8 @@ internal sealed class PinApiService(
             (pin.Owner, pin.Editable) = (request.Owner, pin.Editable && !showsOthers);
         if (page.HasSiteContentCount)
             response.SiteContentCount = page.SiteContentCount;
+        if (page.HasOldVersionCount)
+            response.OldVersionCount = page.OldVersionCount;
         return response;
     }
 

@@ -30,6 +30,8 @@ public sealed class PinSearch(
     private readonly SiteContent? _omitted =
         request is { OmitSiteContent: true, Owner: "" } ? new(snapshot, sites, timeProvider.GetUtcNow()) : null;
 
+    private readonly VersionedPins _versions = new(snapshot, request.Owner);
+
     private long _searched;
     private long? _started;
 
@@ -45,11 +47,13 @@ public sealed class PinSearch(
         // The count reads all versions, so a list gets it only once.
         if (request.OmitSiteContent && request.PageToken.IsEmpty)
             page.SiteContentCount = _omitted?.Count(cancellationToken) ?? 0;
+        if (request.OmitOldVersions && request.PageToken.IsEmpty)
+            page.OldVersionCount = _versions.CountOld(cancellationToken);
         return page;
     }
 
     private bool Matches(Pin pin) =>
-        _query.Matches(pin) && _omitted?.Contains(pin) != true
+        _query.Matches(pin) && _omitted?.Contains(pin) != true && !(request.OmitOldVersions && _versions.IsOld(pin))
         && (HasOwner || !snapshot.Uploads.IsOnlyPiece(pin));
 
     private Pin? Find(Cid cid) => HasOwner ? snapshot.Owned.Find(request.Owner, cid) : snapshot.Find(cid);
@@ -174,6 +178,7 @@ public sealed class PinSearch(
             var pin = Find(cid)!;
             var found = new V1.FoundPin { Pin = WithExpiry(pin).ToMessage(), Owners = { owners } };
             found.Editable = HasOwner || Pinning.PinEditor.IsEditable(pin);
+            found.Folder = _versions.Describe(pin);
             bytes += found.CalculateSize() + (TextBytesPerIdentifier * (found.Pin.Allocations.Count + found.Pin.Options.Origins.Count));
             if (pins.Count == _query.PageSize || (pins.Count > 0 && bytes > MaxPageBytes))
             {

@@ -63,6 +63,14 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
             await responseStream.WriteAsync(entry, context.CancellationToken);
     }
 
+    public override async Task SearchFiles(
+        SearchFilesRequest request, IServerStreamWriter<SearchFilesResponse> responseStream, ServerCallContext context)
+    {
+        var search = new FileSearch(peer, request);
+        await context.GetRequest().BeginListAsync();
+        await search.WriteAsync(responseStream, context.CancellationToken);
+    }
+
     public override async Task<ContentInfo> GetContentInfo(GetContentInfoRequest request, ServerCallContext context)
     {
         var target = await _reader.FindAsync(request.Cid, request.Path, context.CancellationToken);

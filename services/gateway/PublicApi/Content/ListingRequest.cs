@@ -20,13 +20,12 @@ internal sealed record ListingRequest(string Content, string Path, V1.ListingQue
     {
         if (request.PageSize < 0)
             throw ApiStatus.InvalidArgument("page_size", "it cannot be negative");
-        if (request.Filter.Length > MaxFilterLength || request.Filter.Contains('/', StringComparison.Ordinal))
-            throw ApiStatus.InvalidArgument("filter", $"give a part of one name, without a slash, in up to {MaxFilterLength} characters");
         var query = new V1.ListingQuery
         {
             Recursive = request.Recursive,
-            Sorted = request.Sorted,
-            Filter = request.Filter,
+            Sorted = request.Sorted || request.NaturalOrder,
+            NaturalOrder = request.NaturalOrder,
+            Filter = CheckFilter(request.Filter, mayBeEmpty: true),
             Limit = request.PageSize,
         };
         if (request.PageToken.Length == 0)
@@ -36,6 +35,12 @@ internal sealed record ListingRequest(string Content, string Path, V1.ListingQue
         query.After.Add(earlier.Query.After);
         return new(ApiFields.FormatCid(earlier.Cid), earlier.Path, query);
     }
+
+    /// <summary>Returns a filter for the names of entries, if it is valid.</summary>
+    public static string CheckFilter(string filter, bool mayBeEmpty) =>
+        filter.Length <= MaxFilterLength && !filter.Contains('/', StringComparison.Ordinal) && (mayBeEmpty || filter.Length > 0)
+            ? filter
+            : throw ApiStatus.InvalidArgument("filter", $"give a part of one name, without a slash, in up to {MaxFilterLength} characters");
 
     /// <summary>The token has the CID, because the name of a folder may mean another version when the next page is read.</summary>
     public static string CreateToken(ContentTarget target, IEnumerable<ByteString> position) => Base64Url.EncodeToString(

@@ -124,9 +124,10 @@ internal static class ProblemFinder
                        let owner = history.Key.Owner.Length > 0 ? $" of {history.Key.Owner}" : ""
                        let option = history.Key.Owner.Length > 0 ? $" An administrator adds --owner {history.Key.Owner}." : ""
                        let count = history.Heads.Count
-                       select Create(
+                       let problem = Create(
                            ProblemType.FolderDiverged, null, count,
-                           $"The folder \"{history.Key.Name}\"{owner} has {count} heads. {Advice}{option}");
+                           $"The folder \"{history.Key.Name}\"{owner} has {count} heads. {Advice}{option}")
+                       select new Problem(problem) { Folder = history.Key.Name, FolderOwner = history.Key.Owner };
         return [.. problems.Take(MaxProblems)];
     }
 
