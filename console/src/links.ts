@@ -1,3 +1,5 @@
+import type { Pin } from './api/schema';
+
 type Query = Record<string, string | undefined>;
 
 export function withQuery(path: string, query: Query = {}) {
@@ -9,6 +11,7 @@ export const links = {
   overview: '/console',
   pins: (query?: Query) => withQuery('/console/pins', query),
   pin: (cid: string, path?: string) => withQuery(`/console/pins/${encodeURIComponent(cid)}`, { path }),
+  folder: (query?: Query) => withQuery('/console/pins/folder', query),
   removedPins: '/console/pins/removed',
   problems: '/console/problems',
   peers: '/console/peers',
@@ -21,6 +24,10 @@ export const links = {
   site: (id: string) => `/console/sites/${encodeURIComponent(id)}`,
   add: (query?: Query) => withQuery('/console/add', query),
 };
+
+/** Returns the page of a pin. For the newest version of a folder, that is the page which follows its changes. */
+export const linkToContent = ({ cid, folder }: Pin, query?: Query) =>
+  folder?.newest ? links.folder({ name: folder.name, owner: folder.owner, ...query }) : withQuery(links.pin(cid), query);
 
 /** Returns the CID or IPFS path that a link leads to. Other text stays as it is. */
 export function toTarget(value: string) {

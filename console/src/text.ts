@@ -9,6 +9,8 @@ const pins = (count: Count) => counted(count, 'pin');
 const copies = (count: Count) => counted(count, 'copy', 'copies');
 const holdings = (pinCount: Count, folders: Count, sites: Count) =>
   `${pins(pinCount)}, ${counted(folders, 'folder')} and ${counted(sites, 'site')}`;
+const files = (count: Count) => counted(count, 'file');
+const items = (count: Count) => counted(count, 'item');
 const few = (names: string[]) => list(names.length > 10 ? [...names.slice(0, 9), `${number(names.length - 9)} more`] : names);
 const forTime = (seconds: number) => (seconds > 0 ? ` for ${duration(seconds)}` : '');
 
@@ -113,6 +115,10 @@ export const text = {
       TOO_MANY_VERSIONS: ({ limit }) => `The site has reached its limit of ${limit}. First remove some under Versions.`,
       VERSION_NOT_FOUND: ({ site }) => `The site ${site} no longer has this version.`,
       VERSION_SERVED: ({ site }) => `This is the live version of ${site}. First publish another, or choose "Roll back to this" on one.`,
+      VERSION_CONFLICT: () => 'Somebody else has changed the folder meanwhile. Look at its newest version, and try again.',
+      FOLDER_DIVERGED: () => 'The folder was changed on both sides of a network partition. First choose Merge on its page.',
+      VERSION_UNPINNED: () =>
+        'This version of the folder is no longer pinned. Restore it under Removed pins, or choose "Go back to this" under Versions.',
       SERVED_BY_SITE: ({ site }) =>
         `This is the live content of the site ${site}. To unpin it all the same, choose Unpin on the pin's page.`,
       LAST_COPIES: ({ peer, count = 0 }) =>
@@ -483,6 +489,17 @@ export const text = {
     noMatch: (query?: string) => (query ? rich`No pin matches "${query}".` : 'No pin matches these filters.'),
     onlySites: 'All pins hold versions of sites, and are shown under their site.',
     showSites: (hidden: number) => `Show versions of sites${hidden > 0 ? ` (${number(hidden)})` : ''}`,
+    showVersions: (hidden: number) => `Show old versions of folders${hidden > 0 ? ` (${number(hidden)})` : ''}`,
+    files: {
+      title: 'Files in folders',
+      found: (count: number, hasMore: boolean) => (count > 0 ? `${hasMore ? 'More than ' : ''}${items(count)}` : 'None with this name'),
+      searched: (count: number, total: number) => (total > 0 ? `Looked into ${number(count)} of ${pins(total)}` : 'Looking…'),
+      pause: 'Stop looking',
+      resume: 'Look further',
+      showAll: (count: number) => `Show all ${number(count)}`,
+      allIn: (name: string) => rich`All matches in ${name}`,
+      failed: (count: number) => `${pins(count)} could not be searched, for example for lack of a reachable copy.`,
+    },
     clearSearch: 'Clear search',
     anyPeer: 'Any peer',
     order: 'Sort by',
@@ -633,6 +650,117 @@ export const text = {
     unpinServed: 'Unpin it although it is live',
   },
 
+  folder: {
+    attempts: {
+      add: 'Could not add the files',
+      change: 'Could not change the folder',
+      create: 'Could not create the folder',
+      merge: 'Could not merge',
+      move: 'Could not move',
+      remove: 'Could not remove',
+      rename: 'Could not rename',
+    },
+    show: 'View folder',
+    addFiles: 'Add files',
+    addFolder: 'Add a folder',
+    dropHint: (place: string) => `Drop to add to ${visible(place)}`,
+    noDrop: 'This folder cannot be changed here',
+    notOwn: 'Only its owner can change the files of this folder. To pin your files separately, drop them on another page.',
+    notNewest: 'This is an old version. Choose "Show the newest", and drop your files there.',
+    sharded: 'Content that is stored in shards cannot be changed. To pin your files separately, drop them on another page.',
+    badName: 'A name cannot contain a slash, or consist of one or two dots.',
+    unpinsOld: (count: number) => `A folder is unpinned as a whole, so this includes ${counted(count, 'old version')}.`,
+    earlier: (versions: number, age?: string) =>
+      versions === 1
+        ? 'This folder keeps no old versions, so you may not be able to go back.'
+        : `You can go back under Versions${versions > 0 ? `, which keeps the newest ${number(versions)}` : ''}${
+            age ? `${versions > 0 ? '' : ','} for up to ${duration(age)}` : ''
+          }.`,
+    naming: {
+      title: 'Name this folder',
+      missing: 'A folder needs a name before it can be changed, because the name holds its versions together.',
+      shared: 'The name of this pin stands for other content. Give it a name of its own, which will hold its versions together.',
+      taken: (name: string) => `The name ${visible(name)} stands for other content. Choose another.`,
+      confirm: 'Save and continue',
+    },
+    create: {
+      title: 'New folder',
+      confirm: 'Create',
+      done: 'Created a folder',
+      exists: (name: string) => `The folder ${visible(name)} exists already.`,
+    },
+    rename: { title: (name: string) => rich`Rename ${name}`, confirm: 'Rename', done: 'Renamed 1 item' },
+    move: {
+      open: 'Move',
+      title: (count: number) => `Move ${items(count)}`,
+      to: (place: string) => named`Destination: ${place}`,
+      up: 'Up one level',
+      more: 'Look for more folders',
+      confirm: 'Move here',
+      done: (count: number) => `Moved ${items(count)}`,
+    },
+    remove: {
+      title: (count: number) => `Remove ${items(count)}?`,
+      directories: 'A folder is removed with all that is in it.',
+      confirm: 'Remove',
+      done: (count: number) => `Removed ${items(count)}`,
+    },
+    upload: {
+      title: (place: string) => rich`Add to ${place}`,
+      taken: (count: number) =>
+        `${counted(count, 'name exists', 'names exist')} here already. A file replaces the file with its name, and folders are merged.`,
+      confirm: 'Add',
+      replace: 'Add and replace',
+      tooMany: (max: number) => `The console can upload at most ${number(max)} files at a time. Use "ipfs-cluster-ctl folder put".`,
+      running: (count: number, place: string) => [`Adding ${files(count)} to `, rich`${place}`],
+      progress: (sent: number, size: number) => `${bytes(sent)} of ${bytes(size)}`,
+      message: (count: number) => (count > 0 ? `Added ${files(count)}` : 'Added a folder'),
+      done: (count: number, place: string) => [`Added ${count > 0 ? files(count) : 'a folder'} to `, named`${place}.`],
+      partly: (added: number, count: number, place: string) => [`Added ${number(added)} of ${files(count)} to `, named`${place}.`],
+    },
+    versions: {
+      title: 'Versions',
+      version: 'Version',
+      change: 'Change',
+      made: 'Made',
+      author: 'By',
+      number: (version: Count) => `Version ${version}`,
+      inList: (version: Count, isNewest: boolean) => `${isNewest ? '' : 'old '}version ${version}`,
+      of: (name: string, version: Count) => `${name.slice(0, 150)}, version ${version}`,
+      newest: 'newest',
+      unpinned: 'unpinned',
+      kinds: {
+        FOLDER_VERSION_KIND_FIRST: 'First version',
+        FOLDER_VERSION_KIND_ADD: 'Uploaded as a whole',
+        FOLDER_VERSION_KIND_UPDATE: 'Replaced by another CID',
+        FOLDER_VERSION_KIND_ROLLBACK: 'Went back to an earlier version',
+        FOLDER_VERSION_KIND_MERGE: 'Merged',
+      } as Names,
+      isOld: (version: Count, name: string) => [`This is version ${version} of `, named`${name}, which has changed since.`],
+      showNewest: 'Show the newest',
+      changes: 'Changes',
+      changesOf: (version: Count) => `Changes in version ${version}`,
+      differences: { DIFFERENCE_KIND_ADDED: 'added', DIFFERENCE_KIND_REMOVED: 'removed', DIFFERENCE_KIND_CHANGED: 'changed' } as Names,
+      same: 'The files are the same.',
+      cutOff: (count: number) => `These are the first ${number(count)}. "ipfs-cluster-ctl folder diff" lists all.`,
+      onlyPaths: 'This version or the one before it is no longer pinned, so only the paths of its changes are known.',
+      everything: 'The whole folder',
+      back: 'Go back to this',
+      backTitle: (version: Count) => `Go back to version ${version}?`,
+      backMeaning: 'The folder gets a new version with the files of that one. The list of versions keeps the present one.',
+      backChooses: 'This ends the split of the folder. Changes that only the other versions have are left out.',
+      backConfirm: 'Go back',
+      wentBack: (version: Count) => `Went back to version ${version}`,
+      diverged: (count: number) =>
+        `This folder has ${count} newest versions, because it was changed on both sides of a network partition. Merge them to change it.`,
+      problem: (name: string) => named`The folder ${name} was changed on both sides of a network partition. Choose Merge on its page.`,
+      merge: 'Merge',
+      mergeTitle: 'Merge the newest versions?',
+      mergeMeaning: 'The folder gets a new version with the changes of all sides. The present versions stay pinned.',
+      conflicts: (count: number) => `Several sides have changed ${counted(count, 'path')}. There, the version that you see wins.`,
+      merged: 'The versions are merged.',
+    },
+  },
   content: {
     title: 'Content',
     open: 'Open',
@@ -640,15 +768,23 @@ export const text = {
     downloadAs: (format: string) => `Download (${format})`,
     downloadEntry: (name: string) => `Download ${name}`,
     copyLink: (name: string) => `Copy link to ${name}`,
-    images: (count: number) => counted(count, 'image'),
+    count: (count: number, isWhole: boolean) => `${isWhole ? '' : 'At least '}${items(count)}`,
+    find: 'Find in this folder',
+    noMatch: (query: string) => rich`No name in this folder matches "${query}".`,
+    selectAll: 'Select all',
+    hideFiles: 'Skip the files',
+    showFiles: 'Show the files',
+    previousImage: 'Previous picture',
+    nextImage: 'Next picture',
+    position: (position: number, count: number, isWhole: boolean) =>
+      `Picture ${number(position)} of ${isWhole ? '' : 'at least '}${number(count)}`,
     view: 'View',
     views: { list: 'List', grid: 'Grid' },
     folder: 'Folder',
     link: 'Symbolic link',
     emptyFolder: 'This folder is empty.',
+    emptyInviting: 'This folder is empty. Drop files on this page to add them.',
     emptyFile: 'This file is empty.',
-    partial: (count: number) => `Showing the first ${number(count)} entries.`,
-    showMore: 'Show more',
     preview: (name: string) => `Preview of ${name}`,
     cutOff: (size: number) => `The preview shows the first ${bytes(size)}.`,
     noPreview: 'There is no preview for this file. Open or download it to see its contents.',

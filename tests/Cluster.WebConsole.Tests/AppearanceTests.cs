@@ -92,7 +92,7 @@ public sealed class AppearanceTests(ClusterFixture fixture) : IClassFixture<Clus
 
         var album = await files.AddAlbumAsync(fixture);
         await Tab.ShowAsync($"/pins/{album}");
-        await Expect(Tab.Page.Locator(".tiles img")).ToHaveCountAsync(22);
+        await Expect(Tab.Page.Locator(".tiles img").Nth(2)).ToHaveJSPropertyAsync("naturalWidth", 120);
         await VisitAsync("grid", $"/pins/{album}");
 
         await fixture.Peer.CallAsync("SiteService/CreateSite", new { name = "docs" });

@@ -19,7 +19,13 @@ import {
   totalBytes,
 } from './files';
 
-export function ChooseButton({ isFolder = false, onChoose }: { isFolder?: boolean; onChoose: (entries: Entry[]) => void }) {
+interface ChooseProps {
+  isFolder?: boolean;
+  label?: string;
+  onChoose: (entries: Entry[]) => void;
+}
+
+export function ChooseButton({ isFolder = false, label, onChoose }: ChooseProps) {
   const input = useRef<HTMLInputElement>(null);
   function take({ currentTarget }: { currentTarget: HTMLInputElement }) {
     onChoose(fromFiles(currentTarget.files ?? []));
@@ -27,7 +33,7 @@ export function ChooseButton({ isFolder = false, onChoose }: { isFolder?: boolea
   }
   return (
     <>
-      <Button onClick={() => input.current?.click()}>{isFolder ? text.add.chooseFolder : text.add.chooseFiles}</Button>
+      <Button onClick={() => input.current?.click()}>{label ?? (isFolder ? text.add.chooseFolder : text.add.chooseFiles)}</Button>
       <input ref={input} type="file" hidden multiple onChange={take} {...{ webkitdirectory: isFolder }} />
     </>
   );

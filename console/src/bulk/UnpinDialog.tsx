@@ -22,12 +22,14 @@ interface Props {
   items: Item[];
   /** The copies of the pin whose page has opened the dialog. Without it, the items are a selection. */
   copies?: number;
+  /** Says why there are more items than the user has chosen. */
+  note?: string;
   /** Gets the items that have no pin any more. */
   onGone?: (items: Item[]) => void;
 }
 
 /** Has the peer check the items, says what else their unpin does, and then unpins those that it has named. */
-export function UnpinDialog({ items, copies, onGone }: Props) {
+export function UnpinDialog({ items, copies, note, onGone }: Props) {
   const [force, setForce] = useState(false);
   const check = useTask('', (signal) => checkBatches(items, (part) => call('PinService/BatchCheckUnpins', toBatch(part), signal), signal));
   const { done: pinned = [], failed: missing = [] } = check.data ?? {};
@@ -63,6 +65,7 @@ export function UnpinDialog({ items, copies, onGone }: Props) {
     >
       <p>{owner ? text.pins.onlyOwner(owner) : copies === undefined ? words.meaning : text.pin.unpinMeaning(copies)}</p>
       {settings.value?.caller?.user && <p>{seesCluster.value && !owner ? words.linksEnd : words.linksPause}</p>}
+      {note && <Notice tone="warning">{note}</Notice>}
       <Loaded query={check}>
         {() => (
           <>

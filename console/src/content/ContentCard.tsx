@@ -1,8 +1,11 @@
 import { Braces } from 'lucide';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { useLocation } from 'preact-iso';
 import type { ContentInfo, Pin } from '../api/schema';
+import { FolderDrop } from '../folder/FolderActions';
+import { useManager } from '../folder/manager';
 import { bytes, shortId } from '../format';
-import { links } from '../links';
+import { linkToContent } from '../links';
 import { useCall } from '../state/useCall';
 import { text } from '../text';
 import { Loaded } from '../ui/Loaded';
@@ -10,23 +13,36 @@ import { Empty } from '../ui/layout';
 import { UserText } from '../ui/UserText';
 import { DownloadButton, OpenButton } from './ContentButtons';
 import { splitPath } from './contentLinks';
+import { hasImageName, joinPath, type Place, parentOf } from './entries';
 import { FilePreview } from './FilePreview';
 import { FolderList } from './FolderList';
+import { Neighbours } from './Neighbours';
 
-function Breadcrumbs({ pin, path }: { pin: Pin; path: string }) {
+const titleOf = (pin: Pin) => pin.name.trim().slice(0, 200) || shortId(pin.cid);
+
+/** Takes the focus when the path changes, because the link that has led there is gone. Only the buttons for the next picture stay. */
+function Breadcrumbs({ pin, place, path }: { pin: Pin; place: Place; path: string }) {
+  const { wasPush } = useLocation() as { wasPush?: boolean };
+  const heading = useRef<HTMLHeadingElement>(null);
+  const lastPath = useRef(path);
+  useLayoutEffect(() => {
+    if (lastPath.current === path) return;
+    lastPath.current = path;
+    if (wasPush) scrollTo(0, 0);
+    if (!document.activeElement?.closest('.neighbours')) heading.current?.focus({ preventScroll: true });
+  }, [path]);
   const names = splitPath(path);
-  if (names.length === 0) return <h2>{text.content.title}</h2>;
   return (
-    <h2 class="breadcrumbs">
-      {[pin.name.trim().slice(0, 200) || shortId(pin.cid), ...names.slice(0, -1)].map((name, depth) => (
+    <h2 ref={heading} class="breadcrumbs" tabIndex={-1}>
+      {[titleOf(pin), ...names].slice(0, -1).map((name, depth) => (
         <>
-          <a href={links.pin(pin.cid, names.slice(0, depth).join('/'))}>
+          <a href={place.linkTo(names.slice(0, depth).join('/'))}>
             <UserText>{name}</UserText>
           </a>
           {' / '}
         </>
       ))}
-      <UserText>{names.at(-1) ?? ''}</UserText>
+      <UserText>{names.at(-1) ?? text.content.title}</UserText>
     </h2>
   );
 }
@@ -46,21 +62,34 @@ function Actions({ pin, path, info }: { pin: Pin; path: string; info: ContentInf
   );
 }
 
+/** Asks what is at a path. While the answer for a new version is on its way, the last one stays, so that the page keeps its place. */
+function useLink(cid: string, path: string) {
+  const link = useCall('ContentService/CreateContentLink', { cid, path });
+  const last = useRef({ path, data: link.data });
+  if (link.data || link.error || last.current.path !== path) last.current = { path, data: link.data };
+  return { ...link, data: last.current.data };
+}
+
 /** Shows the file or folder of a pin. The URL holds the path below it, so that the back button leaves a folder. */
 export function ContentCard({ pin }: { pin: Pin }) {
-  const { cid } = pin;
-  const { path = '' } = useLocation().query;
-  const link = useCall('ContentService/CreateContentLink', { cid, path });
+  const path = splitPath(useLocation().query.path ?? '').join('/');
+  const place: Place = { cid: pin.cid, linkTo: (path) => linkToContent(pin, { path }) };
+  const link = useLink(pin.cid, path);
+  const isDirectory = link.data?.info?.type === 'ENTRY_TYPE_DIRECTORY';
+  const directory = isDirectory ? path : parentOf(path);
+  const manager = useManager(pin, directory);
   return (
     <section class="card" aria-label={text.content.title}>
       <header class="row apart">
-        <Breadcrumbs pin={pin} path={path} />
+        <Breadcrumbs pin={pin} place={place} path={path} />
         {link.data?.info && <Actions pin={pin} path={path} info={link.data.info} />}
       </header>
+      {link.data && (isDirectory || path) && <FolderDrop pin={pin} title={joinPath(titleOf(pin), directory)} manager={manager} />}
+      {hasImageName(path) && !isDirectory && !link.error && <Neighbours place={place} path={path} />}
       <Loaded query={link}>
         {({ url, info }) =>
-          info?.type === 'ENTRY_TYPE_DIRECTORY' ? (
-            <FolderList key={path} cid={cid} path={path} />
+          isDirectory ? (
+            <FolderList key={path} place={place} path={path} manager={manager} />
           ) : info?.type === 'ENTRY_TYPE_FILE' ? (
             <FilePreview key={url} url={url} info={info} />
           ) : (

@@ -45,9 +45,9 @@ function TextPreview(props: Props) {
 }
 
 /**
- * Shows an image, a PDF file or the start of a text. None can reach the console: HTML is shown as its source, an img element runs no
- * script of an SVG, and a PDF file is opened by the browser's own viewer. That viewer does not work in a sandboxed frame, but the peer
- * forbids the browser to take the file for anything else.
+ * Shows an image, a PDF file or the start of a text, or plays audio. None can reach the console: HTML is shown as its source, an img
+ * element runs no script of an SVG, and a PDF file is opened by the browser's own viewer. That viewer does not work in a sandboxed frame,
+ * but the peer forbids the browser to take the file for anything else.
  */
 export function FilePreview({ url, info }: Props) {
   const [isBroken, setBroken] = useState(false);
@@ -56,6 +56,20 @@ export function FilePreview({ url, info }: Props) {
   // A browser without a viewer would download the file.
   if (info.mediaType === 'application/pdf' && navigator.pdfViewerEnabled)
     return <iframe class="document" src={`${url}#navpanes=0&view=FitH`} title={text.content.preview(visible(info.name))} />;
+  if (info.mediaType.startsWith('audio/') && !isBroken) {
+    return (
+      <div class="preview">
+        {/* biome-ignore lint/a11y/useMediaCaption: a stored file comes without captions */}
+        <audio
+          controls
+          preload="metadata"
+          src={url}
+          aria-label={text.content.preview(visible(info.name))}
+          onError={() => setBroken(true)}
+        />
+      </div>
+    );
+  }
   if (!info.mediaType.startsWith('image/') || Number(info.sizeBytes) > MAX_IMAGE_BYTES || isBroken)
     return <Empty icon={File}>{text.content.noPreview}</Empty>;
   return (

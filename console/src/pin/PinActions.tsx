@@ -2,8 +2,8 @@ import { Pencil, PinOff, RotateCw, Share2 } from 'lucide';
 import { useLocation } from 'preact-iso';
 import { call } from '../api/client';
 import type { Pin } from '../api/schema';
-import { UnpinDialog } from '../bulk/UnpinDialog';
 import { hasContent } from '../content/contentLinks';
+import { UnpinFoldersDialog } from '../folder/UnpinFoldersDialog';
 import { mayPin } from '../state/cluster';
 import { text } from '../text';
 import { ActionButton } from '../ui/ActionButton';
@@ -42,7 +42,10 @@ export function PinActions({ pin }: { pin: Pin }) {
         </Button>
       )}
       {(type === 'PIN_TYPE_DATA' || type === 'PIN_TYPE_META') && (
-        <Button icon={PinOff} onClick={() => openDialog(<UnpinDialog items={[{ cid, name }]} copies={copies} />)}>
+        <Button
+          icon={PinOff}
+          onClick={() => openDialog(<UnpinFoldersDialog items={[{ cid, name, folder: pin.folder }]} copies={copies} />)}
+        >
           {text.pin.unpin}
         </Button>
       )}

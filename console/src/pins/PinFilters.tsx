@@ -5,9 +5,9 @@ import { useUrlQuery } from '../state/useUrlQuery';
 import { text } from '../text';
 import { Button } from '../ui/Button';
 import { Checkbox, Select } from '../ui/fields';
-import { getOrder, showsSites } from './filter';
+import { getOrder, showsSites, showsVersions } from './filter';
 
-export function PinFilters({ hiddenSitePins }: { hiddenSitePins: number }) {
+export function PinFilters({ hiddenSitePins, hiddenVersions }: { hiddenSitePins: number; hiddenVersions: number }) {
   const [query, setQuery] = useUrlQuery();
   const ids = [...peers.value.map(({ id }) => id), ...(query.peer ? [query.peer] : [])];
   const names = { '': text.pins.anyPeer, ...Object.fromEntries(ids.map((id) => [id, visible(peerName(id))])) };
@@ -36,6 +36,13 @@ export function PinFilters({ hiddenSitePins }: { hiddenSitePins: number }) {
           label={text.pins.showSites(hiddenSitePins)}
           value={showsSites(query)}
           onChange={(isOn) => setQuery({ sites: isOn ? 'show' : 'hide' })}
+        />
+      )}
+      {(hiddenVersions > 0 || query.versions) && (
+        <Checkbox
+          label={text.pins.showVersions(hiddenVersions)}
+          value={showsVersions(query)}
+          onChange={(isOn) => setQuery({ versions: isOn ? 'show' : 'hide' })}
         />
       )}
       {omitted && <small>{omitted}</small>}

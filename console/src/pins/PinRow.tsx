@@ -3,6 +3,7 @@ import type { Pin, PinStatus } from '../api/schema';
 import { OpenPinButton } from '../content/ContentButtons';
 import { hasContent } from '../content/contentLinks';
 import { bytes, shortId, visible } from '../format';
+import { linkToContent } from '../links';
 import { judgeCopies } from '../pin/copyState';
 import { ShareDialog } from '../pin/ShareDialog';
 import { text } from '../text';
@@ -57,7 +58,8 @@ export const PinRow = ({ pin, position, status, showsOwner, isSelected, onSelect
       <Checkbox hidesLabel label={text.pins.select(labelOf(pin))} value={isSelected} onChange={onSelect} />
     </td>
     <td class="pin-name">
-      <PinLink cid={pin.cid} name={pin.name} />
+      <PinLink cid={pin.cid} name={pin.name} href={linkToContent(pin)} />
+      {pin.folder && <small>{text.folder.versions.inList(pin.folder.version, pin.folder.newest)}</small>}
     </td>
     {showsOwner && (
       <td class="pin-owner" title={visible(ownersOf(pin))}>

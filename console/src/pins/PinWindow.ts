@@ -24,13 +24,15 @@ interface State {
   total: number;
   /** The pins of the total that are left out, because only sites keep them. */
   omitted: number;
+  /** The pins of the total that are left out, because they are old versions of folders. */
+  oldVersions: number;
   phase: 'idle' | 'loading' | 'stopped';
   error?: Error;
 }
 
 /** A bounded part of a list of pins. As it grows at one end, it drops pages at the other. */
 export class PinWindow {
-  readonly state = signal<State>({ rows: [], offset: 0, next: '', searched: 0, total: 0, omitted: 0, phase: 'idle' });
+  readonly state = signal<State>({ rows: [], offset: 0, next: '', searched: 0, total: 0, omitted: 0, oldVersions: 0, phase: 'idle' });
   readonly addedAtStart = changes.peek().added;
   readonly revisionAtStart = revision.peek();
   private pages: ListPinsResponse[] = [];
@@ -90,7 +92,7 @@ export class PinWindow {
 
   private async load(pageSize: number, pageToken: string | undefined, signal: AbortSignal) {
     const page = await call('PinService/ListPins', { ...this.filter, pageSize, pageToken }, signal);
-    if (!pageToken) this.update({ omitted: Number(page.siteContentCount ?? 0) });
+    if (!pageToken) this.update({ omitted: Number(page.siteContentCount ?? 0), oldVersions: Number(page.oldVersionCount ?? 0) });
     return page;
   }
 

@@ -2,6 +2,7 @@ import { ArchiveRestore, RefreshCw, SearchX } from 'lucide';
 import { useLayoutEffect, useMemo } from 'preact/hooks';
 import { useLocation } from 'preact-iso';
 import { links } from '../links';
+import { later } from '../shell/later';
 import { changes } from '../state/changes';
 import { seesCluster } from '../state/cluster';
 import { isLocked } from '../state/polling';
@@ -12,6 +13,7 @@ import { Icon } from '../ui/Icon';
 import { Loading } from '../ui/Loaded';
 import { Empty, Page } from '../ui/layout';
 import { OwnUsage } from '../users/Usage';
+import { searchesFiles } from './filter';
 import { NoPins, OnlySites } from './NoPins';
 import { PinFilters } from './PinFilters';
 import { PinTable } from './PinTable';
@@ -19,6 +21,8 @@ import type { PinWindow } from './PinWindow';
 import { Selection } from './Selection';
 import { SelectionBar } from './SelectionBar';
 import { usePinWindow } from './usePinWindow';
+
+const FoundFiles = later('FoundFiles');
 
 function SearchProgress({ list }: { list: PinWindow }) {
   const { rows, offset, next, searched, total, phase } = list.state.value;
@@ -39,7 +43,7 @@ function PinList() {
   const selection = useMemo(() => new Selection(list.filter), [url]);
   useLayoutEffect(() => selection.stop, [selection]);
 
-  const { rows, next, total, omitted, phase, error } = list.state.value;
+  const { rows, next, total, omitted, oldVersions, phase, error } = list.state.value;
   const isSearch = Boolean(query.query || query.status || query.peer || query.owner);
   const added = changes.value.added - list.addedAtStart;
   const nothing =
@@ -77,10 +81,11 @@ function PinList() {
       }
     >
       {!seesCluster.value && <OwnUsage />}
+      {searchesFiles(query) && <FoundFiles />}
       <div class="card">
         <div class="toolbar row apart">
-          <PinFilters hiddenSitePins={omitted} />
-          {isSearch ? <SearchProgress list={list} /> : total > omitted && <small>{text.pins.total(total - omitted)}</small>}
+          <PinFilters hiddenSitePins={omitted} hiddenVersions={oldVersions} />
+          {isSearch ? <SearchProgress list={list} /> : total > omitted && <small>{text.pins.total(total - omitted - oldVersions)}</small>}
         </div>
         <SelectionBar selection={selection} />
         {rows.length > 0 ? (

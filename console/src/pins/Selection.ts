@@ -2,12 +2,12 @@ import { signal } from '@preact/signals';
 import { toError } from '../api/ApiError';
 import type { Item } from '../api/batches';
 import { call } from '../api/client';
-import type { Pin } from '../api/schema';
+import type { Pin, PinFolder } from '../api/schema';
 import type { PinFilter } from './filter';
 
 export const MAX_SELECTED = 100_000;
 
-type Selected = Item & { editable: boolean };
+type Selected = Item & { editable: boolean; folder?: PinFolder };
 
 /** The chosen pins by their CIDs. All are collected before an action, so that it affects exactly the number that was confirmed. */
 export class Selection {
@@ -21,8 +21,10 @@ export class Selection {
     if (!isSelected) return this.remove(pins);
     const next = new Map(this.cids.value);
     // The list of an owner shows that user's pins, so an action on them must leave those of others alone.
-    for (const { cid, name, owner, editable } of pins) {
-      if (next.size < MAX_SELECTED) next.set(cid, { cid, name: name.slice(0, 200), owner: owner || undefined, editable });
+    for (const { cid, name, owner, editable, folder } of pins) {
+      const item = { cid, name: name.slice(0, 200), owner: owner || undefined, editable };
+      // Where the old versions have rows of their own, no row stands for them.
+      if (next.size < MAX_SELECTED) next.set(cid, this.filter.omitOldVersions ? { ...item, folder } : item);
     }
     this.cids.value = next;
   }

@@ -5,7 +5,7 @@ import { BulkDialog } from '../bulk/BulkDialog';
 import { EditPinsDialog } from '../bulk/EditPinsDialog';
 import { ItemList } from '../bulk/ItemList';
 import { retryPins } from '../bulk/retryPins';
-import { UnpinDialog } from '../bulk/UnpinDialog';
+import { UnpinFoldersDialog } from '../folder/UnpinFoldersDialog';
 import { mayPin } from '../state/cluster';
 import { text } from '../text';
 import { Button } from '../ui/Button';
@@ -44,7 +44,7 @@ export function SelectionBar({ selection }: { selection: Selection }) {
         <>
           {items.some(({ editable }) => editable) && offer(text.edit, <EditPinsDialog items={items} />)}
           {offer(text.pin.retry, <RetryDialog items={items} />)}
-          {offer(text.pin.unpin, <UnpinDialog items={items} onGone={selection.remove} />)}
+          {offer(text.pin.unpin, <UnpinFoldersDialog items={items} onGone={selection.remove} />)}
         </>
       )}
       <Button kind="quiet" icon={X} isBlocked={isCollecting} label={text.pins.clearSelection} onClick={selection.clear} />

@@ -41,6 +41,13 @@ export const getRank = (order: string) => RANKS.get(order);
 /** Returns whether the list has the content of sites. A list of faults or of one peer's pins has it, so that it misses no copy. */
 export const showsSites = ({ sites, status, peer }: Record<string, string>) => (sites ? sites === 'show' : Boolean(status || peer));
 
+/** Returns whether the list has the old versions of folders, by the same rule. */
+export const showsVersions = ({ versions, status, peer }: Record<string, string>) =>
+  versions ? versions === 'show' : Boolean(status || peer);
+
+/** Returns whether the text of the search field can be a part of a file's name, and no filter asks for certain copies. */
+export const searchesFiles = ({ query = '', status, peer }: Record<string, string>) => /^[^/]{1,255}$/.test(query) && !status && !peer;
+
 export function toFilter(parameters: Record<string, string>): PinFilter {
   const { query = '', status = '', peer, owner } = parameters;
   return {
@@ -49,6 +56,7 @@ export function toFilter(parameters: Record<string, string>): PinFilter {
     peer,
     owner,
     omitSiteContent: !showsSites(parameters),
+    omitOldVersions: !showsVersions(parameters),
     states: STATES.get(status),
     health: status === 'degraded' ? ['PIN_HEALTH_DEGRADED', 'PIN_HEALTH_UNAVAILABLE', 'PIN_HEALTH_UNFETCHED'] : undefined,
   };

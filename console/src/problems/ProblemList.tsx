@@ -17,7 +17,7 @@ const PROBLEMS_OF_PINS: Problem['type'][] = [
 
 const isOutage = ({ type }: Problem) => type === 'PROBLEM_TYPE_PEER_AWAY' || type === 'PROBLEM_TYPE_IPFS_DOWN';
 
-function describe({ type, count, message, peer: subject }: Problem) {
+function describe({ type, count, message, folder, peer: subject }: Problem) {
   const peer = findPeer(subject?.id);
   const name = peerName(subject?.id, subject?.name);
   if (type === 'PROBLEM_TYPE_PEER_AWAY') return text.problems.away(name, peer?.lastSeenTime ? secondsSince(peer.lastSeenTime) : 0, count);
@@ -30,10 +30,11 @@ function describe({ type, count, message, peer: subject }: Problem) {
   if (type === 'PROBLEM_TYPE_PINS_DEGRADED') return `${text.overview.verdicts.degraded(count)}.`;
   if (type === 'PROBLEM_TYPE_PINS_UNFETCHED') return `${text.overview.verdicts.unfetched(count)}.`;
   if (type === 'PROBLEM_TYPE_TOO_FEW_PEERS') return text.problems.tooFewPeers(count);
+  if (type === 'PROBLEM_TYPE_FOLDER_DIVERGED') return text.folder.versions.problem(folder);
   return <UserText>{message}</UserText>;
 }
 
-function linkTo({ type, peer }: Problem) {
+function linkTo({ type, peer, folder, folderOwner }: Problem) {
   if (PROBLEMS_OF_PINS.includes(type)) {
     return (
       location.pathname !== links.problems && (
@@ -41,6 +42,13 @@ function linkTo({ type, peer }: Problem) {
           {text.problems.showThem}
         </a>
       )
+    );
+  }
+  if (folder) {
+    return (
+      <a class="button" href={links.folder({ name: folder, owner: folderOwner })}>
+        {text.folder.show}
+      </a>
     );
   }
   if (type === 'PROBLEM_TYPE_SITE_UNSERVED') {
@@ -66,7 +74,7 @@ export function ProblemList({ problems }: { problems: Problem[] }) {
   return (
     <ul class="problems">
       {problems.map((problem) => (
-        <li key={problem.type + (problem.peer?.id ?? problem.site)}>
+        <li key={problem.type + (problem.peer?.id ?? `${problem.site} ${problem.folderOwner} ${problem.folder}`)}>
           <Notice tone={problem.severity === 'VERDICT_CRITICAL' ? 'bad' : 'warning'} actions={linkTo(problem)}>
             <p>{describe(problem)}</p>
             {isOutage(problem) && <RepairState problem={problem} />}

@@ -30,6 +30,7 @@ export const Routes = () => (
     <Route path={links.overview} component={seesCluster.value ? OverviewPage : PinsPage} />
     <Route path={links.pins()} component={PinsPage} />
     <Route path={links.removedPins} component={later('RemovedPinsPage')} />
+    <Route path={links.folder()} component={later('FolderPage')} />
     <Route path={`${links.pins()}/:cid`} component={later('PinPage')} />
     <Route path={links.problems} component={seesCluster.value ? later('ProblemsPage') : NoPage} />
     <Route path={links.peers} component={seesCluster.value ? later('PeersPage') : NoPage} />

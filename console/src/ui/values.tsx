@@ -29,8 +29,8 @@ export function PeerLink({ id = '', name }: { id?: string; name?: string }) {
   );
 }
 
-export const PinLink = ({ cid, name = '' }: { cid: string; name?: string }) => (
-  <a class="name" href={links.pin(cid)}>
+export const PinLink = ({ cid, name = '', href = links.pin(cid) }: { cid: string; name?: string; href?: string }) => (
+  <a class="name" href={href}>
     <UserText>{name.slice(0, 200).replace(/^\p{Zs}+/u, '') || shortId(cid)}</UserText>
   </a>
 );

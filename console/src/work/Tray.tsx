@@ -41,10 +41,10 @@ function Ended({ work, report: { tone, content, actions, error, canRetry } }: { 
 
 /** Shows all work at the lower edge of every page. A success goes when the user moves on to another page, and a failure stays. */
 export function Tray() {
-  const { path } = useLocation();
+  const { path, query } = useLocation();
   useLayoutEffect(() => {
     for (const work of works.value) if (work.report.value?.tone === 'good') work.dismiss();
-  }, [path]);
+  }, [path, query.path]);
   if (works.value.length === 0) return null;
   return (
     <section class="tray" aria-label={text.work.title}>
