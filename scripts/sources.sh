@@ -3,7 +3,7 @@
 
 # ./build keeps the checksum outside out/, because that folder is packed as it is.
 built_sources=app/bin/sources
-source_paths=(app cli console libs protos services deploy/kubernetes/kubo-settings.sh build Directory.*)
+source_paths=(app cli console docs/share docs/operate/backup.md libs protos services deploy/kubernetes/kubo-settings.sh build Directory.*)
 
 sum_sources() {
   find "${source_paths[@]}" \
