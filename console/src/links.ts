@@ -31,6 +31,9 @@ export const linkToContent = ({ cid, folder }: Pin, query?: Query) =>
 
 /** Returns the CID or IPFS path that a link leads to. Other text stays as it is. */
 export function toTarget(value: string) {
+  const page = /^https?:\/\/[^/]+\/console\/pins\/(?<cid>\w{40,})(?<query>\?[^#]*)?/.exec(value)?.groups;
+  const below = page && new URLSearchParams(page.query).get('path');
+  if (page?.cid) return below ? `/ipfs/${page.cid}/${below}` : page.cid;
   const link =
     /^(?<space>ip[fn]s):\/\/(?<root>[^/?#]+)(?<path>[^?#]*)/.exec(value) ??
     /^https?:\/\/(?<root>[a-z0-9]{40,})\.(?<space>ip[fn]s)\.[^/?#]+(?<path>[^?#]*)/.exec(value) ??

@@ -12,6 +12,8 @@ const holdings = (pinCount: Count, folders: Count, sites: Count) =>
 const files = (count: Count) => counted(count, 'file');
 const items = (count: Count) => counted(count, 'item');
 const few = (names: string[]) => list(names.length > 10 ? [...names.slice(0, 9), `${number(names.length - 9)} more`] : names);
+const areFull = (names: string) => `${list(names.split(','))} ${names.includes(',') ? 'are' : 'is'} full`;
+const FREE_CAPACITY = 'An administrator can purge content under Removed pins, raise Datastore.StorageMax, or add a machine under Peers.';
 const forTime = (seconds: number) => (seconds > 0 ? ` for ${duration(seconds)}` : '');
 
 export const text = {
@@ -31,6 +33,14 @@ export const text = {
   unknown: 'Unknown',
   command: 'Command',
   copied: 'Copied',
+  guide: (title: string) => `Guide: ${title}`,
+  guides: {
+    'operate/backup': 'Back up and restore',
+    'share/public-access': 'Check that others can fetch your content',
+    'share/serve-files': 'Serve files to others',
+    'share/share-a-file': 'Share a file with one person',
+    'share/tls': 'Open the APIs to other machines',
+  },
   copyDetails: 'Copy details',
   tryAgain: 'Try again',
   copy: (name: string) => `Copy: ${name}`,
@@ -52,6 +62,7 @@ export const text = {
     pin: 'Could not pin',
     promote: 'Could not make the preview live',
     publish: 'Could not publish',
+    purge: 'Could not purge',
     read: 'Could not read the files',
     rebalance: 'Could not start the rebalance',
     remove: 'Could not remove the user',
@@ -85,6 +96,30 @@ export const text = {
             max_replication: `${user} may keep at most ${copies(limit)} of a pin. Choose fewer`,
           }[quota ?? ''] ?? `${user} has ${limit} replaced versions whose successors lack their copies. Wait for those`
         }, or ask an administrator for more.`,
+      NOT_ENOUGH_PEERS: ({ count, peers, untagged } = {}) =>
+        [
+          `Too few peers can store ${count ? copies(count) : 'the copies'}. Choose fewer copies, or start the peers that are offline.`,
+          peers && `${areFull(peers)}. ${FREE_CAPACITY}`,
+          untagged && `${untagged} lacks a tag that the allocator requires.`,
+        ]
+          .filter(Boolean)
+          .join(' '),
+      PEER_FULL: ({ peers = 'a peer' } = {}) => `Too few copies were stored, because ${areFull(peers)} or cannot write. ${FREE_CAPACITY}`,
+      NO_MAJORITY: ({ uncertain } = {}) =>
+        `Changes need a majority of the peers, and none has answered in time. Start the peers that are offline.${
+          uncertain ? ' This change may still take effect, and repeating it does no harm.' : ''
+        }`,
+      HOLDS_LAST_COPIES: ({ peer, count = 0, verifying }) =>
+        verifying
+          ? `The other copies of ${pins(count)} of ${peer} are still being verified. Try again later.`
+          : `${peer} holds the last copy of ${pins(count)}. Start it and choose Drain, or give that content up with Unpin under Pins.`,
+      KEY_NEEDED: () => 'A link belongs to a key, but you are signed in with a password. Choose New key under Users, and sign in with it.',
+      KEPT_AS_VERSION: ({ site }) => `This is a version of the site ${site}. Remove it under Versions on the page of that site.`,
+      USER_LEFT_CONTENT: ({ user, site }) =>
+        `A removed user named ${user} has left ${site ? `the site ${site}` : 'earlier versions'}. Choose another name, or ${
+          site ? 'first choose Edit or Remove on the page of that site' : 'try again later, when the cluster has removed them'
+        }.`,
+      NAMES_TAKEN: () => 'The new owner already has folders or pins with some of these names. Enter names that are free.',
       RULE_ON_ALL_PEERS: () => 'A pin with a rule cannot be on all peers. Choose "Custom…" under Copies, or remove the rule.',
       STORED_IN_SHARDS: () => 'This content is already stored in shards. To store it whole, first choose Unpin on the page of its pin.',
       USER_EXISTS: ({ user }) => `The user ${user} exists already. Choose another name, or Edit in that user's row.`,
@@ -239,6 +274,8 @@ export const text = {
     oldestScrub: 'Oldest integrity check',
     scrubMeaning: 'among all copies',
     backup: 'Last complete backup',
+    noBackup: 'This cluster has never been backed up.',
+    backupMeaning: 'Copies do not protect you from a mistaken unpin or a fire. Run this command, with a directory on another disk.',
     unsaved: (count: Count) => `the latest one could not save ${counted(count, 'pin')}`,
   },
 
@@ -337,8 +374,11 @@ export const text = {
     waitEnd: (seconds: number, time: string) => `in ${duration(seconds)} (${time})`,
     dismissal: {
       drain: 'If the machine is gone for good, drain it, which dismisses it from the cluster.',
-      remove: 'If the machine is gone for good, dismiss it with "ipfs-cluster-ctl peers rm".',
+      remove: 'If the machine is gone for good, choose Remove peer under Peers.',
     },
+    expiryWaits: 'Expired pins are not removed while most peers are offline. Start them, or choose Drain for those that are gone for good.',
+    deletionWaits: (peer: string) =>
+      named`Removed content stays until peer ${peer} answers. Start it, or choose Drain under Peers if it is gone for good.`,
     tooFewPeers: (needed: Count) => `New pins are rejected, because they need ${counted(needed, 'online peer')} with free space.`,
     nearlyFull: (peer: string, used: Count) => [named`Peer ${peer} is `, `${number(used)} % full.`],
     copiesFail: (peer: string, count: Count) => [counted(count, 'copy has', 'copies have'), named` failed on peer ${peer}.`],
@@ -436,6 +476,7 @@ export const text = {
     finishTitle: (peer: string) => rich`Retire peer ${peer}`,
     remove: 'Remove peer',
     removeMeaning: 'The other peers have all its content. Removing it from the cluster stops it, and you can then turn the machine off.',
+    dismissMeaning: 'Do this only if the machine is gone for good. It then no longer counts towards the majority that changes need.',
     shutDown: 'The other peers have all its content. Stop the peer on its machine, which you can then turn off.',
     awaitsStop: 'Waiting for the peer to stop. The others notice that within a minute.',
     hasLeft: 'The peer has left the cluster. Finish removes its drain from the list of jobs.',
@@ -764,6 +805,7 @@ export const text = {
   content: {
     title: 'Content',
     open: 'Open',
+    openOnGateway: 'Open on gateway',
     download: 'Download',
     downloadAs: (format: string) => `Download (${format})`,
     downloadEntry: (name: string) => `Download ${name}`,
@@ -816,10 +858,22 @@ export const text = {
     address: 'IPFS address',
     page: 'Console page',
     anyone: 'Anyone who can reach this gateway can open the link without signing in.',
-    localOnly: "This link works only on the peer's own machine.",
     publicOnly: 'Others run this gateway, and it may not find or deliver your content. Try the link before you send it.',
-    privateNetwork: 'No public gateway is offered, because this peer is not set up for the public IPFS network.',
-    unreachable: 'This peer has no content gateway for pins that your browser can reach.',
+    missing: {
+      key: 'An expiring link belongs to a key, and this cluster has none. Create an administrator and a key under Users.',
+      gateway: 'This peer has no content gateway for pins. Add the section api.content to its service.json, and restart it.',
+      listener:
+        "This link works only on the peer's own machine, and not through a tunnel to the console. " +
+        'Set api.content.listen_multiaddress to /ip4/0.0.0.0/tcp/9098 in its service.json, and restart it. ' +
+        'Unless api.content.access is keys, anyone who knows a CID can then read that pin.',
+      publicUrl:
+        'This address works only in your own network. For readers outside it, give the peer a domain and set api.content.public_url.',
+      access: 'Your gateway asks for a key, so it has no lasting links for outsiders. Send an expiring link.',
+      network:
+        'Outsiders cannot fetch this address, because this peer is not in the public IPFS network. ' +
+        'No public gateway is offered for the same reason. Send a link of your own gateway.',
+      api: "This link works only on the peer's own machine, or through a tunnel to it. Others need the API opened with TLS, and a key.",
+    },
     notServed: 'Your gateway cannot serve this pin, because it holds only a part of its content.',
     revealsFolder: 'The lasting links contain the CID of the pinned folder, so a reader can also open its other files.',
     ownCid: 'Share it without its folder',
@@ -835,7 +889,7 @@ export const text = {
       audience: (end: string) =>
         `Anyone who has this link can open it until ${end}, unless your key is revoked or the pin is removed or replaced.`,
       endsWithPin: 'The link ends earlier than you chose, because the pin expires then.',
-      noGateway: 'This peer has no content gateway for pins. Put the address of another one before this path.',
+      otherGateway: 'You can also put the address of the gateway of another peer before this path.',
       gatewayOpen: 'Your gateway also serves the whole pin to anyone who knows its CID.',
       publicNetwork: 'The IPFS network is public, so a reader can fetch the content with IPFS, also after the link has expired.',
     },
@@ -1043,6 +1097,18 @@ export const text = {
       ]
         .filter(Boolean)
         .join(' '),
+  },
+
+  purge: {
+    start: 'Purge',
+    question: (count: number) => (count > 0 ? `Purge ${pins(count)}?` : 'Nothing to purge'),
+    meaning:
+      'The peers stop keeping this content at once, and forget its name and options, so nobody can restore it. ' +
+      'They delete its blocks at their next garbage collection, unless another pin contains them.',
+    stillPinned: (count: number) => `This leaves out ${pins(count)} whose content others have kept:`,
+    running: 'Purging…',
+    unconfirmed: (peer: string, reason: string) => `${peer} may still have the content (${reason}).`,
+    done: (count: number) => `Purged ${pins(count)}.`,
   },
 
   users: {

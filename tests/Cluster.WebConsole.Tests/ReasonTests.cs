@@ -79,6 +79,48 @@ public sealed class ReasonTests(BrowserFixture browser)
         Assert.Empty(_faults);
     }
 
+    [BrowserFact]
+    public async Task In_Raft_mode_Finish_removes_a_drained_peer_and_refusals_name_no_command()
+    {
+        await using var cluster = await ClusterBuilder.Peers(3).WithMode("raft").WithCopies(1, 1).WithoutRepinning()
+            .With(json => json["consensus"]!["raft"]!["wait_for_leader_timeout"] = "30s").StartAsync();
+        var cid = await cluster.StoreAsync("ledger", "web", cluster.Members[2]);
+        await using var tab = await browser.OpenAsync(cluster.Peer);
+        tab.ExpectedErrors.AddRange(["status of 400", "status of 429", "status of 503"]);
+        await tab.LoadAsync("/peers");
+
+        await tab.PressAsync("Drain", FindPeer(tab, "peer3"));
+        await tab.ConfirmAsync("Drain");
+        await tab.PressAsync("Finish", FindPeer(tab, "peer3"));
+        await tab.SeeAsync("Removing it from the cluster stops it");
+        await tab.ConfirmAsync("Remove peer");
+        await Expect(FindPeer(tab, "peer3")).ToHaveCountAsync(0);
+        Assert.Equal(2, (await cluster.Peer.CallAsync("PeerService/ListPeers"))["peers"]!.AsArray().Count);
+        Assert.Empty((await cluster.Peer.CallAsync("JobService/ListJobs", new { }))["jobs"]!.AsArray());
+        Assert.True(await cluster.Ipfs.HasPinAsync(cid) || await cluster.Members[1].Ipfs.HasPinAsync(cid));
+
+        await cluster.Members[1].SetStorageMaxAsync("1kB");
+        await Expect(FindPeer(tab, "peer2")).ToContainTextAsync("Full");
+        await cluster.Peer.WaitAsync("OverviewService/PlanPin", new { minCopies = 2 }, plan => !(bool)plan["possible"]!);
+        await tab.ShowAsync($"/pins/{await cluster.StoreAsync("draft", "web", cluster.Members[0])}");
+        await tab.PressAsync("Edit");
+        await tab.ChooseAsync("Copies", "Custom…");
+        await tab.TypeAsync("At most", "2");
+        await tab.TypeAsync("At least", "2");
+        await tab.PressAsync("Save");
+        await tab.SeeAsync("peer2 is full. An administrator can purge content under Removed pins");
+        await Expect(tab.Dialog).Not.ToContainTextAsync("ipfs gc");
+        _faults.AddRange(await tab.AuditLooksAsync("peer-full"));
+
+        await cluster.Members[1].Peer.KillDaemonAsync();
+        await tab.PressAsync("View peers");
+        await tab.PressAsync("Remove peer", FindPeer(tab, "peer2"));
+        await tab.PressAsync("Remove peer", tab.Dialog);
+        await tab.SeeAsync("Changes need a majority of the peers");
+        _faults.AddRange(await tab.AuditLooksAsync("no-majority"));
+        Assert.Empty(_faults);
+    }
+
     private static Task WaitForEventAsync(ClusterMember member, string type) =>
         member.Peer.WaitAsync("EventService/ListEvents", new { types = new[] { type } }, page => page["events"]!.AsArray().Count > 0);
 

@@ -1,3 +1,5 @@
+using System.IO.Compression;
+using System.Security.Cryptography;
 using System.Text;
 
 namespace Cluster.WebConsole.Tests;
@@ -137,6 +139,55 @@ public sealed class ServedSiteTests(BrowserFixture browser, SiteFixture sites) :
             var popup = await tab.Page.RunAndWaitForPopupAsync(() => tab.Page.EvaluateAsync("target => void open(target)", target));
             Assert.Equal("null", await popup.EvaluateAsync<string>("origin"));
         }
+    }
+
+    [BrowserFact]
+    public async Task A_folder_is_opened_copied_and_saved_through_a_tunnel_that_forwards_only_the_API()
+    {
+        var photo = RandomNumberGenerator.GetBytes(700_000);
+        var page = "<title>Plan</title><link rel=stylesheet href=a.css><h1><a href=files/>Files</a></h1><script>document.title=1</script>";
+        var cid = await sites.AddAsync(
+            ("index.html", Encoding.UTF8.GetBytes(page)),
+            ("a.css", "h1 { color: green }"u8.ToArray()),
+            (Uri.EscapeDataString("files/50% ü#.txt"), "odd name"u8.ToArray()),
+            ("files/photo.bin", photo));
+        await using var tab = await browser.OpenAsync(sites.Relay.Peer);
+        tab.ExpectedErrors.AddRange(["is sandboxed", "favicon.ico"]);
+        await tab.Page.Context.RouteAsync(url => new Uri(url).Port != sites.Relay.Peer.RestPort, route => route.AbortAsync());
+        await tab.Page.Context.GrantPermissionsAsync(["clipboard-read", "clipboard-write"]);
+        await tab.LoadAsync($"/pins/{cid}");
+        await tab.SignInAsync(sites.AdminKey);
+
+        var opened = await tab.Page.Context.RunAndWaitForPageAsync(() => tab.PressAsync("Open"));
+        await Expect(opened.Locator("h1")).ToHaveCSSAsync("color", "rgb(0, 128, 0)");
+        Assert.Equal("Plan null", await opened.EvaluateAsync<string>("`${document.title} ${origin}`"));
+        var typeForConsole = await tab.Page.EvaluateAsync<string>(
+            "async page => (await fetch(new URL('a.css', page))).headers.get('Content-Type')", opened.Url);
+        Assert.StartsWith("text/plain", typeForConsole, StringComparison.Ordinal);
+        await opened.GetByText("Files").ClickAsync();
+        var saved = await opened.RunAndWaitForDownloadAsync(() => opened.GetByText("Download as ZIP").ClickAsync());
+        await using var archive = await ZipFile.OpenReadAsync(await saved.PathAsync());
+        Assert.Equal(["files/", "files/50% ü#.txt", "files/photo.bin"], archive.Entries.Select(entry => entry.FullName));
+        await using var savedPhoto = await archive.Entries[2].OpenAsync();
+        Assert.Equal(SHA256.HashData(photo), await SHA256.HashDataAsync(savedPhoto));
+        await opened.GetByText("50% ü#.txt").ClickAsync();
+        await Expect(opened.Locator("pre")).ToHaveTextAsync("odd name");
+        await opened.CloseAsync();
+
+        await tab.PressAsync("Copy link to a.css");
+        await tab.SeeAsync("Copied");
+        await tab.Page.GotoAsync(await tab.Page.EvaluateAsync<string>("navigator.clipboard.readText()"));
+        await Expect(tab.Page.Locator("pre")).ToHaveTextAsync("h1 { color: green }");
+
+        await tab.PressAsync("Share");
+        await tab.PressAsync("Create link");
+        await Expect(tab.Dialog.GetByText("Set api.content.listen_multiaddress")).ToHaveCountAsync(2);
+        await tab.SeeAsync("Outsiders cannot fetch this address");
+        await tab.SeeAsync("Others need the API opened with TLS");
+        Assert.Empty(await tab.AuditLooksAsync("share-missing"));
+        var guide = await tab.Page.Context.RunAndWaitForPageAsync(() => tab.PressAsync("Guide: Serve files to others"));
+        await guide.GetByText("require keys or signed links").ClickAsync();
+        await Expect(guide.Locator("h1")).ToHaveTextAsync("Share a file with one person");
     }
 
     [BrowserFact]

@@ -1,4 +1,4 @@
-using System.Formats.Tar;
+using System.IO.Compression;
 using Cluster.EndToEnd.Tests.Content;
 
 namespace Cluster.WebConsole.Tests;
@@ -25,10 +25,12 @@ public sealed partial class TaskTests
         await Expect(content.Locator("pre")).ToHaveTextAsync("odd name");
         await Tab.PressAsync("img");
         await Expect(content.Locator("li")).ToHaveCountAsync(2);
-        var archive = await Tab.Page.RunAndWaitForDownloadAsync(() => Tab.PressAsync("Download (.tar)"));
-        await TarFile.ExtractToDirectoryAsync(await archive.PathAsync(), files.Root, overwriteFiles: false);
-        Assert.Equal("img.tar", archive.SuggestedFilename);
-        Assert.Equal("odd name", await File.ReadAllTextAsync($"{files.Root}/img/50% ü#?.txt"));
+        var archive = await Tab.Page.RunAndWaitForDownloadAsync(() => Tab.PressAsync("Download (.zip)"));
+        await ZipFile.ExtractToDirectoryAsync(await archive.PathAsync(), files.Root);
+        Assert.Equal("img.zip", archive.SuggestedFilename);
+
+        // Windows allows no question mark in a name.
+        Assert.Equal("odd name", await File.ReadAllTextAsync($"{files.Root}/img/50% ü#%3F.txt"));
 
         await Tab.PressAsync("logo.svg");
         await Expect(content.Locator("img")).ToHaveJSPropertyAsync("naturalWidth", 80);

@@ -129,7 +129,7 @@ public sealed partial class TaskTests
             return link == $"https://ipfs.example.org/ipfs/{cid}" ? null : $"the clipboard has {link}";
         });
         await Tab.SeeAsync("No public gateway is offered");
-        await Expect(Tab.Dialog.Locator("a")).ToHaveTextAsync(
+        await Expect(Tab.Dialog.Locator(".copyable a")).ToHaveTextAsync(
             [$"https://ipfs.example.org/ipfs/{cid}", $"ipfs://{cid}", $"{Peer.Rest}console/pins/{cid}"]);
         await (device == InputDevice.Mouse ? Tab.ConfirmAsync("Close") : Tab.Page.Keyboard.PressAsync("Escape"));
         await Expect(Tab.Control("Share")).ToBeFocusedAsync();

@@ -18,11 +18,12 @@ export class ApiError extends Error {
     this.remedy = remedy;
   }
 
-  /** Reads an error. The REST API has no field for the cause, and sends it in a header. */
-  static fromBody(status: number, body: string, cause = '') {
+  /** Reads an error. The REST API has no field for the cause and its facts, and sends them in headers. */
+  static fromBody(status: number, body: string, cause = '', facts = '') {
     try {
       const { message, details } = JSON.parse(body);
-      return new ApiError(status, String(message ?? body), String(details?.[0]?.reason ?? cause), details?.[0]?.metadata);
+      const metadata = details?.[0]?.metadata ?? Object.fromEntries(new URLSearchParams(facts));
+      return new ApiError(status, String(message ?? body), String(details?.[0]?.reason ?? cause), metadata);
     } catch {
       // A reverse proxy responds with a page of its own.
       return new ApiError(status, text.connection.status(status));

@@ -44,8 +44,9 @@ export async function sendBody(method: string, url: string, body: Blob | null, {
   signal.removeEventListener('abort', abort);
   if (request.status === 401) await reject(sent);
   if (request.status === 0) throw new ApiError(0);
+  const header = (name: string) => request.getResponseHeader(name) ?? '';
   if (request.status >= 300)
-    throw ApiError.fromBody(request.status, request.responseText, request.getResponseHeader('X-Error-Cause') ?? '');
+    throw ApiError.fromBody(request.status, request.responseText, header('X-Error-Cause'), header('X-Error-Facts'));
   return request;
 }
 

@@ -2,12 +2,10 @@ import { Download, ExternalLink } from 'lucide';
 import { useLocation } from 'preact-iso';
 import type { ContentInfo } from '../api/schema';
 import { links } from '../links';
-import { settings } from '../state/cluster';
 import { text } from '../text';
 import { ActionButton } from '../ui/ActionButton';
 import type { ButtonProps } from '../ui/Button';
-import { Icon } from '../ui/Icon';
-import { createFolderLink, createLink, findSiteLink, openTab, save } from './contentLinks';
+import { createLink, findSiteLink, openTab, save, withFolderFormat } from './contentLinks';
 
 interface Place {
   cid: string;
@@ -15,32 +13,32 @@ interface Place {
 }
 
 export const DownloadButton = ({ cid, path, ...button }: Place & ButtonProps) => (
-  <ActionButton {...button} icon={Download} attempt={text.attempts.download} action={async () => save((await createLink(cid, path)).url)} />
+  <ActionButton
+    {...button}
+    icon={Download}
+    attempt={text.attempts.download}
+    action={async () => save(withFolderFormat(await createLink(cid, path), 'zip'))}
+  />
 );
 
-/** Opens a file in a new tab, and a folder on an IPFS gateway if there is one. */
+/** Opens a file or a folder in a new tab, through the console's own port. Only a gateway runs the scripts of a web site. */
 export function OpenButton({ cid, path, info }: Place & { info: ContentInfo }) {
-  if (info.type === 'ENTRY_TYPE_FILE') {
-    return (
-      <ActionButton icon={ExternalLink} attempt={text.attempts.open} action={async () => openTab((await createLink(cid, path)).url)}>
+  const isFolder = info.type === 'ENTRY_TYPE_DIRECTORY';
+  if (!isFolder && info.type !== 'ENTRY_TYPE_FILE') return null;
+  const site = isFolder && findSiteLink(cid, path);
+  const open = async () => openTab(withFolderFormat(await createLink(cid, path), 'html'));
+  return (
+    <>
+      <ActionButton icon={ExternalLink} attempt={text.attempts.open} action={open}>
         {text.content.open}
       </ActionButton>
-    );
-  }
-  if (info.type === 'ENTRY_TYPE_DIRECTORY' && settings.value?.gatewayNeedsKey) {
-    return (
-      <ActionButton icon={ExternalLink} attempt={text.attempts.open} action={async () => openTab(await createFolderLink(cid, path))}>
-        {text.content.open}
-      </ActionButton>
-    );
-  }
-  const site = info.type === 'ENTRY_TYPE_DIRECTORY' && findSiteLink(cid, path);
-  return site ? (
-    <a class="button" href={site} target="_blank" rel="noreferrer">
-      <Icon shape={ExternalLink} />
-      {text.content.open}
-    </a>
-  ) : null;
+      {site && (
+        <a class="button" href={site} target="_blank" rel="noreferrer">
+          {text.content.openOnGateway}
+        </a>
+      )}
+    </>
+  );
 }
 
 /** Opens a pin whose kind is not known yet: a file in a new tab, and anything else on the pin's page. */

@@ -56,7 +56,7 @@ function Actions({ pin, path, info }: { pin: Pin; path: string; info: ContentInf
       {(isFile || isFolder) && <small>{bytes(isFile ? info.sizeBytes : info.dagSizeBytes)}</small>}
       <OpenButton cid={cid} path={path} info={info} />
       <DownloadButton cid={cid} path={path}>
-        {isFile ? text.content.download : text.content.downloadAs(isFolder ? '.tar' : '.car')}
+        {isFile ? text.content.download : text.content.downloadAs(isFolder ? '.zip' : '.car')}
       </DownloadButton>
     </div>
   );

@@ -1,8 +1,7 @@
 import { call } from '../api/client';
-import type { Pin } from '../api/schema';
-import { isLoopback } from '../links';
+import type { ContentLink, Pin } from '../api/schema';
+import { isLoopback, links } from '../links';
 import { settings } from '../state/cluster';
-import { text } from '../text';
 
 /** Returns whether a pin holds all of its content. A direct pin holds only the root, and a shard only some blocks. */
 export const hasContent = ({ type, maxDepth }: Pin) => type === 'PIN_TYPE_META' || (type === 'PIN_TYPE_DATA' && maxDepth !== 0);
@@ -16,24 +15,25 @@ export const getGatewayLinks = (cid: string, path = '') =>
     .filter((gateway) => /^https?:\/\//i.test(gateway))
     .map((gateway) => `${gateway.replace(/\/+$/, '')}/ipfs/${toUrlPath(cid, path)}`);
 
-/** Returns a gateway link that this browser can open. A gateway has an origin of its own, so a web site works there. */
-export const findSiteLink = (cid: string, path = '') =>
-  getGatewayLinks(cid, path).find((link) => !isLoopback(link) || isLoopback(location.href));
+/**
+ * Returns a link to a gateway that other machines can reach. One on loopback is left out even if the console is on loopback too, because
+ * the console may come through a tunnel that forwards only its own port.
+ */
+export const findSiteLink = (cid: string, path = '') => getGatewayLinks(cid, path).find((link) => !isLoopback(link));
 
-/** Returns the best lasting link to some content. */
-export const getLastingLink = (cid: string, path: string) => findSiteLink(cid, path) ?? `ipfs://${toUrlPath(cid, path)}`;
+export const getPageLink = (cid: string, path: string) => location.origin + links.pin(cid, path);
+
+/** Returns the best lasting link to some content. Without a gateway that is its page, which works wherever the console does. */
+export const getLastingLink = (cid: string, path: string) => findSiteLink(cid, path) ?? getPageLink(cid, path);
 
 export const splitPath = (path: string) => path.split('/').filter(Boolean);
 
 /** Asks the peer for a link that works without the session's token. Links expire, so each click gets a new one. */
 export const createLink = (cid: string, path = '') => call('ContentService/CreateContentLink', { cid, path });
 
-/** Asks for a short-lived link to a folder on a gateway that needs keys. The links of the API would send it as an archive. */
-export async function createFolderLink(cid: string, path: string) {
-  const { url } = await call('LinkService/CreateLink', { cid, path, ttl: '3600s' });
-  if (!url || (isLoopback(url) && !isLoopback(location.href))) throw new Error(text.share.unreachable);
-  return url;
-}
+/** Returns the URL of a link, with the format in which it sends a folder. */
+export const withFolderFormat = ({ url, info }: ContentLink, format: 'zip' | 'html') =>
+  info?.type === 'ENTRY_TYPE_DIRECTORY' ? `${url}&format=${format}` : url;
 
 /** Lets the browser save the content. It streams to the disk, so its size does not matter. */
 export function save(url: string) {

@@ -10,6 +10,7 @@ import { Card, Page } from '../ui/layout';
 import { Figures } from './Figures';
 import { HealthCounts } from './HealthCounts';
 import { Jobs } from './Jobs';
+import { NoBackup } from './NoBackup';
 import { Verdict } from './Verdict';
 
 export function OverviewPage() {
@@ -27,6 +28,7 @@ export function OverviewPage() {
           </section>
           <Jobs jobs={cluster.jobs} />
           <Figures cluster={cluster} />
+          {!cluster.backup && !cluster.follower && <NoBackup hasPins={cluster.pinCount !== '0'} />}
           <Charts />
           <Card title={text.peers.title}>
             <PeerTable peers={cluster.peers.toSorted(worstFirst)} />

@@ -1,6 +1,6 @@
 import type { Peer } from '../api/schema';
 import { StopJobButton } from '../overview/Jobs';
-import { isFollower, mayManage } from '../state/cluster';
+import { isFollower, mayManage, overview } from '../state/cluster';
 import { text } from '../text';
 import { Button } from '../ui/Button';
 import { openDialog } from '../ui/Dialog';
@@ -8,9 +8,10 @@ import { DrainDialog } from './DrainDialog';
 import { FinishDrainButton } from './FinishDrainButton';
 import { MaintenanceDialog } from './MaintenanceDialog';
 import { findDrain, isDrained } from './peerState';
+import { RemovePeerButton } from './RemovePeerButton';
 import { StopCheckDialog } from './StopCheckDialog';
 
-export function PeerActions({ peer: { id, draining, maintenanceEndTime } }: { peer: Peer }) {
+export function PeerActions({ peer: { id, state, draining, maintenanceEndTime } }: { peer: Peer }) {
   if (isFollower.value) return null;
   const maintenance = maintenanceEndTime ? (
     <StopJobButton type="JOB_TYPE_MAINTENANCE" peer={id}>
@@ -31,6 +32,7 @@ export function PeerActions({ peer: { id, draining, maintenanceEndTime } }: { pe
       <Button onClick={() => openDialog(<StopCheckDialog peer={id} />)}>{text.stopCheck.open}</Button>
       {mayManage.value && (isDrained(findDrain(id)) && !maintenanceEndTime ? <FinishDrainButton peer={id} /> : maintenance)}
       {mayManage.value && drain}
+      {mayManage.value && overview.value?.consensus === 'raft' && state === 'PEER_STATE_UNREACHABLE' && <RemovePeerButton peer={id} />}
     </>
   );
 }

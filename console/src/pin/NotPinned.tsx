@@ -1,7 +1,9 @@
 import { PinOff } from 'lucide';
 import { hasStatus } from '../api/ApiError';
 import { links } from '../links';
+import { PurgeButton } from '../removed/PurgeButton';
 import { RestoreButton } from '../removed/RestoreButton';
+import { isRoot } from '../removed/removals';
 import { mayPin, secondsSince, seesCluster } from '../state/cluster';
 import { useCall } from '../state/useCall';
 import { text } from '../text';
@@ -10,7 +12,9 @@ import { Loading } from '../ui/Loaded';
 import { Empty } from '../ui/layout';
 
 export function NotPinned({ cid }: { cid: string }) {
-  const { data: removal, error, reload } = useCall('RemovedPinService/GetRemovedPin', { cid });
+  const { data, error, reload } = useCall('RemovedPinService/GetRemovedPin', { cid }, 60_000);
+  // A purge erases the record.
+  const removal = hasStatus(error, 404) ? undefined : data;
   // A new pin replaces the record of the removed one, so it is offered only when it is known whether there is one.
   if (!removal && !error) return <Loading />;
   const actions = mayPin.value && (
@@ -21,6 +25,7 @@ export function NotPinned({ cid }: { cid: string }) {
           {removal ? text.pin.pinAnew : text.pin.pinIt}
         </a>
       )}
+      {removal && isRoot(removal) && <PurgeButton removals={[removal]} />}
     </>
   );
   return (

@@ -1,12 +1,15 @@
-import { getGatewayLinks, splitPath, toUrlPath } from '../content/contentLinks';
+import type { ComponentChildren } from 'preact';
+import { getGatewayLinks, getPageLink, splitPath, toUrlPath } from '../content/contentLinks';
 import { isLoopback, links } from '../links';
 import { mayPin, settings } from '../state/cluster';
 import { useCall } from '../state/useCall';
 import { text } from '../text';
 import { Copyable } from '../ui/Copyable';
 import { InfoDialog } from '../ui/Dialog';
+import { GuideLink } from '../ui/GuideLink';
 import { Loaded } from '../ui/Loaded';
 import { LinkLine } from './LinkLine';
+import { GatewayReach, MissingStep } from './MissingStep';
 import { SignedLink } from './SignedLink';
 
 const words = text.share;
@@ -36,34 +39,81 @@ function OwnCid({ cid, path }: { cid: string; path: string }) {
   );
 }
 
-/** Offers the links under which other people can reach a pin or a path below it, and says who can open each. */
+function Choice({ title, href, children }: { title: string; href?: string; children: ComponentChildren }) {
+  return (
+    <div class="field">
+      <h3>{title}</h3>
+      {href && <LinkLine href={href} name={title} />}
+      {children}
+    </div>
+  );
+}
+
+function GatewayChoices({ cid, path }: { cid: string; path: string }) {
+  const gateways = getGatewayLinks(cid, path);
+  return (
+    <>
+      {gateways.map((href) => (
+        <Choice key={href} title={words.gateway} href={href}>
+          {!isLoopback(href) && <small>{words.anyone}</small>}
+          <GatewayReach href={href} />
+        </Choice>
+      ))}
+      {gateways.length === 0 && (
+        <Choice title={words.gateway}>
+          {settings.value?.gatewayNeedsKey ? (
+            <MissingStep page="share/share-a-file">{words.missing.access}</MissingStep>
+          ) : (
+            <GatewayReach href="" />
+          )}
+        </Choice>
+      )}
+    </>
+  );
+}
+
+/** Offers the links under which other people can reach a pin or a path below it. It says who can open each, or what it still needs. */
 export function ShareDialog({ cid, path = '', isServed = true }: { cid: string; path?: string; isServed?: boolean }) {
   const segment = toUrlPath(cid, path);
   const name = splitPath(path).at(-1);
   const network = useCall('OverviewService/GetIpfsNetwork', {});
-  const gateways = isServed ? getGatewayLinks(cid, path) : [];
-  const choices = [
-    ...gateways.map((href) => ({ title: words.gateway, href, audience: isLoopback(href) ? words.localOnly : words.anyone })),
-    { title: words.address, href: `ipfs://${segment}`, audience: words.ipfsUsers },
-    { title: words.page, href: location.origin + links.pin(cid, path), audience: words.consoleUsers },
-    ...(network.data?.isPublic
-      ? [{ title: words.publicGateway, href: `https://dweb.link/ipfs/${segment}`, audience: words.publicOnly }]
-      : []),
-  ];
+  const isPublic = network.data?.isPublic;
   return (
     <InfoDialog title={name ? words.titleOf(name) : words.title}>
-      {isServed && settings.value?.caller?.user && <SignedLink cid={cid} path={path} isPublic={network.data?.isPublic} />}
-      {choices.map(({ title, href, audience }) => (
-        <div key={href} class="field">
-          <h3>{title}</h3>
-          <LinkLine href={href} name={title} />
-          <small>{audience}</small>
-        </div>
-      ))}
+      {isServed &&
+        (settings.value?.caller?.user ? (
+          <SignedLink cid={cid} path={path} isPublic={isPublic} />
+        ) : (
+          <Choice title={words.signed.title}>
+            <MissingStep page="share/share-a-file">{words.missing.key}</MissingStep>
+          </Choice>
+        ))}
+      {isServed ? <GatewayChoices cid={cid} path={path} /> : <p class="muted">{words.notServed}</p>}
+      <Choice title={words.address} href={`ipfs://${segment}`}>
+        {isPublic === false ? (
+          <MissingStep page="share/serve-files">{words.missing.network}</MissingStep>
+        ) : (
+          <small>
+            {words.ipfsUsers} <GuideLink page="share/public-access" />
+          </small>
+        )}
+      </Choice>
+      <Choice title={words.page} href={getPageLink(cid, path)}>
+        {isLoopback(location.href) ? <MissingStep page="share/tls">{words.missing.api}</MissingStep> : <small>{words.consoleUsers}</small>}
+      </Choice>
+      <Loaded query={network}>
+        {() =>
+          isPublic && (
+            <Choice title={words.publicGateway} href={`https://dweb.link/ipfs/${segment}`}>
+              <small>
+                {words.publicOnly} <GuideLink page="share/public-access" />
+              </small>
+            </Choice>
+          )
+        }
+      </Loaded>
       {name && <small>{words.revealsFolder}</small>}
       {name && !settings.value?.gatewayNeedsKey && <OwnCid cid={cid} path={path} />}
-      {!isServed && <p class="muted">{words.notServed}</p>}
-      <Loaded query={network}>{({ isPublic }) => !isPublic && <p class="muted">{words.privateNetwork}</p>}</Loaded>
     </InfoDialog>
   );
 }

@@ -2,13 +2,13 @@ import { useState } from 'preact/hooks';
 import { call } from '../api/client';
 import type { Link } from '../api/schema';
 import { date } from '../format';
-import { isLoopback } from '../links';
 import { text } from '../text';
 import { Button } from '../ui/Button';
 import { Failure } from '../ui/Failure';
 import { Select } from '../ui/fields';
 import { useAction } from '../ui/useAction';
 import { LinkLine } from './LinkLine';
+import { GatewayReach } from './MissingStep';
 
 const words = text.share.signed;
 
@@ -36,8 +36,8 @@ export function SignedLink({ cid, path, isPublic }: { cid: string; path: string;
           <LinkLine href={link.url || link.path} name={words.title} />
           <small>{words.audience(date(link.expireTime ?? ''))}</small>
           {link.endsWithPin && <small>{words.endsWithPin}</small>}
-          {!link.url && <small>{words.noGateway}</small>}
-          {link.url && isLoopback(link.url) && <small>{text.share.localOnly}</small>}
+          <GatewayReach href={link.url} />
+          {!link.url && <small>{words.otherGateway}</small>}
           {link.gatewayOpen && <small>{words.gatewayOpen}</small>}
           {isPublic && <small>{words.publicNetwork}</small>}
         </div>

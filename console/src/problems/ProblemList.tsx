@@ -31,6 +31,9 @@ function describe({ type, count, message, folder, peer: subject }: Problem) {
   if (type === 'PROBLEM_TYPE_PINS_UNFETCHED') return `${text.overview.verdicts.unfetched(count)}.`;
   if (type === 'PROBLEM_TYPE_TOO_FEW_PEERS') return text.problems.tooFewPeers(count);
   if (type === 'PROBLEM_TYPE_FOLDER_DIVERGED') return text.folder.versions.problem(folder);
+  if (type === 'PROBLEM_TYPE_EXPIRY_WAITS') return text.problems.expiryWaits;
+  if (type === 'PROBLEM_TYPE_DELETION_WAITS' && (!peer || peer.state === 'PEER_STATE_UNREACHABLE'))
+    return text.problems.deletionWaits(name);
   return <UserText>{message}</UserText>;
 }
 

@@ -14,6 +14,7 @@ import { Pager, usePages } from '../ui/Pager';
 import { Table } from '../ui/Table';
 import { UserText } from '../ui/UserText';
 import { PinLink, Time } from '../ui/values';
+import { PurgeButton } from './PurgeButton';
 import { RestoreButton } from './RestoreButton';
 import { RestoreRecentDialog } from './RestoreRecentDialog';
 import { isRoot, type Removal, toItems } from './removals';
@@ -72,8 +73,9 @@ export function RemovedPinsPage() {
   const request = { query: filter, owner: owner.trim(), newestFirst: true, pageSize: 100, pageToken: pages.token };
   const list = useCall('RemovedPinService/ListRemovedPins', request, filter || owner ? 120_000 : 15_000);
   const rows = list.data?.removedPins.filter(isRoot) ?? [];
-  // Only rows in view count, so a filter or another page cannot hide what is restored.
-  const items = rows.filter((row) => chosen.has(keyOf(row))).flatMap(toItems);
+  // Only rows in view count, so a filter or another page cannot hide what is restored or purged.
+  const ticked = rows.filter((row) => chosen.has(keyOf(row)));
+  const items = ticked.flatMap(toItems);
 
   function choose(changed: Removal[], isChosen: boolean) {
     const next = new Set(chosen);
@@ -123,6 +125,7 @@ export function RemovedPinsPage() {
                 onChange={(isOn) => choose(rows, isOn)}
               />
               <RestoreButton kind="primary" items={items} label={text.restore.restoreSelected(items.length)} />
+              <PurgeButton removals={ticked} />
             </div>
           )}
         </div>

@@ -16,12 +16,14 @@ import { PageBoundary } from './PageBoundary';
 import { ProblemAnnouncer } from './ProblemAnnouncer';
 import { Routes } from './Routes';
 import { TopBar } from './TopBar';
+import { useFocusKeeper } from './useFocusKeeper';
 import { useShortcuts } from './useShortcuts';
 
 export function Shell() {
   const { url } = useLocation();
   const dropHint = useFileDrop();
   useShortcuts();
+  useFocusKeeper();
   useScrollRestoration();
   useLayoutEffect(closeDialog, [url]);
   // While the console is locked, the pages have no data but keep what was typed.

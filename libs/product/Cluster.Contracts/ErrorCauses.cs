@@ -15,6 +15,9 @@ public static class ErrorCauses
     /// <summary>The header or trailer that names the cause of an error, in HTTP and between the services.</summary>
     public const string Header = "x-error-cause";
 
+    /// <summary>The HTTP header that has the <see cref="IHasErrorCause.Facts"/> of an error, encoded like the query of a URL.</summary>
+    public const string FactsHeader = "x-error-facts";
+
     // Holds an ItemError that has only facts.
     private const string FactsTrailer = "x-error-facts-bin";
 

@@ -58,7 +58,7 @@ internal static class GrpcErrors
             _ => ClusterErrorKind.Internal,
         };
         return kind is { } known
-            ? new ClusterException(known, failure.GetCause(), text, failure)
+            ? new ClusterException(known, failure.GetCause(), text, failure) { Facts = failure.GetFacts() }
             : new OperationCanceledException(text, failure);
     }
 

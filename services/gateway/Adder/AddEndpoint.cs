@@ -81,7 +81,7 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
             }
             catch (Exception error) when (!cancellationToken.IsCancellationRequested && GetErrorMessage(error) is { } message)
             {
-                exchange.SetCause(GetCause(error));
+                exchange.SetCause(GetCause(error), error.GetFacts());
                 return new ApiError(GetStatus(exchange, error), message);
             }
             catch (LimitException error) when (exchange.HasStarted)

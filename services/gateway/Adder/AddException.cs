@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Cluster.Contracts;
 
 namespace Cluster.Gateway.Adder;
@@ -27,4 +28,7 @@ public sealed class AddException : Exception, IHasErrorCause
 
     /// <inheritdoc/>
     public ErrorCause Cause { get; init; }
+
+    /// <inheritdoc/>
+    public IReadOnlyDictionary<string, string> Facts { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 }

@@ -65,9 +65,6 @@ internal sealed class BlockStreamer : IAsyncDisposable
     /// <summary>Peers that have failed or were dropped, with the reason.</summary>
     public IReadOnlyList<(ByteString Peer, DestinationError Error)> Failures => [.. _destinations.SelectMany(stream => stream.Failures)];
 
-    /// <summary>The cause of an add that fails for these failures.</summary>
-    public ErrorCause FailureCause => DestinationError.ChooseCause(Failures.Select(failure => failure.Error));
-
     /// <summary>Opens one stream to the local IPFS daemon and one for all other peers.</summary>
     /// <param name="peer">Clients of the services.</param>
     /// <param name="route">The peers that receive the blocks.</param>
@@ -175,7 +172,6 @@ internal sealed class BlockStreamer : IAsyncDisposable
     private async ValueTask ThrowIfAllFailedAsync(CancellationToken cancellationToken)
     {
         if (_destinations.Exists(destination => destination.HasActivePeer)) return;
-        string failures = await FailureList.DescribeAsync(_client, Failures, cancellationToken).ConfigureAwait(false);
-        throw new AddException(failures.Length > 0 ? $"{AllFailed}: {failures}" : AllFailed) { Cause = FailureCause };
+        throw await FailureList.CreateErrorAsync(_client, AllFailed, ": ", Failures, cancellationToken).ConfigureAwait(false);
     }
 }

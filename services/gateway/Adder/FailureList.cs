@@ -12,27 +12,33 @@ internal static class FailureList
     // The text travels in an HTTP trailer, which clients and proxies limit to a few kilobytes.
     private const int MaxLength = 3000;
     private const int MaxNameLength = 100;
+    private const int MaxPeersInFacts = 5;
 
     private static readonly TimeSpan NamesTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Returns the list as one line. A peer whose name is not known in time is given by its ID.</summary>
-    public static async Task<string> DescribeAsync(
-        ServiceClients peer, IReadOnlyList<(ByteString Peer, DestinationError Error)> failures, CancellationToken cancellationToken)
+    /// <summary>Returns the error of an add, whose message is a summary followed by the list.</summary>
+    public static async Task<AddException> CreateErrorAsync(
+        ServiceClients peer,
+        string summary,
+        string separator,
+        IReadOnlyList<(ByteString Peer, DestinationError Error)> failures,
+        CancellationToken cancellationToken)
     {
-        using var deadline = new Deadline(NamesTimeout, peer.Time, cancellationToken);
-        try
+        if (failures.Count == 0)
+            return new(summary);
+        var names = await ReadNamesAsync(peer, cancellationToken);
+        var cause = DestinationError.ChooseCause(failures.Select(static failure => failure.Error));
+        var peers = failures.Where(failure => failure.Error.Cause == cause).Take(MaxPeersInFacts)
+            .Select(failure => names.GetValueOrDefault(failure.Peer) is var name && IsUsable(name) ? name : $"{failure.Peer.ToPeerId()}");
+        return new(summary + separator + Describe(failures, names))
         {
-            return Describe(failures, await PingNames.ReadAsync(peer, deadline.Token));
-        }
-        catch (Exception error) when (error is RpcException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
-        {
-            return Describe(failures, []);
-        }
+            Cause = cause,
+            Facts = new Dictionary<string, string> { ["peers"] = string.Join(',', peers) },
+        };
     }
 
     /// <summary>Returns a peer by its name, or by its ID if it has no name that fits into an error.</summary>
-    public static string Name(ByteString peer, string? name) =>
-        name is { Length: > 0 and <= MaxNameLength } && !name.Any(char.IsControl) ? $"peer \"{name}\"" : $"peer {peer.ToPeerId()}";
+    public static string Name(ByteString peer, string? name) => IsUsable(name) ? $"peer \"{name}\"" : $"peer {peer.ToPeerId()}";
 
     /// <summary>Returns the list, in which the causes that the sender can do something about come first.</summary>
     public static string Describe(IReadOnlyList<(ByteString Peer, DestinationError Error)> failures, Dictionary<ByteString, string> names)
@@ -56,5 +62,21 @@ internal static class FailureList
         }
 
         return string.Join("; ", entries) + (failures.Count > entries.Count ? $"; and {failures.Count - entries.Count} more" : "");
+    }
+
+    private static bool IsUsable(string? name) => name is { Length: > 0 and <= MaxNameLength } && !name.Any(char.IsControl);
+
+    /// <summary>Returns no names if they are not known in time. The peers are then given by their IDs.</summary>
+    private static async Task<Dictionary<ByteString, string>> ReadNamesAsync(ServiceClients peer, CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(NamesTimeout, peer.Time, cancellationToken);
+        try
+        {
+            return await PingNames.ReadAsync(peer, deadline.Token);
+        }
+        catch (Exception error) when (error is RpcException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        {
+            return [];
+        }
     }
 }

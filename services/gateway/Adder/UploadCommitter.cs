@@ -185,10 +185,6 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
             ?? throw await CreateErrorAsync(pin.Cid.ToCid(), cancellationToken));
     }
 
-    private async Task<AddException> CreateErrorAsync(Cid root, CancellationToken cancellationToken) => new(
-        goal.Describe(upload.Peers.Count - upload.Failures.Count, root)
-        + (upload.Failures.Count > 0 ? "; " + await FailureList.DescribeAsync(peer, upload.Failures, cancellationToken) : ""))
-    {
-        Cause = upload.FailureCause,
-    };
+    private Task<AddException> CreateErrorAsync(Cid root, CancellationToken cancellationToken) => FailureList.CreateErrorAsync(
+        peer, goal.Describe(upload.Peers.Count - upload.Failures.Count, root), "; ", upload.Failures, cancellationToken);
 }

@@ -203,7 +203,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
             }
             catch (Exception error) when (!context.HasStarted && !context.Aborted.IsCancellationRequested && context.Errors.Map(error) is { } response)
             {
-                context.SetCause(error.GetCause());
+                context.SetCause(error);
                 await context.Errors.SendAsync(context, response.Status, response.Message).ConfigureAwait(false);
             }
         }

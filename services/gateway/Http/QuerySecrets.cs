@@ -11,6 +11,9 @@ internal static partial class QuerySecrets
     // Of the links with which browsers read content.
     private const string LinkName = "secret=";
 
+    // Of such a link to a folder, whose pages have the secret in their path so that relative links keep it.
+    private const string PagesSecret = "(?<name>/pages/)[0-9a-f]{48}";
+
     // Of signed links. Their tokens are far longer than the names of the pages that a site may have under this path.
     private const string LinksPath = "/link/";
 
@@ -36,6 +39,7 @@ internal static partial class QuerySecrets
     [GeneratedRegex("%[0-9A-Fa-f]{2}")]
     private static partial Regex Escapes();
 
-    [GeneratedRegex($"(?<name>[?&](?:{Name}|{LinkName}))[^&]*|(?<name>(?i:{LinksPath})[./]*)[^./?][^/?]{{99,}}|{StrayToken}|{Key}")]
+    [GeneratedRegex($"(?<name>[?&](?:{Name}|{LinkName}))[^&]*|(?<name>(?i:{LinksPath})[./]*)[^./?][^/?]{{99,}}"
+        + $"|{PagesSecret}|{StrayToken}|{Key}")]
     private static partial Regex Values();
 }

@@ -258,6 +258,7 @@ public sealed class PrivateReadingTests : IAsyncLifetime
     [InlineData("/link%5cCTOKEN", "/link%5c***")]
     [InlineData("/CTOKEN/a", "/***/a")]
     [InlineData("/LINK/./TOKEN/%zz", "/LINK/./***/%zz")]
+    [InlineData("/api/v1/pages/0123456789abcdef0123456789abcdef0123456789abcdef/a/index.html", "/api/v1/pages/***/a/index.html")]
     [InlineData("/a?%73ecret=a%26TOKEN&api%2Dauth=b", "/a?secret=***&api-auth=***")]
     [InlineData("/link/%61bout", "/link/%61bout")]
     public void The_log_has_no_token(string target, string expected) =>

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Formats.Tar;
 using System.IO.Compression;
 using System.IO.Hashing;
 using Cluster.Gateway.Content.Responses;
@@ -25,6 +26,31 @@ public sealed class ZipTests
     {
         Assert.Equal("caf%E9", new ZipNames().Add(FileNameText.FromBytes([.. "caf"u8, 0xe9]), isDirectory: false));
         Assert.Equal("_etc_._", ZipNames.CleanTitle("/etc/.."));
+    }
+
+    [Fact]
+    public async Task A_tar_archive_is_converted_under_a_new_title_and_without_its_symbolic_links()
+    {
+        using var zip = new MemoryStream();
+
+        await ConvertAsync(CreateTar("Qm/", "Qm/a/", "Qm/a/b.txt", "Qm/link@", "Qm/c:d"), zip);
+
+        await using var archive = new ZipArchive(zip);
+        Assert.Equal(["A_B/ 0", "A_B/a/ 0", "A_B/a/b.txt 600", "A_B/c%3Ad 600"], archive.Entries.Select(e => $"{e.FullName} {e.Length}"));
+    }
+
+    [Theory]
+    [InlineData("Qm/../../evil", 4096)]
+    [InlineData("Qm/missing/file", 4096)]
+    [InlineData("Qm/cut", 1100)]
+    public async Task A_tar_archive_that_is_cut_off_or_leaves_its_folder_gives_no_complete_ZIP_file(string name, int length)
+    {
+        using var zip = new MemoryStream();
+
+        var error = await Record.ExceptionAsync(() => ConvertAsync([.. CreateTar("Qm/", name).Take(length)], zip));
+
+        Assert.True(error is InvalidDataException or EndOfStreamException, $"{error}");
+        Assert.Throws<InvalidDataException>(() => new ZipArchive(zip));
     }
 
     [Theory]
@@ -106,6 +132,29 @@ public sealed class ZipTests
     }
 
     /// <summary>A temporary file that leaves a hole for what is written while it skips.</summary>
+    private static Task ConvertAsync(byte[] tar, Stream zip) => ZipWriter.ConvertAsync(
+        System.IO.Pipelines.PipeReader.Create(new MemoryStream(tar)).AsStream(), "A/B", zip, static _ => default, default);
+
+    /// <summary>A final slash marks a directory, and a final @ a symbolic link. Each file has 600 bytes.</summary>
+    private static byte[] CreateTar(params string[] names)
+    {
+        using var tar = new MemoryStream();
+        using (var writer = new TarWriter(tar, leaveOpen: true))
+        {
+            foreach (var name in names)
+            {
+                writer.WriteEntry(name[^1] switch
+                {
+                    '/' => new UstarTarEntry(TarEntryType.Directory, name),
+                    '@' => new UstarTarEntry(TarEntryType.SymbolicLink, name) { LinkName = ".." },
+                    _ => new UstarTarEntry(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(new byte[600]) },
+                });
+            }
+        }
+
+        return tar.ToArray();
+    }
+
     private sealed class SparseFile()
         : FileStream(Path.GetTempFileName(), FileMode.Open, FileAccess.ReadWrite, FileShare.None, 0, FileOptions.DeleteOnClose)
     {

@@ -39,7 +39,7 @@ internal sealed class HandoverAdministration(
         if (!isDryRun)
         {
             if (response.Refusal.Length > 0)
-                throw new ClusterException(ClusterErrorKind.FailedPrecondition, response.Refusal);
+                throw new ClusterException(ClusterErrorKind.FailedPrecondition, ErrorCause.NamesTaken, response.Refusal);
             await changer.ChangeAsync(scope, terms, cancellationToken);
             users.LogChange(caller, $"handed the pins, folders and sites of {terms.Giver} over to {terms.Receiver}");
             usage = state.Owners.GetUsage(terms.Receiver);

@@ -40,7 +40,7 @@ internal static class HandoverTexts
 
     public static string DescribeSilence(HandoverTerms terms, PeerId[] peers) =>
         $"some peers do not answer, and may be changing the same pins. So that nothing is lost, {terms.Receiver} keeps two pins of each "
-        + $"CID that both users had, and 'pin rm' removes both. The peers: {string.Join(", ", peers)}";
+        + $"CID that both users had, and an unpin removes both. The peers: {string.Join(", ", peers)}";
 
     public static string DescribeRest(HandoverTerms terms, long pins) =>
         $"{terms.Giver} has gone on pinning meanwhile (pins left: {pins}). Revoke that user's keys, and repeat the handover";

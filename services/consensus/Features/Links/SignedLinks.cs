@@ -36,6 +36,7 @@ internal sealed class SignedLinks(UrlSigner signer, ReadablePins pins, PinStore 
 
         var (key, owner) = FindKey(keyId) ?? throw new ClusterException(
             ClusterErrorKind.FailedPrecondition,
+            ErrorCause.KeyNeeded,
             "a link belongs to a key and ends with it, so request it with a key: see 'users add' and 'keys create'");
         var claim = await pins.FindAsync(owner, cid, link: null, cancellationToken) ?? throw ClusterException.NotPinned();
         if (state.Sites.Current.FindDenial(cid) is not null)

@@ -46,8 +46,7 @@ public sealed class MetricAllocator(
         {
             var peers = Peers.DescribeAll().Where(static peer => peer.Obstacle != PeerObstacle.Offline).ToList();
             ClusterLog.NotEnoughCandidates(logger, pin.Cid.IsDefined ? pin.Cid.ToString() : "b", e.Message + Describe(peers, request));
-            var advice = Advise([.. peers.Where(peer => !request.Current.Contains(peer.Id))]);
-            throw new ClusterException(ClusterErrorKind.ResourceExhausted, e.Cause, e.Message + advice, e);
+            throw CreateShortage(e, request.Replication.Minimum, [.. peers.Where(peer => !request.Current.Contains(peer.Id))]);
         }
     }
 
@@ -96,20 +95,28 @@ public sealed class MetricAllocator(
         return allocated;
     }
 
-    /// <summary>Returns the sentences that follow v1.1.6's error if peers are full or lack a tag.</summary>
-    private static string Advise(List<PeerDescription> peers)
+    /// <summary>Returns v1.1.6's error, followed by advice if peers are full or lack a tag.</summary>
+    private static ClusterException CreateShortage(AllocationException error, int minimum, List<PeerDescription> peers)
     {
         const int MaxNames = 5;
-        var tagAdvice = peers.Find(static peer => peer is { Obstacle: PeerObstacle.MissingTag, IsTrusted: true }) is { } untagged
-            ? $" Peer {untagged.Name} {untagged.Reason}."
-            : "";
+        var (text, facts) = (error.Message, new List<(string, object)> { ("count", minimum) });
         var names = peers.Where(static peer => peer.Obstacle == PeerObstacle.Full).Select(static peer => peer.Name)
             .Order(StringComparer.Ordinal).ToList();
-        if (names.Count == 0)
-            return tagAdvice;
-        var more = names.Count > MaxNames ? $" and {names.Count - MaxNames} more" : "";
-        var subject = names.Count == 1 ? $"Peer {names[0]} is full" : $"Peers {string.Join(", ", names.Take(MaxNames))}{more} are full";
-        return $" {subject}. Free space with \"ipfs-cluster-ctl ipfs gc\", raise Datastore.StorageMax, or add a peer.{tagAdvice}";
+        if (names.Count > 0)
+        {
+            var more = names.Count > MaxNames ? $" and {names.Count - MaxNames} more" : "";
+            text += names.Count == 1 ? $" Peer {names[0]} is full" : $" Peers {string.Join(", ", names.Take(MaxNames))}{more} are full";
+            text += ". Free space with \"ipfs-cluster-ctl ipfs gc\", raise Datastore.StorageMax, or add a peer.";
+            facts.Add(("peers", string.Join(',', names.Take(MaxNames).Select(static name => name.Trim('"')))));
+        }
+
+        if (peers.Find(static peer => peer is { Obstacle: PeerObstacle.MissingTag, IsTrusted: true }) is { } untagged)
+        {
+            text += $" Peer {untagged.Name} {untagged.Reason}.";
+            facts.Add(("untagged", untagged.Name.Trim('"')));
+        }
+
+        return new ClusterException(ClusterErrorKind.ResourceExhausted, text, error).WithCause(error.Cause, [.. facts]);
     }
 
     /// <summary>Returns a line for each peer: whether it can be allocated to, and otherwise why not.</summary>

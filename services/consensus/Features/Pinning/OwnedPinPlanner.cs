@@ -282,7 +282,9 @@ public sealed class OwnedPinPlanner
         var sites = _state.Sites.Current;
         var owned = sites.Sites.Where(site => site.Owner == owner);
         return owned.FirstOrDefault(site => sites.GetVersions(site.Id).Any(version => version.Cid == cid)) is { } kept
-            ? new(ClusterErrorKind.FailedPrecondition, $"this CID is a version of the site {kept.Name}: remove it with 'sites drop'")
+            ? new ClusterException(
+                ClusterErrorKind.FailedPrecondition, $"this CID is a version of the site {kept.Name}: remove it with 'sites drop'")
+                .WithCause(ErrorCause.KeptAsVersion, ("site", kept.Name))
             : ClusterException.NotPinned();
     }
 

@@ -1,6 +1,7 @@
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
+using Cluster.Contracts;
 using Cluster.Hosting.Workers;
 using Cluster.Pinset.SystemRecords;
 using Libp2p;
@@ -95,7 +96,8 @@ public sealed class DepartureGuard(
         {
             throw new ClusterException(
                 ClusterErrorKind.FailedPrecondition,
-                $"{peer} holds the last copy of {lastCopies} pins; move them with \"peers drain --wait\", or give them up with --force");
+                $"{peer} holds the last copy of {lastCopies} pins; move them with \"peers drain --wait\", or give them up with --force")
+                .WithCause(ErrorCause.HoldsLastCopies, ("peer", peer), ("count", lastCopies));
         }
     }
 
@@ -123,7 +125,8 @@ public sealed class DepartureGuard(
                 throw new ClusterException(
                     ClusterErrorKind.FailedPrecondition,
                     $"{peer} may hold the last copy of {check.Verifying} pins, whose other copies are still being hashed; "
-                    + "repeat the command, or skip the check with --force");
+                    + "repeat the command, or skip the check with --force")
+                    .WithCause(ErrorCause.HoldsLastCopies, ("peer", peer), ("count", check.Verifying), ("verifying", "true"));
             }
         }
     }

@@ -219,7 +219,8 @@ public sealed class UserAdministration(
         if (state.Sites.Current.Sites.FirstOrDefault(each => each.Owner == name) is { } site)
         {
             throw Rejected($"a removed user named {name} has left sites, such as {site.Name}, which the new user could change. Choose "
-                + $"another name, remove them with 'sites rm', {Choices}");
+                + $"another name, remove them with 'sites rm', {Choices}")
+                .WithCause(ErrorCause.UserLeftContent, ("user", name), ("site", site.Name));
         }
 
         // An earlier release, an interrupted removal or a peer that was cut off can have left these.
@@ -228,7 +229,8 @@ public sealed class UserAdministration(
         if (UsageReader.HasContent(state, name))
         {
             throw Rejected($"a removed user named {name} has left earlier versions of its pins or sites. They end by themselves while "
-                + "a majority of the peers is up. Try again then, choose another name, or give them to the new user with --adopt-pins");
+                + "a majority of the peers is up. Try again then, choose another name, or give them to the new user with --adopt-pins")
+                .WithCause(ErrorCause.UserLeftContent, ("user", name));
         }
 
         // Folders outlast kept pins that have expired or were unpinned one by one.

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Text;
 using Cluster.Contracts;
 using Cluster.Web.Routing;
 using Ipld;
@@ -46,7 +47,22 @@ internal static class ListingPage
             button = $"<a href=\"?format=zip\">Download {(request.IsRoot ? "all" : "this folder")} as ZIP</a>";
         }
 
-        var up = request.IsRoot ? "" : "<tr><td colspan=\"2\"><a href=\"../\">&uarr; Parent folder</a></td></tr>\n";
+        return FormatTop(title, note, button, request.IsRoot);
+    }
+
+    /// <summary>Returns the start of the listing of a folder that the console has opened.</summary>
+    public static string FormatTop(string title, bool isRoot) =>
+        FormatTop(title, note: "", "<a href=\"?format=zip\">Download as ZIP</a>", isRoot);
+
+    public static string FormatRow(DagPbLink entry, ulong size, bool isFolder, bool showsCid) =>
+        FormatRow(entry.Name, entry.NameBytes.Span, SizeText.Format(size), isFolder, showsCid ? $"<code>{entry.Cid}</code>" : "");
+
+    public static string FormatRow(string name, long size, bool isFolder) =>
+        FormatRow(name, Encoding.UTF8.GetBytes(name), isFolder ? "" : SizeText.Format(size), isFolder, cid: "");
+
+    private static string FormatTop(string title, string note, string button, bool isRoot)
+    {
+        var up = isRoot ? "" : "<tr><td colspan=\"2\"><a href=\"../\">&uarr; Parent folder</a></td></tr>\n";
         return $"""
             <!DOCTYPE html>
             <html lang="en">
@@ -65,14 +81,12 @@ internal static class ListingPage
             """;
     }
 
-    public static string FormatRow(DagPbLink entry, ulong size, bool isFolder, bool showsCid)
+    private static string FormatRow(string name, ReadOnlySpan<byte> nameBytes, string size, bool isFolder, string cid)
     {
         var (row, slash) = isFolder ? ("<tr class=\"folder\">", "/") : ("<tr>", "");
 
         // Without "./", a name such as "javascript:..." would be a scheme.
-        var target = "./" + WebUtility.HtmlEncode(UrlPath.Encode(entry.NameBytes.Span)) + slash;
-        var cid = showsCid ? $"<code>{entry.Cid}</code>" : "";
-        return $"{row}<td><a href=\"{target}\">{WebUtility.HtmlEncode(entry.Name)}{slash}</a>{cid}</td>"
-            + $"<td>{SizeText.Format(size)}</td></tr>\n";
+        var target = "./" + WebUtility.HtmlEncode(UrlPath.Encode(nameBytes)) + slash;
+        return $"{row}<td><a href=\"{target}\">{WebUtility.HtmlEncode(name)}{slash}</a>{cid}</td><td>{size}</td></tr>\n";
     }
 }

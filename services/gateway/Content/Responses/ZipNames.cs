@@ -25,7 +25,12 @@ internal sealed partial class ZipNames
     {
         var nameStart = path.LastIndexOf('/') + 1;
         while (!path.AsSpan(0, nameStart).SequenceEqual(_open.Peek().Path))
+        {
+            if (_open.Count == 1)
+                throw new InvalidDataException($"{path} does not follow its directory in the archive");
             HeldBytes -= _open.Pop().Taken.Keys.Sum(GetBytes);
+        }
+
         var folder = _open.Peek();
         var wanted = LocalNames.Escape(path[nameStart..], forWindows: true);
         var given = wanted;

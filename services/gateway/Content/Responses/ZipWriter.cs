@@ -1,3 +1,4 @@
+using System.Formats.Tar;
 using Ipld;
 
 namespace Cluster.Gateway.Content.Responses;
@@ -32,35 +33,73 @@ internal static class ZipWriter
     public static async Task WriteAsync(
         DagReader reader, Cid root, string name, Stream output, Func<long, ValueTask> reserveAsync, CancellationToken cancellationToken)
     {
-        var (archive, names, indexBytes, reservedBytes) = (new ZipEncoder(output), new ZipNames(), 0L, 0L);
+        var archive = new Archive(output, reserveAsync, cancellationToken);
         if (await reader.VisitAsync(root, ZipNames.CleanTitle(name), AddAsync, cancellationToken) is { } error)
             throw new ContentException(500, error);
-        await archive.CompleteAsync(cancellationToken);
+        await archive.CompleteAsync();
 
-        async Task AddAsync(string path, FileNode node)
+        // A symbolic link could lead out of the unpacked folder.
+        Task AddAsync(string path, FileNode node) => !node.IsFile && !node.IsDirectory ? Task.CompletedTask : archive.AddAsync(
+            path,
+            node.Fields.Mtime is var (unixSeconds, _) ? unixSeconds : null,
+            node.IsDirectory ? null : node.Size,
+            content => reader.WriteRangeAsync(node, 0, 0, content, cancellationToken));
+    }
+
+    /// <summary>Converts the tar archive of one directory, and otherwise does what <see cref="WriteAsync"/> does.</summary>
+    /// <exception cref="InvalidDataException">The tar archive is not a depth-first walk. The ZIP archive then has no end.</exception>
+    public static async Task ConvertAsync(
+        Stream tar, string name, Stream output, Func<long, ValueTask> reserveAsync, CancellationToken cancellationToken)
+    {
+        var (archive, title) = (new Archive(output, reserveAsync, cancellationToken), ZipNames.CleanTitle(name));
+        await using var reader = new TarReader(tar, leaveOpen: true);
+        while (await reader.GetNextEntryAsync(copyData: false, cancellationToken) is { } entry)
         {
-            // A symbolic link could lead out of the unpacked folder.
-            if (!node.IsFile && !node.IsDirectory)
-                return;
-            var safePath = names.Add(path, node.IsDirectory);
-            indexBytes += GetIndexBytes(safePath.Length);
-            if (indexBytes > MaxIndexBytes || safePath.Length > ushort.MaxValue / IndexBytesPerCharacter)
-                throw new ZipLimitException();
-            var seconds = node.Fields.Mtime is var (unixSeconds, _) ? unixSeconds : (long?)null;
-            await (node.IsDirectory
-                ? archive.AddDirectoryAsync(safePath, seconds, cancellationToken)
-                : archive.AddFileAsync(safePath, seconds, node.Size, WriteContentAsync, cancellationToken));
-            if ((HeapFactor * (archive.HeldBytes + names.HeldBytes)) - reservedBytes is > 0 and var growth)
-            {
-                reservedBytes += growth;
-                await reserveAsync(growth);
-            }
-
-            Task WriteContentAsync(Stream content) => reader.WriteRangeAsync(node, 0, 0, content, cancellationToken);
+            var isFile = entry.EntryType is TarEntryType.RegularFile or TarEntryType.V7RegularFile;
+            if (!isFile && entry.EntryType != TarEntryType.Directory)
+                continue;
+            var path = entry.Name.TrimEnd('/').Split('/', 2) is [_, var rest] ? $"{title}/{rest}" : title;
+            await archive.AddAsync(
+                path,
+                entry.ModificationTime.ToUnixTimeSeconds(),
+                isFile ? entry.Length : null,
+                content => entry.DataStream!.CopyToAsync(content, cancellationToken));
         }
+
+        // The source may still report an error after its last entry.
+        await tar.CopyToAsync(Stream.Null, cancellationToken);
+        await archive.CompleteAsync();
     }
 
     private static int GetIndexBytes(int pathLength) => IndexBytesPerEntry + (IndexBytesPerCharacter * pathLength);
+
+    /// <summary>Gives the entries safe names, and keeps the index within its limit and its reserved memory.</summary>
+    private sealed class Archive(Stream output, Func<long, ValueTask> reserveAsync, CancellationToken cancellationToken)
+    {
+        private readonly ZipEncoder _encoder = new(output);
+        private readonly ZipNames _names = new();
+        private long _indexBytes;
+        private long _reservedBytes;
+
+        /// <summary>Adds a file, or a directory if there is no size.</summary>
+        public async Task AddAsync(string path, long? unixSeconds, long? size, Func<Stream, Task> writeContentAsync)
+        {
+            var safePath = _names.Add(path, isDirectory: size is null);
+            _indexBytes += GetIndexBytes(safePath.Length);
+            if (_indexBytes > MaxIndexBytes || safePath.Length > ushort.MaxValue / IndexBytesPerCharacter)
+                throw new ZipLimitException();
+            await (size is { } length
+                ? _encoder.AddFileAsync(safePath, unixSeconds, length, writeContentAsync, cancellationToken)
+                : _encoder.AddDirectoryAsync(safePath, unixSeconds, cancellationToken));
+            if ((HeapFactor * (_encoder.HeldBytes + _names.HeldBytes)) - _reservedBytes is > 0 and var growth)
+            {
+                _reservedBytes += growth;
+                await reserveAsync(growth);
+            }
+        }
+
+        public Task CompleteAsync() => _encoder.CompleteAsync(cancellationToken);
+    }
 }
 
 /// <summary>A folder is past the limits of <see cref="ZipWriter"/>.</summary>

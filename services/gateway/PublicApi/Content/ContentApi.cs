@@ -152,7 +152,8 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
         {
             GatewayLog.AddFailed(logger, message);
             var cause = AddEndpoint.GetCause(error) is not ErrorCause.Unspecified and var known ? known : ErrorCause.AddFailed;
-            throw ApiStatus.Create(error is AddException ? StatusCode.Aborted : StatusCode.InvalidArgument, cause, message);
+            var status = new Status(error is AddException ? StatusCode.Aborted : StatusCode.InvalidArgument, message);
+            throw ApiStatus.WithDetails(status.ToException(cause).WithFacts(error.GetFacts()));
         }
 
         foreach (var root in session.Roots)

@@ -12,7 +12,7 @@ using Microsoft.Net.Http.Headers;
 namespace Cluster.Gateway.PublicApi.Content;
 
 /// <summary>Sends content as plain HTTP, with the headers that browsers and download tools need. A gRPC method cannot set those.</summary>
-internal sealed class ContentRoutes(ServiceClients peer, ContentLinks links, CancellationToken stopping)
+internal sealed partial class ContentRoutes(ServiceClients peer, ContentLinks links, CancellationToken stopping)
 {
     private const string LinksPath = ApiJson.PathPrefix + "links/";
 
@@ -25,6 +25,7 @@ internal sealed class ContentRoutes(ServiceClients peer, ContentLinks links, Can
     [
         new(method, ApiJson.PathPrefix + "content/{cid}", Permission.ReadOwnPins, context => HandleAsync(context, ReadAsync)),
         new(method, LinksPath + "{name}", Permission.Public, context => HandleAsync(context, FollowLinkAsync)),
+        new(method, PagesPath + "{path*}", Permission.Public, context => HandleAsync(context, ShowPageAsync)),
     ]);
 
     /// <summary>Returns the URL of a link. The name in it is only for people and for tools that save under it.</summary>
@@ -57,14 +58,35 @@ internal sealed class ContentRoutes(ServiceClients peer, ContentLinks links, Can
         return SendAsync(context, request, isDownload: false, cancellationToken);
     }
 
-    private async Task FollowLinkAsync(RequestContext context, CancellationToken cancellationToken)
+    /// <summary>Finds a link, and lets the request act for the user who has created it.</summary>
+    private ContentLinks.Link EnterLink(RequestContext context, string secret)
     {
-        var link = links.Find(context.Query.Get("secret"))
+        var link = links.Find(secret)
             ?? throw ApiStatus.Create(
                 StatusCode.NotFound, ErrorCause.LinkExpired, "this link has expired: open the file again to get a new one");
         (context.User, context.KeyId, CurrentCaller.Value) = (link.Caller?.User, link.Caller?.KeyId, link.Caller);
+        return link;
+    }
+
+    private async Task FollowLinkAsync(RequestContext context, CancellationToken cancellationToken)
+    {
+        var secret = context.Query.Get("secret");
+        var link = EnterLink(context, secret);
         await using var revocation = link.Revoked.Register(context.Abort);
-        await SendAsync(context, link.Read, context.Query.Get("download") == "true", cancellationToken);
+        switch (context.Query.Get("format"))
+        {
+            case "":
+                await SendAsync(context, link.Read, context.Query.Get("download") == "true", cancellationToken);
+                break;
+            case "zip" when link.Read.Tar:
+                await SendZipAsync(context, await _reader.FindAsync(link.Read.Cid, link.Read.Path, cancellationToken), cancellationToken);
+                break;
+            case "html" when link.Read.Tar:
+                RedirectToIndex(context, [secret]);
+                break;
+            default:
+                throw ApiStatus.InvalidArgument("format", "only the link to a directory has a format, which is zip or html");
+        }
     }
 
     private async Task SendAsync(RequestContext context, ReadContentRequest request, bool isDownload, CancellationToken cancellationToken)
@@ -155,7 +177,7 @@ internal sealed class ContentRoutes(ServiceClients peer, ContentLinks links, Can
         headers.XContentTypeOptions = "nosniff";
         headers["Referrer-Policy"] = "no-referrer";
         if (!MediaTypes.HasViewer(type))
-            headers.ContentSecurityPolicy = Policy;
+            headers.ContentSecurityPolicy = context.Path.StartsWith(PagesPath, StringComparison.Ordinal) ? PagePolicy : Policy;
 
         // The bytes never change, but the right to read them can end, so a browser must ask again before each use.
         headers.CacheControl = "private, no-cache";

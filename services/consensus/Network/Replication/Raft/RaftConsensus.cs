@@ -273,7 +273,10 @@ public sealed class RaftConsensus : IConsensus
         while (!IsRemoved && (_node.IsFetchingState || _node.StateFetches != fetches));
 
         var answers = await _membership.ExplainAsync(cancellationToken);
-        throw new ClusterException(ClusterErrorKind.Unavailable, IsRemoved ? answers : $"timed out waiting for leader: {answers}");
+        throw IsRemoved
+            ? new ClusterException(ClusterErrorKind.Unavailable, answers)
+            : new ClusterException(
+                ClusterErrorKind.Unavailable, Contracts.ErrorCause.NoMajority, $"timed out waiting for leader: {answers}");
     }
 
     private void Fail(Exception error)

@@ -85,8 +85,9 @@ internal sealed class RaftLeaderCalls(
         }
     }
 
-    private static ClusterException Failure(bool uncertain, string lastError) => new(
+    private static ClusterException Failure(bool uncertain, string lastError) => new ClusterException(
         ClusterErrorKind.Unavailable,
         $"timed out waiting for leader: {(lastError.Length > 0 ? lastError : "leader unknown or not existing yet")}"
-        + (uncertain ? ". The change may still take effect; repeating it does no harm" : string.Empty));
+        + (uncertain ? ". The change may still take effect; repeating it does no harm" : string.Empty))
+        .WithCause(Contracts.ErrorCause.NoMajority, uncertain ? [("uncertain", "true")] : []);
 }
