@@ -268,7 +268,7 @@ export const text = {
     ofSites: (count: number) => `including ${number(count)} for versions of sites`,
     reporting: (count: number, all: number) => `copies on ${count < all ? `${count} of ` : ''}${counted(all, 'peer')}`,
     doneIn: (time: string) => `done in about ${duration(time)}`,
-    usable: 'Room for new content',
+    usable: 'Usable capacity',
     usableMeaning: (count: number, peers: number, free: Count) =>
       `with ${count < 0 ? 'a copy on every peer' : copies(Math.min(count, peers))}; ${bytes(free)} unused`,
     oldestScrub: 'Oldest integrity check',
@@ -311,8 +311,9 @@ export const text = {
       MOVE_OBSTACLE_NO_SOURCE: () => 'No online peer has a good copy.',
       MOVE_OBSTACLE_MAINTENANCE: (peer) => named`Peer ${peer} is in maintenance. Start it, or end the maintenance.`,
       MOVE_OBSTACLE_NO_PEER: () => 'No other peer can take a copy. Add a machine, or lower the number of copies.',
-      MOVE_OBSTACLE_NO_ROOM: () => 'No other peer has room for it. Free some space or add a machine.',
-      MOVE_OBSTACLE_HOLDER_FULL: (peer) => named`Peer ${peer} has no room for its copy. Free space there, or lower the number of copies.`,
+      MOVE_OBSTACLE_NO_ROOM: () => 'No other peer has enough free capacity for it. Free some space or add a machine.',
+      MOVE_OBSTACLE_HOLDER_FULL: (peer) =>
+        named`Peer ${peer} has too little free capacity for its copy. Free space there, or lower the number of copies.`,
       MOVE_OBSTACLE_HOLDER_AWAY: (peer) => named`Peer ${peer} or its IPFS daemon is offline, and no other peer can take its place.`,
       MOVE_OBSTACLE_HOLDER_FAULTY: (peer) => named`The copy on peer ${peer} has failed, and no other peer can take its place.`,
     } as Partial<Record<string, (peer: string) => Node>>,
@@ -361,7 +362,7 @@ export const text = {
       REPAIR_STATE_NO_PEER: (count: Count) =>
         `The repair of ${pins(count)} waits for another peer that can take a copy. Bring this one back or add a machine.`,
       REPAIR_STATE_NO_ROOM: (count: Count) =>
-        `The repair of ${pins(count)} waits for room on another peer. Free some space or add a machine.`,
+        `The repair of ${pins(count)} waits for free capacity on another peer. Free some space or add a machine.`,
       REPAIR_STATE_OFF: () => 'No repair has been started, and automatic repair is turned off on the peer that you are connected to.',
       REPAIR_STATE_MAINTENANCE: (count: Count, end: string) => `The repair of ${pins(count)} waits until the maintenance ends, ${end}.`,
       REPAIR_STATE_DELAYED: (count: Count, end: string) =>
@@ -384,7 +385,7 @@ export const text = {
     copiesFail: (peer: string, count: Count) => [counted(count, 'copy has', 'copies have'), named` failed on peer ${peer}.`],
     full: (peer: string, used: Count, max: Count) => [
       named`Peer ${peer} is full`,
-      ` (${bytes(used)} of ${bytes(max)}) and accepts no new pins. If its disk has room, raise Datastore.StorageMax of its IPFS daemon.`,
+      ` (${bytes(used)} of ${bytes(max)}) and accepts no new pins. If its disk has space, raise Datastore.StorageMax of its IPFS daemon.`,
     ],
     ended: (problem: string) => `Resolved: ${problem}`,
     showThem: 'View problems',
@@ -938,7 +939,7 @@ export const text = {
       `This pin needs ${counted(needed, 'peer')}, but only ${available} can store it under this rule. Change the copies or the rule.`,
     tooMany: (max: number) => `The console can upload at most ${number(max)} files at a time. Use this command instead:`,
     repeated: (path: string) => named`Two of the files are named ${path}. Rename one, or add them separately.`,
-    onlyIfRepeated: 'Your quota has no room for this upload, unless you already store the same content.',
+    onlyIfRepeated: 'This upload does not fit into your quota, unless you already store the same content.',
     replaced: (names: string) => named`The new choice has replaced the earlier ${names}.`,
     pinning: 'Pinning…',
     uploading: (name: string, position: number, count: number) => [

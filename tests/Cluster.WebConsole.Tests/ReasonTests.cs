@@ -155,7 +155,7 @@ public sealed class ReasonTests(BrowserFixture browser)
 
         await tab.PressAsync("Repair now");
         await tab.SeeAsync("1 pin cannot be repaired");
-        await tab.SeeAsync("Peer peer2 has no room for its copy.");
+        await tab.SeeAsync("Peer peer2 has too little free capacity for its copy.");
         await Expect(tab.Control("Repair")).ToBeDisabledAsync();
         _faults.AddRange(await tab.AuditLooksAsync("repair-blocked"));
         await tab.ConfirmAsync("Cancel");

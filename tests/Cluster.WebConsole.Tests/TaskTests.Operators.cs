@@ -17,7 +17,7 @@ public sealed partial class TaskTests
         await Expect(Tab.Fact("Healthy")).ToContainTextAsync("1 ");
         await Expect(Tab.Fact("Oldest integrity check")).ToContainTextAsync("ago");
         await Expect(Tab.Fact("Last complete backup")).ToContainTextAsync("5 h");
-        await Expect(Tab.Fact("Room for new content")).ToContainTextAsync("with 2 copies");
+        await Expect(Tab.Fact("Usable capacity")).ToContainTextAsync("with 2 copies");
         await Expect(Tab.Page.Locator("canvas")).ToHaveCountAsync(4);
         await AuditOnceAsync();
 

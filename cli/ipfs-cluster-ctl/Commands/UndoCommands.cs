@@ -122,7 +122,7 @@ internal static class UndoCommands
             await invocation.Output.WriteAsync($"Pins restored: {restored}\n");
         await invocation.Output.FlushAsync(cancellationToken);
         if (overQuota > 0)
-            throw new CommandException("restoring", $"pins that exceed your limits: {overQuota}. Make room, and run the command again.");
+            throw new CommandException("restoring", $"pins that exceed your limits: {overQuota}. Unpin others, and run the command again.");
         if (unconfirmed > 0)
         {
             throw new CommandException(

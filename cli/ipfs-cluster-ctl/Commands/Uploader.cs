@@ -160,7 +160,7 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
     private string AdviseOnPieces(Exception error)
     {
         var condition = error.GetCause() == ErrorCause.QuotaExceeded
-            ? $"When your quota has room for all {SizeText.Format(sources.TotalBytes())}, run"
+            ? $"When your quota has free space for all {SizeText.Format(sources.TotalBytes())}, run"
             : Watch is { HadRule: true } ? "While the base is pinned, run" : "Run";
         return $"the upload is unfinished, and the cluster keeps what was sent for seven days. {condition} the same command again to "
             + "continue. \"add --discard\" removes all your unfinished uploads.";

@@ -57,7 +57,7 @@ internal static class OverviewOutput
         {
             RepairState.NoSource => $"The repair of {pins} waits for a holder to return, because no peer that responds has a copy.",
             RepairState.NoPeer => $"The repair of {pins} waits for another peer that may take a copy.",
-            RepairState.NoRoom => $"The repair of {pins} waits for room, because the other peers have too little free space.",
+            RepairState.NoRoom => $"The repair of {pins} waits, because the other peers have too little free capacity.",
             RepairState.Off => $"Automatic repair is off on this peer. \"ipfs-cluster-ctl repair\" makes new copies of {pins}.",
             RepairState.Maintenance => $"The repair of {pins} waits for the end of the maintenance, at {end}.",
             RepairState.Delayed => $"The repair of {pins} waits for it to return until {end}. \"ipfs-cluster-ctl repair\" starts it now.",

@@ -90,7 +90,7 @@ internal sealed class Volunteer(Follower follower, long budget)
         var bytes = $"{SizeText.Format((ulong)share.HeldBytes)} of {SizeText.Format((ulong)budget)}";
         var pending = share.Pins - share.Held - share.WithoutRoom - share.TooLarge - share.WithoutSize;
         return Invariant($"Holding {share.Held:N0} of {share.Pins:N0} pins, {bytes}\n")
-            + Invariant($"Skipped: {share.WithoutRoom:N0} without room, {share.TooLarge:N0} too large for the budget, ")
+            + Invariant($"Skipped: {share.WithoutRoom:N0} for lack of space, {share.TooLarge:N0} too large for the budget, ")
             + Invariant($"{share.WithoutSize:N0} of unknown size\n")
             + (pending > 0 ? Invariant($"Still to be measured or fetched: {pending:N0}\n") : "")
             + (share.Unconfirmed > 0 ? Invariant($"Kept until a trusted peer confirms its copy: {share.Unconfirmed:N0}\n") : "")

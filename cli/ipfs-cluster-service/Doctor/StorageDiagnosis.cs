@@ -33,7 +33,7 @@ internal static class StorageDiagnosis
     /// <summary>Describes a disk that leaves less room than <c>StorageMax</c>. It is a note until the room is short.</summary>
     public static Finding CheckDisk(ulong used, ulong max) => Findings.Create(
         "storage",
-        $"the disk of the IPFS daemon has room for only {Format(max - Math.Min(max, used))} more, whatever its StorageMax allows",
+        $"the disk of the IPFS daemon has space for only {Format(max - Math.Min(max, used))} more, whatever its StorageMax allows",
         "check its bytes with \"df\" and its inodes with \"df -i\", then free space, enlarge the disk or add a peer",
         isNote: used < max / 10 * 9);
 

@@ -64,7 +64,7 @@ public sealed partial class MissingDiskTests
         await one.RunAsync($"cd .ipfs-cluster/ipfs; mv blocks {disk.Folder}; ln -s ~/mnt/blocks blocks");
 
         await one.StartAsync(WithDisk(disk, Daemon));
-        Assert.Matches(@"has room for only 3\d\dMB more", await one.RunAsync(WithDisk(disk, $"{Service} doctor")));
+        Assert.Matches(@"has space for only 3\d\dMB more", await one.RunAsync(WithDisk(disk, $"{Service} doctor")));
         await UnplugAsync(one);
         Assert.Contains($"is missing from {one.Home}/.ipfs-cluster/ipfs/blocks", await RefuseAsync(one));
 

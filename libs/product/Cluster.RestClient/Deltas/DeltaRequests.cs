@@ -146,7 +146,7 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
         async Task PauseAsync(ClusterApiException error, TimeSpan delay)
         {
             var reason = error.Error.Code == 0 ? "the connection to the peer broke"
-                : error.Cause == ErrorCause.NotEnoughPeers ? "too few peers are online and have room"
+                : error.Cause == ErrorCause.NotEnoughPeers ? "too few peers are online and have free capacity"
                 : $"a request failed with {error.Error.Code}";
             await options.NoteAsync($"{reason}; trying again in {delay.TotalSeconds} seconds");
             await Task.Delay(delay, timeProvider, cancellationToken);

@@ -64,7 +64,7 @@ public sealed class CollectionRunner(
         var elapsed = timeProvider.GetElapsedTime(began);
         var duration = hasOnlyWaited ? TimeSpan.Zero : elapsed - TimeSpan.FromMilliseconds((long)start.WaitedMs);
         if (start.PutOff)
-            return new(CollectionOutcome.PutOff, duration, "it waits for a long upload, which pauses when no room is left");
+            return new(CollectionOutcome.PutOff, duration, "it waits for a long upload, which pauses when no space is left");
         if (unreadable.Count > 0)
             return await HealAsync(unreadable, duration, cancellationToken);
 

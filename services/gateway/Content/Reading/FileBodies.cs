@@ -78,7 +78,7 @@ internal sealed class FileBodies(ContentCache cache, DagWalks walks, TimeProvide
             var buffer = new byte[BrotliEncoder.GetMaxCompressedLength(bytes.Length)];
             return BrotliEncoder.TryCompress(bytes, buffer, out var length, BrotliQuality, BrotliWindowBits)
                 ? buffer[..length]
-                : throw new InvalidOperationException("Brotli needs more room than it has stated");
+                : throw new InvalidOperationException("Brotli needs a larger buffer than it has stated");
         }
 
         using var output = new MemoryStream();

@@ -85,7 +85,8 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
         {
             return LacksRoom(census, view) && !view.InMaintenance.Contains(faulty.Peer)
                 ? NoRoom(census, view)
-                : FromFault(faulty, view, $"a holder is not replaced ({Describe(faulty)}); add a peer with room, or ask for fewer copies");
+                : FromFault(
+                    faulty, view, $"a holder is not replaced ({Describe(faulty)}); add a peer with free capacity, or ask for fewer copies");
         }
 
         return isMoving ? new(MoveStage.Confirming) : Completed;
@@ -163,7 +164,7 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
         if (LacksRoom(census, view))
         {
             const string Advice = "free space with \"ipfs gc\", raise Datastore.StorageMax, or add a peer";
-            return Block($"no other peer has room for its {census.GetSize()} bytes; {Advice}", MoveObstacle.NoRoom);
+            return Block($"no other peer has free capacity for its {census.GetSize()} bytes; {Advice}", MoveObstacle.NoRoom);
         }
 
         const string RuleAdvice = "add such a peer, change the rule or lower the replication factor";
