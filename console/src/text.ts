@@ -219,8 +219,8 @@ export const text = {
     setting: 'Setting',
     recovery: [
       'Ask an administrator for a new key. If no administrator has one any more, set a password on one peer. ' +
-        'Put this into api.restapi in its service.json:',
-      'Restart that peer, and sign in to its console with this name and password. Then choose New key under Users.',
+        'In its service.json, replace this setting of api.restapi:',
+      'Restart that peer, and sign in to its console with this name and password. Choose New key under Users, and remove the password again.',
     ],
     plain: 'This connection is not encrypted, so others on the network can read your password or key.',
   },
@@ -305,7 +305,8 @@ export const text = {
     started: 'The job has started.',
     stopped: 'The job was stopped.',
     blocked: (count: Count, isRepair = false) => `${pins(count)} cannot be ${isRepair ? 'repaired' : 'moved'}`,
-    queued: (count: Count) => `${counted(count, 'pin is', 'pins are')} waiting to be copied`,
+    queued: (count: Count, blocked: number) =>
+      `${counted(count, 'pin is', 'pins are')} waiting to be copied${blocked > 0 ? `, and ${number(blocked)} cannot be repaired now` : ''}`,
     confirming: (count: Count) => `${counted(count, 'pin is', 'pins are')} copied. The old copies stay until the new ones are confirmed.`,
     obstacles: {
       MOVE_OBSTACLE_NO_SOURCE: () => 'No online peer has a good copy.',
@@ -595,7 +596,7 @@ export const text = {
 
   bulk: {
     missing: (count: number) => `${counted(count, 'pin was', 'pins were')} already unpinned.`,
-    failed: (attempt: string, count: number, all: number) => (all === 1 ? `${attempt}:` : `${number(count)} of ${number(all)} failed:`),
+    failed: (attempt: string, count: number, all: number) => (count === all ? `${attempt}:` : `${number(count)} of ${number(all)} failed:`),
     stopped: (count: number) => `Stopped before the peer confirmed ${counted(count, 'item')}.`,
     unconfirmed: (count: number) => `The peer has not confirmed ${counted(count, 'item')}.`,
     retry: {
@@ -612,6 +613,8 @@ export const text = {
       servedStay: (sites: string[]) => named`The live content of the site ${few(sites)} is left out, and stays pinned.`,
       servedGo: (sites: string[]) => named`Readers of the site ${few(sites)} will get an older version, or the site will go offline.`,
       force: 'Also unpin live content',
+      endsVersions: (sites: string[]) =>
+        named`This also ends previews or other versions of the site ${few(sites)}. You can no longer open them or roll back to them.`,
       running: 'Unpinning…',
       done: (count: number, owners: string[]) => [
         `Unpinned ${pins(count)}`,
@@ -907,7 +910,7 @@ export const text = {
     cids: 'Or pin content that is already on IPFS',
     cidsHint:
       'Enter one CID, path or link per line, optionally followed by a name, or paste a table with a "cid" column. ' +
-      'To name a path, use such a table or the field Name. Pinning a CID again replaces its name and options.',
+      'Put a path in double quotes if it has spaces or a name. Pinning a CID again replaces its name and options.',
     emptyList: 'The list contains no CIDs.',
     format: 'Format of the list',
     formats: { '': 'Detect it', PIN_LIST_FORMAT_NAMES: 'CIDs with names', PIN_LIST_FORMAT_PIN_LS: 'Output of "ipfs pin ls"' },
@@ -1000,8 +1003,8 @@ export const text = {
       moved: (pin: Node, from: Node, to: Node) =>
         to
           ? from
-            ? ['Moved ', pin, ' from ', from, ' to ', to]
-            : ['Added a copy of ', pin, ' on ', to]
+            ? ['Started to move ', pin, ' from ', from, ' to ', to]
+            : ['Started to copy ', pin, ' to ', to]
           : ['Moved ', pin, from && ' off ', from],
       expired: (pin: Node) => [pin, ' expired'],
       unrequested: (pin: Node) => ['Released ', pin, ', because its last request has ended'],

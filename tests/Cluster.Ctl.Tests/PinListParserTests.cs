@@ -90,10 +90,22 @@ public sealed class PinListParserTests
     [Theory]
     [InlineData($"{A}/a.txt\tMy notes")]
     [InlineData($"https://example.org/ipfs/{A}/a.txt My notes")]
+    [InlineData($"\"/ipfs/{A}/a.txt\" My notes")]
+    [InlineData($"\"{A}/a.txt\",\"My notes\"")]
     public void A_name_may_follow_a_path_whose_end_is_clear(string text) =>
         Assert.Equal(new PinListItem(1, $"/ipfs/{A}/a.txt", "My notes", null), Assert.Single(PinListParser.Parse(text)));
 
     [Theory]
+    [InlineData($"\"/ipfs/{A}/my file, new.txt\"", $"/ipfs/{A}/my file, new.txt", "")]
+    [InlineData($"\"/ipfs/{A}/my file.txt\" My notes", $"/ipfs/{A}/my file.txt", "My notes")]
+    [InlineData($"/ipfs/{A}/my file, new.txt\tMy notes", $"/ipfs/{A}/my file, new.txt", "My notes")]
+    [InlineData("/ipns/example.org My site", "/ipns/example.org", "My site")]
+    public void A_path_ends_at_its_quote_at_a_tab_or_after_an_IPNS_name(string text, string path, string name) =>
+        Assert.Equal(new PinListItem(1, path, name, null), Assert.Single(PinListParser.Parse(text)));
+
+    [Theory]
+    [InlineData($"/ipfs/{A}/a.txt notes", "line 1: it is unclear whether a name follows or the path goes on; put the path in double")]
+    [InlineData($"\"/ipfs/{A}/a\"\"b\" notes", "line 1: it is unclear")]
     [InlineData($"Qmbroken\n{A}", "line 1: \"Qmbroken\" is neither")]
     [InlineData($"{A},{B}", "line 1: it is unclear")]
     [InlineData($"{A}\n/ipfs/{A}/my file", "line 2: it is unclear")]

@@ -12,6 +12,8 @@ public sealed partial class ConsistencyTests
         await tab.PressAsync("Edit");
         await Peer.CallAsync("UserService/UpdateUser", new { name = "fred", role = "USER_ROLE_PIN", limits = new { maxPins = 3 } });
 
+        await tab.TypeAsync("Requests per second", "99999999999999");
+        await Expect(tab.Dialog.Locator("input:invalid")).ToHaveCountAsync(1);
         await tab.TypeAsync("Requests per second", "7");
         await tab.ConfirmAsync("Save");
 

@@ -20,6 +20,9 @@ public sealed partial class ConsistencyTests
         await tab.SearchAsync("Pho*");
         await Expect(tab.PinNames).ToHaveTextAsync([names[2]]);
 
+        await tab.LoadAsync("/activity?name=Pho*");
+        await Expect(tab.Row("Pinned photo.png")).ToBeVisibleAsync();
+
         await tab.NavigateAsync("Users");
         await tab.TypeAsync("Find a user", "nobody");
         await tab.SeeAsync("No user matches \"nobody\".");

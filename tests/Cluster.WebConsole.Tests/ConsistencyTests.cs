@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+
 namespace Cluster.WebConsole.Tests;
 
 /// <summary>What all pages have in common: sessions, forms, refusals and lists. The tests share one peer.</summary>
@@ -64,13 +66,13 @@ public sealed partial class ConsistencyTests(BrowserFixture browser, KeyedPeerFi
     }
 
     [BrowserFact]
-    public async Task The_first_key_stays_on_the_screen_until_it_is_stored()
+    public async Task The_first_key_stays_on_the_screen_until_it_is_stored_and_a_lost_one_can_be_replaced()
     {
         await using var cluster = await ClusterBuilder.DefaultPeers().StartAsync();
         await cluster.Peer.CallAsync("UserService/CreateUser", new { name = "eve", role = "USER_ROLE_ADMIN" });
         await using var tab = await browser.OpenAsync(cluster.Peer);
         await using var withoutKey = await browser.OpenAsync(cluster.Peer);
-        tab.ExpectedErrors.AddRange(["status of 401", "net::ERR_"]);
+        tab.ExpectedErrors.AddRange(["status of 401", "status of 503", "net::ERR_"]);
         withoutKey.ExpectedErrors.AddRange(tab.ExpectedErrors);
         await withoutKey.LoadAsync("/users");
         await tab.LoadAsync("/pins");
@@ -89,6 +91,16 @@ public sealed partial class ConsistencyTests(BrowserFixture browser, KeyedPeerFi
 
         // This page has not got the key, like one that has lost the response.
         await withoutKey.PressAsync(withoutKey.Page.GetByText("Lost your key?"));
-        await withoutKey.SeeAsync("basic_auth_credentials");
+        var setting = await withoutKey.Page.GetByText("basic_auth_credentials").InnerTextAsync();
+        var (name, value) = JsonNode.Parse($"{{{setting}}}")!.AsObject().Single();
+        await cluster.Peer.StopDaemonAsync();
+        await cluster.Peer.ConfigureAsync(json => json["api"]!["restapi"]![name] = value!.DeepClone());
+        await cluster.Peer.StartDaemonAsync();
+        await withoutKey.LoadAsync("/users");
+        await withoutKey.TypeAsync("User name", "NAME");
+        await withoutKey.SignInAsync("PASSWORD");
+        await withoutKey.PressAsync("New key");
+        await withoutKey.PressAsync("Create key");
+        await withoutKey.SeeAsync("Copy this key now.");
     }
 }

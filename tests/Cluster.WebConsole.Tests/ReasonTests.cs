@@ -35,6 +35,9 @@ public sealed class ReasonTests(BrowserFixture browser)
         var degraded = tab.Page.Locator(".card", new() { HasText = "Pins with too few copies" }).Locator("tbody td:first-child");
         await Expect(degraded).ToHaveTextAsync(["pair", "pair", "pair", "triple", "triple", "triple"]);
         _faults.AddRange(await tab.AuditLooksAsync("repair-waits"));
+        await tab.NavigateAsync("Peers");
+        await tab.SeeAsync("3 pins are waiting to be copied, and 4 cannot be repaired now");
+        await tab.NavigateAsync("Problems");
 
         // Automatic repair gives the pin without a source a new holder, which cannot find the content.
         await second.Peer.KillDaemonAsync();
@@ -75,7 +78,7 @@ public sealed class ReasonTests(BrowserFixture browser)
         _faults.AddRange(await tab.AuditLooksAsync("events"));
         await tab.TypeAsync("Search by name", "LEDG");
         await Expect(tab.Page.Locator("tbody p"))
-            .ToHaveTextAsync(["Moved ledger off peer2", "Moved ledger from peer2 to peer1", "Pinned ledger"]);
+            .ToHaveTextAsync(["Moved ledger off peer2", "Started to move ledger from peer2 to peer1", "Pinned ledger"]);
         Assert.Empty(_faults);
     }
 
@@ -156,6 +159,7 @@ public sealed class ReasonTests(BrowserFixture browser)
         await tab.PressAsync("Repair now");
         await tab.SeeAsync("1 pin cannot be repaired");
         await tab.SeeAsync("Peer peer2 has too little free capacity for its copy.");
+        await Expect(tab.Dialog).ToContainTextAsync("everywhere");
         await Expect(tab.Control("Repair")).ToBeDisabledAsync();
         _faults.AddRange(await tab.AuditLooksAsync("repair-blocked"));
         await tab.ConfirmAsync("Cancel");

@@ -22,6 +22,13 @@ public sealed partial class TaskTests
         await Expect(Tab.Control("Edit")).ToHaveCountAsync(0);
         await Tab.PressAsync(Tab.Field("Select all loaded pins"));
         await Tab.PressAsync("Edit");
+        await Tab.ChooseAsync("Copies", "Custom…");
+        await Tab.TypeAsync("At least", "9");
+        await Tab.TypeAsync("At most", "9");
+        await Tab.ConfirmAsync("Save");
+        await Expect(Tray).ToContainTextAsync("Could not save the changes:");
+
+        await Tab.PressAsync("Edit");
         await Tab.SeeAsync("Edit 2 pins");
         await Tab.SeeAsync("This leaves out 1 pin that you cannot edit");
         await Tab.ChooseAsync("Copies", "Custom…");
@@ -35,6 +42,7 @@ public sealed partial class TaskTests
         await Tab.ConfirmAsync("Save");
 
         await Tab.SeeAsync("Edited 2 pins.");
+        await Expect(Tray).ToHaveCountAsync(0);
         Assert.Equal("first 3 shelf=A,year=1931 expires", await DescribeAsync(first));
         Assert.Equal("second 3 shelf=B,year=1931 expires", await DescribeAsync(second));
         Assert.Equal("hers 2  stays", await DescribeAsync(hers));
@@ -97,6 +105,11 @@ public sealed partial class TaskTests
         await Tab.Page.SetViewportSizeAsync(1280, 800);
         await Tab.PressAsync("Undo", Tray);
         await Tab.SeeAsync("Restored 1 pin.");
+
+        await Tab.ShowAsync($"/pins/{home}");
+        await Tab.PressAsync("Unpin");
+        await Tab.SeeAsync("This also ends previews or other versions of the site club.");
+        await Tab.ConfirmAsync("Cancel");
         await Peer.CallAsync("SiteService/DeleteSite", new { name = "club" });
         await Peer.CallAsync("UserService/DeleteUser", new { name = "vera", unpin = true });
     }
@@ -159,6 +172,32 @@ public sealed partial class TaskTests
         await Tab.ConfirmAsync("Restore");
         Assert.Equal(["expired", "hidden", "shown"], await Peer.ListAsync());
         await Peer.CallAsync("UserService/DeleteUser", new { name = "xena", unpin = true });
+    }
+
+    [BrowserFact]
+    public async Task A_removed_pin_names_only_the_users_to_whom_its_restore_returns_it()
+    {
+        var cid = InlineCids.Create(135, 60);
+        string[] users = ["yara", "zeno"];
+        var keys = new List<string>();
+        foreach (var user in users)
+        {
+            keys.Add(await Peer.CreateUserAsync(user, "pin"));
+            await CallAsAsync(keys[^1], "CreatePin", new { cid, options = new { name = "minutes" } });
+        }
+
+        foreach (var key in keys)
+            await CallAsAsync(key, "DeletePin", new { cid });
+        await BeginAsync(InputDevice.Mouse, "/pins/removed?filter=Minu*");
+
+        var returnsTo = Tab.Row("minutes").Locator("td").Nth(2);
+        await Expect(returnsTo).ToHaveTextAsync("zeno");
+        await Tab.PressAsync(Tab.Field("Select minutes"));
+        await Tab.PressAsync("Restore 1 pin");
+        await Expect(returnsTo).ToContainTextAsync("yara Others have kept the content");
+        Assert.Equal("zeno", (string?)Assert.Single((await Peer.CallAsync("PinService/GetPin", new { cid }))["owners"]!.AsArray()));
+        foreach (var name in users)
+            await Peer.CallAsync("UserService/DeleteUser", new { name, unpin = true });
     }
 
     /// <summary>Calls a method of <c>PinService</c> as another user.</summary>

@@ -141,7 +141,7 @@ public sealed partial class TaskTests
         var root = await files.AddWithCtlAsync(fixture, "letters");
         await BeginAsync(InputDevice.Mouse, "/add");
 
-        await Tab.TypeAsync(ListField, $"https://ipfs.example.org/ipfs/{root}/a.txt First letter\n{root}/a.txt/b");
+        await Tab.TypeAsync(ListField, $"\"/ipfs/{root}/a.txt\" First letter\n{root}/a.txt/b");
         await Tab.PressAsync("Pin");
         await Expect(Tray).ToContainTextAsync("the content has no such file or directory");
         await Expect(Tray).Not.ToContainTextAsync("Code: 500");

@@ -21,8 +21,10 @@ export function ActivityPage() {
   const [{ show = '', cid, author, name = '' }, setQuery] = useUrlQuery();
   const isAdmin = role.value === 'admin';
   const groups = isAdmin ? new Map([...TYPES, ['audit', ['audit']]]) : TYPES;
+  // An outage degrades many pins at once, whose events would bury it.
+  const group = !cid && (!show || (show === 'faults' && !name));
   // That each pin has reached its copies would fill half of the list, so only the history of one pin says it.
-  const filter = { cid, author, name, types: groups.get(show) ?? (cid ? [] : [...groups.values()].flat()), group: !show && !cid };
+  const filter = { cid, author, name, types: groups.get(show) ?? (cid ? [] : [...groups.values()].flat()), group };
   const kinds = {
     ...text.activity.kinds,
     ...(seesCluster.value && { peers: text.activity.peersAndJobs }),

@@ -15,7 +15,8 @@ import { startBulk } from './startBulk';
 
 const words = text.bulk.unpin;
 
-const collect = (items: Answered<Item>[], field: 'owners' | 'sites') => [...new Set(items.flatMap(({ result }) => result[field]))].sort();
+const collect = (items: Answered<Item>[], field: 'owners' | 'sites' | 'versionSites') =>
+  [...new Set(items.flatMap(({ result }) => result[field]))].sort();
 const nameOf = ({ cid, name = '' }: Item) => (name.trim() ? name.slice(0, 200) : shortId(cid));
 
 interface Props {
@@ -36,6 +37,7 @@ export function UnpinDialog({ items, copies, note, onGone }: Props) {
   const served = pinned.filter(({ result }) => result.sites.length > 0);
   const chosen = force ? pinned : pinned.filter(({ result }) => result.sites.length === 0);
   const owners = collect(chosen, 'owners');
+  const versionSites = collect(chosen, 'versionSites');
   const single = copies === undefined ? undefined : items[0];
   const owner = items[0]?.owner;
 
@@ -71,6 +73,7 @@ export function UnpinDialog({ items, copies, note, onGone }: Props) {
           <>
             {!single && <ItemList items={chosen} />}
             {owners.length > 0 && <Notice tone="warning">{text.pin.ownersLose(owners)}</Notice>}
+            {versionSites.length > 0 && <Notice tone="warning">{words.endsVersions(versionSites)}</Notice>}
             {served.length > 0 && (
               <>
                 <Notice tone="warning">

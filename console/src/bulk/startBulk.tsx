@@ -50,6 +50,8 @@ export function startBulk<T extends Item>(action: BulkAction<T>, items: T[]) {
     return { tone: failed.length === 0 && !error ? 'neutral' : 'bad', content, actions: undo, error, canRetry: true };
   }
 
-  const work: Work = startWork({ kind: action.kind, subject: action.kind, title: action.title, attempt: action.attempt, run });
+  // The same action on the same items replaces an earlier failure, whose "Try again" would send the old values.
+  const subject = action.kind ?? [action.attempt, ...items.map(({ cid, owner }) => `${cid} ${owner}`).sort()].join();
+  const work: Work = startWork({ kind: action.kind, subject, title: action.title, attempt: action.attempt, run });
   return work;
 }

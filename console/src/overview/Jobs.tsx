@@ -43,7 +43,9 @@ function Progress({ job: { type, progress, endTime, automatic } }: { job: Job })
       <Status tone="warning">{text.jobs.blocked(progress.blockedPins, type === 'JOB_TYPE_REPAIR')}</Status>
     );
   if (isConfirming(progress)) return <Status tone="busy">{text.jobs.confirming(progress.copiedPins)}</Status>;
-  if (automatic && progress.stage === 'MOVE_STAGE_QUEUED') return <Status tone="busy">{text.jobs.queued(progress.remainingPins)}</Status>;
+  const blocked = Number(progress.blockedPins);
+  if (automatic && progress.stage === 'MOVE_STAGE_QUEUED')
+    return <Status tone="busy">{text.jobs.queued(Number(progress.remainingPins) - blocked, blocked)}</Status>;
   // A scrub can spend days within one pin.
   const left =
     type === 'JOB_TYPE_SCRUB' && progress.totalBytes !== '0' ? share(progress.remainingBytes, progress.totalBytes) : shareToCopy(progress);

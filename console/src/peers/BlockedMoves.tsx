@@ -1,5 +1,6 @@
 import type { MoveReport } from '../api/schema';
 import { peerName } from '../state/cluster';
+import { useCall } from '../state/useCall';
 import { text } from '../text';
 import { Notice } from '../ui/Status';
 import { UserText } from '../ui/UserText';
@@ -7,6 +8,9 @@ import { PinLink } from '../ui/values';
 
 export const countMoves = (report: MoveReport) =>
   Number(report.queued) + Number(report.fetching) + Number(report.confirming) + Number(report.releasing);
+
+/** A report of moves has no names. Until the name has arrived, the CID stands for it. */
+const NamedPin = ({ cid }: { cid: string }) => <PinLink cid={cid} name={useCall('PinService/GetPin', cid !== '' && { cid }).data?.name} />;
 
 export function BlockedMoves({ report, isRepair }: { report: MoveReport; isRepair?: boolean }) {
   if (report.blocked === '0') return null;
@@ -16,7 +20,7 @@ export function BlockedMoves({ report, isRepair }: { report: MoveReport; isRepai
       <b>{text.jobs.blocked(report.blocked, isRepair)}</b>
       {examples.map(({ cid, obstacle, obstacleType, obstaclePeer }) => (
         <p key={cid}>
-          <PinLink cid={cid} />: {text.jobs.obstacles[obstacleType]?.(peerName(obstaclePeer)) ?? <UserText>{obstacle}</UserText>}
+          <NamedPin cid={cid} />: {text.jobs.obstacles[obstacleType]?.(peerName(obstaclePeer)) ?? <UserText>{obstacle}</UserText>}
         </p>
       ))}
     </Notice>

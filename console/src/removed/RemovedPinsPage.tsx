@@ -19,6 +19,7 @@ import { RestoreButton } from './RestoreButton';
 import { RestoreRecentDialog } from './RestoreRecentDialog';
 import { isRoot, type Removal, toItems } from './removals';
 import { SpareCopies } from './SpareCopies';
+import { useRestoredOwners } from './useRestoredOwners';
 
 /** A pin that is restored and removed again is a new row, which is not ticked. */
 const keyOf = ({ pin, removeTime }: Removal) => `${pin.cid} ${removeTime}`;
@@ -97,6 +98,7 @@ export function RemovedPinsPage() {
     setQuery({ owner: typed }, true);
   }
 
+  const shown = useRestoredOwners(rows);
   return (
     <Page
       title={text.restore.title}
@@ -132,7 +134,7 @@ export function RemovedPinsPage() {
         <Loaded query={list}>
           {({ nextPageToken }) =>
             rows.length > 0 || nextPageToken ? (
-              <RemovedTable rows={rows} chosen={chosen} onChoose={choose} />
+              <RemovedTable rows={shown} chosen={chosen} onChoose={choose} />
             ) : (
               <Empty icon={ArchiveRestore}>{filter || owner ? text.restore.noMatch : text.restore.none}</Empty>
             )

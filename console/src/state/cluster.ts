@@ -25,7 +25,7 @@ export const peers = computed(() => overview.value?.peers ?? []);
 export const isCountOutdated = computed(() => connectionError.value !== undefined || overview.value?.countOutdated === true);
 
 export const findPeer = (id = '') => peers.value.find((peer) => peer.id === id);
-export const peerName = (id = '', known = '') => known || findPeer(id)?.name || shortId(id);
+export const peerName = (id = '', known = '') => known || findPeer(id)?.name || peerNames.get(id) || shortId(id);
 export const peerColor = (id: string) =>
   `--series-${
     Math.max(

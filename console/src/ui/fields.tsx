@@ -9,6 +9,9 @@ interface Props<T> {
   onChange: (value: T) => void;
 }
 
+/** Fits into every integer field of the API, also as a number of gigabytes. */
+const MAX_NUMBER = 2_000_000_000;
+
 type Identity = { id: string; 'aria-describedby'?: string };
 
 function Field({
@@ -67,7 +70,7 @@ export const NumberField = (
         {...identity}
         {...bind(props)}
         min={props.min ?? 0}
-        max={props.max}
+        max={props.max ?? MAX_NUMBER}
         step={props.step}
         required={props.required}
         placeholder={props.placeholder}

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { MAX_DAYS } from '../add/draft';
 import { call } from '../api/client';
 import type { User, UserRole } from '../api/schema';
 import { token } from '../api/session';
@@ -68,6 +69,7 @@ export function UserDialog({ user, removed }: { user?: User; removed?: User[] })
             key={limit}
             label={text.users.limits[limit]}
             placeholder={text.users.noLimit}
+            max={limit === 'fetchTimeout' ? 24 * MAX_DAYS : undefined}
             step={UNITS[limit] > 1 ? 'any' : undefined}
             {...form.bind(limit)}
           />

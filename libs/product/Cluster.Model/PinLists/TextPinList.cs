@@ -75,9 +75,19 @@ internal sealed class TextPinList(string text, PinListFormat format)
         const string Unclear = "it is unclear whether a name follows";
         if (HasTarget(item.Name))
             throw PinListItem.CreateError(item.Line, $"{Unclear}; write one item a line, or a header \"cid,name\"");
-        return item is { Name.Length: > 0, Target: ['/', ..] } && !hasClearEnd
-            ? throw PinListItem.CreateError(item.Line, $"{Unclear} or the path goes on; put a tab before a name, or add a header cid,name")
+
+        // Only the names of files can contain separators. A CID and /ipns/NAME have none.
+        return item.Name.Length > 0 && item.Target.AsSpan().Count('/') > 2 && !hasClearEnd
+            ? throw PinListItem.CreateError(item.Line, $"{Unclear} or the path goes on; put the path in double quotes")
             : item;
+    }
+
+    /// <summary>Returns the end of the path with which a line begins, if quotes or a tab mark it.</summary>
+    private static int? FindPathEnd(string content)
+    {
+        var end = content is ['"', ..] ? content.IndexOf('"', 1) + 1 : content.IndexOf('\t', StringComparison.Ordinal);
+        var isMarked = end > 0 && (end == content.Length || Separators.Contains(content[end]));
+        return isMarked && PinListItem.ParseTarget(content[..end].Trim('"')) is ['/', ..] ? end : null;
     }
 
     /// <summary>Returns whether the words after a CID are a comment. "#1 hit" and "#summer.jpg" are names.</summary>
@@ -145,7 +155,8 @@ internal sealed class TextPinList(string text, PinListFormat format)
         if (TryReadToolLine() || TryReadNameFirst())
             return;
         var content = CurrentLine.Trim();
-        var end = content.IndexOfAny(Separators) is >= 0 and var index ? index : content.Length;
+        var pathEnd = FindPathEnd(content.ToString());
+        var end = pathEnd ?? (content.IndexOfAny(Separators) is >= 0 and var index ? index : content.Length);
         var separator = content[end..].TrimStart(' ') is [var next, ..] && Separators.Contains(next) ? next : ' ';
         var (target, name) = (content[..end].Trim('"').ToString(), content[end..].Trim().ToString());
         var item = PinListItem.Parse(line, target);
@@ -155,8 +166,9 @@ internal sealed class TextPinList(string text, PinListFormat format)
             item = item with { Name = IsComment(name) ? "" : name };
 
             // A link has no spaces, and "ipfs pin ls" prints no paths.
-            if (item is { Name.Length: > 0, Target: ['/', ..] } && target.Contains("://", StringComparison.Ordinal))
-                _items.Add(CheckName(item, hasClearEnd: true));
+            var hasClearEnd = pathEnd is not null || target.Contains("://", StringComparison.Ordinal);
+            if (item is { Name.Length: > 0, Target: ['/', ..] } && hasClearEnd)
+                _items.Add(CheckName(item, hasClearEnd));
             else
                 _spaced.Add(item);
             return;
@@ -184,7 +196,7 @@ internal sealed class TextPinList(string text, PinListFormat format)
 
         if (fields.Skip(2).Any(field => field.Length > 0))
             throw PinListItem.CreateError(line, "more than two columns need a header that names \"cid\" and \"name\"");
-        _items.Add(CheckName(item with { Name = fields.ElementAtOrDefault(1) ?? "" }, hasClearEnd: separator == '\t'));
+        _items.Add(CheckName(item with { Name = fields.ElementAtOrDefault(1) ?? "" }, hasClearEnd: pathEnd is not null));
     }
 
     /// <summary>Reads a line of <c>ipfs add</c>, <c>ipfs pin add</c> or <c>ipfs pin remote ls</c>, if it is one.</summary>

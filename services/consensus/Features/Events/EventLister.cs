@@ -1,8 +1,8 @@
+using Cluster.Consensus.Search;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Pinset;
 using Cluster.Pinset.Journal;
-using Ipld;
 
 namespace Cluster.Consensus.Events;
 
@@ -51,13 +51,13 @@ internal static class EventLister
         var size = request.PageSize == 0 ? DefaultPageSize : Math.Min(request.PageSize, MaxPageSize);
         var response = new ListEventsResponse { Cursor = start.ToString() };
         var groups = new Dictionary<(string Type, string Change, string Author, string KeyId, long Minute), (int Count, Event Last)>();
-        var (bytes, name) = (0, SimilarNames.Fold(request.Name.Trim()));
+        var (bytes, matchesName) = (0, NameFilter.Create(request.Name));
         foreach (var entry in listBackFrom(start))
         {
             cancellationToken.ThrowIfCancellationRequested();
             if (filter.Apply(entry, state) is not { } message || (request.Author.Length > 0 && message.Author != request.Author))
                 continue;
-            if (name.Length > 0 && !ListNames(message).Any(each => SimilarNames.Fold(each).Contains(name, StringComparison.Ordinal)))
+            if (request.Name.Length > 0 && !ListNames(message).Any(matchesName))
                 continue;
             var key = (message.Type, message.Change, message.Author, message.AuthorKeyId, message.EventTime.Seconds / 60);
             var group = groups.GetValueOrDefault(key);

@@ -196,6 +196,10 @@ public sealed class PinOperations
     public IEnumerable<string> ListLosingSites(PinScope scope, Cid cid) =>
         scope.Owner is null ? _consensus.State.Sites.Current.ListServing(cid).Select(static site => site.Name) : [];
 
+    /// <summary>Returns the names of the sites that lose a preview or a version that is not served when a caller unpins it.</summary>
+    public IEnumerable<string> ListSitesLosingVersions(PinScope scope, Cid cid) =>
+        scope.Owner is null ? _consensus.State.Sites.Current.ListKeeping(cid).Select(static site => site.Name) : [];
+
     /// <summary>Plans an unpin. What this peer does not have may have been pinned through another one a moment ago.</summary>
     public async ValueTask<PlannedWrite> PlanUnpinAsync(PinScope scope, Cid cid, CancellationToken cancellationToken)
     {

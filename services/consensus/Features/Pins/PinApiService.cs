@@ -134,7 +134,12 @@ internal sealed class PinApiService(
 
         PinResult Check(Cid cid) => operations.Find(scope, cid) is null
             ? throw ServiceErrors.NotPinned()
-            : new() { Owners = { operations.ListLosingOwners(scope, cid) }, Sites = { operations.ListLosingSites(scope, cid) } };
+            : new()
+            {
+                Owners = { operations.ListLosingOwners(scope, cid) },
+                Sites = { operations.ListLosingSites(scope, cid) },
+                VersionSites = { operations.ListSitesLosingVersions(scope, cid) },
+            };
     }
 
     public override Task<BatchPinsResponse> BatchDeletePins(BatchDeletePinsRequest request, ServerCallContext context)

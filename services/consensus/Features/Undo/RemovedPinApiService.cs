@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cluster.Consensus.Search;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Hosting.PublicApi;
@@ -30,8 +31,9 @@ internal sealed class RemovedPinApiService(UndoRequests undo, ApiSteps steps, Ti
         EndAt(selection, request.EndTime);
         selection.NewestFirst = request.NewestFirst;
         var (query, scope) = (request.Query.Trim(), context.GetScope().ForOwner(request.Owner));
-        var pins = (await undo.ListAsync(scope, selection, context.CancellationToken))
-            .Select(item => ToMessage(item, scope)).Where(removed => Matches(removed.Pin, query));
+        var matchesName = NameFilter.Create(query);
+        var pins = (await undo.ListAsync(scope, selection, context.CancellationToken)).Select(item => ToMessage(item, scope))
+            .Where(removed => matchesName(removed.Pin.Name) || removed.Pin.Cid.StartsWith(query, StringComparison.Ordinal));
         var response = new ListRemovedPinsResponse { EndTime = request.EndTime ?? timeProvider.GetUtcNow().ToTimestamp() };
         var filler = new PageFiller<RemovedPin>(response.RemovedPins, request.PageSize, FormatToken);
         if (!pins.All(filler.TryAdd))
@@ -114,10 +116,6 @@ internal sealed class RemovedPinApiService(UndoRequests undo, ApiSteps steps, Ti
     private ValueTask<RemovedPin> RestoreAsync(PinScope scope, string cid, CancellationToken cancellationToken) =>
         undo.RestoreAsync(scope, Select(cid), cancellationToken)
             .Select(page => ToMessage(page.Items[^1], scope)).LastAsync(cancellationToken);
-
-    private static bool Matches(Pin pin, string query) =>
-        SimilarNames.Fold(pin.Name).Contains(SimilarNames.Fold(query), StringComparison.Ordinal)
-        || pin.Cid.StartsWith(query, StringComparison.Ordinal);
 
     private static V1.RemovedSelection Select(string cid) => new() { Cid = ApiFields.ParseCid(cid, "cid") };
 

@@ -52,6 +52,10 @@ public sealed record SiteCatalog
     /// <summary>Returns the sites whose served version has a CID as its root.</summary>
     public IEnumerable<Site> ListServing(Cid cid) => Sites.Where(site => GetServed(site.Id)?.Cid == cid);
 
+    /// <summary>Returns the sites that have a CID as the root of a usable version other than the served one.</summary>
+    public IEnumerable<Site> ListKeeping(Cid cid) => Sites.Where(site => GetVersions(site.Id).Any(
+        version => version.Cid == cid && (version.IsReady || version.IsWaiting) && version != GetServed(site.Id)));
+
     /// <summary>Returns the denial of a CID in any version or codec; null if it is allowed.</summary>
     public DeniedCid? FindDenial(Cid cid) =>
         Denials.IsEmpty || !cid.IsDefined ? null : Denials.GetValueOrDefault(SiteRecordCodec.GetDenialCid(cid));
