@@ -29,6 +29,7 @@ public sealed class BenchmarkTests(ITestOutputHelper output)
         ["peers"] = "bench/peers 4 20",
         ["pinning"] = "bench/pinning 200",
         ["raft"] = "bench/raft 200",
+        ["resumable"] = "bench/resumable 2 1",
         ["unpins"] = "PINS=100 bench/unpins \"$CLUSTER_OUT\"{,}",
         ["users"] = "REQUESTS=1000 bench/users",
         ["Cluster.Benchmarks"] = "dotnet bench/Cluster.Benchmarks/bin/Release/net10.0/Cluster.Benchmarks.dll",

@@ -39,6 +39,22 @@ public sealed class FuzzTests
     [Fact]
     public void Upload_urls() => FuzzRunner.Run(static data => Gateway.PublicApi.Uploads.UploadEndpoint.ParseSecret(Encoding.Latin1.GetString(data)), [.. Texts("CgQKAggBEgJhYhoCCAEiAQA")], Iterations, 7);
 
+    [Fact]
+    public void Metadata_of_tus() => FuzzRunner.Run(
+        TusHeader, [.. Texts("filename YS50eHQ=,options eyJ3cmFwIjp0cnVlfQ==,empty", "folder YQ==,path Yi9j,format e30=")], Iterations, 8);
+
+    private static void TusHeader(ReadOnlySpan<byte> data)
+    {
+        try
+        {
+            Gateway.PublicApi.Uploads.TusMetadata.Parse(Encoding.Latin1.GetString(data)).ToRequest();
+        }
+        catch (Grpc.Core.RpcException error)
+        {
+            Assert.Equal(Grpc.Core.StatusCode.InvalidArgument, error.StatusCode);
+        }
+    }
+
     private static void ListQuery(ReadOnlySpan<byte> data)
     {
         try

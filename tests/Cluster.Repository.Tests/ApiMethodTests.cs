@@ -11,7 +11,7 @@ public sealed class ApiMethodTests
         .. In("ContentService", "Add", "ReadContent", "ListDirectory", "GetContentInfo", "CreateContentLink", "ListKnownBlocks"),
         .. In("ContentService", "SearchFiles"),
         .. In("EventService", "WatchEvents"),
-        .. In("UploadService", "CreateUploadUrl"),
+        .. In("UploadService", "CreateUploadUrl", "CreateResumableUpload", "GetResumableUpload"),
 
         // They read or make blocks. Consensus decides on the versions and the unpins, and the simulated cluster runs changes and merges.
         .. In("FolderService", "ChangeFolder", "DiffFolder", "MergeFolder", "PlanFolderUpload", "PurgeFolderPaths"),

@@ -1,5 +1,7 @@
+import { hasCause } from '../api/ApiError';
 import { postFiles } from '../api/add';
 import { call, repeatIfRateLimited } from '../api/client';
+import { type Destination, sendResumable } from '../api/resumable';
 import type { PlanPinRequest } from '../api/schema';
 import { text } from '../text';
 import type { Control, Progress } from '../work/work';
@@ -10,6 +12,26 @@ import { toMultipart } from './multipart';
 export async function checkUpload(placement: Partial<PlanPinRequest>, size: number, signal?: AbortSignal) {
   const plan = await call('OverviewService/PlanPin', { ...placement, uploadBytes: String(size) }, signal);
   if (!plan.possible) throw new Error(text.add.tooFew(plan.needed, plan.available));
+  return plan;
+}
+
+/** Returns the function that shows how much of an upload is sent. The speed counts from its first call, which may continue an upload. */
+function watchSending(size: number, show: (progress: Progress) => void) {
+  let first: [number, number] | undefined;
+  return (sent: number) => {
+    if (!first || sent < first[0]) first = [sent, performance.now()];
+    const rate = ((sent - first[0]) * 1000) / (performance.now() - first[1]);
+    if (sent === 1) show({ fraction: 1, detail: text.add.storing, stage: 'final' });
+    else show({ fraction: sent, detail: rate > 0 && text.add.sending(sent, rate * size, (1 - sent) / rate) });
+  };
+}
+
+/** Uploads one file so that it continues after a break. Returns its CID, or undefined if the cluster takes only plain uploads. */
+export async function sendLargeFile(file: File, destination: Destination, control: Control, show: (progress: Progress) => void) {
+  await control.proceed();
+  return sendResumable(file, destination, control.signal, watchSending(file.size, show)).catch((error) => {
+    if (!hasCause(error, 'FULL_UPLOAD_NEEDED')) throw error;
+  });
 }
 
 /** Uploads the files of one pin, and returns its CID. A request above the user's rate was not executed, so it is repeated. */
@@ -21,11 +43,8 @@ export async function sendFiles(url: string, entries: Entry[], { signal, proceed
   return repeatIfRateLimited(async () => {
     await proceed();
     signal.throwIfAborted();
-    const start = performance.now();
-    return postFiles(url, body, signal, (sent) => {
-      const seconds = (performance.now() - start) / 1000;
-      if (sent === 1) show({ fraction: 1, detail: text.add.storing, stage: 'final' });
-      else if (sent > 0) show({ fraction: sent, detail: text.add.sending(sent, (sent * size) / seconds, seconds / sent - seconds) });
-    });
+    const showSent = watchSending(size, show);
+    showSent(0);
+    return postFiles(url, body, signal, showSent);
   });
 }

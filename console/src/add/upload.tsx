@@ -1,12 +1,13 @@
 import { hasStatus, toError } from '../api/ApiError';
 import { toAddUrl } from '../api/add';
+import { MIN_RESUMABLE_BYTES } from '../api/resumable';
 import { ItemList } from '../bulk/ItemList';
 import { links } from '../links';
 import { ShareDialog } from '../pin/ShareDialog';
 import { text } from '../text';
 import { Button } from '../ui/Button';
 import { openDialog } from '../ui/Dialog';
-import { type Control, type Report, startWork } from '../work/work';
+import { type Control, type Progress, type Report, startWork } from '../work/work';
 import { type Draft, toOptions, toPlanRequest } from './draft';
 import {
   chosenEntries,
@@ -21,7 +22,7 @@ import {
   totalBytes,
 } from './files';
 import { changeDraft, draft, followForm, tidyForm } from './form';
-import { checkUpload, sendFiles } from './transfer';
+import { checkUpload, sendFiles, sendLargeFile } from './transfer';
 
 const words = text.add;
 
@@ -49,6 +50,15 @@ function toUrl({ name, entries }: Part, options: Draft) {
   // The content may be pinned already. It then keeps the labels that the form leaves empty, and a file's name replaces no title.
   const labels = new URLSearchParams({ merge: 'true', 'default-name': name });
   return `${toAddUrl(toOptions(options), options.chunker, topNames(entries).length > 1)}&${labels}`;
+}
+
+/** A pin that is one large file continues after a break. Its pieces need quota, which a plain upload of pinned content does not. */
+async function sendPart(part: Part, options: Draft, hasQuota: boolean, control: Control, show: (progress: Progress) => void) {
+  const [first, second] = part.entries;
+  const file = hasQuota && !second && !first?.path.includes('/') ? first?.file : undefined;
+  const add = { pin: toOptions(options), chunker: options.chunker, cidVersion: 1, merge: true };
+  const cid = file && file.size >= MIN_RESUMABLE_BYTES && (await sendLargeFile(file, { options: add }, control, show));
+  return cid || sendFiles(toUrl(part, options), part.entries, control, show);
 }
 
 function reportOne({ name, cid }: AddedPin): Report {
@@ -104,12 +114,12 @@ export function startUpload() {
     let [name, sent] = [rest[0]?.name ?? '', 0];
     sentEntries.value = chosen;
     try {
-      await checkUpload(toPlanRequest(options), largestSize(rest), control.signal);
+      const plan = await checkUpload(toPlanRequest(options), largestSize(rest), control.signal);
       for (const [i, part] of rest.entries()) {
         [name, sent] = [part.name, 0];
         const before = parts.length - rest.length + i;
         const title = words.uploading(name, before + 1, parts.length);
-        const cid = await sendFiles(toUrl(part, options), part.entries, control, ({ fraction = 0, detail, stage }) => {
+        const cid = await sendPart(part, options, !plan.onlyIfRepeated, control, ({ fraction = 0, detail, stage }) => {
           sent = fraction;
           control.show({ title, detail, fraction: (before + fraction) / parts.length, stage: part === rest.at(-1) ? stage : undefined });
         });

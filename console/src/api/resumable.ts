@@ -1,4 +1,4 @@
-import { ApiError, hasStatus } from './ApiError';
+import { ApiError, hasCause, hasStatus } from './ApiError';
 import { sendBody } from './add';
 import type { Input } from './client';
 import type { AddOptions } from './schema';
@@ -96,7 +96,7 @@ export async function sendResumable(file: File, destination: Destination, signal
       localStorage.removeItem(key);
       return cid;
     } catch (error) {
-      if (url && (signal.aborted || hasStatus(error, 400))) {
+      if (url && (signal.aborted || hasCause(error, 'EXPIRY_IN_PAST'))) {
         localStorage.removeItem(key);
         // If this request fails too, the pieces expire by themselves.
         await Promise.allSettled([sendBody('DELETE', url, null, { signal: AbortSignal.timeout(10_000), headers: tus })]);

@@ -22,6 +22,13 @@ public static class DeltaFormat
     /// <summary>The size of a fingerprint in a list, where it is big-endian.</summary>
     public const int FingerprintBytes = sizeof(ulong);
 
+    /// <summary>
+    /// Returns the bytes of leaves that make one piece of an upload. Small pieces fit into memory and keep the sender and the holders busy
+    /// at the same time, but their number is limited.
+    /// </summary>
+    public static long GetPieceBytes(long contentBytes) =>
+        Math.Max(Math.Clamp(contentBytes / 256, 32 << 20, 256 << 20), contentBytes / 2048);
+
     /// <summary>Returns whether a piece may have a block, which it may if the block has no links.</summary>
     public static bool FitsInPiece(IpldBlock block) =>
         block.Cid.Bytes.Length <= MaxCidBytes && BlockLinks.Read(block.Cid.Codec, block.Data.Span) is [];

@@ -38,13 +38,27 @@ internal sealed class FolderApi(ServiceClients peer, ILogger logger) : FolderSer
         return await FolderInput.RunAsync(() => new PathPurger(peer, _changer, request).PurgeAsync(context.CancellationToken));
     }
 
-    public override Task<FolderUpload> PlanFolderUpload(PlanFolderUploadRequest request, ServerCallContext context) =>
+    public override async Task<FolderUpload> PlanFolderUpload(PlanFolderUploadRequest request, ServerCallContext context)
+    {
+        await context.GetRequest().BeginReadAsync();
+        return await PlanAsync(request, file: null, context.CancellationToken);
+    }
+
+    /// <summary>Makes a change for a request that has its slot already.</summary>
+    public Task<ChangeFolderResponse> ChangeAsync(ChangeFolderRequest request, CancellationToken cancellationToken) =>
+        _changer.ChangeAsync(request, cancellationToken);
+
+    /// <summary>Returns the options for an upload. With the path of a file, it also checks that nothing is in its way.</summary>
+    public Task<FolderUpload> PlanAsync(PlanFolderUploadRequest request, string? file, CancellationToken cancellationToken) =>
         FolderInput.RunAsync(async () =>
         {
-            await context.GetRequest().BeginReadAsync();
-            var start = await _calls.BeginAsync(new() { Folder = request.Folder, OnlyReads = true }, context.CancellationToken);
-            var draft = await FolderDraft.OpenAsync(_calls, new(peer), start, request.Format, context.CancellationToken);
-            var options = await draft.Editor.GetImportOptionsAsync(context.CancellationToken);
+            var start = await _calls.BeginAsync(new() { Folder = request.Folder, OnlyReads = true }, cancellationToken);
+            var draft = await FolderDraft.OpenAsync(_calls, new(peer), start, request.Format, cancellationToken);
+            var options = await draft.Editor.GetImportOptionsAsync(cancellationToken);
+
+            // The draft is never written, so an empty file only tries the path.
+            if (file is not null)
+                await draft.ApplyAsync(new() { Put = new() { Path = file } }, cancellationToken);
             return new FolderUpload
             {
                 Base = ApiFields.FormatCid(start.Cid),

@@ -37,13 +37,17 @@ internal static class PublicApiRegistration
             new OverviewUrlHook(configuration, () => pinningService?.Url),
             new Waits.PinWaitHook(peer),
             new KeyRefreshHook(peer, provider.GetRequiredService<KeyRing>()));
+        var adderLog = provider.GetRequiredService<ServiceContext>().Logger("adder");
+        var folders = new Folders.FolderApi(peer, adderLog);
+        var stopping = provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+        var resumables = new Uploads.ResumableUploads(peer, folders, adderLog, stopping);
         ApiService[] withHandlers =
         [
-            new Content.ContentApi(peer, links, provider.GetRequiredService<ServiceContext>().Logger("adder")).Service,
-            new Backup.BackupApi(peer, provider.GetRequiredService<ServiceContext>().Logger("adder")).Service,
+            new Content.ContentApi(peer, links, adderLog) { Resumables = resumables }.Service,
+            new Backup.BackupApi(peer, adderLog).Service,
             new Events.EventApi(peer).Service,
-            new Folders.FolderApi(peer, provider.GetRequiredService<ServiceContext>().Logger("adder")).Service,
-            new Uploads.UploadApi(peer, provider.GetRequiredService<KeyRing>()).Service,
+            folders.Service,
+            new Uploads.UploadApi(peer, provider.GetRequiredService<KeyRing>(), resumables).Service,
             new Waits.PinWaitApi(peer).Service,
         ];
         return

@@ -27,6 +27,23 @@ public sealed class UrlSignerTests
     }
 
     [Fact]
+    public void A_url_that_an_older_peer_would_not_confine_has_a_signature_that_it_rejects()
+    {
+        foreach (var terms in (UploadTerms[])[new(Terms) { Upload = "id" }, new(Terms) { File = ByteString.CopyFrom(1) }])
+        {
+            var signed = CreatePeer(_issuer).Sign(terms, Key);
+            byte[] older =
+            [
+                .. "cluster-micro upload:"u8, .. System.Security.Cryptography.SHA256.HashData(Secret),
+                .. System.Text.Encoding.ASCII.GetBytes(Key.Hash), .. signed.Terms,
+            ];
+
+            Assert.Equal(terms, CreatePeer(_issuer).Verify(signed, [Key], Now)!.Terms);
+            Assert.False(_issuer.PublicKey.Verify(older, signed.Signature.Span));
+        }
+    }
+
+    [Fact]
     public void Neither_a_follower_nor_a_stranger_can_sign()
     {
         var follower = CreatePeer(PrivateKey.GenerateEd25519());

@@ -7,6 +7,7 @@ using Cluster.Pinset.SystemRecords;
 using Cluster.Testing.Services;
 using Grpc.Core;
 using Field = Cluster.Contracts.V1.EditPinRequest.Types.Field;
+using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Tests.PublicApi;
 
@@ -17,6 +18,7 @@ public sealed class PinApiTests : IAsyncLifetime
 
     private readonly TestPeer _peer = new();
     private GrpcTestServer _server = null!;
+    private GrpcTestServer _tracker = null!;
 
     private PinService.PinServiceClient Pins => new(_server.Channel);
 
@@ -25,14 +27,33 @@ public sealed class PinApiTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _peer.HaveFreeSpace(0);
-        var queries = new PinQueries(_peer.Consensus, timed: null!, counter: null!, reads: null!, unpins: null!, _peer.Clock);
-        _server = await GrpcTestServer.StartAsync(_peer.Create<PinApiService>(queries));
+        var queries = new PinQueries(_peer.Consensus, _peer.Get<TimedCensus>(), counter: null!, reads: null!, unpins: null!, _peer.Clock);
+        _tracker = await GrpcTestServer.StartAsync(new FirstPinMeasured());
+        var sizes = new PinSizeReader(_peer.State, new(_tracker.Channel), _peer.Clock);
+        _server = await GrpcTestServer.StartAsync(_peer.Create<PinApiService>(queries, sizes));
     }
 
     public async Task DisposeAsync()
     {
         await _server.DisposeAsync();
+        await _tracker.DisposeAsync();
         await _peer.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_listed_pin_has_the_size_of_the_local_copy_or_of_its_upload_and_only_for_those_who_keep_it()
+    {
+        await _peer.ForceAsync(UserActions.Alice.ToPin());
+        await _peer.PinAsync(TestPeer.Request(1));
+        await _peer.PinAsync(TestPeer.Request(2));
+        await UserActions.Alice.UploadAsync(_peer, 3, 50);
+        Pin[] pins = [new() { Cid = $"{TestPeer.Cid(1)}" }];
+
+        await new PinSizeReader(_peer.State, new(_tracker.Channel), _peer.Clock).FillAsync(pins, UserActions.Alice.Name, default);
+
+        Assert.Equal(0, pins[0].SizeBytes);
+        var listed = (await Pins.ListPinsAsync(new())).Pins.ToDictionary(pin => pin.Cid, pin => pin.SizeBytes);
+        Assert.Equal([700, 0, 50], Enumerable.Range(1, 3).Select(number => listed[$"{TestPeer.Cid(number)}"]));
     }
 
     [Fact]
@@ -167,5 +188,11 @@ public sealed class PinApiTests : IAsyncLifetime
         Assert.Equal(StatusCode.InvalidArgument, error.StatusCode);
         Assert.Contains(expected, error.Status.Detail);
         Assert.Equal(0, PinCount);
+    }
+
+    private sealed class FirstPinMeasured : V1.SizeService.SizeServiceBase
+    {
+        public override Task<V1.GetSizesResponse> GetSizes(V1.GetSizesRequest request, ServerCallContext context) => Task.FromResult(
+            new V1.GetSizesResponse { Sizes = { request.Cids.Select(cid => cid.Span.SequenceEqual(TestPeer.Cid(1).Bytes) ? 700UL : 0) } });
     }
 }

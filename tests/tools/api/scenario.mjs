@@ -39,6 +39,12 @@ async function callPins(call, each) {
   await each('ListUploads DiscardPieces');
   await call('GetUploadProgress', { id: 'unknown' });
   await call('DiscardUpload', { id: 'unknown' }, FAILS);
+  const { id } = await call('CreateResumableUpload', { sizeBytes: '8', options: { pin: options } });
+  await call('Add', { upload: id, data: btoa('half') });
+  await call('Add', { upload: id, data: btoa('half') }, FAILS);
+  await call('GetResumableUpload', { id });
+  await call('DiscardPieces', { upload: id });
+  await call('GetResumableUpload', { id }, FAILS);
   await each('ListDirectory GetPin RetryPin DeletePin GetRemovedPin RestorePin', { cid });
   await call('BatchUpdatePins', { requests: [{ cid, options: { name: 'renamed' } }] });
   await each('BatchGetPinStatuses BatchRetryPins BatchWaitPins BatchCheckUnpins BatchDeletePins', { cids: [cid] });

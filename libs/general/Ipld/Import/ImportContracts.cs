@@ -55,7 +55,11 @@ public enum ImportPartKind
 /// <param name="Kind">Kind of the part.</param>
 /// <param name="Content">Valid until the next part is requested; the source skips unread content.</param>
 /// <param name="AbsolutePath">Path of the file at the client, for nocopy only.</param>
-public sealed record ImportPart(string Path, ImportPartKind Kind, Stream Content, string? AbsolutePath = null);
+public sealed record ImportPart(string Path, ImportPartKind Kind, Stream Content, string? AbsolutePath = null)
+{
+    /// <summary>The leaves of a file that <see cref="FileLeaves"/> has split already. Its content is not read then.</summary>
+    public IAsyncEnumerator<FileLeaf>? Leaves { get; init; }
+}
 
 /// <summary>Parameters of an import.</summary>
 public sealed record ImportOptions

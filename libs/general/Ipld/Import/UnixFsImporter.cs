@@ -21,6 +21,17 @@ internal sealed class UnixFsImporter
 
     public UnixFsImporter(ImportOptions options, IBlockSink blocks, IImportOutput output, PartCursor cursor)
     {
+        _prefix = GetPrefix(options);
+        options.Shape.Validate();
+        _options = options;
+        _blocks = blocks;
+        _output = output;
+        _cursor = cursor;
+    }
+
+    /// <exception cref="ImportException">The version or the hash function is unknown.</exception>
+    public static CidPrefix GetPrefix(ImportOptions options)
+    {
         if (options.CidVersion is not (0 or 1))
         {
             throw ImportException.InvalidOption(FormattableString.Invariant($"bad CID Version: unknown CID version: {options.CidVersion}"));
@@ -32,12 +43,7 @@ internal sealed class UnixFsImporter
             throw ImportException.InvalidOption("hash function name not known");
         }
 
-        options.Shape.Validate();
-        _options = options;
-        _prefix = new CidPrefix(options.CidVersion, code);
-        _blocks = blocks;
-        _output = output;
-        _cursor = cursor;
+        return new CidPrefix(options.CidVersion, code);
     }
 
     /// <summary>Adds one top-level entry and returns its root.</summary>
@@ -141,7 +147,7 @@ internal sealed class UnixFsImporter
             throw new ImportException("missing file path or URL, can't create filestore reference");
         }
 
-        var layout = new FileDagBuilder(_prefix, _options.RawLeaves, _options.Shape, chunker, _blocks);
+        var layout = new FileDagBuilder(_prefix, _options.RawLeaves, _options.Shape, chunker, _blocks) { StoredLeaves = part.Leaves };
         return _options.Trickle
             ? await layout.BuildTrickleAsync(cancellationToken).ConfigureAwait(false)
             : await layout.BuildBalancedAsync(cancellationToken).ConfigureAwait(false);

@@ -21,6 +21,18 @@ internal sealed class FileDagBuilder(CidPrefix prefix, bool rawLeaves, DagShape 
     private readonly CidPrefix _nodePrefix = MultihashSum.DigestLength(prefix.HashCode) >= 0 ? prefix : CidPrefix.V0;
     private bool _hasPiece;
 
+    /// <summary>Leaves that were written earlier, and that take the place of the chunker's pieces.</summary>
+    public IAsyncEnumerator<FileLeaf>? StoredLeaves { get; init; }
+
+    /// <summary>Writes the leaves of a layout without its nodes.</summary>
+    public async ValueTask WriteLeavesAsync(bool isTrickle, CancellationToken cancellationToken)
+    {
+        while (!await IsDoneAsync(cancellationToken).ConfigureAwait(false))
+        {
+            await NextLeafAsync(isTrickle ? UnixFsType.Raw : UnixFsType.File, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
     public async ValueTask<DagRoot> BuildBalancedAsync(CancellationToken cancellationToken)
     {
         if (await IsDoneAsync(cancellationToken).ConfigureAwait(false))
@@ -83,7 +95,7 @@ internal sealed class FileDagBuilder(CidPrefix prefix, bool rawLeaves, DagShape 
     {
         if (!_hasPiece)
         {
-            _hasPiece = await chunker.MoveNextAsync(cancellationToken).ConfigureAwait(false);
+            _hasPiece = await (StoredLeaves?.MoveNextAsync() ?? chunker.MoveNextAsync(cancellationToken)).ConfigureAwait(false);
         }
 
         return !_hasPiece;
@@ -92,6 +104,11 @@ internal sealed class FileDagBuilder(CidPrefix prefix, bool rawLeaves, DagShape 
     private ValueTask<DagRoot> NextLeafAsync(UnixFsType type, CancellationToken cancellationToken)
     {
         _hasPiece = false;
+        if (StoredLeaves?.Current is { } leaf)
+        {
+            return new(new DagRoot(leaf.Cid, (ulong)leaf.BlockLength, (ulong)leaf.ContentLength));
+        }
+
         var content = chunker.Current;
         return content.Length >= MinGivenSize && blocks is IBlockOwnerSink sink && chunker.TakeCurrent() is var (buffer, start)
             ? GiveLeafAsync(sink, buffer, start, content.Length, type, cancellationToken)

@@ -30,6 +30,20 @@ internal readonly struct LeafFrame
     /// <summary>Bytes before the content.</summary>
     public int HeadSize { get; }
 
+    /// <summary>Returns the bytes of content in a leaf. More content always gives a longer block, so the answer is unique.</summary>
+    public static int GetContentLength(int blockSize)
+    {
+        for (var length = Math.Max(0, blockSize - MaxHead - MaxTail); length < blockSize; length++)
+        {
+            if (new LeafFrame(UnixFsType.File, length).BlockSize == blockSize)
+            {
+                return length;
+            }
+        }
+
+        throw new ImportException(FormattableString.Invariant($"no leaf has {blockSize} bytes"));
+    }
+
     /// <summary>Writes before and after the content, which starts at <paramref name="start"/>.</summary>
     public void Write(Span<byte> buffer, int start)
     {

@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Model;
 using Ipld;
 
@@ -9,11 +10,8 @@ public sealed record DeltaOptions
     /// <summary>The size of the files.</summary>
     public long ContentBytes { get; init; }
 
-    /// <summary>
-    /// The bytes of new leaves that are sent as one piece. Small pieces fit into memory and keep the client and the holders busy at the
-    /// same time, but their number is limited.
-    /// </summary>
-    public long PieceBytes => Math.Max(Math.Clamp(ContentBytes / 256, 32 << 20, 256 << 20), ContentBytes / 2048);
+    /// <summary>The bytes of new leaves that are sent as one piece.</summary>
+    public long PieceBytes => DeltaFormat.GetPieceBytes(ContentBytes);
 
     /// <summary>The query that an ordinary add of the same content would have.</summary>
     public required GoQuery Parameters { get; init; }

@@ -18,7 +18,8 @@ internal sealed class UnlistedContent(
     public SpareGroup? FindUploads(long cidBytes)
     {
         using var snapshot = consensus.State.CreateSnapshot();
-        var parts = snapshot.Uploads.List().SelectMany(static upload => upload.Parts, static (upload, part) => (upload.Key, Part: part))
+        var parts = snapshot.Uploads.List().Where(static upload => !upload.IsReceipt)
+            .SelectMany(static upload => upload.Parts, static (upload, part) => (upload.Key, Part: part))
             .Where(each => snapshot.Find(each.Part.Cid) is { } pin && !pin.IsRemoteFor(local.Id)).ToList();
         if (parts.Count == 0)
             return null;

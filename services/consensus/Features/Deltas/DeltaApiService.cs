@@ -19,6 +19,7 @@ internal sealed class DeltaApiService(
     DeltaCommitter committer,
     UploadConfirmer confirmer,
     UploadStore uploads,
+    ResumableStore resumables,
     ContentLocator locator,
     IPeerCalls calls)
     : V1.DeltaService.DeltaServiceBase
@@ -55,8 +56,28 @@ internal sealed class DeltaApiService(
 
     public override async Task<V1.Empty> CommitPiece(V1.CommitPieceRequest request, ServerCallContext context)
     {
-        var pin = DeltaCommitter.ReadPin(request.Pin);
-        await uploads.AddPieceAsync(context.GetScope(), request.Upload, pin, request.Size, context.CancellationToken);
+        var (scope, pin, token) = (context.GetScope(), DeltaCommitter.ReadPin(request.Pin), context.CancellationToken);
+        await (request switch
+        {
+            { Terms: { } terms } => resumables.BeginAsync(scope, request.Upload, pin, request.Size, terms, token),
+            { Span: { } span } => resumables.AddPieceAsync(scope, request.Upload, pin, request.Size, span, token),
+            _ => uploads.AddPieceAsync(scope, request.Upload, pin, request.Size, token),
+        });
+        return new();
+    }
+
+    public override Task<V1.ResumableState> GetResumable(V1.GetResumableRequest request, ServerCallContext context) =>
+        resumables.GetAsync(context.GetScope(), request, context.CancellationToken);
+
+    public override async Task<V1.Empty> FinishResumable(V1.FinishResumableRequest request, ServerCallContext context)
+    {
+        await resumables.FinishAsync(context.GetScope(), request.Upload, request.Result, context.CancellationToken);
+        return new();
+    }
+
+    public override async Task<V1.Empty> DiscardResumable(V1.GetResumableRequest request, ServerCallContext context)
+    {
+        await resumables.DiscardAsync(context.GetScope(), request.Upload, context.CancellationToken);
         return new();
     }
 

@@ -17,6 +17,8 @@ internal static class DeltasRegistration
             BlockListHandler.Method, static provider => provider.GetRequiredService<BlockListHandler>().HandleAsync);
         services.AddSingleton<PieceClock>();
         services.AddSingleton<UploadStore>();
+        services.AddSingleton<PieceAvailability>();
+        services.AddSingleton<ResumableStore>();
         services.AddSingleton<ICopyProver, CopyProver>();
         services.AddSingleton<SourceHasher>();
         services.AddSingleton<UploadConfirmer>();

@@ -15,7 +15,7 @@ internal sealed class UploadApiService(UploadStore uploads, SharedCatchUp catchU
     public override async Task<ListUploadsResponse> ListUploads(ListUploadsRequest request, ServerCallContext context)
     {
         await catchUp.WaitAsync(context.CancellationToken);
-        var rest = uploads.ListReachable(context.GetScope()).Select(ToMessage)
+        var rest = uploads.ListReachable(context.GetScope()).Where(static upload => !upload.IsReceipt).Select(ToMessage)
             .Where(upload => string.CompareOrdinal(upload.Id, request.PageToken) > 0)
             .OrderBy(static upload => upload.Id, StringComparer.Ordinal).ToList();
         return new() { Uploads = { rest.Take(PageSize) }, NextPageToken = rest.Count > PageSize ? rest[PageSize - 1].Id : string.Empty };
@@ -41,7 +41,7 @@ internal sealed class UploadApiService(UploadStore uploads, SharedCatchUp catchU
     {
         Id = upload.Key.Id,
         Owner = upload.Sender.Name,
-        PieceCount = upload.Pieces.Count,
+        PieceCount = upload.ContentPieces.Count(),
         SizeBytes = upload.Bytes,
         Base = upload.Bases is [.., var last] ? last.Cid.ToString() : string.Empty,
         UpdateTime = upload.Parts.Max(static part => part.Id.Created.ToDateTimeOffset()).ToTimestamp(),

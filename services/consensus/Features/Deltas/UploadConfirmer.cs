@@ -20,16 +20,20 @@ internal sealed class UploadConfirmer(
         {
             Receivers = [.. request.Receivers.Select(IdentifierMapper.ToPeerId).Except(draining)],
         };
-        var pieces = uploads.Find(scope, request.Upload, root).Pieces.Select(static piece => piece.Cid.ToByteString());
+        var pieces = uploads.Find(scope, request.Upload, root).ContentPieces.Select(static piece => piece.Cid.ToByteString());
         var hashed = request.Run is null ? null : new V1.RunSources { Run = request.Run, Base = request.Base, Pieces = { pieces } };
         var proof = new UploadProof(root, rule, census, prover, timeProvider) { Sources = hashed, Draining = draining };
         var error = await proof.WaitAsync(cancellationToken);
 
         var upload = uploads.Find(scope, request.Upload, root);
-        await uploads.RemoveAsync(scope, error is null ? upload : upload with { Pieces = [] }, cancellationToken);
+
+        // A resumable upload may still have to change its folder. Its head stays, and names the root in place of the pieces.
+        if (error is null && upload.Head is { } head)
+            await uploads.NoteAsync(scope, head, ResumableNotes.WriteRoot(root), cancellationToken);
+        await uploads.RemoveAsync(scope, upload with { Pieces = error is null ? [.. upload.ContentPieces] : [] }, cancellationToken);
         if (error is null)
             return;
-        var sources = upload.Pieces.Select(static piece => piece.Cid).Append(request.Base.ToOptionalCid());
+        var sources = upload.ContentPieces.Select(static piece => piece.Cid).Append(request.Base.ToOptionalCid());
         await StartChecksAsync(sources.Where(source => source.IsDefined && source != root), cancellationToken);
         throw error;
     }

@@ -1,4 +1,5 @@
 using Cluster.Consensus.Pinning;
+using Cluster.Contracts;
 using Cluster.Hosting.Workers;
 using Cluster.Model.PinningService;
 using Cluster.Pinset;
@@ -7,7 +8,7 @@ namespace Cluster.Consensus.Deltas;
 
 /// <summary>
 /// Removes the pieces of abandoned uploads when the time of a majority has passed their expiry. It also removes those of a user who was
-/// removed through a peer that had not heard of them.
+/// removed through a peer that had not heard of them, and the heads of resumable uploads that have been finished for a day.
 /// </summary>
 internal sealed class UploadExpirer(PinStore state, UploadStore uploads, PieceClock clock, RemovalGate gate, TimeProvider timeProvider)
     : IWorker
@@ -15,6 +16,7 @@ internal sealed class UploadExpirer(PinStore state, UploadStore uploads, PieceCl
     private const int PageSize = 256;
 
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan ReceiptTtl = TimeSpan.FromDays(1);
 
     public string Name => "piece-expiry";
 
@@ -34,8 +36,9 @@ internal sealed class UploadExpirer(PinStore state, UploadStore uploads, PieceCl
     {
         using var snapshot = state.CreateSnapshot();
         var access = state.Access.Current;
-        var ended = snapshot.Uploads.List().SelectMany(upload =>
-            upload.Pieces.Where(piece => (upload.IsOrphan(piece, access) && mayEndAsOrphan(piece)) || clock.HasExpired(piece, now)));
+        var ended = snapshot.Uploads.List().SelectMany(upload => upload.Pieces.Where(piece =>
+            (upload.IsOrphan(piece, access) && mayEndAsOrphan(piece)) || clock.HasExpired(piece, now)
+            || ResumableNotes.ReadResult(piece)?.Finished.ToDateTimeOffset() < now - ReceiptTtl));
         return [.. ended.Take(PageSize)];
     }
 }

@@ -17,19 +17,23 @@ internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinP
     private const string PinName = "piece of an unfinished upload";
 
     /// <summary>A piece must outlast the pinning of the root that relies on it.</summary>
-    private static readonly TimeSpan MinRemainingLife = TimeSpan.FromHours(6);
+    public static readonly TimeSpan MinRemainingLife = TimeSpan.FromHours(6);
 
     /// <summary>Returns the key of an upload of the caller. The name is empty for an upload without pieces.</summary>
     public static UploadKey GetKey(PinScope scope, string upload) =>
         upload.Length <= MaxKeyLength ? UploadKey.Create(GetSender(scope), upload) : throw CreateKeyError();
 
     /// <summary>Lists the pieces of one upload that a root may rely on, the oldest first.</summary>
-    public List<PinningRequest> ListUsablePieces(StateSnapshot snapshot, PinScope scope, string upload)
+    public List<PinningRequest> ListUsablePieces(StateSnapshot snapshot, PinScope scope, string upload) =>
+        [.. GetUsable(snapshot, scope, upload).ContentPieces];
+
+    /// <summary>Returns an upload of the caller without the pieces that have ended or are about to.</summary>
+    public UnfinishedUpload GetUsable(StateSnapshot snapshot, PinScope scope, string upload)
     {
         var found = snapshot.Uploads.Get(GetSender(scope), GetKey(scope, upload));
         var (access, now) = (consensus.State.Access.Current, timeProvider.GetUtcNow());
         var lasting = found.Pieces.Where(piece => !found.IsOrphan(piece, access) && !clock.HasExpired(piece, now, MinRemainingLife));
-        return [.. lasting.Where(piece => snapshot.Find(piece.HeldCid) is not null)];
+        return found with { Pieces = [.. lasting.Where(piece => snapshot.Find(piece.HeldCid) is not null)] };
     }
 
     /// <summary>Returns an upload of the caller whose root is committed.</summary>
@@ -42,9 +46,17 @@ internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinP
     /// <summary>Lists the uploads that a caller reaches: a user's own, or all for an administrator.</summary>
     public List<UnfinishedUpload> ListReachable(PinScope scope) => List(scope.Owner is null ? null : GetSender(scope));
 
+    /// <summary>Lists the uploads that the caller has sent itself.</summary>
+    public List<UnfinishedUpload> ListOwn(PinScope scope) => List(GetSender(scope));
+
     /// <summary>Adds a piece. Of the options of its upload it gets only the factors.</summary>
     /// <exception cref="ClusterException">It does not fit the sender's limits, or could not be listed later.</exception>
-    public async Task AddPieceAsync(PinScope scope, string upload, Pin uploaded, long size, CancellationToken cancellationToken)
+    public Task AddPieceAsync(PinScope scope, string upload, Pin uploaded, long size, CancellationToken cancellationToken) =>
+        AddPieceAsync(scope, upload, uploaded, size, Metadata.Empty, cancellationToken);
+
+    /// <summary>Adds a piece whose record has further metadata.</summary>
+    public async Task AddPieceAsync(
+        PinScope scope, string upload, Pin uploaded, long size, Metadata notes, CancellationToken cancellationToken)
     {
         var parent = upload.Length > 0 ? GetKey(scope, upload).Cid : throw CreateKeyError();
         var sender = GetSender(scope);
@@ -64,12 +76,13 @@ internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinP
         var ruled = planner.CheckUpload(uploaded with { Options = planner.ConfineBase(uploaded.Options, scope.Owner) });
         if (ruled.Options.Replication != uploaded.Options.Replication)
             uploaded = uploaded with { Options = uploaded.Options with { Replication = new(1, uploaded.Allocations.Count) } };
+        var mark = UnfinishedUpload.CreatePieceMetadata(size, date, consensus.State.Access.Current.Users.GetValueOrDefault(sender.Name));
         var piece = new PinningRequest
         {
             Id = pins.Requests.CreateId(),
             Cid = uploaded.Cid,
             Name = PinName,
-            Meta = UnfinishedUpload.CreatePieceMetadata(size, date, consensus.State.Access.Current.Users.GetValueOrDefault(sender.Name)),
+            Meta = Metadata.From([.. mark, .. notes]),
             Replication = uploaded.Options.Replication.WithDefaults(planner.DefaultReplication),
             Parent = parent,
         };
@@ -80,15 +93,23 @@ internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinP
         await pins.WriteAsync(scope, write, cancellationToken);
     }
 
+    /// <summary>Sets one entry in the metadata of a piece of the caller, which changes no charge.</summary>
+    public async Task NoteAsync(
+        PinScope scope, PinningRequest piece, KeyValuePair<string, string> note, CancellationToken cancellationToken)
+    {
+        var noted = piece with { Meta = Metadata.From([.. piece.Meta.Where(entry => entry.Key != note.Key), note]) };
+        await pins.WriteAsync(scope.ForCheckedRecord(), piece.Cid, [StateOperation.Put(noted.ToPin())], cancellationToken);
+    }
+
     /// <summary>Removes one upload of the caller, or all of them for an empty name, and returns their pieces.</summary>
     public async Task<List<PinningRequest>> DiscardAsync(PinScope scope, string upload, CancellationToken cancellationToken)
     {
         planner.ThrowIfFollower();
         var key = GetKey(scope, upload);
-        var discarded = List(GetSender(scope)).FindAll(each => upload.Length == 0 || each.Key == key);
+        var discarded = ListOwn(scope).FindAll(each => upload.Length == 0 || each.Key == key);
         foreach (var each in discarded)
             await RemoveAsync(scope, each, cancellationToken);
-        return [.. discarded.SelectMany(static each => each.Pieces)];
+        return [.. discarded.SelectMany(static each => each.ContentPieces)];
     }
 
     /// <summary>Removes the parts of an upload. A caller has asked for that, so it needs no majority.</summary>

@@ -15,20 +15,28 @@ namespace Cluster.Consensus.Links;
 /// </summary>
 public sealed class UrlSigner(PrivateKey identity, ReadOnlyMemory<byte> clusterSecret, Func<PeerId, bool> isTrusted)
 {
-    // These prefixes keep the two kinds apart from each other, and from the signatures that libp2p makes with the same identity.
+    // These prefixes keep the kinds apart from each other, and from the signatures that libp2p makes with the same identity.
     private static ReadOnlySpan<byte> UploadPurpose => "cluster-micro upload:"u8;
+
+    // An older peer would skip the fields that confine such a URL, so it must not accept the signature.
+    private static ReadOnlySpan<byte> ResumablePurpose => "cluster-micro resumable upload:"u8;
 
     private static ReadOnlySpan<byte> LinkPurpose => "cluster-micro link:"u8;
 
-    public SignedUpload Sign(UploadTerms terms, ApiKey key) => Sign(UploadPurpose, terms.ToByteString(), key);
+    public SignedUpload Sign(UploadTerms terms, ApiKey key) =>
+        Sign(terms is { Upload: "", File.IsEmpty: true } ? UploadPurpose : ResumablePurpose, terms.ToByteString(), key);
 
     public SignedUpload Sign(LinkTerms terms, ApiKey key) => Sign(LinkPurpose, LinkCipher.Encrypt(terms, key), key);
 
     /// <summary>Returns null unless a trusted peer has signed the upload for one of these keys and it has not expired.</summary>
     public VerifiedUpload? Verify(SignedUpload upload, IEnumerable<ApiKey> keys, DateTimeOffset now)
     {
-        if (keys.FirstOrDefault(each => each.Id == upload.KeyId) is not { } key || !IsSigned(UploadPurpose, upload, key))
+        if (keys.FirstOrDefault(each => each.Id == upload.KeyId) is not { } key
+            || !(IsSigned(UploadPurpose, upload, key) || IsSigned(ResumablePurpose, upload, key)))
+        {
             return null;
+        }
+
         var terms = UploadTerms.Parser.ParseFrom(upload.Terms);
         return now < terms.Expires?.ToDateTimeOffset() ? new VerifiedUpload { Terms = terms, KeyHash = key.Hash } : null;
     }

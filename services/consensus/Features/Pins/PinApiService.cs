@@ -19,7 +19,7 @@ namespace Cluster.Consensus.Pins;
 /// </summary>
 internal sealed class PinApiService(
     PinOperations operations, PinWritePlanner planner, PinBatchRunner batches, PinEditor editor, PinQueries queries, GlobalStatus statuses,
-    ApiSteps steps) : PinService.PinServiceBase
+    PinSizeReader sizes, ApiSteps steps) : PinService.PinServiceBase
 {
     public override async Task<Pin> CreatePin(CreatePinRequest request, ServerCallContext context)
     {
@@ -34,6 +34,7 @@ internal sealed class PinApiService(
         var page = await queries.SearchAsync(context.GetScope(), query, context.CancellationToken);
         var pin = page.Pins is [var found] ? ApiPinMapper.ToApi(found) : throw ServiceErrors.NotPinned();
         pin.Status = await GetStatusAsync(pin.Cid, context);
+        pin.SizeBytes = pin.Status.SizeBytes;
         return pin;
     }
 
@@ -71,6 +72,7 @@ internal sealed class PinApiService(
         var showsOthers = request.Owner.Length > 0 && context.GetScope().Owner is null;
         foreach (var pin in response.Pins)
             (pin.Owner, pin.Editable) = (request.Owner, pin.Editable && !showsOthers);
+        await sizes.FillAsync(response.Pins, context.GetScope().Owner ?? request.Owner, context.CancellationToken);
         if (page.HasSiteContentCount)
             response.SiteContentCount = page.SiteContentCount;
         if (page.HasOldVersionCount)

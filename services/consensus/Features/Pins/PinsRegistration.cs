@@ -9,6 +9,7 @@ internal static class PinsRegistration
     {
         services.AddSingleton<PinWritePlanner>();
         services.AddSingleton<PinBatchRunner>();
+        services.AddSingleton<PinSizeReader>();
         services.AddGrpcService<PinApiService>();
     }
 }

@@ -34,6 +34,9 @@ internal sealed class DeltaDagService : PartialDagService
 
     public override async ValueTask FinishAsync(CancellationToken cancellationToken)
     {
+        // The peers are chosen with the first block, and a file of one leaf has none besides its piece.
+        if (!HasBegun)
+            await WriteAsync(new(CidPrefix.V1.Sum(Multicodec.Raw, []), default, 0), cancellationToken);
         var pin = CreatePin(Roots[0], Parameters.Options, PinType.Data, Model.PinDepth.Recursive, default, Allocations);
         var request = new CommitDeltaRequest { Upload = Parameters.UploadKey, Pin = pin, Size = ReceivedBytes, Run = Parameters.Run };
         _completeness.Require(Roots[0]);

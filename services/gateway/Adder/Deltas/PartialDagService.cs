@@ -1,6 +1,7 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
+using Google.Protobuf;
 using Ipld;
 using Microsoft.Extensions.Logging;
 
@@ -12,10 +13,16 @@ internal abstract class PartialDagService(ServiceClients peer, AddParameters par
 {
     private BlockStreamer? _destinations;
 
+    /// <summary>The peers to choose if the upload has no piece and no base yet.</summary>
+    public IEnumerable<ByteString> FirstPeers { get; init; } = [];
+
     /// <summary>The base and the pieces, once the first block has arrived.</summary>
     protected DeltaPlan Plan { get; private set; } = new();
 
-    /// <summary>The streams to the peers. The importer rejects a CAR file without blocks, so they are open at its end.</summary>
+    /// <summary>Whether the first block has arrived.</summary>
+    protected bool HasBegun => _destinations is not null;
+
+    /// <summary>The streams to the peers, which open with the first block.</summary>
     protected BlockStreamer Destinations => _destinations ?? throw new InvalidOperationException("no block has arrived");
 
     protected long ReceivedBytes { get; private set; }
@@ -33,10 +40,10 @@ internal abstract class PartialDagService(ServiceClients peer, AddParameters par
         {
             var request = new PlanDeltaRequest { Base = Parameters.Base.ToByteString(), Upload = Parameters.UploadKey };
             request.Run = Parameters.Run;
-            if (Parameters.Delta == DeltaPart.Root)
-                request.Root = Roots[0].ToByteString();
+            if (Parameters.Delta == DeltaPart.Root && Roots is [var root, ..])
+                request.Root = root.ToByteString();
             Plan = await Sources.PlanAsync(request, cancellationToken);
-            PreferredPeers = Plan.PreferredPeers;
+            PreferredPeers = Plan.PreferredPeers.Count > 0 ? Plan.PreferredPeers : FirstPeers;
 
             // The caller has not shown yet that it has the root, so whether others keep that must make no difference.
             _destinations = await AllocateAsync(default, cancellationToken);

@@ -99,6 +99,8 @@ internal sealed class AddRequestReader(IAsyncStreamReader<AddRequest> requests) 
 
     private void Take(AddRequest request)
     {
+        if (request is not { Upload: "", Offset: 0 })
+            throw ApiStatus.InvalidArgument("offset", "it needs the ID from CreateResumableUpload, in the first message");
         if (request.Path.Length > 0)
             _nextEntry = request;
         else

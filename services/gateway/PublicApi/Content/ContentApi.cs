@@ -22,6 +22,9 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
 
     private readonly ContentReader _reader = new(peer);
 
+    /// <summary>The resumable uploads, which the peer shares with tus so that the requests of both take turns.</summary>
+    public ResumableUploads Resumables { get => field ??= new(peer, new(peer, logger), logger, CancellationToken.None); init; }
+
     public ApiService Service => new(ContentService.Descriptor, binder => ContentService.BindService(binder, this));
 
     public override async Task<AddResponse> Add(IAsyncStreamReader<AddRequest> requestStream, ServerCallContext context)
@@ -31,15 +34,15 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
         await context.GetRequest().BeginUploadAsync();
         if (!await requestStream.MoveNext(cancellationToken))
             throw ApiStatus.InvalidArgument("path", "there is nothing to add");
-        var options = requestStream.Current.Options ?? new();
-        var roots = await ImportAsync(requestStream, options, context.GetRequest(), cancellationToken);
-        if (options.Wait is { } wait)
+        if (requestStream.Current is { Upload.Length: > 0 } first)
         {
-            var statuses = await new PinStatusReader(peer).ReadAsync(roots.Select(root => root.Cid), wait, cancellationToken);
-            if (statuses.Values.Select(status => PinStatusReader.GetError(status, wait)).FirstOrDefault(e => e is not null) is { } error)
-                throw error;
+            var body = new UploadBody(first.Offset, Length: 0, ResumedAddReader.ReadAsync(requestStream, cancellationToken));
+            return new() { Upload = await Resumables.AppendAsync(context.GetRequest(), first.Upload, body, cancellationToken) };
         }
 
+        var options = requestStream.Current.Options ?? new();
+        var roots = await ImportAsync(requestStream, options, context.GetRequest(), cancellationToken);
+        await WaitForCopiesAsync(peer, roots.Select(root => root.Cid), options.Wait, cancellationToken);
         return new AddResponse { Roots = { roots } };
     }
 
@@ -99,7 +102,20 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
         await new KnownBlockWriter(new(peer, logger)).WriteAsync(request, responseStream, context.CancellationToken);
     }
 
-    private static AddParameters ToParameters(AddOptions options)
+    /// <summary>Waits for the copies that an add has asked for beyond the minimum.</summary>
+    internal static async Task WaitForCopiesAsync(
+        ServiceClients peer, IEnumerable<string> roots, PinWait? wait, CancellationToken cancellationToken)
+    {
+        if (wait is null)
+            return;
+        var statuses = await new PinStatusReader(peer).ReadAsync(roots, wait, cancellationToken);
+        if (statuses.Values.Select(status => PinStatusReader.GetError(status, wait)).FirstOrDefault(e => e is not null) is { } error)
+            throw error;
+    }
+
+    internal static string ToPinName(string path) => string.Concat(path.EnumerateRunes().Take(MaxPathNameLength));
+
+    internal static AddParameters ToParameters(AddOptions options)
     {
         if (options.Pin is { Direct: true })
             throw ApiStatus.InvalidArgument("options.pin.direct", "added content is pinned whole");
@@ -140,7 +156,7 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
             {
                 // Entries with the same content are one pin, which gets the first name.
                 foreach (var (root, entry) in session.Roots.Zip(output.Last.Values))
-                    session.Names.TryAdd(root, string.Concat(entry.Name.EnumerateRunes().Take(MaxPathNameLength)));
+                    session.Names.TryAdd(root, ToPinName(entry.Name));
             }
 
             limit?.ThrowIfExceeded(session.Roots.Distinct().Count(), session.Names.Values.Sum(Encoding.UTF8.GetByteCount));

@@ -1,4 +1,3 @@
-using System.Buffers.Text;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Access;
@@ -14,16 +13,22 @@ using UploadTerms = Cluster.Contracts.V1.UploadTerms;
 namespace Cluster.Gateway.PublicApi.Uploads;
 
 /// <summary>The handlers of <see cref="UploadService"/>.</summary>
-internal sealed class UploadApi(ServiceClients peer, KeyRing keys) : UploadService.UploadServiceBase
+internal sealed class UploadApi(ServiceClients peer, KeyRing keys, ResumableUploads resumables) : UploadService.UploadServiceBase
 {
     // The options travel in the URL, and the head of a request may have 8 KiB.
     private const int MaxOptionsBytes = 2048;
     private const int DefaultTtlSeconds = 600;
     private const int MaxTtlSeconds = 3600;
 
+    private readonly SignedUrls _urls = new(peer, keys);
+
     public ApiService Service => new(UploadService.Descriptor, binder => UploadService.BindService(binder, this))
     {
-        CreateRoutes = methods => new UploadEndpoint(peer, keys, methods.Single(IsAdd)).Routes,
+        CreateRoutes = methods =>
+        {
+            var tus = new TusEndpoint(peer, resumables, _urls);
+            return [.. new UploadEndpoint(peer, _urls, tus, methods.Single(IsAdd)).Routes, .. tus.Routes];
+        },
     };
 
     public override async Task<UploadUrl> CreateUploadUrl(CreateUploadUrlRequest request, ServerCallContext context)
@@ -33,16 +38,23 @@ internal sealed class UploadApi(ServiceClients peer, KeyRing keys) : UploadServi
             throw ApiStatus.InvalidArgument("max_bytes", "set the most bytes that an upload may have");
         if (ttl is < 1 or > MaxTtlSeconds)
             throw ApiStatus.InvalidArgument("ttl", $"expected 1 to {MaxTtlSeconds} seconds");
-        if (options.CalculateSize() > MaxOptionsBytes)
+        if (options.CalculateSize() + (request.File?.CalculateSize() ?? 0) > MaxOptionsBytes)
             throw ApiStatus.InvalidArgument("options", $"they may have {MaxOptionsBytes} bytes; add larger metadata with UpdatePin");
         ApiLimits.ValidateWait(options.Wait, ApiPinMapper.ToMessage(options.Pin));
+        ResumableFile.Validate(request.File, request.Options);
 
         var expires = DateTimeOffset.FromUnixTimeSeconds(peer.Time.GetUtcNow().ToUnixTimeSeconds() + ttl);
         var terms = new UploadTerms { Expires = expires.ToMessage(), MaxBytes = request.MaxBytes, Options = options.ToByteString() };
-        var signed = await peer.SendAsync(peer.Signing.SignUploadAsync, terms, context.CancellationToken);
-        var path = $"{UploadEndpoint.Path}?{UploadEndpoint.SecretParameter}={Base64Url.EncodeToString(signed.ToByteArray())}";
+        terms.File = request.File?.ToByteString() ?? ByteString.Empty;
+        var path = UploadEndpoint.Path + await _urls.SignAsync(terms, context.CancellationToken);
         return new UploadUrl { Url = GetOrigin(context.GetRequest()) + path, Path = path, ExpireTime = expires.ToTimestamp() };
     }
+
+    public override Task<ResumableUpload> CreateResumableUpload(CreateResumableUploadRequest request, ServerCallContext context) =>
+        resumables.CreateAsync(context.GetRequest(), request, tusMetadata: "", context.CancellationToken);
+
+    public override async Task<ResumableUpload> GetResumableUpload(GetResumableUploadRequest request, ServerCallContext context) =>
+        (await resumables.GetAsync(request.Id, context.CancellationToken)).Upload;
 
     public override Task<UploadProgress> GetUploadProgress(GetUploadProgressRequest request, ServerCallContext context) =>
         new UploadProgressReader(peer).ReadAsync(request.Id, context.CancellationToken);

@@ -6,13 +6,12 @@ using Cluster.Gateway.Adder;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
 using Google.Protobuf;
-using Grpc.Core;
 using AddOptions = Cluster.Contracts.Api.V1.AddOptions;
 
 namespace Cluster.Gateway.PublicApi.Uploads;
 
 /// <summary>Serves signed upload URLs. A valid one stands for its key, and the body becomes a call of <c>Add</c> by that key.</summary>
-internal sealed class UploadEndpoint(ServiceClients peer, KeyRing keys, ApiMethod add)
+internal sealed class UploadEndpoint(ServiceClients peer, SignedUrls urls, TusEndpoint tus, ApiMethod add)
 {
     public const string Path = ApiJson.PathPrefix + "upload";
 
@@ -23,7 +22,7 @@ internal sealed class UploadEndpoint(ServiceClients peer, KeyRing keys, ApiMetho
     [
         new("POST", Path, Permission.Public, UploadAsync) { AllowsAnyOrigin = true },
         new("PUT", Path, Permission.Public, UploadAsync) { AllowsAnyOrigin = true },
-        new("OPTIONS", Path, Permission.Public, SendPreflightAsync) { AllowsAnyOrigin = true },
+        new("OPTIONS", Path, Permission.Public, TusEndpoint.SendOptionsAsync) { AllowsAnyOrigin = true },
     ];
 
     /// <summary>Returns null for a text that is no signed upload.</summary>
@@ -39,60 +38,26 @@ internal sealed class UploadEndpoint(ServiceClients peer, KeyRing keys, ApiMetho
         }
     }
 
-    private static ValueTask SendPreflightAsync(RequestContext context)
-    {
-        var headers = context.ResponseHeaders;
-        headers.AccessControlAllowOrigin = "*";
-        headers.AccessControlAllowMethods = "POST, PUT";
-        headers.AccessControlAllowHeaders = "*";
-        headers.AccessControlMaxAge = "3600";
-        context.SendEmpty(204, json: false);
-        return ValueTask.CompletedTask;
-    }
+    private ValueTask UploadAsync(RequestContext context) => TusEndpoint.IsTus(context) && context.Method == "POST"
+        ? tus.CreateSignedAsync(context)
+        : urls.RunAsync(context, upload: "", terms => AddAsync(context, terms));
 
-    private async ValueTask UploadAsync(RequestContext context)
+    private async ValueTask AddAsync(RequestContext context, UploadTerms terms)
     {
-        // The page must be able to read errors too. No cookie or password of the browser counts here.
-        context.ResponseHeaders.AccessControlAllowOrigin = "*";
-        context.ResponseHeaders.AccessControlExposeHeaders = "Retry-After";
-        if (!await keys.WaitUntilKnownAsync(context.Aborted))
-            throw new LimitException(503, "this peer does not know the keys yet: try again later");
-        if (await VerifyAsync(context) is not { } upload || keys.FindByHash(upload.KeyHash) is not { } grant)
+        if (!terms.File.IsEmpty)
         {
-            await context.SendErrorAsync(401, "unauthorized: the upload URL is damaged or expired, or its key is gone. Get a new one");
+            await context.SendErrorAsync(400, "this URL puts a file into a folder, which only a tus client can do");
             return;
         }
-
-        if (AccessGate.Admit(context, grant, add.Permission) is { } denial)
-        {
-            await context.SendErrorAsync(denial.Status, denial.Message);
-            return;
-        }
-
-        await context.WaitForRateAsync();
 
         // A visitor who knows the bytes of a pin must not be able to erase its labels, nor find out unasked that it exists.
-        var options = AddOptions.Parser.ParseFrom(upload.Terms.Options);
+        var options = AddOptions.Parser.ParseFrom(terms.Options);
         context.Features.Set(new Visitor(SeesExistingPins: options.Merge));
         options.Merge = true;
 
         // The body shows only the content of the files. Their names are counted where they have become blocks.
-        context.Features.Set(new StoredBytesLimit(upload.Terms.MaxBytes, options.Pin?.CalculateSize() ?? 0));
-        using var body = new UploadBodyReader(context, options, upload.Terms.MaxBytes);
+        context.Features.Set(new StoredBytesLimit(terms.MaxBytes, options.Pin?.CalculateSize() ?? 0));
+        using var body = new UploadBodyReader(context, options, terms.MaxBytes);
         await JsonRoutes.InvokeAsync(context, add, body, bytesField: "", peer.Time);
-    }
-
-    private async Task<VerifiedUpload?> VerifyAsync(RequestContext context)
-    {
-        if (ParseSecret(context.Query.Get(SecretParameter)) is not { } signed)
-            return null;
-        try
-        {
-            return await peer.SendAsync(peer.Signing.VerifyUploadAsync, signed, context.Aborted);
-        }
-        catch (RpcException error) when (error.StatusCode == StatusCode.Unauthenticated)
-        {
-            return null;
-        }
     }
 }

@@ -1,0 +1,72 @@
+using System.Text;
+using System.Text.Unicode;
+using Cluster.Contracts.Api.V1;
+using Cluster.Hosting.PublicApi;
+using Grpc.Core;
+
+namespace Cluster.Gateway.PublicApi.Uploads;
+
+/// <summary>The header <c>Upload-Metadata</c> of tus: pairs of a key and a value in base64, with commas between them.</summary>
+internal sealed class TusMetadata
+{
+    private const string Header = "Upload-Metadata";
+
+    private readonly Dictionary<string, byte[]> _values = [];
+
+    /// <summary>The name of the file. Some clients send it as <c>name</c>.</summary>
+    public string Filename => GetText(_values.ContainsKey("filename") ? "filename" : "name");
+
+    /// <exception cref="RpcException">The header is malformed.</exception>
+    public static TusMetadata Parse(string header)
+    {
+        if (header.AsSpan().ContainsAnyExceptInRange(' ', '~'))
+            throw CreateError();
+        var metadata = new TusMetadata();
+        foreach (var pair in header.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
+        {
+            var (parts, value) = (pair.Split(' ', 2), new byte[pair.Length]);
+            if (!Convert.TryFromBase64String(parts.ElementAtOrDefault(1) ?? "", value, out var length)
+                || !metadata._values.TryAdd(parts[0], value[..length]))
+            {
+                throw CreateError();
+            }
+        }
+
+        return metadata;
+    }
+
+    /// <summary>Returns the upload that a caller with credentials asks for. Keys of other meanings are the client's own.</summary>
+    /// <exception cref="RpcException">A value is invalid.</exception>
+    public CreateResumableUploadRequest ToRequest()
+    {
+        var request = new CreateResumableUploadRequest { Filename = Filename, Options = ParseOptions() };
+        if (_values.ContainsKey("folder"))
+        {
+            var path = _values.ContainsKey("path") ? GetText("path") : Filename;
+            request.File = new() { Folder = GetText("folder"), Path = path, Message = GetText("message"), Format = ParseFormat() };
+            return request;
+        }
+
+        // A client that gives no options must not erase the labels of a pin that has the same content.
+        request.Options ??= new() { Merge = true };
+        request.Options.NameFromPath = true;
+        return request;
+    }
+
+    private static RpcException CreateError() =>
+        ApiStatus.InvalidArgument(Header, "expected distinct keys, each with a space and a value in base64, separated by commas");
+
+    private AddOptions? ParseOptions() => _values.TryGetValue("options", out var json)
+        ? ((AddRequest)JsonRequestParser.ParseBody(AddRequest.Descriptor, "options", json)).Options
+        : null;
+
+    private FolderFormat? ParseFormat() => _values.TryGetValue("format", out var json)
+        ? ((FolderFile)JsonRequestParser.ParseBody(FolderFile.Descriptor, "format", json)).Format
+        : null;
+
+    private string GetText(string key)
+    {
+        var value = _values.GetValueOrDefault(key, []);
+        return Utf8.IsValid(value) ? Encoding.UTF8.GetString(value) : throw ApiStatus.InvalidArgument(Header, $"{key} must be UTF-8");
+    }
+}
