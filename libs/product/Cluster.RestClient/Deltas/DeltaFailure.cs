@@ -49,6 +49,6 @@ internal static class DeltaFailure
 
     private static bool IsTransient(ClusterApiException error) =>
         Outage.Explains(error)
-        || error is { Failure: RequestFailure.None } and ({ Cause: ErrorCause.Unspecified, Error.Code: 500 }
+        || error is { Failure: RequestFailure.None } and ({ Cause: ErrorCause.Unspecified or ErrorCause.NoMajority, Error.Code: 500 }
             or { Cause: ErrorCause.UploadTruncated });
 }
