@@ -160,8 +160,8 @@ internal sealed class ResumableFile(ServiceClients peer, FolderApi folders, stri
         var plan = await peer.SendAsync(new OverviewService.OverviewServiceClient(peer.Consensus).PlanPinAsync, query, cancellationToken);
         if (plan.OnlyIfRepeated)
         {
-            var text = $"{Denials.QuotaExceeded}{user} has no room for another pin of {SizeText.Format(request.SizeBytes)}: remove pins "
-                + "or unfinished uploads ('uploads ls'), or ask an administrator for more";
+            var text = $"{Denials.QuotaExceeded}{user} may not store another pin of {SizeText.Format(request.SizeBytes)}: remove pins "
+                + "or unfinished uploads, or ask an administrator for more";
             throw new Status(StatusCode.PermissionDenied, text).ToException(ErrorCause.QuotaExceeded);
         }
     }
