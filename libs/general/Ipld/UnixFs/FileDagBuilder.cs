@@ -95,7 +95,9 @@ internal sealed class FileDagBuilder(CidPrefix prefix, bool rawLeaves, DagShape 
     {
         if (!_hasPiece)
         {
-            _hasPiece = await (StoredLeaves?.MoveNextAsync() ?? chunker.MoveNextAsync(cancellationToken)).ConfigureAwait(false);
+            _hasPiece = StoredLeaves is { } stored
+                ? await stored.MoveNextAsync().ConfigureAwait(false)
+                : await chunker.MoveNextAsync(cancellationToken).ConfigureAwait(false);
         }
 
         return !_hasPiece;

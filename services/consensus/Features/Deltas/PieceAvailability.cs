@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Cluster.Consensus.Census;
-using Cluster.Contracts;
 using Ipld;
 using Libp2p;
 
