@@ -50,6 +50,28 @@ public sealed class DirectoryListerTests : IBlockSink, IImportOutput
     }
 
     [Fact]
+    public async Task Pages_in_the_natural_order_skip_no_number_and_no_name_with_the_same_key()
+    {
+        string[] files =
+            [.. Enumerable.Range(1, 700).SelectMany(i => new[] { $"{new string('S', 200)}{i}", $"{new string('s', 200)}{i}" })];
+        var root = await ImportAsync(files);
+        var query = new ListingQuery { Sorted = true, NaturalOrder = true, Limit = 101 };
+
+        List<string> paged = [];
+        do
+        {
+            var page = await ListAsync(root, query);
+            paged.AddRange(page.Select(GetPath));
+            query.After.Clear();
+            query.After.Add(page.SelectMany(entry => entry.Position));
+        }
+        while (query.After.Count > 0);
+
+        Assert.Equal(UnixFsType.HamtShard, root.Fields.Type);
+        Assert.Equal(files, paged);
+    }
+
+    [Fact]
     public async Task A_search_reads_many_small_directories_together_and_skips_known_leaves()
     {
         var root = await ImportAsync(Enumerable.Range(0, 3000).Select(i => $"d{i / 3:D4}/f{i}"));

@@ -19,6 +19,14 @@ public sealed class SimilarNamesTests
     }
 
     [Fact]
+    public void The_natural_order_ignores_case_and_accents_and_compares_numbers_by_value()
+    {
+        string[] names = ["0", "9", "010", "a", "\u00c4b", "scan-2", "Scan-10", "scan-10 b2", "scan-10 b11", $"scan-{new string('9', 30)}"];
+
+        Assert.Equal(names, Enumerable.Reverse(names).OrderBy(SimilarNames.GetNaturalKey, StringComparer.Ordinal));
+    }
+
+    [Fact]
     public void The_sort_keys_that_databases_store_stay_the_same()
     {
         var letters = string.Concat(Enumerable.Range(0, 0x10000).Select(static code => (char)code).Where(static c => !char.IsSurrogate(c)));
