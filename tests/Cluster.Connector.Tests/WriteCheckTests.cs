@@ -68,7 +68,7 @@ public sealed class WriteCheckTests
         var layers = typeof(RoomGuard).Assembly.GetTypes().Where(type => type.IsClass && type.IsAssignableTo(typeof(IKuboRepository)));
         Assert.NotEmpty(layers);
         Assert.All(layers, layer => Assert.All(
-            layer.GetInterfaceMap(typeof(IKuboRepository)).TargetMethods, method => Assert.Equal(layer, method.DeclaringType)));
+            layer.GetInterfaceMap(typeof(IKuboRepository)).TargetMethods, method => Assert.False(method.DeclaringType!.IsInterface)));
     }
 
     private async Task<(ulong Room, string? Error)> MeasureAsync()

@@ -18,42 +18,22 @@ namespace Cluster.Connector.Resuming;
 /// <param name="logger">The log.</param>
 internal sealed class PinResumer(
     IKuboRepository kubo, IResumingKubo own, LongFetches fetches, UploadRecords uploads, Deleter deleter, TimeProvider timeProvider,
-    ILogger logger) : IKuboRepository
+    ILogger logger) : PinDecorator(kubo)
 {
     /// <summary>The progress from which a pin is continued. A hard disk reads this many blocks in a minute.</summary>
     public long MinBlocks { get; init; } = 5000;
 
     /// <inheritdoc/>
     /// <remarks>The pin is made by an update, which cannot give it a name.</remarks>
-    public Task<KuboPinOutcome> PinAsync(
+    public override Task<KuboPinOutcome> PinAsync(
         KuboPinRequest request, IProgress<KuboPinProgress>? progress = null, CancellationToken cancellationToken = default) =>
         request is { IsBatchOnly: false, MaxDepth: < 0, Cid.Codec: Multicodec.DagPb, Name: "" }
             ? PinOrContinueAsync(request, progress, cancellationToken)
-            : kubo.PinAsync(request, progress, cancellationToken);
+            : Kubo.PinAsync(request, progress, cancellationToken);
 
     /// <summary>Begins a search for the missing blocks of a pin that reads no known block. Returns null for an ordinary pin.</summary>
     public ArrivalWalk? TryBeginWalk(KuboPinRequest request) =>
         request.MaxDepth < 0 && fetches.Contains(request.Cid) ? new(deleter.Blocks, own.GetFileSize, request.Cid) : null;
-
-    /// <inheritdoc/>
-    public Task<RepoStat> RepoStatAsync(CancellationToken cancellationToken = default) => kubo.RepoStatAsync(cancellationToken);
-
-    /// <inheritdoc/>
-    public Task<ulong> GetStatedSizeAsync(Cid cid, bool missingOnly, CancellationToken cancellationToken = default) =>
-        kubo.GetStatedSizeAsync(cid, missingOnly, cancellationToken);
-
-    /// <inheritdoc/>
-    public Task<ulong> EstimateMissingAsync(Cid cid, ulong maxFetchedBytes, CancellationToken cancellationToken) =>
-        kubo.EstimateMissingAsync(cid, maxFetchedBytes, cancellationToken);
-
-    /// <inheritdoc/>
-    public Task TestWriteAsync(CancellationToken cancellationToken) => kubo.TestWriteAsync(cancellationToken);
-
-    /// <inheritdoc/>
-    public Task<bool> IsPinnedAsync(Cid cid, CancellationToken cancellationToken = default) => kubo.IsPinnedAsync(cid, cancellationToken);
-
-    /// <inheritdoc/>
-    public ulong? TakeImportedPin(Cid cid) => kubo.TakeImportedPin(cid);
 
     private async Task<KuboPinOutcome> PinOrContinueAsync(
         KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
@@ -61,9 +41,9 @@ internal sealed class PinResumer(
         // Without the file of the root, the earlier attempt has been collected.
         var root = request.Cid;
         var isBegun = fetches.Contains(root) && own.GetFileSize(root.Multihash) is not null
-            && !await kubo.IsPinnedAsync(root, cancellationToken);
+            && !await Kubo.IsPinnedAsync(root, cancellationToken);
         var outcome = (isBegun ? await TryContinueAsync(request, progress, cancellationToken) : null)
-            ?? await kubo.PinAsync(request, new SizeWatcher(root, MinBlocks, fetches, progress), cancellationToken);
+            ?? await Kubo.PinAsync(request, new SizeWatcher(root, MinBlocks, fetches, progress), cancellationToken);
         fetches.Remove(root);
         return outcome;
     }
@@ -93,7 +73,7 @@ internal sealed class PinResumer(
             // A collection by hand may have deleted blocks behind the first walk. It cannot do so behind this one.
             if (!await TryCompleteAsync())
                 return null;
-            outcome = await kubo.PinAsync(request with { UpdateFrom = node.Cid }, progress, cancellationToken);
+            outcome = await Kubo.PinAsync(request with { UpdateFrom = node.Cid }, progress, cancellationToken);
         }
         finally
         {

@@ -1,4 +1,3 @@
-using Ipld;
 using KuboRpc;
 
 namespace Cluster.Connector.Stalls;
@@ -9,7 +8,7 @@ namespace Cluster.Connector.Stalls;
 /// the checks of space and the pauses for garbage collection, so these also apply to the remedies. Thread-safe.
 /// </summary>
 public sealed class StallGuard(IKuboRepository kubo, IStallRemedies remedies, TimeSpan pinTimeout, TimeProvider timeProvider)
-    : IKuboRepository
+    : PinDecorator(kubo)
 {
     // Kubo reports its progress twice a second.
     private static readonly TimeSpan MinStallTime = TimeSpan.FromMilliseconds(900);
@@ -27,29 +26,9 @@ public sealed class StallGuard(IKuboRepository kubo, IStallRemedies remedies, Ti
     private bool IsLinkIdle => timeProvider.GetElapsedTime(Volatile.Read(ref _arrivalAt)) >= _reconnectDelay;
 
     /// <inheritdoc/>
-    public Task<KuboPinOutcome> PinAsync(
+    public override Task<KuboPinOutcome> PinAsync(
         KuboPinRequest request, IProgress<KuboPinProgress>? progress = null, CancellationToken cancellationToken = default) =>
-        request.IsBatchOnly ? kubo.PinAsync(request, progress, cancellationToken) : FetchAsync(request, progress, cancellationToken);
-
-    /// <inheritdoc/>
-    public Task TestWriteAsync(CancellationToken cancellationToken) => kubo.TestWriteAsync(cancellationToken);
-
-    /// <inheritdoc/>
-    public Task<RepoStat> RepoStatAsync(CancellationToken cancellationToken = default) => kubo.RepoStatAsync(cancellationToken);
-
-    /// <inheritdoc/>
-    public Task<ulong> GetStatedSizeAsync(Cid cid, bool missingOnly, CancellationToken cancellationToken = default) =>
-        kubo.GetStatedSizeAsync(cid, missingOnly, cancellationToken);
-
-    /// <inheritdoc/>
-    public Task<ulong> EstimateMissingAsync(Cid cid, ulong maxFetchedBytes, CancellationToken cancellationToken) =>
-        kubo.EstimateMissingAsync(cid, maxFetchedBytes, cancellationToken);
-
-    /// <inheritdoc/>
-    public Task<bool> IsPinnedAsync(Cid cid, CancellationToken cancellationToken = default) => kubo.IsPinnedAsync(cid, cancellationToken);
-
-    /// <inheritdoc/>
-    public ulong? TakeImportedPin(Cid cid) => kubo.TakeImportedPin(cid);
+        request.IsBatchOnly ? Kubo.PinAsync(request, progress, cancellationToken) : FetchAsync(request, progress, cancellationToken);
 
     private async Task<KuboPinOutcome> FetchAsync(
         KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
@@ -59,13 +38,13 @@ public sealed class StallGuard(IKuboRepository kubo, IStallRemedies remedies, Ti
         try
         {
             // The second request finds all supplied blocks stored, and needs no watcher, because no remedy is left.
-            outcome = await PinAndWatchAsync(request, fetch, cancellationToken) ?? await kubo.PinAsync(request, fetch, cancellationToken);
+            outcome = await PinAndWatchAsync(request, fetch, cancellationToken) ?? await Kubo.PinAsync(request, fetch, cancellationToken);
         }
         catch (KuboException error) when (error.Cause == KuboErrorCause.NoProgress)
         {
             if (!await CopyAsync(request, fetch, cancellationToken) || fetch.Help != KuboFetchHelp.BlocksSupplied)
                 throw;
-            outcome = await kubo.PinAsync(request, fetch, cancellationToken);
+            outcome = await Kubo.PinAsync(request, fetch, cancellationToken);
         }
 
         fetch.Complete();
@@ -76,7 +55,7 @@ public sealed class StallGuard(IKuboRepository kubo, IStallRemedies remedies, Ti
     private async Task<KuboPinOutcome?> PinAndWatchAsync(KuboPinRequest request, WatchedFetch fetch, CancellationToken cancellationToken)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var pinning = kubo.PinAsync(request, fetch, ended.Token);
+        var pinning = Kubo.PinAsync(request, fetch, ended.Token);
         var watching = WatchAsync(request, fetch, ended.Token);
         await Task.WhenAny(pinning, watching);
         await ended.CancelAsync();

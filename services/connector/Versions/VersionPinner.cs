@@ -18,7 +18,7 @@ namespace Cluster.Connector.Versions;
 /// <param name="timeProvider">The clock.</param>
 public sealed class VersionPinner(
     IKuboRepository kubo, Func<Cid, CancellationToken, Task<byte[]>> getBlock, TimeSpan pinTimeout, TimeProvider timeProvider)
-    : IKuboRepository
+    : PinDecorator(kubo)
 {
     /// <summary>An update fetches one block at a time, which pays only if most of the content is shared.</summary>
     private const double MinShare = 0.5;
@@ -47,37 +47,17 @@ public sealed class VersionPinner(
 
     /// <inheritdoc/>
     /// <remarks>A quota needs the bytes that only <c>pin/add</c> counts, and an update would copy the name of its source.</remarks>
-    public Task<KuboPinOutcome> PinAsync(
+    public override Task<KuboPinOutcome> PinAsync(
         KuboPinRequest request, IProgress<KuboPinProgress>? progress = null, CancellationToken cancellationToken = default) =>
         request is { IsBatchOnly: false, IsMetered: false, MaxDepth: < 0, Cid.Codec: Multicodec.DagPb, Name: "" }
             ? PinVersionAsync(request, progress, cancellationToken)
-            : kubo.PinAsync(request, progress, cancellationToken);
-
-    /// <inheritdoc/>
-    public Task<RepoStat> RepoStatAsync(CancellationToken cancellationToken = default) => kubo.RepoStatAsync(cancellationToken);
-
-    /// <inheritdoc/>
-    public Task<ulong> GetStatedSizeAsync(Cid cid, bool missingOnly, CancellationToken cancellationToken = default) =>
-        kubo.GetStatedSizeAsync(cid, missingOnly, cancellationToken);
-
-    /// <inheritdoc/>
-    public Task<ulong> EstimateMissingAsync(Cid cid, ulong maxFetchedBytes, CancellationToken cancellationToken) =>
-        kubo.EstimateMissingAsync(cid, maxFetchedBytes, cancellationToken);
-
-    /// <inheritdoc/>
-    public Task TestWriteAsync(CancellationToken cancellationToken) => kubo.TestWriteAsync(cancellationToken);
-
-    /// <inheritdoc/>
-    public Task<bool> IsPinnedAsync(Cid cid, CancellationToken cancellationToken = default) => kubo.IsPinnedAsync(cid, cancellationToken);
-
-    /// <inheritdoc/>
-    public ulong? TakeImportedPin(Cid cid) => kubo.TakeImportedPin(cid);
+            : Kubo.PinAsync(request, progress, cancellationToken);
 
     private async Task<KuboPinOutcome> PinVersionAsync(
         KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
     {
-        if (request.UpdateFrom is { } named && await kubo.IsPinnedAsync(named, cancellationToken))
-            return await kubo.PinAsync(request, progress, cancellationToken);
+        if (request.UpdateFrom is { } named && await Kubo.IsPinnedAsync(named, cancellationToken))
+            return await Kubo.PinAsync(request, progress, cancellationToken);
         var fetch = new VersionFetch(request.Cid, progress);
         long? wholeAt = null;
         try
@@ -103,7 +83,7 @@ public sealed class VersionPinner(
         if (source is null)
         {
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            var pinning = kubo.PinAsync(request, fetch, ended.Token);
+            var pinning = Kubo.PinAsync(request, fetch, ended.Token);
             if (outline is null && await Task.WhenAny(pinning, fetch.Grown) != pinning && !fetch.Last.IsBatched)
                 source = Choose(outline = await ReadOutlineAsync(request.Cid, cancellationToken), fetch);
             if (source is null)
@@ -131,8 +111,8 @@ public sealed class VersionPinner(
         // The bytes of the last report would count as the size of the copy, and an update makes no report.
         fetch.Report(new(Nodes: 2, Bytes: 0));
         if (source is not { Ended: { IsCompleted: true, Result: { } wholeAt } })
-            return Date(await kubo.PinAsync(request, fetch, cancellationToken));
-        var outcome = await kubo.PinAsync(request with { UpdateFrom = source.Root }, fetch, cancellationToken);
+            return Date(await Kubo.PinAsync(request, fetch, cancellationToken));
+        var outcome = await Kubo.PinAsync(request with { UpdateFrom = source.Root }, fetch, cancellationToken);
         lock (_lock)
         {
             // A source that was not used has been unpinned. One that was forgotten meanwhile may be damaged, and so may this pin.
