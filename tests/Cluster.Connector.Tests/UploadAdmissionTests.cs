@@ -57,6 +57,33 @@ public sealed class UploadAdmissionTests
         Assert.Equal((isRoomMade ? null : typeof(RpcException), 0), (error?.GetType(), admission.WaitingUploads));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_new_upload_waits_for_a_full_peer_unless_that_has_failed_to_free_space(bool isSmall)
+    {
+        var admission = CreateAdmission(makesRoom: true);
+        _repository.Size = 1000;
+        await _room.GetStatAsync(default);
+
+        var first = BeginAsync();
+        admission.RejectWaiting();
+        _timeProvider.Advance(Second);
+        await Assert.ThrowsAsync<RpcException>(() => first.WaitAsync(Timeout));
+        Assert.True(BeginAsync().IsCompleted);
+
+        _repository.Size = 800;
+        (await BeginAsync()).Dispose();
+        _repository.Size = 1000;
+        var later = BeginAsync();
+        Assert.Equal((1, false), (admission.WaitingUploads, later.IsCompleted));
+        _repository.Size = 800;
+        _timeProvider.Advance(Second);
+        (await later.WaitAsync(Timeout)).Dispose();
+
+        Task<UploadAdmission.Upload> BeginAsync() => isSmall ? admission.BeginSmallAsync(default) : admission.BeginAsync(default);
+    }
+
     [Fact]
     public async Task A_slow_upload_yields_to_a_collection_only_when_room_is_needed_and_not_twice_in_a_row()
     {

@@ -6,8 +6,8 @@ using KuboRpc;
 namespace Cluster.Connector.Space;
 
 /// <summary>
-/// Decides when a streamed upload may send blocks. A full peer admits no upload. An upload that fills the peer pauses while the peer makes
-/// room, and fails if none can be made. An upload also pauses for a garbage collection that cannot wait for its end. Thread-safe.
+/// Decides when an upload may send blocks. An upload that finds the peer full or fills it waits while the peer frees space, and fails if
+/// none can be freed. An upload also pauses for a garbage collection that cannot wait for its end. Thread-safe.
 /// </summary>
 public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeProvider timeProvider)
 {
@@ -16,11 +16,17 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
     /// <summary>Ends the wait if <c>consensus</c> neither makes room nor says that it cannot.</summary>
     private static readonly TimeSpan RoomTimeout = TimeSpan.FromMinutes(10);
 
+    /// <summary>A new upload loses nothing by failing, and its other holders are waiting too.</summary>
+    private static readonly TimeSpan AdmissionTimeout = TimeSpan.FromSeconds(30);
+
     /// <summary>The sender may give up a peer that pauses for long, so an upload that still has room seldom yields.</summary>
     private static readonly TimeSpan MinYieldInterval = TimeSpan.FromMinutes(5);
 
     private int _waiting;
     private int _rejections;
+
+    /// <summary>Whether a wait has failed since an upload last found free space, so that a new one is refused at once.</summary>
+    private volatile bool _staysFull;
 
     /// <summary>The name of this peer, for errors that reach the users of other peers.</summary>
     public string PeerName { get; init; } = "";
@@ -41,7 +47,7 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
     /// <exception cref="RpcException">The peer is full.</exception>
     public async Task<Upload> BeginAsync(CancellationToken cancellationToken)
     {
-        var upload = new Upload(this, await uploads.BeginAsync(cancellationToken));
+        var upload = await BeginSmallAsync(cancellationToken);
         try
         {
             return await room.FindFullAsync(cancellationToken) is { } stat ? throw await DescribeAsync(stat, cancellationToken) : upload;
@@ -53,9 +59,17 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
         }
     }
 
-    /// <summary>Admits a small upload without asking for room, because its only claim follows at once and does that.</summary>
-    public async Task<Upload> BeginSmallAsync(CancellationToken cancellationToken) =>
-        new(this, await uploads.BeginAsync(cancellationToken));
+    /// <summary>Admits a small upload. Its only claim follows at once, and refuses it if the peer is full.</summary>
+    /// <exception cref="RpcException">The peer has failed to free space.</exception>
+    public async Task<Upload> BeginSmallAsync(CancellationToken cancellationToken)
+    {
+        // One user who adds and unpins in a loop can fill the peer between two collections, which must not fail the uploads of others.
+        if (!MakesRoom || await room.FindFullAsync(cancellationToken) is null)
+            _staysFull = false;
+        else if (!_staysFull)
+            await WaitForRoomAsync(AdmissionTimeout, cancellationToken);
+        return new(this, await uploads.BeginAsync(cancellationToken));
+    }
 
     /// <summary>Returns the error of this peer when it is full, with the advice that can help it.</summary>
     public async Task<RpcException> DescribeAsync(RepoStat stat, CancellationToken cancellationToken) =>
@@ -80,11 +94,11 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
 
     private async Task<UploadTracker.Upload> ResumeAsync(CancellationToken cancellationToken)
     {
-        await WaitForRoomAsync(cancellationToken);
+        await WaitForRoomAsync(RoomTimeout, cancellationToken);
         return await uploads.ResumeAsync(cancellationToken);
     }
 
-    private async Task WaitForRoomAsync(CancellationToken cancellationToken)
+    private async Task WaitForRoomAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         var (started, rejections) = (timeProvider.GetTimestamp(), Volatile.Read(ref _rejections));
         Interlocked.Increment(ref _waiting);
@@ -93,8 +107,12 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
             while (await room.FindFullAsync(cancellationToken) is { } stat)
             {
                 var isRejected = Volatile.Read(ref _rejections) != rejections || stat.StoreError is not null;
-                if (!MakesRoom || isRejected || timeProvider.GetElapsedTime(started) >= RoomTimeout)
+                if (!MakesRoom || isRejected || timeProvider.GetElapsedTime(started) >= timeout)
+                {
+                    _staysFull = true;
                     throw await DescribeAsync(stat, cancellationToken);
+                }
+
                 await Task.Delay(RoomPollInterval, timeProvider, cancellationToken);
             }
         }
