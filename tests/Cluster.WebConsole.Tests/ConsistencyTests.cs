@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace Cluster.WebConsole.Tests;
 
-/// <summary>What all pages have in common: sessions, forms, refusals and lists. The tests share one peer.</summary>
+/// <summary>Tests the parts that all pages share: sessions, forms, refusals and lists. The tests share one peer.</summary>
 [Collection(nameof(BrowserFixture))]
 public sealed partial class ConsistencyTests(BrowserFixture browser, KeyedPeerFixture fixture) : IClassFixture<KeyedPeerFixture>
 {

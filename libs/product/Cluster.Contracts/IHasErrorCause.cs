@@ -8,6 +8,6 @@ public interface IHasErrorCause
     /// <summary>The cause, by which code decides on statuses, exit codes and advice.</summary>
     ErrorCause Cause { get; }
 
-    /// <summary>What the error is about, such as the name of a site, from which a client can build its own message.</summary>
+    /// <summary>The facts of the error, such as the name of a site, from which a client can build its own message.</summary>
     IReadOnlyDictionary<string, string> Facts => ReadOnlyDictionary<string, string>.Empty;
 }

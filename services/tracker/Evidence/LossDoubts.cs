@@ -4,7 +4,7 @@ using PinInfo = Cluster.Contracts.V1.PinInfo;
 
 namespace Cluster.Tracker.Evidence;
 
-/// <summary>What a holder knows of the past of content that it has yet to fetch.</summary>
+/// <summary>A holder's knowledge of earlier copies of content that it has yet to fetch.</summary>
 public enum LossDoubt
 {
     /// <summary>Nothing suggests that there has been a copy.</summary>

@@ -10,7 +10,7 @@ using Api = Cluster.Contracts.Api.V1;
 
 namespace Cluster.Consensus.Tests.Users;
 
-/// <summary>What a removed Alice leaves besides her pins, none of which may fall to the next user with that name.</summary>
+/// <summary>A removed Alice leaves more than her pins, and none of it may pass to the next user with that name.</summary>
 public sealed class NamesakeTests : IAsyncLifetime
 {
     private readonly TestPeer _peer = new();

@@ -4,7 +4,7 @@ using StopReason = Cluster.Contracts.Api.V1.StopReason;
 namespace Cluster.Consensus.Census;
 
 /// <summary>The reason why a pin would lose its last reliable copy with some peers.</summary>
-/// <param name="Reason">What is wrong with the other copy that is nearest to being reliable.</param>
+/// <param name="Reason">The fault of the other copy that is nearest to being reliable.</param>
 /// <param name="Peer">The holder of that copy; undefined if there is none.</param>
 public readonly record struct StopCause(StopReason Reason, PeerId Peer = default)
 {

@@ -162,7 +162,7 @@ internal sealed class JobObserver(
         }
     }
 
-    /// <summary>What a job has left undone, in words and as the number of pins that lack a copy.</summary>
+    /// <summary>The unfinished work of a job, in words and as the number of pins that lack a copy.</summary>
     private sealed record Outcome(string Reason, long Pins = 0);
 
     private sealed record ObservedJob(string Name, PeerId Peer, Cid Cid = default)

@@ -7,7 +7,7 @@ using Libp2p;
 
 namespace Cluster.Consensus.Events;
 
-/// <summary>What the absence of a peer means for the pinset.</summary>
+/// <summary>The effect of a peer's absence on the pinset.</summary>
 /// <param name="Pins">The pins that had a copy on the peer.</param>
 /// <param name="NeedsRepair">Whether one of them was seen to lack a copy that another peer can make.</param>
 internal readonly record struct Outage(long Pins, bool NeedsRepair)
