@@ -41,6 +41,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         ["gc-turn"] = ("00", "00", "00"),
         ["site-styles"] = ("00", "00", "00"),
         ["key-uses"] = ("05 0a03'ann'", "00", "02 1001"),
+        ["exchange"] = ("0b 0a0400000000 1203'ann'", "08 0801 120400000000", "02 1801"),
         ["handover-turn"] = ("00", "00", "00"),
         ["holds"] = ($"0a 1208{Cid}", "02 0801", "1f 0804 121b'it does not trust this peer'"),
         ["exposure"] = ($"0c 0a08{Cid} 1001", "08 1a06 0a04'ipfs'", "26 0a24'it does not trust the contacted peer'"),
@@ -173,6 +174,8 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         await CheckAsync("gc-turn", CollectionTurn.Method, new(), null);
         await CheckAsync("site-styles", SiteStylesHandler.Method, new(), null);
         await CheckAsync("key-uses", KeyUses.Method, new() { User = "ann" }, PeerFailure.NotTrusted);
+        var exchange = new V1.ExchangeRequest { Position = ByteString.CopyFrom(new byte[4]), RemovedUser = "ann" };
+        await CheckAsync("exchange", MemberExchange.Method, exchange, PeerFailure.NotTrusted);
         await CheckAsync("handover-turn", HandoverTurn.Method, new(), null);
         await CheckAsync("holds", HoldsHandler.Method, new() { Cid = cid }, PeerFailure.NotTrusted);
         await CheckAsync("exposure", ExposureHandler.Method, new() { SearchCid = cid, ForceSearch = true }, PeerFailure.NotTrusted);

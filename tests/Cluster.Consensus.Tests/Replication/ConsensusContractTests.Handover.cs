@@ -15,7 +15,7 @@ public abstract partial class ConsensusContractTests
         var peers = await StartAsync(OperationKinds.Current, OperationKinds.Current, OperationKinds.Current);
         foreach (var peer in peers)
             Assert.True(await peer.SupportsAsync(StateOperationKind.Hold, Timeout));
-        var stopping = new PeerRpc.FakePeersetConsensus(peers[0], GetId(0)) { Kinds = OperationKinds.Current.Understood };
+        var stopping = new PeerRpc.FakePeersetConsensus(peers[0], TestPeer.Self) { Kinds = OperationKinds.Current.Understood };
         await using TestPeer first = new(other: stopping), second = new(other: peers[1]);
         await first.ForceAsync(Alice.ToPin(), Bob.ToPin());
         await first.AddFolderAsync(Alice, "docs", 1, 2);

@@ -21,8 +21,9 @@ public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
     {
         _peerset = new(_peer.Consensus, TestPeer.Self) { HasExplicitPeerset = true };
         var known = new KnownMembers(_peerset, _peer.Clock);
-        var pending = _peer.Get<PendingRevocations>();
-        _users = new(_peer.Consensus, known, pending, _peer.Operations, _peer.Planner, _ => _checksKeys, _peer.Clock, NullLogger.Instance);
+        var (pending, held) = (_peer.Get<PendingRevocations>(), _peer.Get<HeldNames>());
+        _users = new(
+            _peer.Consensus, known, pending, held, _peer.Operations, _peer.Planner, _ => _checksKeys, _peer.Clock, NullLogger.Instance);
     }
 
     private AccessList Access => _peer.State.Access.Current;

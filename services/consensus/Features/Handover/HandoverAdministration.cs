@@ -10,37 +10,36 @@ namespace Cluster.Consensus.Handover;
 
 /// <summary>Checks a handover, carries it out and reports its effect. Thread-safe.</summary>
 internal sealed class HandoverAdministration(
-    UserAdministration users, PinStore state, HandoverTurn turn, NameChecker names, OwnerChanger changer)
+    UserAdministration users, PinStore state, HandoverTurn turn, NameChecker names, OwnerChanger changer, MemberExchange exchange)
 {
     /// <exception cref="ClusterException">The handover is refused, or a commit has failed.</exception>
     public async Task<Api.HandOverResponse> HandOverAsync(
         Caller? caller, PinScope scope, Api.HandOverRequest request, CancellationToken cancellationToken)
     {
         var terms = HandoverTerms.Parse(request);
-        return await turn.RunAsync(request.DryRun, RunInTurnAsync, cancellationToken);
-
-        async Task<Api.HandOverResponse> RunInTurnAsync(PeerId[] silent)
-        {
-            var response = await RunAsync(caller, scope, terms with { KeepsBoth = silent.Length > 0 }, request.DryRun, cancellationToken);
-            if (silent.Length > 0 && response.SharedPinCount > 0)
-                response.Warnings.Add(HandoverTexts.DescribeSilence(terms, silent));
-            return response;
-        }
+        return await turn.RunAsync(
+            request.DryRun, silent => RunAsync(caller, scope, terms, silent, request.DryRun, cancellationToken), cancellationToken);
     }
 
     private async Task<Api.HandOverResponse> RunAsync(
-        Caller? caller, PinScope scope, HandoverTerms terms, bool isDryRun, CancellationToken cancellationToken)
+        Caller? caller, PinScope scope, HandoverTerms terms, PeerId[] silent, bool isDryRun, CancellationToken cancellationToken)
     {
         // A peer that has not caught up would hand over a part, and call that all. The rest runs outside the lock of the users, because a
         // revocation must not wait for it.
         var receiver = await users.ChangeAsync(caller, () => Task.FromResult(CheckUsers(terms)), cancellationToken);
-        var (response, forecast) = await PreviewAsync(terms, receiver, cancellationToken);
+        var (response, forecast) = await PreviewAsync(terms with { KeepsBoth = silent.Length > 0 }, receiver, cancellationToken);
         var usage = forecast.Usage;
         if (!isDryRun)
         {
             if (response.Refusal.Length > 0)
                 throw new ClusterException(ClusterErrorKind.FailedPrecondition, ErrorCause.NamesTaken, response.Refusal);
-            await changer.ChangeAsync(scope, terms, cancellationToken);
+            if (silent.Length == 0 && forecast.SharedPins > 0)
+            {
+                await changer.PrepareAsync(scope, terms, cancellationToken);
+                silent = await exchange.RunAsync(string.Empty, cancellationToken);
+            }
+
+            await changer.ChangeAsync(scope, terms with { KeepsBoth = silent.Length > 0 }, cancellationToken);
             users.LogChange(caller, $"handed the pins, folders and sites of {terms.Giver} over to {terms.Receiver}");
             usage = state.Owners.GetUsage(terms.Receiver);
             if (state.Owners.GetUsage(terms.Giver).Pins is > 0 and var left)
@@ -49,6 +48,8 @@ internal sealed class HandoverAdministration(
 
         response.After = receiver.ToMessage(usage);
         response.Warnings.Add(HandoverTexts.DescribeLimits(receiver, usage, forecast.Replication));
+        if (silent.Length > 0 && forecast.SharedPins > 0)
+            response.Warnings.Add(HandoverTexts.DescribeSilence(terms, silent));
         return response;
     }
 

@@ -18,6 +18,22 @@ internal sealed class OwnerChanger(IConsensus consensus, PinOperations pins, Sit
 
     private PinStore State => consensus.State;
 
+    /// <summary>Gives the receiver's requests the later expiry and the higher factors of the giver's.</summary>
+    public async Task PrepareAsync(PinScope scope, HandoverTerms terms, CancellationToken cancellationToken)
+    {
+        var writer = new PageWriter(consensus, pins, scope);
+        using var snapshot = State.CreateSnapshotBetweenCommits();
+        foreach (var pin in snapshot.Owned.List(terms.Giver).Where(pin => snapshot.Owned.FindNewest(terms.Receiver, pin.Cid) is not null))
+        {
+            var prepared = Read(now => RequestTransfer.Prepare(
+                new Holdings(now, terms).GetGiven(pin.Cid), now.Owned.FindNewest(terms.Receiver, pin.Cid), timeProvider.GetUtcNow()));
+            if (prepared is not null)
+                await writer.AddAsync(RequestTransfer.Plan([prepared], State.Find(pin.Cid)), cancellationToken);
+        }
+
+        await writer.FlushAsync(cancellationToken);
+    }
+
     public async Task ChangeAsync(PinScope scope, HandoverTerms terms, CancellationToken cancellationToken)
     {
         var writer = new PageWriter(consensus, pins, scope);

@@ -30,7 +30,7 @@ internal static class RequestTransfer
     /// <param name="now">The current time.</param>
     /// <param name="keepsBoth">
     /// Whether a peer that is cut off may be rewriting these requests too. Its write could win over the joined one, so the others stay
-    /// visible and get the same terms.
+    /// visible and get the same terms. So they do if the receiver's request has not got those terms beforehand.
     /// </param>
     public static PinningRequest[] Join(PinningRequest[] given, PinningRequest? own, DateTimeOffset now, bool keepsBoth)
     {
@@ -42,12 +42,22 @@ internal static class RequestTransfer
         // The receiver's ID stays if it can, because its share links and its clients refer to it.
         var kept = Array.Find(live, request => !RequestExpirer.MayBeExpiring(request, now)) ?? live.FirstOrDefault() ?? own;
         var joined = (live.Length == 0 ? kept : live.Aggregate(Strengthen)) with { IsHandedOver = true };
+        keepsBoth |= kept.Id == own.Id && IsStronger(joined, own);
         return [GetJoined(kept), .. all.Where(request => request.Id != kept.Id).Select(GetOther)];
 
         PinningRequest GetJoined(PinningRequest request) => joined with { Id = request.Id, FirstMicroseconds = request.FirstMicroseconds };
 
         PinningRequest GetOther(PinningRequest request) => keepsBoth ? GetJoined(request) : request with { Parent = kept.Id.ToEntryCid() };
     }
+
+    /// <summary>
+    /// Returns the receiver's request with the terms that <see cref="Join"/> will give it; null if it has them. All members must have this
+    /// write before the giver's request ends, or one of them could write the weaker terms again.
+    /// </summary>
+    public static PinningRequest? Prepare(PinningRequest[] given, PinningRequest? own, DateTimeOffset now) =>
+        own is not null && Join(given, own, now, keepsBoth: true) is [var joined, ..] && joined.Id == own.Id && IsStronger(joined, own)
+            ? joined
+            : null;
 
     /// <summary>
     /// Returns the writes of some requests for one content. As with every new claim, a hold protects the pin from the giver's unpin on a
@@ -64,6 +74,9 @@ internal static class RequestTransfer
         var held = content with { Basis = null, Options = content.Options with { Metadata = metadata, ExpireAt = GoTime.Zero } };
         return [.. writes, StateOperation.Hold(held)];
     }
+
+    private static bool IsStronger(PinningRequest joined, PinningRequest own) =>
+        joined.ExpireAt != own.ExpireAt || joined.Replication != own.Replication;
 
     private static bool NeedsHold(PinningRequest request) => request.Failure.Length == 0 && !request.AwaitsSuccessor();
 

@@ -17,6 +17,7 @@ public sealed class UserAdministration(
     IConsensus consensus,
     KnownMembers known,
     PendingRevocations pending,
+    HeldNames heldNames,
     PinOperations pins,
     PinPlanner planner,
     Func<PeerId, bool> checksKeys,
@@ -49,10 +50,15 @@ public sealed class UserAdministration(
     /// <summary>Returns whether a caller may act on all users. So may one with a password, and anybody on an open API.</summary>
     public static bool IsAdministrator([NotNullWhen(false)] Caller? caller) => PinScope.FromCaller(caller).MayWritePinset;
 
-    public Task<Api.User> CreateUserAsync(
-        Caller? caller, Api.CreateUserRequest request, CancellationToken cancellationToken) => ChangeAsync(
-        caller,
-        async () =>
+    public async Task<Api.User> CreateUserAsync(Caller? caller, Api.CreateUserRequest request, CancellationToken cancellationToken)
+    {
+        // Outside the lock: a revocation must not wait for a peer that is off.
+        planner.ThrowIfFollower();
+        var scope = PinScope.FromCaller(caller);
+        var unconfirmed = request.AdoptPins ? [] : await heldNames.ReleaseAsync(scope, request.Name, cancellationToken);
+        return await ChangeAsync(caller, AddAsync, cancellationToken);
+
+        async Task<Api.User> AddAsync()
         {
             var user = new User(UserMapper.CheckName(request.Name), UserRole.Pin, Now).Apply(request.Role, request.Limits);
             if (Access.Users.ContainsKey(user.Name))
@@ -62,11 +68,11 @@ public sealed class UserAdministration(
                 throw Rejected($"a cluster has at most {MaxRecords} users: remove some");
             ThrowIfConfusable(user.Name);
             if (!request.AdoptPins)
-                await ClearNameAsync(PinScope.FromCaller(caller), user.Name, cancellationToken);
+                await ClearNameAsync(scope, user.Name, unconfirmed, cancellationToken);
             var follows = !request.AdoptPins && consensus.State.History.Requests.MayHaveOwner(user.Name);
             return await PutAsync(caller, "added", user with { FollowsNamesake = follows }, cancellationToken);
-        },
-        cancellationToken);
+        }
+    }
 
     public Task<Api.User> UpdateUserAsync(
         Caller? caller, Api.UpdateUserRequest request, CancellationToken cancellationToken) => ChangeAsync(
@@ -118,6 +124,7 @@ public sealed class UserAdministration(
 
         // Outside the lock: a revocation must not wait for a million unpins.
         var scope = PinScope.FromCaller(caller);
+        await heldNames.ReleaseIfConnectedAsync(scope, request.Name, cancellationToken);
         await _leftovers.DiscardUploadsAsync(scope, request.Name, cancellationToken);
         var passed = await _leftovers.PassVersionsOnAsync(scope, request.Name, cancellationToken);
         if (!request.Unpin && owned > 0)
@@ -205,7 +212,7 @@ public sealed class UserAdministration(
     private bool IsInForce(ApiKey key) => !pending.Current.Ids.Contains(key.FirstId);
 
     /// <summary>Makes sure that a new user gets nothing of a removed one with the same name.</summary>
-    private async Task ClearNameAsync(PinScope scope, string name, CancellationToken cancellationToken)
+    private async Task ClearNameAsync(PinScope scope, string name, PeerId[] unconfirmed, CancellationToken cancellationToken)
     {
         const string Choices = "pass them on with 'users handover', or give them to the new user with --adopt-pins";
         var state = consensus.State;
@@ -221,6 +228,13 @@ public sealed class UserAdministration(
             throw Rejected($"a removed user named {name} has left sites, such as {site.Name}, which the new user could change. Choose "
                 + $"another name, remove them with 'sites rm', {Choices}")
                 .WithCause(ErrorCause.UserLeftContent, ("user", name), ("site", site.Name));
+        }
+
+        if (heldNames.Contains(name))
+        {
+            throw Rejected($"some peers may still accept the keys of a removed user named {name}, and the new user could read the pins "
+                + "that they take. Choose another name, or try again when every trusted peer is running or drained"
+                + (unconfirmed.Length > 0 ? $". These do not answer: {string.Join(", ", unconfirmed.Take(MaxNamedPeers))}" : ""));
         }
 
         // An earlier release, an interrupted removal or a peer that was cut off can have left these.
@@ -417,8 +431,9 @@ public sealed class UserAdministration(
             .Append(user.ToPin())
             .Concat(user.Suspended is null ? [] : [GetSuspension(user)])
             .Concat(request.OpenApis ? [AccessRecordCodec.CreateClosingPin()] : []);
-        StateOperation[] removals = [.. records.Select(pin => StateOperation.Remove(pin.Cid))];
-        await WriteAsync(caller, $"removed the user {user.Name}", removals, cancellationToken);
+        var hold = await heldNames.PlanHoldAsync(user.Name, Now, cancellationToken);
+        var removals = records.Select(pin => StateOperation.Remove(pin.Cid)).ExceptBy(hold.Select(each => each.Cid), each => each.Cid);
+        await WriteAsync(caller, $"removed the user {user.Name}", [.. removals, .. hold], cancellationToken);
         return owned;
     }
 

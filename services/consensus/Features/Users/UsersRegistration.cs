@@ -19,6 +19,9 @@ internal static class UsersRegistration
         services.AddSingleton<KeyUses>();
         services.AddSingleton<KeyCatchUp>();
         services.AddSingleton<Suspender>();
+        services.AddSingleton<MemberExchange>();
+        services.AddSingleton<HeldNames>();
+        services.AddPeerHandler(MemberExchange.Method, static provider => provider.GetRequiredService<MemberExchange>().HandleAsync);
         services.AddPeerHandler(KeyUses.Method, static provider => provider.GetRequiredService<KeyUses>().HandleAsync);
         services.AddGrpcService<AccessApiService>();
         services.AddGrpcService<UserApiService>();

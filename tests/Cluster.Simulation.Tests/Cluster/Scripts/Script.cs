@@ -96,6 +96,7 @@ public enum Script
     HandoverMeetsCrash,
     HandoversBeginAtOnce,
     HandoversCrossInPartition,
+    PartitionBeginsDuringHandover,
     HandoverMeetsSuspension,
     LatePeerSeesHandedOverFetch,
     PeersRestartAfterSuspension,

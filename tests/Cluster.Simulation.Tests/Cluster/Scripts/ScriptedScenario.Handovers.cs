@@ -65,7 +65,7 @@ internal sealed partial class ScriptedScenario
     /// Alice keeps the subject for good, and Bob for an hour. One peer gives her pins to Bob while another gives his to Ann, which rewrites
     /// his request with its old expiry. The subject must outlast that hour.
     /// </summary>
-    private async Task HandOverTwiceAsync(bool isPartitioned)
+    private async Task HandOverTwiceAsync(Script script)
     {
         var (near, far) = (cluster.Machines[0], cluster.Machines[2]);
         await AddUsersAsync(Alice, Ann);
@@ -76,10 +76,17 @@ internal sealed partial class ScriptedScenario
         await PassAsync(60);
         Subject.IsPublished = false;
 
-        if (isPartitioned)
+        if (script != Script.HandoversBeginAtOnce)
         {
-            far.Side = 1;
-            await HandOverAsync(near, caller: Operator);
+            // In the second case the far peer has agreed to the handover, and misses its first write.
+            var isCutOff = script == Script.HandoversCrossInPartition;
+            far.Side = isCutOff ? 1 : 0;
+            near.Process!.Written += () =>
+            {
+                if (!isCutOff)
+                    (isCutOff, far.Side) = (true, 1);
+            };
+            Assert.Contains("do not answer", Assert.Single((await HandOverAsync(near, caller: Operator)).Warnings));
             await PassAsync(60);
 
             // Further writes make those of the far side the higher ones, which win.
@@ -125,6 +132,9 @@ internal sealed partial class ScriptedScenario
         var (pins, scope) = (parted.Process!.Get<PinOperations>(), PinScope.FromCaller(new(Alice) { KeyId = key }));
         await pins.UnpinAsync(scope, Subject.Root.Cid, default);
         await pins.PinAsync(scope, Pin.WithOptions(late.Root.Cid, Copies(1)), default);
+        var refusal = await Assert.ThrowsAsync<ClusterException>(
+            () => users.CreateUserAsync(Operator, new() { Name = Alice.User }, default));
+        Assert.Contains($"{parted.Id}", refusal.Message);
         parted.Side = 0;
         await UntilAsync(() => cluster.Machines.TrueForAll(machine => machine.Replica!.State.Owners.GetUsage(Alice.User).Pins == 1));
 
@@ -137,6 +147,11 @@ internal sealed partial class ScriptedScenario
 
         await Assert.ThrowsAsync<ClusterException>(() => users.CreateUserAsync(Operator, new() { Name = Alice.User }, default));
         Assert.Equal(2, (await HandOverAsync(parted, caller: Operator)).After.UsedPins);
+        Assert.Equal(0, (await users.CreateUserAsync(Operator, new() { Name = Alice.User }, default)).UsedPins);
+
+        // While all members are connected, a removal leaves no record of the name.
+        await users.DeleteUserAsync(Operator, new() { Name = Alice.User }, default);
+        Assert.Empty(Peer.Consensus.State.Access.Current.Revocations);
         await PassDaysAsync();
         Assert.Equal(2, cluster.Machines.Count(machine => machine.Repo.Keeps(Subject)));
         Assert.All(cluster.Machines, machine => Assert.Equal(2, machine.Replica!.State.Owners.GetUsage(Bob.User).Pins));

@@ -104,8 +104,8 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.DrainedPeerAcceptsUpload => UploadToDrainedPeerAsync(isDrainLate: false),
             Script.DrainBeginsDuringUpload => UploadToDrainedPeerAsync(isDrainLate: true),
             Script.HandoverMeetsCrash => HandOverAcrossCrashAsync(),
-            Script.HandoversBeginAtOnce => HandOverTwiceAsync(isPartitioned: false),
-            Script.HandoversCrossInPartition => HandOverTwiceAsync(isPartitioned: true),
+            Script.HandoversBeginAtOnce or Script.HandoversCrossInPartition or Script.PartitionBeginsDuringHandover =>
+                HandOverTwiceAsync(script),
             Script.HandoverMeetsSuspension => HandOverWhileSuspendedAsync(),
             Script.LatePeerSeesHandedOverFetch => HandOverUnfoundFetchAsync(),
             Script.PeersRestartAfterSuspension => RestartAfterSuspensionAsync(),
