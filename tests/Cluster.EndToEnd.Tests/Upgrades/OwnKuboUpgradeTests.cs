@@ -22,10 +22,13 @@ public sealed class OwnKuboUpgradeTests(ReleasedProgramsFixture released) : ICla
     private readonly DirectoryInfo _sources = Directory.CreateTempSubdirectory("upgrade-");
     private readonly List<PeerProcess> _peers = [];
     private readonly ConcurrentDictionary<string, byte[]> _album = [];
+    private readonly ConcurrentQueue<string> _puts = [];
     private readonly ConcurrentDictionary<PeerProcess, int> _collections = [];
 
     /// <summary>The peer through which the folder is changed, with the command line of its own release.</summary>
     private volatile PeerProcess _editor = null!;
+
+    private string _newest = "";
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -66,11 +69,14 @@ public sealed class OwnKuboUpgradeTests(ReleasedProgramsFixture released) : ICla
         var head = (string)Assert.Single(folder["heads"]!.AsArray())!["cid"]!;
         var files = _album.Select(file => (Path: $"{head}/{file.Key}", Bytes: file.Value))
             .Concat(uploaders.Values.SelectMany(static uploader => uploader.Kept).Select(static file => (file.Key, file.Value)));
+        List<string> lacking = [];
         foreach (var (path, bytes) in files)
         {
-            var found = await Task.WhenAll(_peers.Select(peer => HasFileAsync(peer, path, bytes)));
-            Assert.True(found.Count(static has => has) >= Copies, $"{path} has too few copies: {string.Join(' ', found)}");
+            if ((await Task.WhenAll(_peers.Select(peer => HasFileAsync(peer, path, bytes)))).Count(static has => has) < Copies)
+                lacking.Add(path);
         }
+
+        Assert.True(lacking.Count == 0, $"too few copies:\n{string.Join('\n', lacking.Concat(_puts))}");
 
         foreach (var peer in _peers)
         {
@@ -80,7 +86,6 @@ public sealed class OwnKuboUpgradeTests(ReleasedProgramsFixture released) : ICla
 
         async Task ReplaceAsync(PeerProcess peer, string program)
         {
-            // Two changes of a folder must not overlap while a member is older, so the editor changes only between them.
             _editor = _peers[(_peers.IndexOf(peer) + 1) % _peers.Count];
             await WaitForProgressAsync();
             Assert.Equal(0, await peer.StopDaemonAsync());
@@ -134,8 +139,9 @@ public sealed class OwnKuboUpgradeTests(ReleasedProgramsFixture released) : ICla
             await UntilAsync("no metrics", async () => await peer.JsonAsync("monitor/metrics/freespace") is JsonArray { Count: 3 });
         _editor = _peers[0];
         await File.WriteAllBytesAsync(Path.Combine(_sources.FullName, "first"), _album["first"] = IpfsContent.CreateFile());
-        var (exitCode, output) = await RunAsync(_editor, "add", "-r", "--name", "album", _sources.FullName);
+        var (exitCode, output) = await RunAsync(_editor, "add", "-r", "-Q", "--name", "album", _sources.FullName);
         Assert.True(exitCode == 0, output);
+        _newest = output.Trim();
     }
 
     /// <summary>Records only what is acknowledged, because a holder of the folder may be stopping.</summary>
@@ -144,8 +150,15 @@ public sealed class OwnKuboUpgradeTests(ReleasedProgramsFixture released) : ICla
         var (name, bytes) = ($"{Guid.NewGuid():N}", IpfsContent.CreateFile());
         var path = Path.Combine(_sources.FullName, name);
         await File.WriteAllBytesAsync(path, bytes);
-        if ((await RunAsync(_editor, "folder", "put", path, $"album/{name}")).ExitCode == 0)
-            _album[name] = bytes;
+        var editor = _editor;
+
+        // Release 2.4.0 builds on the newest pin that the contacted peer has, without asking the others.
+        if (editor.Program == released.Service && (await RunAsync(editor, "pin", "ls", _newest)).ExitCode != 0)
+            return;
+        var (exitCode, output) = await RunAsync(editor, "folder", "put", path, $"album/{name}");
+        _puts.Enqueue($"{name} through {_peers.IndexOf(editor)}, older: {editor.Program == released.Service}, {exitCode}: {output.Trim()}");
+        if (exitCode == 0)
+            (_album[name], _newest) = (bytes, output.Split('\n').Single(static line => line.StartsWith("Qm", StringComparison.Ordinal)));
     }
 
     private async Task CollectAsync(PeerProcess peer)
