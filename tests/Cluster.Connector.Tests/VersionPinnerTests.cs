@@ -58,6 +58,36 @@ public sealed class VersionPinnerTests : IKuboRepository
         Assert.Null((await NextAsync()).Request.UpdateFrom);
     }
 
+    [Fact]
+    public async Task A_version_that_went_on_alone_stops_reading_when_the_stalled_one_ends()
+    {
+        _ = (_pinner.PinAsync(new() { Cid = CreateVersion(0) }), _pinner.PinAsync(new() { Cid = CreateVersion(1) }));
+        var first = await NextAsync();
+        _time.Advance(PinTimeout / 2);
+        await NextAsync();
+
+        first.Result.SetResult(KuboPinOutcome.Added);
+
+        Assert.Equal(first.Request.Cid, (await NextAsync()).Request.UpdateFrom);
+    }
+
+    [Fact]
+    public async Task A_version_that_went_on_alone_waits_again_when_the_stalled_one_makes_progress()
+    {
+        _ = (_pinner.PinAsync(new() { Cid = CreateVersion(0) }), _pinner.PinAsync(new() { Cid = CreateVersion(1) }));
+        var first = await NextAsync();
+        _time.Advance(PinTimeout / 2);
+        var alone = await NextAsync();
+
+        first.Progress!.Report(new(100, 1000));
+
+        await Eventually.HoldsAsync(() =>
+        {
+            _time.Advance(TimeSpan.FromMilliseconds(100));
+            return alone.Token.IsCancellationRequested;
+        });
+    }
+
     [Theory]
     [InlineData("nothing", true)]
     [InlineData("damage", false)]
@@ -110,7 +140,7 @@ public sealed class VersionPinnerTests : IKuboRepository
     Task<KuboPinOutcome> IKuboRepository.PinAsync(
         KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
     {
-        var call = new Call(request, progress, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        var call = new Call(request, progress, new(TaskCreationOptions.RunContinuationsAsynchronously), cancellationToken);
         _calls.Writer.TryWrite(call);
         return call.Result.Task.WaitAsync(cancellationToken);
     }
@@ -157,5 +187,6 @@ public sealed class VersionPinnerTests : IKuboRepository
         return Task.FromResult(_blocks[cid]);
     }
 
-    private sealed record Call(KuboPinRequest Request, IProgress<KuboPinProgress>? Progress, TaskCompletionSource<KuboPinOutcome> Result);
+    private sealed record Call(
+        KuboPinRequest Request, IProgress<KuboPinProgress>? Progress, TaskCompletionSource<KuboPinOutcome> Result, CancellationToken Token);
 }

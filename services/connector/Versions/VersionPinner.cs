@@ -73,6 +73,14 @@ public sealed class VersionPinner(
         }
     }
 
+    /// <returns>The result if the pin has ended by itself; otherwise null.</returns>
+    private static async Task<KuboPinOutcome?> InterruptAsync(Task<KuboPinOutcome> pinning, CancellationTokenSource ended)
+    {
+        await ended.CancelAsync();
+        await ((Task)pinning).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return pinning.IsCanceled ? null : await pinning;
+    }
+
     private async Task<(KuboPinOutcome Outcome, long? WholeAt)> FetchAsync(
         KuboPinRequest request, VersionFetch fetch, CancellationToken cancellationToken)
     {
@@ -88,10 +96,8 @@ public sealed class VersionPinner(
                 source = Choose(outline = await ReadOutlineAsync(request.Cid, cancellationToken), fetch);
             if (source is null)
                 return Date(await pinning);
-            await ended.CancelAsync();
-            await ((Task)pinning).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!pinning.IsCanceled)
-                return Date(await pinning);
+            if (await InterruptAsync(pinning, ended) is { } outcome)
+                return Date(outcome);
         }
 
         return await PinFromAsync(request, fetch, outline!, source, cancellationToken);
@@ -103,8 +109,12 @@ public sealed class VersionPinner(
         // The choice is repeated after each wait, because the pin may have failed, or a closer version may have arrived.
         for (var waits = 0; source is { Ended.IsCompleted: false } && waits < MaxWaits; waits++)
         {
-            if (!await WaitAsync(source, fetch, cancellationToken))
-                break;
+            while (!await WaitAsync(source, fetch, cancellationToken))
+            {
+                if (await PinDuringStallAsync(request, fetch, source, cancellationToken) is { } own)
+                    return Date(own);
+            }
+
             source = Choose(outline, fetch);
         }
 
@@ -124,6 +134,21 @@ public sealed class VersionPinner(
         }
 
         return outcome == KuboPinOutcome.Updated ? (outcome, wholeAt) : Date(outcome);
+    }
+
+    /// <summary>
+    /// Pins alone, because the other version may lack a block that this one does not need. Returns null if that version goes on or ends
+    /// first. Otherwise one stall would have Kubo read the whole content once for each version.
+    /// </summary>
+    private async Task<KuboPinOutcome?> PinDuringStallAsync(
+        KuboPinRequest request, VersionFetch fetch, VersionFetch source, CancellationToken cancellationToken)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var stalledAt = source.Last;
+        var pinning = Kubo.PinAsync(request, fetch, ended.Token);
+        while (!pinning.IsCompleted && !source.Ended.IsCompleted && source.Last == stalledAt)
+            await await Task.WhenAny(pinning, source.Ended, Task.Delay(PollInterval, timeProvider, cancellationToken));
+        return await InterruptAsync(pinning, ended);
     }
 
     /// <summary>Passes on the progress of another version as long as that makes any, and returns whether it has ended.</summary>
