@@ -1,6 +1,6 @@
 import { ApiError, hasCause, hasStatus } from './ApiError';
 import { sendBody } from './add';
-import type { Input } from './client';
+import { call, type Input } from './client';
 import type { AddOptions } from './schema';
 
 /** Smaller files are quicker to send again than to keep in pieces. */
@@ -29,6 +29,14 @@ const toStorageKey = ({ name, size, lastModified }: File, destination: Destinati
   JSON.stringify(['upload', name, size, lastModified, destination], (key, value) =>
     key === 'expireTime' && value ? Math.round((Date.parse(value) - Date.now()) / 3_600_000) : value,
   );
+
+/** Returns whether an upload has finished with a version of its folder that is no longer the newest, which may lack the file. */
+async function isOutdated(state: XMLHttpRequest, destination: Destination, signal: AbortSignal) {
+  const cid = state.getResponseHeader('Upload-Folder-Cid');
+  if (!cid || !('folder' in destination)) return false;
+  const { folder } = await call('FolderService/ListFolderVersions', { folder: destination.folder, pageSize: 1 }, signal);
+  return folder?.heads[0]?.cid !== cid;
+}
 
 function pause(milliseconds: number, cancel: AbortSignal) {
   const ended = AbortSignal.any([cancel, AbortSignal.timeout(milliseconds)]);
@@ -60,12 +68,14 @@ async function sendPart(url: string, part: Blob, offset: number, cancel: AbortSi
  */
 export async function sendResumable(file: File, destination: Destination, signal: AbortSignal, onProgress: (fraction: number) => void) {
   const key = toStorageKey(file, destination);
-  let url = localStorage.getItem(key);
+  const earlier = localStorage.getItem(key);
+  let url = earlier;
   let [retries, furthest] = [0, 0];
 
   async function begin() {
     try {
-      if (url) return await sendBody('HEAD', url, null, { signal, headers: tus });
+      const state = url && (await sendBody('HEAD', url, null, { signal, headers: tus }));
+      if (state && !(url === earlier && (await isOutdated(state, destination, signal)))) return state;
     } catch (error) {
       if (!hasStatus(error, 404)) throw error;
     }
