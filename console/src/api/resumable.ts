@@ -12,7 +12,7 @@ const MAX_RETRIES = 16;
 const MAX_PAUSE = 15_000;
 const STALL_TIMEOUT = 120_000;
 
-/** What a file becomes: a pin, which gets the file's name unless the options have one, or the file at a path of a folder. */
+/** The destination of a file: a pin, which gets the file's name unless the options have one, or the file at a path of a folder. */
 export type Destination = { options: Input<AddOptions> } | { folder: string; path: string; message?: string };
 
 const tus = { 'Tus-Resumable': '1.0.0' };

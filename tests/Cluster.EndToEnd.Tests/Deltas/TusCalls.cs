@@ -15,7 +15,7 @@ internal sealed record TusResponse(int Status, Dictionary<string, string> Header
         Headers.GetValueOrDefault(header) ?? throw new KeyNotFoundException($"no {header}: {Status} {Body}");
 }
 
-/// <summary>What <c>upload.mjs</c> has seen.</summary>
+/// <summary>The report of <c>upload.mjs</c>.</summary>
 internal sealed record TusRun(string Cid, int Cuts, long Sent, long[] Offsets);
 
 /// <summary>Sends single requests of the tus protocol to a port, and runs <c>tus-js-client</c> against it.</summary>
