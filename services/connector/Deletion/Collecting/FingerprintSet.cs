@@ -10,11 +10,17 @@ namespace Cluster.Connector.Deletion;
 internal sealed class FingerprintSet(long seed)
 {
     private const int BucketBits = 16;
+    private const int LookupsPerCheck = 1 << 17;
+    private const int MinTrimmedCount = 2 << 20;
+    private const long MaxHeapGrowth = 4 << 20;
 
     /// <summary>Sorted fingerprints. Many arrays grow by small steps, whereas one table needs three times its size to double.</summary>
     private readonly uint[]?[] _buckets = new uint[]?[1 << BucketBits];
 
     private readonly int[] _counts = new int[1 << BucketBits];
+
+    private long _lookups;
+    private long _trimmedHeap;
 
     public long Count { get; private set; }
 
@@ -27,7 +33,7 @@ internal sealed class FingerprintSet(long seed)
         ref var items = ref _buckets[bucket];
         var count = _counts[bucket]++;
         if (items is null || items.Length == count)
-            Array.Resize(ref items, count + 4 + (count / 8));
+            Array.Resize(ref items, count + 4 + (count / 16));
         Array.Copy(items, ~index, items, ~index + 1, count - ~index);
         items[~index] = fingerprint;
         Count++;
@@ -37,8 +43,22 @@ internal sealed class FingerprintSet(long seed)
     /// <summary>Returns false only if the hash was never added.</summary>
     public bool MayContain(Multihash hash) => Find(hash).Index >= 0;
 
+    /// <summary>
+    /// The runtime lets old garbage, such as outgrown arrays, pile up in proportion to the live data. Beside a large set that would more
+    /// than double the memory of the process.
+    /// </summary>
+    private void TrimHeap()
+    {
+        if (GC.GetTotalMemory(forceFullCollection: false) < _trimmedHeap + MaxHeapGrowth)
+            return;
+        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        _trimmedHeap = GC.GetTotalMemory(forceFullCollection: false);
+    }
+
     private (int Bucket, uint Fingerprint, int Index) Find(Multihash hash)
     {
+        if (++_lookups % LookupsPerCheck == 0 && Count >= MinTrimmedCount)
+            TrimHeap();
         var bits = XxHash3.HashToUInt64(hash.Bytes, seed);
         var (bucket, fingerprint) = ((int)(bits >> (64 - BucketBits)), (uint)bits);
         return (bucket, fingerprint, _buckets[bucket].AsSpan(0, _counts[bucket]).BinarySearch(fingerprint));
