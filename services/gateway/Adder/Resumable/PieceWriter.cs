@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Gateway.Adder;
 
 /// <summary>
-/// Stores the leaves of one request as pieces that continue a chain. One piece is filled while the one before it is being pinned and
-/// committed. Not thread-safe.
+/// Stores the leaves of one request as pieces that continue a chain. A piece is committed before the next one begins, so that a crash
+/// costs at most one. Not thread-safe.
 /// </summary>
 /// <param name="peer">Clients of the services.</param>
 /// <param name="parameters">The options of the upload, with the length of its file.</param>
@@ -22,7 +22,6 @@ internal sealed class PieceWriter(ServiceClients peer, AddParameters parameters,
     private readonly long _pieceBytes = DeltaFormat.GetPieceBytes(parameters.Length);
     private IEnumerable<ByteString> _peers = state.Peers;
     private PieceDagService? _piece;
-    private Task _committing = Task.CompletedTask;
 
     /// <summary>The chain with the new pieces. They are all committed once <see cref="CompleteAsync"/> has returned.</summary>
     public List<FileSpan> Spans { get; } = [.. state.Spans.Where(span => span.Start < start)];
@@ -32,10 +31,8 @@ internal sealed class PieceWriter(ServiceClients peer, AddParameters parameters,
 
     public async ValueTask WriteAsync(IpldBlock block, CancellationToken cancellationToken)
     {
-        if (_committing.IsCompleted)
-            await _committing;
         if (_piece?.Span is { } filled && (End - filled.Start >= _pieceBytes || filled.Leaves == DeltaFormat.MaxPieceLeaves))
-            await BeginCommitAsync(cancellationToken);
+            await CompleteAsync(cancellationToken);
 
         // The peers need room for the rest of the file, because the later pieces follow this one.
         _piece ??= new(peer, parameters with { Delta = DeltaPart.Piece, Length = parameters.Length - End }, logger)
@@ -51,32 +48,19 @@ internal sealed class PieceWriter(ServiceClients peer, AddParameters parameters,
     /// <summary>Returns when all leaves are in committed pieces.</summary>
     public async Task CompleteAsync(CancellationToken cancellationToken)
     {
-        await BeginCommitAsync(cancellationToken);
-        await _committing;
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        // A commit is still running only if the request has failed already. Its piece is worth keeping, and the first error counts.
-        await _committing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (_piece is not null)
-            await _piece.DisposeAsync();
-    }
-
-    private static async Task CommitAsync(PieceDagService piece, CancellationToken cancellationToken)
-    {
-        await using (piece)
-            await piece.FinishAsync(cancellationToken);
-    }
-
-    private async Task BeginCommitAsync(CancellationToken cancellationToken)
-    {
-        await _committing;
         if (_piece is not { Span: { } span } piece)
             return;
         (span.Piece, span.End) = (piece.Node.Cid.ToByteString(), End);
         Spans.Add(span);
         _peers = [.. piece.AllocatedPeers.Select(static id => id.ToByteString())];
-        (_piece, _committing) = (null, CommitAsync(piece, cancellationToken));
+        _piece = null;
+        await using (piece)
+            await piece.FinishAsync(cancellationToken);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_piece is not null)
+            await _piece.DisposeAsync();
     }
 }
