@@ -79,6 +79,24 @@ public sealed class ModestWalkTests(ITestOutputHelper output)
         while (!until.IsCompleted);
     }
 
+    private static async Task<JsonArray> ListAbsencesAsync(ClusterMember member) =>
+        (await member.Peer.CallAsync("EventService/ListEvents", new { types = (string[])["peer.away"] }))["events"]?.AsArray() ?? [];
+
+    /// <summary>
+    /// Waits until a member has a new ping of every peer, and returns the IDs of the absences that it has recorded until then. While all
+    /// peers start on one busy machine, their first pings can expire.
+    /// </summary>
+    private static async Task<string[]> SettleAsync(ClusterMember member)
+    {
+        var first = await ReadExpiriesAsync();
+        await Eventually.HoldsAsync(
+            Timeout, async () => await ReadExpiriesAsync() is { Length: 4 } now && !now.Intersect(first).Any() ? null : "pings are old");
+        return [.. (await ListAbsencesAsync(member)).Select(static away => (string)away!["id"]!)];
+
+        async Task<long[]> ReadExpiriesAsync() =>
+            [.. (await member.Peer.JsonAsync("monitor/metrics/ping"))!.AsArray().Select(static ping => (long)ping!["expire"]!)];
+    }
+
     private static string Allocate(params ClusterMember[] members) =>
         $"replication={members.Length}&user-allocations={string.Join(',', members.Select(static member => member.Id))}";
 
@@ -90,6 +108,7 @@ public sealed class ModestWalkTests(ITestOutputHelper output)
         await using var cluster = await ClusterBuilder.Peers(4).WithMode(mode).WithMachines(profile).WithGateway().WithKuboGateway()
             .With(static json => json["cluster"]!["monitor_ping_interval"] = "10s")
             .StartAsync();
+        var beforeWalk = (await Task.WhenAll(cluster.Members.Select(SettleAsync))).SelectMany(static ids => ids).ToHashSet();
         Log("started");
         var (small, home, disk, doomed) = (cluster.Members[0], cluster.Members[1], cluster.Members[2], cluster.Members[3]);
         using HttpClient server = small.Peer.NewClient(), atHome = home.Peer.NewClient();
@@ -121,8 +140,8 @@ public sealed class ModestWalkTests(ITestOutputHelper output)
             Assert.True(await FindMissingAsync(drained, small) is null || await FindMissingAsync(drained, disk) is null, "no copy is left");
             foreach (var member in (ClusterMember[])[small, home, disk])
             {
-                var events = await member.Peer.CallAsync("EventService/ListEvents", new { types = (string[])["peer.away"] });
-                Assert.All(events["events"]?.AsArray() ?? [], away => Assert.Equal(doomed.Id, (string?)away!["peer"]));
+                var absences = (await ListAbsencesAsync(member)).Where(away => !beforeWalk.Contains((string)away!["id"]!));
+                Assert.All(absences, away => Assert.Equal(doomed.Id, (string?)away!["peer"]));
             }
 
             Assert.Equal(0, cluster.MemoryKills);
