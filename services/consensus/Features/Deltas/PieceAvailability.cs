@@ -14,7 +14,7 @@ internal sealed class PieceAvailability(ICopyCensus census, TimeProvider timePro
     /// <summary>The time for which an upload waits for the holders of a piece, from the first request that has missed them.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
-    /// <summary>A peer that nobody has asked about for this long may have been back in between.</summary>
+    /// <summary>If no request has checked a peer for this long, it may have been online meanwhile.</summary>
     private static readonly TimeSpan MaxGap = TimeSpan.FromHours(1);
 
     private readonly ConcurrentDictionary<PeerId, (long First, long Last)> _absences = new();

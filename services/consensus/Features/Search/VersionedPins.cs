@@ -49,7 +49,7 @@ internal sealed class VersionedPins(StateSnapshot snapshot, string owner)
         return count;
     }
 
-    /// <summary>Lists those who keep a pin, with an empty name for the administrators. Without folders, nobody needs to be asked.</summary>
+    /// <summary>Lists the owners of a pin, with an empty name for the administrators. The list is empty if no folder exists.</summary>
     private List<string> ListParties(Pin pin) => _catalog.Histories.IsEmpty ? []
         : owner.Length > 0 ? [owner]
         : ClaimRule.GetOwn(pin) is null ? [.. snapshot.Owned.GetOwners(pin.Cid).Order(StringComparer.Ordinal)]

@@ -18,7 +18,7 @@ public sealed class HeldNames(IConsensus consensus, MemberExchange exchange, Pin
     public async Task<StateOperation[]> PlanHoldAsync(string name, DateTimeOffset now, CancellationToken cancellationToken) =>
         await exchange.IsNeededAsync(cancellationToken) ? [StateOperation.Put(CreateRecord(name, now))] : [];
 
-    /// <summary>Frees a name unless that would wait for a machine that is off. Whoever wants the name tries again.</summary>
+    /// <summary>Frees a name unless that would wait for a machine that is off. Creating a user of that name tries again.</summary>
     public async Task ReleaseIfConnectedAsync(PinScope scope, string name, CancellationToken cancellationToken)
     {
         if (await exchange.AreAllConnectedAsync(cancellationToken))

@@ -27,7 +27,7 @@ internal sealed class Leftovers(IConsensus consensus, PinOperations pins)
         DiscardAsync(scope, snapshot => snapshot.Uploads.List(new(user, IsCharged: true)), cancellationToken);
 
     /// <summary>
-    /// Charges the user's site versions to the present owners of their sites, or to nobody if a site has no owner.
+    /// Charges the user's site versions to the present owners of their sites. Those of a site without an owner are not charged.
     /// <c>sites set --owner</c> leaves them with the former owner, who could neither read nor remove them.
     /// </summary>
     /// <returns>The number of versions.</returns>
