@@ -18,6 +18,9 @@ public class TrackerServiceTests
         await using var house = await TrackerFixture.OpenInStillTimeAsync();
         var pin = FakeState.PinOf(C(1), name: "one");
         pin.Options.Metadata["x"] = "y";
+
+        // The ID of the IPFS daemon comes with its health, for which no pin waits.
+        await Eventually.HoldsAsync(async () => (await house.StatusAsync(C(1))).IpfsPeerId.Length > 0, "the IPFS daemon is known");
         house.State.Put(pin);
         var info = await house.UntilAsync(C(1), TrackerStatus.Pinned);
         Assert.Equal(("one", "y", true, 0, false), (info.Name, info.Metadata["x"], info.InPinset, info.AttemptCount, info.PriorityPin));
