@@ -28,6 +28,9 @@ internal sealed class FolderCoordinator(
 
     private static readonly TimeSpan ArrivalDelay = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>After this time, the announcement of a missing change has probably been lost, so the change is fetched.</summary>
+    private static readonly TimeSpan AnnouncementTimeout = TimeSpan.FromSeconds(1);
+
     private readonly ConcurrentDictionary<PeerId, long> _silentSince = new();
     private long _actedAt;
 
@@ -147,6 +150,9 @@ internal sealed class FolderCoordinator(
         var replaced = consensus.State.Folders.Current.WhenReplaced;
         if (!consensus.Includes(position.Span))
             await replaced.WaitAsync(ArrivalDelay, timeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (await consensus.TryReachAsync(peer, position, AnnouncementTimeout, timeProvider, cancellationToken))
+            return true;
+        await catchUp.WaitAsync(cancellationToken);
         return await consensus.TryReachAsync(peer, position, timeProvider, cancellationToken);
     }
 }
