@@ -13,9 +13,9 @@ internal static class BaseRule
     /// <summary>Returns the pin that options name as their base; null if there is none, or if the owner does not keep it.</summary>
     public static Pin? FindNamed(StateSnapshot snapshot, string? owner, PinOptions options) => options switch
     {
-        { Base.IsDefined: true } => FindEitherVersion(snapshot, owner, options.Base),
+        { Base.IsDefined: true } when FindEitherVersion(snapshot, owner, options.Base) is { } given => given,
 
-        // If the newest version is unpinned, an older one still has the placement rule that the upload must inherit.
+        // If the given or the newest version is unpinned, another one still has the placement rule that the upload must inherit.
         { BaseName: { Length: > 0 } name } => FindByName(snapshot, owner, name)
             ?? Find(snapshot, owner, FolderNames.FindNewestPin(snapshot, new(owner ?? "", name))?.Cid ?? default),
         _ => null,

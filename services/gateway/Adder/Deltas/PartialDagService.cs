@@ -16,6 +16,9 @@ internal abstract class PartialDagService(ServiceClients peer, AddParameters par
     /// <summary>The peers to choose if the upload has no piece and no base yet.</summary>
     public IEnumerable<ByteString> FirstPeers { get; init; } = [];
 
+    /// <summary>The folder whose holders get the blocks. Unlike a CID, its name stays valid when another change unpins a version.</summary>
+    public string Folder { get; init; } = "";
+
     /// <summary>The base and the pieces, once the first block has arrived.</summary>
     protected DeltaPlan Plan { get; private set; } = new();
 
@@ -38,7 +41,7 @@ internal abstract class PartialDagService(ServiceClients peer, AddParameters par
     {
         if (_destinations is null)
         {
-            var request = new PlanDeltaRequest { Base = Parameters.Base.ToByteString(), Upload = Parameters.UploadKey };
+            var request = new PlanDeltaRequest { Base = Parameters.Base.ToByteString(), BaseName = Folder, Upload = Parameters.UploadKey };
             request.Run = Parameters.Run;
             if (Parameters.Delta == DeltaPart.Root && Roots is [var root, ..])
                 request.Root = root.ToByteString();

@@ -36,8 +36,9 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
             throw ApiStatus.InvalidArgument("path", "there is nothing to add");
         if (requestStream.Current is { Upload.Length: > 0 } first)
         {
-            var body = new UploadBody(first.Offset, Length: 0, ResumedAddReader.ReadAsync(requestStream, cancellationToken));
-            return new() { Upload = await Resumables.AppendAsync(context.GetRequest(), first.Upload, body, cancellationToken) };
+            var (request, bytes) = (context.GetRequest(), ResumedAddReader.ReadAsync(requestStream, cancellationToken));
+            var body = new UploadBody(first.Offset, Length: 0, bytes, request.CloseConnection, request.AccessEnded);
+            return new() { Upload = await Resumables.AppendAsync(first.Upload, body, cancellationToken) };
         }
 
         var options = requestStream.Current.Options ?? new();

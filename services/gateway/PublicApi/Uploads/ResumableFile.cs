@@ -37,10 +37,10 @@ internal sealed class ResumableFile(ServiceClients peer, FolderApi folders, stri
         ThrowIfTooManyBlocks(parameters.Chunker);
         await ThrowIfOverQuotaAsync(cancellationToken);
 
-        // As the base of the head, the folder brings all pieces to its own holders.
-        parameters = parameters with { Delta = DeltaPart.Piece, Run = null, Base = plan is null ? default : Cid.Parse(plan.Base) };
-        await using var head = new PieceDagService(peer, parameters, logger)
+        // All pieces follow the head to the holders of the folder.
+        await using var head = new PieceDagService(peer, parameters with { Delta = DeltaPart.Piece, Run = null }, logger)
         {
+            Folder = request.File?.Folder ?? "",
             Terms = new() { Size = request.SizeBytes, Request = request.ToByteString(), TusMetadata = tusMetadata },
         };
         await head.FinishAsync(cancellationToken);

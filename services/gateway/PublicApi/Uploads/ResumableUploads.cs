@@ -1,11 +1,9 @@
 using System.Globalization;
-using System.Security.Cryptography;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Adder;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Folders;
-using Cluster.Gateway.Http;
 using Cluster.Hosting.PublicApi;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
@@ -18,7 +16,10 @@ namespace Cluster.Gateway.PublicApi.Uploads;
 /// <param name="Offset">The position of the first byte.</param>
 /// <param name="Length">The announced number of bytes; 0 if it is unknown.</param>
 /// <param name="Bytes">The bytes. A segment is valid until the next one is read.</param>
-internal sealed record UploadBody(long Offset, long Length, IAsyncEnumerable<ReadOnlyMemory<byte>> Bytes);
+/// <param name="CloseConnection">Gives the connection up, because the rest of the body will not be read.</param>
+/// <param name="AccessEnded">Cancelled when the key of the request stops working.</param>
+internal sealed record UploadBody(
+    long Offset, long Length, IAsyncEnumerable<ReadOnlyMemory<byte>> Bytes, Action CloseConnection, CancellationToken AccessEnded);
 
 /// <summary>
 /// The requests of resumable uploads, as tus and the methods of the public API share them. All state of an upload is in the pinset, so any
@@ -29,14 +30,12 @@ internal sealed class ResumableUploads(ServiceClients peer, FolderApi folders, I
     private readonly V1.DeltaService.DeltaServiceClient _deltas = new(peer.Consensus);
     private readonly UploadTurns _turns = new();
 
-    /// <summary>Begins an upload for the current caller.</summary>
+    /// <summary>Begins an upload for the current caller. The request must have its slot.</summary>
     public Task<ResumableUpload> CreateAsync(
-        RequestContext context, CreateResumableUploadRequest request, string tusMetadata, CancellationToken cancellationToken) =>
+        CreateResumableUploadRequest request, string tusMetadata, CancellationToken cancellationToken) =>
         RunAsync(async () =>
         {
-            using var open = peer.OpenUploads.BeginRequest(peer.Time);
-            await context.BeginUploadAsync();
-            var id = RandomNumberGenerator.GetHexString(32, lowercase: true);
+            var id = $"{peer.CreateId():N}";
             var file = new ResumableFile(peer, folders, id, request, logger);
             await file.BeginAsync(tusMetadata, cancellationToken);
 
@@ -61,7 +60,7 @@ internal sealed class ResumableUploads(ServiceClients peer, FolderApi folders, I
     }
 
     /// <summary>Stores the next bytes of an upload, and finishes it after the last one. The request must have its slot.</summary>
-    public Task<ResumableUpload> AppendAsync(RequestContext context, string id, UploadBody body, CancellationToken cancellationToken) =>
+    public Task<ResumableUpload> AppendAsync(string id, UploadBody body, CancellationToken cancellationToken) =>
         RunAsync(async () =>
         {
             using var turn = await _turns.TakeAsync(id, cancellationToken);
@@ -73,7 +72,7 @@ internal sealed class ResumableUploads(ServiceClients peer, FolderApi folders, I
                 throw ResumedContent.CreateTooLongError();
 
             // The work outlasts the client, so a break loses no received byte, and a proxy's timeout cannot keep an upload from finishing.
-            using var working = CancellationTokenSource.CreateLinkedTokenSource(context.AccessEnded, stopping);
+            using var working = CancellationTokenSource.CreateLinkedTokenSource(body.AccessEnded, stopping);
             using var reading = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, turn.Interrupted, working.Token);
             await using var segments = body.Bytes.GetAsyncEnumerator(reading.Token);
             await using var content = new ResumedContent(segments, missing);
@@ -83,7 +82,7 @@ internal sealed class ResumableUploads(ServiceClients peer, FolderApi folders, I
                 return ToApi(id, state);
             if (!turn.Interrupted.IsCancellationRequested)
                 broken.Throw();
-            context.CloseConnection();
+            body.CloseConnection();
             throw CreateOffsetError("another request has taken this upload over: ask for its offset", state.Offset);
         });
 

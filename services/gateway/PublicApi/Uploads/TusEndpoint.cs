@@ -166,7 +166,9 @@ internal sealed class TusEndpoint(ServiceClients peer, ResumableUploads uploads,
         var metadata = TusMetadata.Parse(header);
         var request = terms is null ? metadata.ToRequest() : ToRequest(terms, metadata.Filename);
         request.SizeBytes = size;
-        var upload = await uploads.CreateAsync(context, request, header, context.Aborted);
+        using var open = peer.OpenUploads.BeginRequest(peer.Time);
+        await context.BeginUploadAsync();
+        var upload = await uploads.CreateAsync(request, header, context.Aborted);
 
         // Without a host, the location is right behind any reverse proxy.
         var own = new UploadTerms { Upload = upload.Id, Expires = upload.ExpireTime.ToDateTimeOffset().ToMessage() };
@@ -178,10 +180,11 @@ internal sealed class TusEndpoint(ServiceClients peer, ResumableUploads uploads,
 
     private async Task<ResumableUpload> AppendAsync(RequestContext context, string id)
     {
-        var body = new UploadBody(ReadNumber(context, "Upload-Offset"), context.RequestHeaders.ContentLength ?? 0, ReadBodyAsync(context));
+        var (offset, length) = (ReadNumber(context, "Upload-Offset"), context.RequestHeaders.ContentLength ?? 0);
         using var open = peer.OpenUploads.BeginRequest(peer.Time);
         await context.BeginUploadAsync();
-        return await uploads.AppendAsync(context, id, body, context.Aborted);
+        var body = new UploadBody(offset, length, ReadBodyAsync(context), context.CloseConnection, context.AccessEnded);
+        return await uploads.AppendAsync(id, body, context.Aborted);
     }
 
     private ValueTask ContinueAsync(RequestContext context) => ServeAsync(context, () => DispatchAsync(context, isSigned: false));

@@ -50,8 +50,12 @@ internal sealed class UploadApi(ServiceClients peer, KeyRing keys, ResumableUplo
         return new UploadUrl { Url = GetOrigin(context.GetRequest()) + path, Path = path, ExpireTime = expires.ToTimestamp() };
     }
 
-    public override Task<ResumableUpload> CreateResumableUpload(CreateResumableUploadRequest request, ServerCallContext context) =>
-        resumables.CreateAsync(context.GetRequest(), request, tusMetadata: "", context.CancellationToken);
+    public override async Task<ResumableUpload> CreateResumableUpload(CreateResumableUploadRequest request, ServerCallContext context)
+    {
+        using var open = peer.OpenUploads.BeginRequest(peer.Time);
+        await context.GetRequest().BeginUploadAsync();
+        return await resumables.CreateAsync(request, tusMetadata: "", context.CancellationToken);
+    }
 
     public override async Task<ResumableUpload> GetResumableUpload(GetResumableUploadRequest request, ServerCallContext context) =>
         (await resumables.GetAsync(request.Id, context.CancellationToken)).Upload;

@@ -275,16 +275,21 @@ internal sealed class SimCluster : IDisposable
     private static Identity[] CreateIdentities(int count) =>
         [.. Enumerable.Range(1, count).Select(number => new Identity(PrivateKey.FromEd25519Seed([.. new byte[31], (byte)number])))];
 
-    /// <summary>Adds a directory of raw leaves. The leaves that were not sent are those of earlier contents.</summary>
+    /// <summary>Adds a version or a piece, which is a directory of raw leaves. The leaves that were not sent are those of earlier contents.</summary>
     private Content AddVersion(ByteString root, IReadOnlyList<Contracts.V1.Block> blocks)
     {
         var known = AllContents.SelectMany(content => content.Blocks).Distinct().ToDictionary(block => block.Cid);
         foreach (var block in blocks)
             known.TryAdd(block.Cid.ToCid(), new(block.Cid.ToCid(), ByteString.CopyFrom(block.Data.Span)) { Size = block.Data.Length });
         var node = known[root.ToCid()];
-        SimBlock[] leaves = [.. DagPbNode.Decode(node.Bytes.ToByteArray()).Links.Select(link => known[link.Cid]).Distinct()];
-        var version = new Content($"version{_allContents.Count}", node, leaves[0], leaves[1..]);
+        var links = DagPbNode.Decode(node.Bytes.ToByteArray()).Links;
+        SimBlock[] leaves = [.. links.Select(link => known[link.Cid]).Distinct()];
+        var version = new Content($"version{_allContents.Count}", node, leaves.FirstOrDefault(node), [.. leaves.Skip(1)]);
         AddContent(version);
+
+        // The head and the pieces of a resumable upload have no grace. A piece numbers its leaves.
+        if (links is [] or [{ Name: "0000" }])
+            Graces.OnPurging([version]);
         return version;
     }
 

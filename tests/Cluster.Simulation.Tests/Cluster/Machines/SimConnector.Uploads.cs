@@ -6,7 +6,9 @@ using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Adder;
 using Cluster.IpfsUploads;
+using Google.Protobuf;
 using Grpc.Core;
+using Ipld;
 using KuboRpc;
 
 namespace Cluster.Simulation.Tests.Clusters;
@@ -62,6 +64,9 @@ internal sealed partial class SimConnector
         }
     }
 
+    private static ByteString EmptyDirectory { get; } =
+        ByteString.CopyFrom(DagPbNode.Encode([], new UnixFsNode { Type = UnixFsType.Directory }.Encode()));
+
     public override async Task<Empty> AbortUpload(AbortUploadRequest request, ServerCallContext context)
     {
         await Keeper.AbortAsync(request.UploadId, context.CancellationToken);
@@ -72,6 +77,9 @@ internal sealed partial class SimConnector
     public async Task ReceiveAsync(IReadOnlyList<Block> sent, UploadEnd end, CancellationToken cancellationToken)
     {
         var root = _cluster.FindOrAddPiece(end.Roots.Single(), sent);
+
+        // Like Kubo's importer, the product's sends the empty directory with which a wrapper begins. It is part of no content.
+        sent = [.. sent.Where(block => block.Data != EmptyDirectory)];
         SimBlock[] blocks = [.. sent.Select(block => root.Blocks.Single(each => each.Bytes == block.Data))];
         var (repo, isCopy) = (OpenRepo(), root.Blocks.All(OpenRepo().HasWhole));
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, process.Killed);

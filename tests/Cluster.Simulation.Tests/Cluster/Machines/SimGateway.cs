@@ -4,6 +4,7 @@ using Cluster.Gateway.Adder;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Folders;
 using Cluster.Gateway.PublicApi.Backup;
+using Cluster.Gateway.PublicApi.Uploads;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
@@ -25,6 +26,7 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
     private readonly SimLogger _logger;
     private readonly ServiceClients _clients;
     private readonly FolderChanger _folders;
+    private readonly ResumableUploads _resumables;
     private bool _isCommitOpen;
 
     public SimGateway(PeerProcess process, Caller? caller)
@@ -37,6 +39,7 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
             OpenUploads = process.Connector.OpenUploads,
         };
         _folders = new(_clients, _logger);
+        _resumables = new(_clients, new(_clients, _logger), _logger, process.Killed);
     }
 
     /// <summary>The options of a restore with the factor -1.</summary>
@@ -95,6 +98,19 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
     public Task<Api.MergeFolderResponse> MergeFolderAsync(Api.MergeFolderRequest request) =>
         RunAsync(token => FolderInput.RunAsync(() => new FolderMerger(_clients, request, _logger).MergeAsync(token)));
 
+    public Task<Api.ResumableUpload> CreateResumableAsync(Api.CreateResumableUploadRequest request) =>
+        RunUploadAsync(cancellationToken => _resumables.CreateAsync(request, tusMetadata: "", cancellationToken));
+
+    /// <summary>Asks for the offset of a resumable upload, as a client does after a break, and sends some bytes from there.</summary>
+    public Task<Api.ResumableUpload> ContinueResumableAsync(string id, ReadOnlyMemory<byte> file, int maxBytes) =>
+        RunUploadAsync(async cancellationToken =>
+        {
+            var offset = (int)(await _resumables.GetAsync(id, cancellationToken)).Upload.Offset;
+            var part = file.Slice(offset, Math.Min(maxBytes, file.Length - offset));
+            var body = new UploadBody(offset, part.Length, AsyncEnumerable.Repeat(part, 1), static () => { }, CancellationToken.None);
+            return await _resumables.AppendAsync(id, body, cancellationToken);
+        });
+
     /// <summary>Restores a saved pin with its blocks. A failure is thrown.</summary>
     public Task<Api.RestoreResult> RestoreAsync(Api.RestoreContentRequest request, Api.RestoreOptions? options = null) =>
         RunAsync(async cancellationToken =>
@@ -149,6 +165,12 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
             _isCommitOpen = false;
             throw;
         }
+    }
+
+    private async Task<T> RunUploadAsync<T>(Func<CancellationToken, Task<T>> handle)
+    {
+        using var open = _clients.OpenUploads.BeginRequest(_process.Clock);
+        return await RunAsync(handle);
     }
 
     private async Task<T> RunAsync<T>(Func<CancellationToken, Task<T>> handle)

@@ -41,12 +41,17 @@ internal sealed class FolderOracle(SimCluster cluster, FolderKey key)
 
     public void OnAcknowledged(string path, string? text, Api.ChangeFolderResponse response)
     {
-        var content = cluster.FindContent(Cid.Parse(response.Cid).ToByteString());
+        OnAcknowledged(path, text, response.Cid);
+        _versions.Add(response.Version.Id);
+    }
+
+    public void OnAcknowledged(string path, string? text, string root)
+    {
+        var content = cluster.FindContent(Cid.Parse(root).ToByteString());
         var hasCopy = cluster.Machines.Exists(machine => content.Blocks.All(machine.Repo.HasWhole));
         if (ReadFiles(content).GetValueOrDefault(path) != text || !hasCopy)
             cluster.Fail($"check 34: the acknowledged {content} of {this} lacks the change of {path}, or has no copy");
         _allowed[path] = [text];
-        _versions.Add(response.Version.Id);
     }
 
     public void BeginMerge() => _openMerges++;
@@ -95,8 +100,8 @@ internal sealed class FolderOracle(SimCluster cluster, FolderKey key)
         var head = History.Heads[0];
         if (FindClaim(head)?.Options.ExpireAt != expiry)
             cluster.Fail($"check 35: the head of {this} has lost its expiry");
-        if (History.Versions.Any(version => forbidden.Repo.Has(cluster.FindBlock(version.Cid))))
-            cluster.Fail($"check 35: {forbidden} has a version of {this}, which its rule forbids");
+        if (History.Versions.SelectMany(version => cluster.FindContent(version.Cid.ToByteString()).Blocks).Any(forbidden.Repo.Has))
+            cluster.Fail($"check 35: {forbidden} has a block of {this}, which its rule forbids");
     }
 
     /// <summary>Checks after the expiry of the folder that no peer has its head pinned.</summary>

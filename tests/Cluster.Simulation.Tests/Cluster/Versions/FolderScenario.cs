@@ -125,9 +125,17 @@ internal sealed class FolderScenario(SimCluster cluster)
             folder.OnSent(path, text);
             try
             {
-                var response = await GetGateway(peer, folder).ChangeFolderAsync(request);
-                cluster.Note("folder changes", $"{peer.Machine} changes {path} in {folder}, in version {response.Version.Number}");
-                folder.OnAcknowledged(path, text, response);
+                if (text is not null && _random.OneIn(4))
+                {
+                    await UploadResumablyAsync(folder, path, text);
+                }
+                else
+                {
+                    var response = await GetGateway(peer, folder).ChangeFolderAsync(request);
+                    cluster.Note("folder changes", $"{peer.Machine} changes {path} in {folder}, in version {response.Version.Number}");
+                    folder.OnAcknowledged(path, text, response);
+                }
+
                 paths.AddRange(text is null ? [] : [path]);
             }
             catch (RpcException error) when (HasFaults)
@@ -135,6 +143,30 @@ internal sealed class FolderScenario(SimCluster cluster)
                 cluster.Note($"folder changes that fail with {error.GetCause()}", $"{peer.Machine} fails on {path}: {error.Status.Detail}");
             }
         }
+    }
+
+    /// <summary>Sends a file in a few requests, each through any peer, and continues after a failure while the clients work.</summary>
+    private async Task UploadResumablyAsync(FolderOracle folder, string path, string text)
+    {
+        var file = ByteString.CopyFromUtf8(text).Memory;
+        var request = new Api.CreateResumableUploadRequest { SizeBytes = file.Length, File = new() { Folder = "docs", Path = path } };
+        var upload = await GetGateway(AnyPeer, folder).CreateResumableAsync(request);
+        while (upload.Offset < file.Length)
+        {
+            await PassAsync(1);
+            var peer = AnyPeer;
+            try
+            {
+                upload = await GetGateway(peer, folder).ContinueResumableAsync(upload.Id, file, _random.Next(8, file.Length));
+            }
+            catch (RpcException error) when (HasFaults && IsActive)
+            {
+                cluster.Note("breaks of resumable uploads", $"{peer.Machine} fails on a piece of {path}: {error.Status.Detail}");
+            }
+        }
+
+        cluster.Note("resumable uploads", $"the upload of {path} in {folder} is finished");
+        folder.OnAcknowledged(path, text, upload.FolderCid);
     }
 
     private async Task RunFaultsAsync()

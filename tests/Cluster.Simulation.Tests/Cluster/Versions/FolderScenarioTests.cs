@@ -13,7 +13,11 @@ public sealed class FolderScenarioTests
     {
         var (exitCode, lines) = await ClusterSimulationTests.RunProgramAsync("folders", $"{first}", $"{count}");
         Assert.True(exitCode == 0, string.Join('\n', lines));
-        string[] kinds = ["folder changes", "merges", "partitions", "absent peers", "expiries of versions", "restores of backups"];
+        string[] kinds =
+        [
+            "folder changes", "resumable uploads", "breaks of resumable uploads", "merges", "partitions", "absent peers",
+            "expiries of versions", "restores of backups",
+        ];
         Assert.All(kinds, kind => Assert.Contains(lines, Counts(kind)));
 
         static Predicate<string> Counts(string kind) => line => line.StartsWith($"counted {kind}: ", StringComparison.Ordinal);
