@@ -10,6 +10,9 @@ const [folder, mib, rounds] = [process.argv[2], Number(process.argv[3]), Number(
 const [PEER, MIB, CHUNK] = ['http://127.0.0.1:27100', 1 << 20, 1 << 18];
 const TUS = { 'Tus-Resumable': '1.0.0' };
 const filler = randomBytes(CHUNK - 16);
+
+// A copy on the other peer takes longer, so the first copy always goes to the contacted one.
+const { id: self } = await (await fetch(`${PEER}/id`)).json();
 const median = (values) => values.toSorted((a, b) => a - b)[values.length >> 1];
 
 /** Makes content of which no block is stored yet, without spending the machine's time on random numbers. */
@@ -27,12 +30,12 @@ async function send(method, path, headers, body = []) {
 
 function addPlainly(bytes, copies) {
   const head = '--b\r\nContent-Disposition: form-data; name="file"; filename="file"\r\n\r\n';
-  const path = `/add?stream-channels=false&cid-version=1&replication=${copies}`;
+  const path = `/add?stream-channels=false&cid-version=1&replication=${copies}&user-allocations=${self}`;
   return send('POST', path, { 'Content-Type': 'multipart/form-data; boundary=b' }, [head, ...createContent(bytes), '\r\n--b--\r\n']);
 }
 
 async function addByTus(bytes, copies, requestBytes = bytes) {
-  const options = btoa(JSON.stringify({ cidVersion: 1, pin: { minCopies: copies } }));
+  const options = btoa(JSON.stringify({ cidVersion: 1, pin: { minCopies: copies, maxCopies: copies, preferredPeers: [self] } }));
   const { location } = await send('POST', '/api/v1/tus', { ...TUS, 'Upload-Length': bytes, 'Upload-Metadata': `options ${options}` });
   for (let offset = 0; offset < bytes; offset += requestBytes) {
     const length = Math.min(requestBytes, bytes - offset);
