@@ -158,6 +158,19 @@ public sealed class RepairTests
     }
 
     [Fact]
+    public async Task Pins_without_any_copy_do_not_hold_up_the_repair_of_one_that_has_a_copy_left()
+    {
+        await using var cluster = new MoveFixture(Automatic with { ConcurrentMoves = 1 }, 1, 2, 3, 4);
+        await cluster.PinAsync([1, 3], count: 1100);
+        await cluster.PinAsync([1, 2]);
+        cluster.Set(3, CopyState.Waiting);
+        cluster.Set(4, CopyState.Waiting);
+        cluster.Kill(1);
+        Assert.True(await cluster.Starter.StepAsync(default));
+        Assert.False(cluster.Peer.State.Find(Cid(1101))!.IsAllocatedTo(Id(1)));
+    }
+
+    [Fact]
     public async Task With_repinning_disabled_only_the_command_repairs_and_only_once()
     {
         await using var cluster = new MoveFixture(Manual, 1, 2, 3, 4);

@@ -81,8 +81,7 @@ public sealed class MoveStarter(
 
     private static List<Move> Plan(IEnumerable<PinCensus> pins, PlacementView view) =>
     [
-        .. pins.OrderBy(static pin => pin.Count.Good < pin.Count.Needed ? pin.Count.Good : int.MaxValue)
-            .Select(pin => ReplicaPlanner.Plan(pin, view)).OfType<Move>(),
+        .. pins.OrderBy(static pin => RepairScan.GetLevel(pin.Count)).Select(pin => ReplicaPlanner.Plan(pin, view)).OfType<Move>(),
     ];
 
     /// <summary>A peer that has just started may have asked others before they were ready.</summary>

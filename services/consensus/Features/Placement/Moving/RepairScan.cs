@@ -7,13 +7,18 @@ namespace Cluster.Consensus.Placement;
 /// Finds the pins to repair and to drain, the most urgent first. Sorting them would take unbounded memory, so the scan walks the pinset
 /// once for each level of urgency that occurs, and only once if nothing is wrong. Not thread-safe.
 /// </summary>
-/// <remarks>The level of a pin below its minimum is the number of its good copies. All other pins come last.</remarks>
+/// <remarks>
+/// The level of a pin below its minimum is the number of its good copies, and the other pins with a copy follow. Pins without any copy come
+/// last, because no peer can supply them, and one careless user can have thousands.
+/// </remarks>
 internal sealed class RepairScan(ICopyCensus census)
 {
-    private const int LastLevel = int.MaxValue;
+    private const int FirstLevel = 1;
+    private const int EnoughCopiesLevel = int.MaxValue - 1;
+    private const int NoCopyLevel = int.MaxValue;
 
     /// <summary>The level whose pins the current walk returns.</summary>
-    private int _level;
+    private int _level = FirstLevel;
 
     /// <summary>The lowest later level that the current walk has come across.</summary>
     private int? _nextLevel;
@@ -34,6 +39,14 @@ internal sealed class RepairScan(ICopyCensus census)
 
     /// <summary>Number of pins below their minimum for which no peer has room.</summary>
     public long Unrepairable { get; private set; }
+
+    /// <summary>Returns the level of a pin. A lower one is more urgent.</summary>
+    public static int GetLevel(CopyCount count) => count switch
+    {
+        { Health: PinHealth.Degraded } => Math.Max(FirstLevel, count.Good),
+        { Good: 0 } => NoCopyLevel,
+        _ => EnoughCopiesLevel,
+    };
 
     /// <summary>Returns the next pins that have a plan; fewer than <paramref name="count"/> at the end.</summary>
     public async Task<List<Cid>> ReadAsync(int count, PlacementView view, CancellationToken cancellationToken)
@@ -69,21 +82,15 @@ internal sealed class RepairScan(ICopyCensus census)
         !pin.Pin.IsOnAllPeers && pin.Copies.Count(static copy => !copy.IsFaulty()) < pin.Count.Needed
         && !view.Metrics.Peers.Except(pin.Pin.Allocations ?? []).Any(view.CanReceive);
 
-    /// <summary>Returns the level of a pin; null if it needs neither a repair nor a drain.</summary>
-    private static int? GetLevel(CopyCount count)
-    {
-        if (count.Health is PinHealth.Degraded or PinHealth.Unavailable or PinHealth.Unfetched)
-            return count.Good;
-        return count.HasFault || count.IsOnLeaving || count.LacksAllocations || count.BreaksRule || count.AwaitsReplacement
-            ? LastLevel
-            : null;
-    }
+    private static bool NeedsMove(CopyCount count) => count.Health is PinHealth.Degraded or PinHealth.Unavailable or PinHealth.Unfetched
+        || count.HasFault || count.IsOnLeaving || count.LacksAllocations || count.BreaksRule || count.AwaitsReplacement;
 
     /// <summary>Returns whether a pin belongs to the current walk, and notes the level of one that belongs to a later walk.</summary>
     private bool SelectCurrentLevel(CopyCount count)
     {
-        if (GetLevel(count) is not { } level)
+        if (!NeedsMove(count))
             return false;
+        var level = GetLevel(count);
         if (level > _level && (_nextLevel is null || level < _nextLevel))
             _nextLevel = level;
         return level == _level;
