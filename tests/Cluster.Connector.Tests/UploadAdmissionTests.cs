@@ -85,6 +85,23 @@ public sealed class UploadAdmissionTests
     }
 
     [Fact]
+    public async Task Uploads_that_wait_for_room_are_admitted_together()
+    {
+        var admission = CreateAdmission(makesRoom: true);
+        _repository.Size = 1000;
+        await _room.GetStatAsync(default);
+        var early = admission.BeginAsync(default);
+        _timeProvider.Advance(Second / 2);
+        var late = admission.BeginAsync(default);
+
+        _repository.Size = 800;
+        _timeProvider.Advance(Second / 2);
+
+        Array.ForEach(await Task.WhenAll(early, late).WaitAsync(Timeout), upload => upload.Dispose());
+        Assert.Equal(0, admission.WaitingUploads);
+    }
+
+    [Fact]
     public async Task A_slow_upload_yields_to_a_collection_only_when_room_is_needed_and_not_twice_in_a_row()
     {
         using var upload = await CreateAdmission(makesRoom: true).BeginAsync(default);

@@ -11,7 +11,7 @@ namespace Cluster.Connector.Space;
 /// </summary>
 public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeProvider timeProvider)
 {
-    private static readonly TimeSpan RoomPollInterval = TimeSpan.FromSeconds(1);
+    private const long RoomPollMilliseconds = 1000;
 
     /// <summary>Ends the wait if <c>consensus</c> neither makes room nor says that it cannot.</summary>
     private static readonly TimeSpan RoomTimeout = TimeSpan.FromMinutes(10);
@@ -22,6 +22,7 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
     /// <summary>The sender may give up a peer that pauses for long, so an upload that still has room seldom yields.</summary>
     private static readonly TimeSpan MinYieldInterval = TimeSpan.FromMinutes(5);
 
+    private readonly long _created = timeProvider.GetTimestamp();
     private int _waiting;
     private int _rejections;
 
@@ -113,7 +114,9 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
                     throw await DescribeAsync(stat, cancellationToken);
                 }
 
-                await Task.Delay(RoomPollInterval, timeProvider, cancellationToken);
+                // All waiting uploads look at the same moment. Otherwise one fast sender could fill the peer again before each look.
+                var sinceLook = (long)timeProvider.GetElapsedTime(_created).TotalMilliseconds % RoomPollMilliseconds;
+                await Task.Delay(TimeSpan.FromMilliseconds(RoomPollMilliseconds - sinceLook), timeProvider, cancellationToken);
             }
         }
         finally
