@@ -66,8 +66,8 @@ internal static class HealingRegistration
         service.MapGrpc<HealingApiService>();
         service.Services.AddSingleton<StoreInspector>();
         service.Services.AddSingleton(_ => new ClusterBlockClient(consensus, TimeProvider.System));
-        service.Services.AddSingleton(parts =>
-            new HashedBlockSource(parts.GetRequiredService<KuboClient>(), parts.GetRequiredService<ClusterBlockClient>(), logger));
+        service.Services.AddSingleton(new DownloadTurns(Math.Max(4, 2 * Environment.ProcessorCount), TimeProvider.System));
+        service.Services.AddSingleton(parts => ActivatorUtilities.CreateInstance<HashedBlockSource>(parts, logger));
         service.Services.AddSingleton<HashedFileReader>();
         service.Services.AddSingleton(parts => new PathReader(parts.GetRequiredService<IBlockRepository>(), logger));
         service.Services.AddSingleton(parts => ActivatorUtilities.CreateInstance<StoredBlockReader>(parts, logger));

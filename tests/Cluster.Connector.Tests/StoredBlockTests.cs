@@ -49,7 +49,8 @@ public sealed class StoredBlockTests
         var root = new FileNode(shard, [.. tables.Select((table, slot) => new DagPbLink(table.Cid, $"{slot:X2}", 0))]);
         using var unused = PortReservation.Take();
         using var consensus = Grpc.Net.Client.GrpcChannel.ForAddress($"http://127.0.0.1:{unused.First}");
-        var source = new HashedBlockSource(kubo, new(consensus.CreateCallInvoker(), TimeProvider.System), NullLogger.Instance);
+        var source = new HashedBlockSource(
+            kubo, new(consensus.CreateCallInvoker(), TimeProvider.System), new(4, TimeProvider.System), NullLogger.Instance);
 
         var listed = await ListAsync();
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Net;
 using System.Text.Json;
 using Ipld;
+using KuboRpc.Http;
 using KuboRpc.Json;
 
 namespace KuboRpc;
@@ -12,8 +13,9 @@ public sealed partial class KuboClient
     /// <returns>Null if the IPFS daemon lacks it or cannot read it.</returns>
     public async Task<byte[]?> ReadLocalBlockAsync(Cid cid, CancellationToken cancellationToken = default)
     {
-        var buffer = new ArrayBufferWriter<byte>();
-        return await TryReadLocalBlockAsync(cid, buffer, cancellationToken) ? buffer.WrittenSpan.ToArray() : null;
+        byte[]? block = null;
+        await GetLocalBlockAsync(cid, async response => block = await response.ReadBytesAsync(MaxBlockSize), cancellationToken);
+        return block;
     }
 
     /// <summary>Replaces the content of a buffer by the stored bytes of a block. Returns false if it is missing or unreadable.</summary>
@@ -21,9 +23,14 @@ public sealed partial class KuboClient
         await InspectLocalBlockAsync(cid, buffer, cancellationToken) == LocalBlockState.Read;
 
     /// <summary>Reads a block as <see cref="TryReadLocalBlockAsync"/> does, and tells a withheld block from a missing one.</summary>
-    public async Task<LocalBlockState> InspectLocalBlockAsync(Cid cid, ArrayBufferWriter<byte> buffer, CancellationToken cancellationToken)
+    public Task<LocalBlockState> InspectLocalBlockAsync(Cid cid, ArrayBufferWriter<byte> buffer, CancellationToken cancellationToken)
     {
         buffer.ResetWrittenCount();
+        return GetLocalBlockAsync(cid, response => response.ReadBytesAsync(buffer, MaxBlockSize), cancellationToken);
+    }
+
+    private async Task<LocalBlockState> GetLocalBlockAsync(Cid cid, Func<KuboResponse, Task> readAsync, CancellationToken cancellationToken)
+    {
         using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
         try
         {
@@ -34,7 +41,7 @@ public sealed partial class KuboClient
                 static error => IsContentError(error) && error.Cause != KuboErrorCause.HashMismatch);
             if (response is null)
                 return LocalBlockState.Missing;
-            await response.ReadBytesAsync(buffer, MaxBlockSize);
+            await readAsync(response);
             return LocalBlockState.Read;
         }
         catch (KuboResponseException error) when (IsContentError(error))

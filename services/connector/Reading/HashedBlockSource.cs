@@ -11,7 +11,7 @@ namespace Cluster.Connector.Reading;
 /// Supplies the hashed blocks of a pin. The IPFS daemon would store every block that it fetches, and the content may be larger than this
 /// machine's disk. A block that is missing or corrupt here is therefore requested from the cluster's block reader. Thread-safe.
 /// </summary>
-public sealed class HashedBlockSource(KuboClient kubo, ClusterBlockClient cluster, ILogger logger)
+public sealed class HashedBlockSource(KuboClient kubo, ClusterBlockClient cluster, DownloadTurns turns, ILogger logger)
 {
     private const int MaxConcurrentReads = 4;
     private const int BlocksPerRead = 32;
@@ -19,15 +19,18 @@ public sealed class HashedBlockSource(KuboClient kubo, ClusterBlockClient cluste
 
     private static readonly TimeSpan SearchTime = TimeSpan.FromMinutes(1);
 
-    public Task WalkAsync(Cid pin, Func<DagReader, Task> walkAsync) =>
-        cluster.WalkAsync((cids, token) => Read(pin, cids, token), walkAsync);
+    /// <summary>Runs the walk of a download, whose local reads take turns with those of other downloads.</summary>
+    public Task WalkAsync(Cid pin, Func<DagReader, Task> walkAsync)
+    {
+        var download = new DownloadTurns.Download();
+        return cluster.WalkAsync((cids, token) => Read(pin, cids, ReadInTurnAsync, token), walkAsync);
+
+        Task<byte[]?> ReadInTurnAsync(Cid cid, CancellationToken token) => turns.RunAsync(download, () => ReadHereAsync(cid, token), token);
+    }
 
     /// <summary>Begins to read some blocks, and returns one task for each.</summary>
-    public IReadOnlyList<Task<byte[]>> Read(Cid pin, IReadOnlyList<Cid> cids, CancellationToken cancellationToken)
-    {
-        var reads = StartAsync(pin, cids, cancellationToken);
-        return [.. cids.Select(async (_, index) => await (await reads)[index])];
-    }
+    public IReadOnlyList<Task<byte[]>> Read(Cid pin, IReadOnlyList<Cid> cids, CancellationToken cancellationToken) =>
+        Read(pin, cids, ReadHereAsync, cancellationToken);
 
     /// <summary>Reads a few hundred blocks in their order. Small ones are exported, which ignores Kubo's denylist.</summary>
     public async IAsyncEnumerable<(Cid Cid, byte[] Data)> ReadManyAsync(
@@ -55,15 +58,26 @@ public sealed class HashedBlockSource(KuboClient kubo, ClusterBlockClient cluste
         }
     }
 
-    private async Task<Task<byte[]>[]> StartAsync(Cid pin, IReadOnlyList<Cid> cids, CancellationToken cancellationToken)
+    private IReadOnlyList<Task<byte[]>> Read(
+        Cid pin, IReadOnlyList<Cid> cids, Func<Cid, CancellationToken, Task<byte[]?>> readHereAsync, CancellationToken cancellationToken)
+    {
+        var reads = StartAsync(pin, cids, readHereAsync, cancellationToken);
+        return [.. cids.Select(async (_, index) => await (await reads)[index])];
+    }
+
+    /// <summary>Returns a block from the local IPFS daemon; null if it is missing, or if its hash is not known to be right.</summary>
+    private async Task<byte[]?> ReadHereAsync(Cid cid, CancellationToken cancellationToken) =>
+        await kubo.ReadLocalBlockAsync(cid, cancellationToken) is { } data && BlockHash.Matches(cid, data) == true ? data : null;
+
+    private async Task<Task<byte[]>[]> StartAsync(
+        Cid pin, IReadOnlyList<Cid> cids, Func<Cid, CancellationToken, Task<byte[]?>> readHereAsync, CancellationToken cancellationToken)
     {
         var (reads, hasMissed) = (new Task<byte[]>[cids.Count], false);
         var options = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentReads, CancellationToken = cancellationToken };
         await Parallel.ForAsync(0, cids.Count, options, async (index, token) =>
         {
             // After one miss the rest is probably elsewhere too. The block reader also asks this peer, and reports its damage.
-            var data = hasMissed ? null : await kubo.ReadLocalBlockAsync(cids[index], token);
-            if (data is not null && BlockHash.Matches(cids[index], data) == true)
+            if (!hasMissed && await readHereAsync(cids[index], token) is { } data)
                 reads[index] = Task.FromResult(data);
             else
                 hasMissed = true;

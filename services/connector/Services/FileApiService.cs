@@ -18,10 +18,15 @@ public sealed class FileApiService(
     // Each flush wakes every process on the way to the client.
     private const int EntriesPerFlush = 64;
 
+    // A stream from Kubo is the fastest way, but it cannot take turns. Further downloads are therefore read block by block.
+    private const int MaxStreams = 8;
+
     private static readonly WriteOptions Buffered = new(WriteFlags.BufferHint);
 
     // After a second of silence, the reader would ask the next holder and prefer that one for a while.
     private static readonly TimeSpan HintTimeout = TimeSpan.FromMilliseconds(800);
+
+    private int _downloads;
 
     /// <inheritdoc/>
     public override Task ReadFile(
@@ -29,10 +34,18 @@ public sealed class FileApiService(
         RunAsync(context, request.Cid, request.Path, request.Sharded, async watch =>
         {
             var ended = watch.Token;
-            await (await MustHashAsync(request.Sharded, ended) ? hashed.ReadAsync(request, SendAsync, ended)
-                : request.Car ? kubo.ReadCarAsync(request.Cid.ToCid(), SendAsync, ended)
-                : request.Tar ? kubo.ReadTarAsync(request.Cid.ToCid(), request.Path, SendAsync, ended)
-                : kubo.ReadFileAsync(request.Cid.ToCid(), request.Path, request.Offset, request.Length, SendAsync, ended));
+            var isCrowded = Interlocked.Increment(ref _downloads) > MaxStreams;
+            try
+            {
+                await (isCrowded || await MustHashAsync(request.Sharded, ended) ? hashed.ReadAsync(request, SendAsync, ended)
+                    : request.Car ? kubo.ReadCarAsync(request.Cid.ToCid(), SendAsync, ended)
+                    : request.Tar ? kubo.ReadTarAsync(request.Cid.ToCid(), request.Path, SendAsync, ended)
+                    : kubo.ReadFileAsync(request.Cid.ToCid(), request.Path, request.Offset, request.Length, SendAsync, ended));
+            }
+            finally
+            {
+                Interlocked.Decrement(ref _downloads);
+            }
 
             Task SendAsync(ReadOnlyMemory<byte> part) =>
                 watch.SendAsync(responseStream, new() { Data = UnsafeByteOperations.UnsafeWrap(part) });

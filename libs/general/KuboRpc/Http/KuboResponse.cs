@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
 using Ipld;
@@ -18,30 +19,39 @@ internal sealed class KuboResponse(
 
     private const string StreamError = "X-Stream-Error";
 
+    private static readonly PipeOptions PooledParts = new(minimumSegmentSize: 64 * 1024, useSynchronizationContext: false);
+
     public RequestTimeout Limit => limit;
 
     /// <summary>Reads the whole body, up to <paramref name="max"/> bytes, and checks for an error in the trailer.</summary>
     public async Task<byte[]> ReadBytesAsync(int max)
     {
-        var buffer = new ArrayBufferWriter<byte>(Math.Clamp((int)(response.Content.Headers.ContentLength ?? 4096), 256, max + 1));
-        await ReadBytesAsync(buffer, max);
-        return buffer.WrittenSpan.ToArray();
+        // Kubo announces no length for a block. A growing array would leave several large objects behind, so this uses pooled parts.
+        var parts = new Pipe(PooledParts);
+        try
+        {
+            await ReadBytesAsync(parts.Writer, max);
+            await parts.Writer.CompleteAsync();
+            return (await parts.Reader.ReadAsync(CancellationToken.None)).Buffer.ToArray();
+        }
+        finally
+        {
+            await parts.Writer.CompleteAsync();
+            await parts.Reader.CompleteAsync();
+        }
     }
 
-    /// <summary>Reads the whole body into an empty buffer.</summary>
-    public async Task ReadBytesAsync(ArrayBufferWriter<byte> buffer, int max)
+    /// <summary>Reads the whole body into a buffer.</summary>
+    public async Task ReadBytesAsync(IBufferWriter<byte> buffer, int max)
     {
         try
         {
             await using var stream = await response.Content.ReadAsStreamAsync(limit.Token);
-            while (true)
+            for (var total = 0; await stream.ReadAsync(buffer.GetMemory(4096), limit.Token) is > 0 and var read;)
             {
-                var read = await stream.ReadAsync(buffer.GetMemory(4096), limit.Token);
-                if (read == 0)
-                    break;
                 buffer.Advance(read);
                 exchange.Received += read;
-                if (buffer.WrittenCount > max)
+                if ((total += read) > max)
                     throw new InvalidKuboResponseException($"the response to {target} exceeds {max} bytes");
             }
             ThrowOnLateError();
