@@ -44,6 +44,18 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
         Assert.Equal(["RejectWaitingUploads", "Collect", "EndOldestGrace"], _services.Changes);
     }
 
+    [Theory]
+    [InlineData(1000, 1)]
+    [InlineData(2UL << 30, 10)]
+    public async Task Only_a_peer_with_little_room_checks_its_space_soon_after_a_change_of_the_pinset(ulong max, int seconds)
+    {
+        (_services.Stat.RepoSize, _services.Stat.StorageMax) = (100, max);
+
+        var pace = await _worker.StepAsync(default);
+
+        Assert.Equal((TimeSpan.FromSeconds(seconds), TimeSpan.FromSeconds(10)), (pace.Earliest, pace.Latest));
+    }
+
     [Fact]
     public async Task The_interval_goes_on_after_a_restart()
     {

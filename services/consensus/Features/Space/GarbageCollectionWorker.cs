@@ -16,6 +16,10 @@ public sealed class GarbageCollectionWorker(
     /// <summary>A peer that stays short spends at most one part in so many of its time on measuring its removed content.</summary>
     private const int MeasuringRestFactor = 5;
 
+    /// <summary>Fast uploads can use up this much room between two regular checks.</summary>
+    private const long TightRoom = 1 << 30;
+
+    private static readonly TimeSpan MinCheckInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ShortCheckInterval = TimeSpan.FromSeconds(3);
 
@@ -26,6 +30,7 @@ public sealed class GarbageCollectionWorker(
     private readonly long _created = timeProvider.GetTimestamp();
     private TimeSpan _nextMeasuring;
     private TimeSpan? _fullSince;
+    private ulong _sequence;
     private bool _hasResumed;
     private bool _hasObstacle;
 
@@ -40,6 +45,7 @@ public sealed class GarbageCollectionWorker(
         if (!_hasResumed)
             _planner.Resume(await room.GetTimeSinceCollectionAsync(cancellationToken), Now);
         _hasResumed = true;
+        _sequence = reader.Sequence;
         var space = await reader.ReadAsync(cancellationToken);
 
         // No collection helps such a peer, and it must not give up removed content for room that it cannot use.
@@ -63,8 +69,13 @@ public sealed class GarbageCollectionWorker(
         if (_planner.AreUploadsStuck(space) && !await room.HasQueuedUnpinsAsync(cancellationToken))
             await room.RejectWaitingUploadsAsync(cancellationToken);
         await room.RetryPinsThatFitAsync(space, cancellationToken);
-        return Pace.After(GetInterval(space));
+        return space is { Max: > 0, Room: < TightRoom }
+            ? Pace.IdleFor(GetInterval(space)).NotBefore(MinCheckInterval)
+            : Pace.After(GetInterval(space));
     }
+
+    /// <inheritdoc/>
+    public Task WaitAsync(CancellationToken cancellationToken) => reader.WaitForChangeAsync(_sequence, cancellationToken);
 
     private static TimeSpan GetInterval(RepoSpace space) => space.IsShort ? ShortCheckInterval : CheckInterval;
 

@@ -15,6 +15,13 @@ public sealed class SpaceReader(PeerId localPeer, IConsensus consensus, V1.Conne
     /// <summary>Whether the cluster has users, whose removals decide which graces end first.</summary>
     public bool HasUsers => consensus.State.Access.Current.Users.Count > 0;
 
+    /// <summary>A number that grows with each change of the pinset.</summary>
+    public ulong Sequence => consensus.State.Totals.Sequence;
+
+    /// <summary>Completes when the pinset has changed since it had a <see cref="Sequence"/>.</summary>
+    public Task WaitForChangeAsync(ulong sequence, CancellationToken cancellationToken) =>
+        consensus.State.WaitForChangeAsync(sequence, cancellationToken);
+
     /// <summary>Returns the current space.</summary>
     public async Task<RepoSpace> ReadAsync(CancellationToken cancellationToken)
     {
