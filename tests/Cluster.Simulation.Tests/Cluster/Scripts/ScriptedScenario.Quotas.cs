@@ -45,6 +45,8 @@ internal sealed partial class ScriptedScenario
     /// <summary>A drain hands two requests without a copy to a late peer. Only the one that has had a copy is a loss.</summary>
     private async Task DrainFirstFetchAsync()
     {
+        // A holder that hears of the dropped one only with the next periodic broadcast must assume a loss, because the proof has expired.
+        cluster.Network.IsGossipReliable = true;
         var (lost, drained, late) = (cluster.Contents[1], cluster.Machines[1], cluster.Machines[2]);
         late.KillPeer();
         await PassAsync(90);
