@@ -1,5 +1,4 @@
 using Cluster.Connector.Reading;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Cluster.Connector.Tests;
 

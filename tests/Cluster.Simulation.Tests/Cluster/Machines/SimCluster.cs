@@ -275,7 +275,7 @@ internal sealed class SimCluster : IDisposable
     private static Identity[] CreateIdentities(int count) =>
         [.. Enumerable.Range(1, count).Select(number => new Identity(PrivateKey.FromEd25519Seed([.. new byte[31], (byte)number])))];
 
-    /// <summary>Adds a version or a piece, which is a directory of raw leaves. Leaves that were not sent are those of earlier contents.</summary>
+    /// <summary>Adds a version or a piece, which is a directory of raw leaves. Unsent leaves are those of earlier contents.</summary>
     private Content AddVersion(ByteString root, IReadOnlyList<Contracts.V1.Block> blocks)
     {
         var known = AllContents.SelectMany(content => content.Blocks).Distinct().ToDictionary(block => block.Cid);
