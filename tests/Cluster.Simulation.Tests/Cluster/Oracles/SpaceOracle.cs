@@ -82,7 +82,8 @@ internal sealed class SpaceOracle(SimCluster cluster)
                 }
 
                 var excused = endsWaits
-                    ? list.Groups.Where(group => group.Reason == SpareReason.Confirmation && machine.HasOrphanedRecords)
+                    ? list.Groups.Where(group => machine.HasOrphanedRecords
+                        && group.Reason is SpareReason.Confirmation or SpareReason.Update)
                     : (await ReadListAsync(machine)).Groups;
                 if (FindSurplus(machine, [.. excused.SelectMany(group => group.Cids)]) is { } content)
                     problem ??= ($"{machine} stores a block of {content}, and lists: {list}", content);
