@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Security.Cryptography;
 using Cluster.Tracker.Operations;
 using Ipld;
 
@@ -24,7 +23,8 @@ internal sealed class PinHashSet
     {
         _capacity = capacity;
         From = from;
-        _seed = seed ?? BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8));
+        // The seed need not be secret, and a cryptographic generator would load OpenSSL into a tracker without pins.
+        _seed = seed ?? (ulong)Random.Shared.NextInt64();
     }
 
     /// <summary>Lowest hash that the set covers.</summary>

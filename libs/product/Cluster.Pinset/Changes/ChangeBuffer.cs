@@ -10,7 +10,7 @@ internal sealed class ChangeBuffer
     private const long MaxBytes = 2 << 20;
 
     private readonly Lock _lock = new();
-    private readonly StateChange[] _ring = new StateChange[MaxChanges];
+    private StateChange[] _ring = new StateChange[64];
     private int _head;
     private int _count;
     private long _bytes;
@@ -28,7 +28,9 @@ internal sealed class ChangeBuffer
             {
                 if (_count == MaxChanges)
                     DropOldest();
-                _ring[(_head + _count++) % MaxChanges] = change;
+                else if (_count == _ring.Length)
+                    Grow();
+                _ring[(_head + _count++) % _ring.Length] = change;
                 _bytes += change.Record.Length;
             }
 
@@ -72,7 +74,7 @@ internal sealed class ChangeBuffer
             var bytes = 0;
             for (var i = (int)(after + 1 - _ring[_head].Sequence); i < _count; i++)
             {
-                ref readonly var change = ref _ring[(_head + i) % MaxChanges];
+                ref readonly var change = ref _ring[(_head + i) % _ring.Length];
                 if (into.Count == maxChanges || (into.Count > 0 && bytes + change.Record.Length > maxBytes))
                     break;
                 bytes += change.Record.Length;
@@ -90,11 +92,17 @@ internal sealed class ChangeBuffer
             return _last > after ? Task.CompletedTask : _next.Task.WaitAsync(cancellationToken);
     }
 
+    private void Grow()
+    {
+        _ring = [.. _ring.AsSpan(_head), .. _ring.AsSpan(0, _head), .. new StateChange[_ring.Length]];
+        _head = 0;
+    }
+
     private void DropOldest()
     {
         _bytes -= _ring[_head].Record.Length;
         _ring[_head] = default;
-        _head = (_head + 1) % MaxChanges;
+        _head = (_head + 1) % _ring.Length;
         _count--;
     }
 
