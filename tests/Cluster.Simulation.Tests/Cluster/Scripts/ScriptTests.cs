@@ -3,7 +3,7 @@ namespace Cluster.Simulation.Tests.Clusters;
 public sealed class ScriptTests
 {
     // One process runs all scripts, because its start takes longer than they do.
-    [Fact]
+    [Fact, Trait("Category", "Slow")]
     public async Task The_histories_that_once_broke_a_promise_keep_it()
     {
         var (exitCode, lines) = await ClusterSimulationTests.RunProgramAsync("scripts");
@@ -11,21 +11,9 @@ public sealed class ScriptTests
         Assert.All(Enum.GetValues<Script>(), script => Assert.Contains($"{script}: passed", lines));
     }
 
-    [Fact, Trait("Category", "Long")]
-    public async Task A_new_peer_that_takes_old_blocks_for_garbage_fails_its_script()
-    {
-        var (_, lines) = await ClusterSimulationTests.RunProgramAsync("scripts", $"{BrokenFeature.CollectsOldBlocks}");
-        Assert.Contains(lines, line => line.StartsWith($"{Script.NewIdentityFindsOldBlocks}: check 31"));
-    }
-
-    [Fact]
-    public async Task A_disk_that_inherits_the_hashes_of_its_stand_in_fails_its_script()
-    {
-        var (_, lines) = await ClusterSimulationTests.RunProgramAsync("scripts", $"{BrokenFeature.DisksInheritHashes}");
-        Assert.Contains(lines, line => line.StartsWith($"{Script.DamagedDiskReturns}: ") && line.Contains("the returning disk counts"));
-    }
-
     [Theory]
+    [InlineData(Script.NewIdentityFindsOldBlocks, BrokenFeature.CollectsOldBlocks, "check 31", "the last whole copy")]
+    [InlineData(Script.DamagedDiskReturns, BrokenFeature.DisksInheritHashes, "the script has not ended", "the returning disk counts")]
     [InlineData(Script.VolunteerHasLastCopies, BrokenFeature.BelievesPings, "check 28", "which no trusted peer has")]
     [InlineData(Script.PinOutgrowsBudget, BrokenFeature.MakesRoomInVain, "check 28", "fits beside it")]
     [InlineData(Script.CrowdHasShortBacklog, BrokenFeature.KeepsNoReserve, "check 36", "beside the crowd")]

@@ -3,7 +3,7 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// <summary>Runs seeds of the <see cref="FolderScenario"/>.</summary>
 public sealed class FolderScenarioTests
 {
-    [Fact]
+    [Fact, Trait("Category", "Slow")]
     public Task Every_acknowledged_change_of_a_folder_is_in_a_head() => CheckAsync(first: 1, count: 8);
 
     [Fact, Trait("Category", "Long")]
