@@ -80,11 +80,9 @@ const loads = {
   },
 
   async events() {
-    // A write of a CID reads all its earlier ones, so the events are spread over many pins.
-    const [alice, carol, cids] = [await addUser('alice'), await addUser('carol'), range(scaled(10000)).map(createInline)];
-    await pin(alice, cids, { wait: { timeout: '50s' } });
-    for (const round of range(9)) await pin(alice, cids, { options: { name: `round ${round}` } });
-    await pin(alice, cids.slice(-1000), { wait: { timeout: '50s' } });
+    // Pins that stay in the queue are the quickest way to many events, because Kubo has nothing to write for them.
+    await pinUnfindable(await addUser('alice'), scaled(100000));
+    const carol = await addUser('carol');
     for (const _ of range(8)) repeat(() => calls.send(carol, `${REST}/api/v1/changes`));
   },
 
