@@ -10,11 +10,11 @@ public sealed class TrimScheduleTests
 
     [Fact]
     public void An_idle_process_that_keeps_allocating_returns_memory_once_a_minute() =>
-        Assert.Equal([3, 15, 27], FindTrims(heapKiB: 0, [.. Enumerable.Repeat(500, 30)]));
+        Assert.Equal([2, 14, 26], FindTrims(heapKiB: 0, [.. Enumerable.Repeat(500, 30)]));
 
     [Fact]
     public void A_process_that_allocates_next_to_nothing_is_left_alone() =>
-        Assert.Empty(FindTrims(heapKiB: 0, [.. Enumerable.Repeat(10, 100)]));
+        Assert.Empty(FindTrims(heapKiB: 0, [.. Enumerable.Repeat(5, 100)]));
 
     [Fact]
     public void A_burst_of_less_than_a_quarter_of_the_heap_is_not_worth_a_collection() =>

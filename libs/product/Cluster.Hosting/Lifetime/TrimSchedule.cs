@@ -13,7 +13,7 @@ internal sealed class TrimSchedule
     private const int IdleIntervals = 12;
 
     /// <summary>Allocated since the last trim; less, or less than a quarter of the heap, is not worth the work.</summary>
-    private const long MinAllocatedBytes = 1 << 20;
+    private const long MinAllocatedBytes = 512 << 10;
 
     /// <summary>A process that allocates this much within an interval is busy.</summary>
     private const long BusyBytes = 1 << 20;
