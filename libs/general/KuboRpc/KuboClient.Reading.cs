@@ -7,29 +7,30 @@ namespace KuboRpc;
 
 public sealed partial class KuboClient
 {
-    /// <summary>Passes on the parts of a file below a root, each valid until its task completes. A length of 0 means all.</summary>
+    /// <summary>Passes on the parts of a stored file below a root, each valid until its task completes. A length of 0 means all.</summary>
+    /// <remarks>Unless it is told to stay offline, Kubo searches the network for a corrupt or missing block, and the read hangs.</remarks>
     public Task ReadFileAsync(
         Cid root, string path, long offset, long length, Func<ReadOnlyMemory<byte>, Task> onRead, CancellationToken cancellationToken)
     {
-        var target = string.Create(CultureInfo.InvariantCulture, $"cat?arg={EscapePath(root, path)}&offset={offset}");
+        var target = string.Create(CultureInfo.InvariantCulture, $"cat?arg={EscapePath(root, path)}&offset={offset}&offline=true");
         var limit = length > 0 ? string.Create(CultureInfo.InvariantCulture, $"&length={length}") : "";
         return ReadPartsAsync(target + limit, onRead, cancellationToken);
     }
 
     /// <summary>Passes on the parts of a DAG as a CAR, each valid until its task completes.</summary>
-    public Task ReadCarAsync(Cid root, Func<ReadOnlyMemory<byte>, Task> onRead, CancellationToken cancellationToken) =>
-        ReadPartsAsync($"dag/export?arg={root}&progress=false", onRead, cancellationToken);
+    public Task ReadCarAsync(Cid root, bool fetches, Func<ReadOnlyMemory<byte>, Task> onRead, CancellationToken cancellationToken) =>
+        ReadPartsAsync($"dag/export?arg={root}&progress=false{StayOffline(!fetches)}", onRead, cancellationToken);
 
-    /// <summary>Passes on the parts of a file or directory as a tar archive, each valid until its task completes.</summary>
+    /// <summary>Passes on the parts of a stored file or directory as a tar archive, each valid until its task completes.</summary>
     public Task ReadTarAsync(Cid root, string path, Func<ReadOnlyMemory<byte>, Task> onRead, CancellationToken cancellationToken) =>
-        ReadPartsAsync($"get?arg={EscapePath(root, path)}&archive=true", onRead, cancellationToken);
+        ReadPartsAsync($"get?arg={EscapePath(root, path)}&archive=true&offline=true", onRead, cancellationToken);
 
     /// <summary>Describes a file or directory below a root. The sizes are those that its own root states.</summary>
     public async Task<(Cid Cid, bool IsDirectory, ulong Size, ulong DagSize)> StatFileAsync(
-        Cid root, string path, CancellationToken cancellationToken)
+        Cid root, string path, bool fetches, CancellationToken cancellationToken)
     {
         using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
-        using var response = await _transport.PostAsync($"files/stat?arg={EscapePath(root, path)}", timeout);
+        using var response = await _transport.PostAsync($"files/stat?arg={EscapePath(root, path)}{StayOffline(!fetches)}", timeout);
         using var document = await response.ReadDocumentAsync();
         var entry = document.RootElement;
         var isDirectory = JsonFields.Text(entry, "Type") == "directory";
@@ -38,12 +39,12 @@ public sealed partial class KuboClient
             : throw new InvalidKuboResponseException(error);
     }
 
-    /// <summary>Lists a directory below a root, with the types as UnixFS numbers them. A file has no entries.</summary>
+    /// <summary>Lists a stored directory below a root, with the types as UnixFS numbers them. A file has no entries.</summary>
     public async IAsyncEnumerable<(string Name, Cid Cid, uint Type, ulong Size)> ListFilesAsync(
         Cid root, string path, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
-        using var response = await _readerTransport.PostAsync($"ls?arg={EscapePath(root, path)}&stream=true", timeout);
+        using var response = await _readerTransport.PostAsync($"ls?arg={EscapePath(root, path)}&stream=true&offline=true", timeout);
         await foreach (var value in response.ReadValuesAsync())
         {
             timeout.Pause();
@@ -95,6 +96,8 @@ public sealed partial class KuboClient
             return error.Server.StartsWith("ipfs-cluster/", StringComparison.Ordinal);
         }
     }
+
+    private static string StayOffline(bool isOffline) => isOffline ? "&offline=true" : "";
 
     private static string EscapePath(Cid root, string path) => JsonFields.Escape($"/ipfs/{root}/{path}".TrimEnd('/'));
 

@@ -116,7 +116,7 @@ public sealed class ContentVerifier(
         if (!await repository.TryFetchAsync(damage!.Value.Block, cancellationToken))
             throw NotDelivered(damage.Value.Block);
         if (!direct)
-            await client.ReadCarAsync(root, part => countAsync(part.Length), cancellationToken);
+            await client.ReadCarAsync(root, fetches: true, part => countAsync(part.Length), cancellationToken);
         return true;
     }
 }

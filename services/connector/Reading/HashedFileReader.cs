@@ -158,7 +158,7 @@ public sealed class HashedFileReader(KuboClient kubo, HashedBlockSource blocks, 
             {
                 // Only Kubo can follow a path through another codec.
                 await StoreForKuboAsync(cid, block, cancellationToken);
-                (cid, names) = ((await kubo.StatFileAsync(cid, string.Join('/', names), cancellationToken)).Cid, []);
+                (cid, names) = ((await kubo.StatFileAsync(cid, string.Join('/', names), fetches: true, cancellationToken)).Cid, []);
             }
             else
             {

@@ -38,7 +38,7 @@ public sealed class FileApiService(
             try
             {
                 await (isCrowded || await MustHashAsync(request.Sharded, ended) ? hashed.ReadAsync(request, SendAsync, ended)
-                    : request.Car ? kubo.ReadCarAsync(request.Cid.ToCid(), SendAsync, ended)
+                    : request.Car ? kubo.ReadCarAsync(request.Cid.ToCid(), fetches: false, SendAsync, ended)
                     : request.Tar ? kubo.ReadTarAsync(request.Cid.ToCid(), request.Path, SendAsync, ended)
                     : kubo.ReadFileAsync(request.Cid.ToCid(), request.Path, request.Offset, request.Length, SendAsync, ended));
             }
@@ -92,7 +92,7 @@ public sealed class FileApiService(
 
             try
             {
-                var (cid, isDirectory, size, dagSize) = await kubo.StatFileAsync(request.Cid.ToCid(), request.Path, ended);
+                var (cid, isDirectory, size, dagSize) = await kubo.StatFileAsync(request.Cid.ToCid(), request.Path, fetches: false, ended);
                 response = new() { Cid = cid.ToByteString(), Directory = isDirectory, Size = size, DagSize = dagSize };
             }
             catch (KuboResponseException error) when (request.Path.Length == 0 && error.Cause == KuboErrorCause.NotUnixFs)
