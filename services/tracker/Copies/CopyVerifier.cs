@@ -250,6 +250,8 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
 
         if (response.Unpinned)
             tracker.Observe([(pin.Cid, IpfsPinStatus.Unpinned)], startedAt, recover: pin.IsDamaged);
+        else if (pin.IsDamaged && damage.Length > 0)
+            tracker.Apply((core, now) => core.Checks.OnUnhealed(response.Damage, now));
 
         bool Store() => tracker.ReportVerified(hash, result, (long)response.Bytes, reuse)
             || (damage.Length > 0 && !response.Unpinned && tracker.KeepDamage(pin, hash, result));

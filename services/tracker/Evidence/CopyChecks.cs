@@ -6,6 +6,13 @@ namespace Cluster.Tracker.Evidence;
 /// <summary>Decides which copies must be hashed ahead of their turn, and stores the results. Does no I/O. Not thread-safe.</summary>
 public sealed class CopyChecks(IPinIndex index, TrackerOptions settings)
 {
+    private const int MaxKnownDamage = 10_000;
+
+    /// <summary>A failing disk has new damage all the time, which must not keep a long search from reaching its last copy.</summary>
+    private static readonly TimeSpan MinSearchInterval = TimeSpan.FromDays(1);
+
+    private readonly HashSet<string> _searchedDamage = [];
+    private DateTimeOffset _searchedAt;
     private DateTimeOffset _restartedAt;
     private CheckSelection? _selection;
 
@@ -30,6 +37,8 @@ public sealed class CopyChecks(IPinIndex index, TrackerOptions settings)
             Select(writtenSince: now, now);
         if (index.Store.IsUnchecked && !_isWalkingStore && index.Copies.GetCount(ScrubQueue.Urgent) == 0)
             index.Store = index.Store with { IsUnchecked = false };
+        if (index.Copies.Damaged == 0)
+            _searchedDamage.Clear();
         return isSetBack;
     }
 
@@ -91,6 +100,23 @@ public sealed class CopyChecks(IPinIndex index, TrackerOptions settings)
         if (_selection?.WrittenSince < writtenSince)
             writtenSince = _selection.WrittenSince;
         _selection = new CheckSelection(writtenSince, now, new ScrubPosition(ScrubQueue.Routine, writtenSince.UtcTicks));
+    }
+
+    /// <summary>
+    /// Handles damage that healing has left. Other copies may contain the same block, and no row says which, so all are checked once. Their
+    /// other hashes still count. If this has to wait for an earlier search, the next attempt to heal asks again.
+    /// </summary>
+    public void OnUnhealed(string damage, DateTimeOffset now)
+    {
+        var isSearching = IsSelecting || index.Copies.GetCount(ScrubQueue.Urgent) > 0;
+        if (_searchedDamage.Contains(damage) || (isSearching && (now - _searchedAt).Duration() < MinSearchInterval))
+            return;
+        if (_searchedDamage.Count == MaxKnownDamage)
+            _searchedDamage.Clear();
+        _searchedDamage.Add(damage);
+        _searchedAt = now;
+        if (index.Copies.GetCount(ScrubQueue.Routine) > 0)
+            Select(DateTimeOffset.MinValue, now);
     }
 
     /// <summary>Makes the checks of the next selected copies urgent.</summary>

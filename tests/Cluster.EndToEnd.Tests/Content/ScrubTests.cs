@@ -76,6 +76,31 @@ public sealed class ScrubTests
         }
     }
 
+    [KuboFact]
+    public async Task A_bad_block_without_a_good_copy_ends_reads_and_marks_each_version_that_has_it()
+    {
+        await using var cluster = await ClusterBuilder.Peers(1)
+            .WithIpfs(new() { ConfigureKubo = json => json["Datastore"]!["HashOnRead"] = true }).StartAsync();
+        var (_, peer, ipfs, _) = cluster.Members[0];
+        var file = IpfsContent.CreateFile();
+        string[] versions = [await ipfs.AddFileAsync(file), await ipfs.AddFileAsync([.. file, 1])];
+        foreach (var cid in versions)
+            await peer.PinAsync(cid, "");
+        await Eventually.HoldsAsync(() => HaveStatusAsync("pinned"));
+        var scrub = await PublishedPrograms.RunAsync(PublishedPrograms.Ctl, ["--host", $"/ip4/127.0.0.1/tcp/{peer.RestPort}", "scrub"]);
+        Assert.Equal(0, scrub.ExitCode);
+        await File.WriteAllTextAsync(ipfs.GetBlockFile(await ipfs.AddFileAsync(file[262_144..524_288], "only-hash=true")), "rotten");
+
+        // A read that hangs would end in a cancellation instead.
+        foreach (var url in ((string[])["", "?tar=true", "?car=true"]).Select(query => $"api/v1/content/{versions[0]}{query}"))
+            await Assert.ThrowsAsync<HttpRequestException>(async () => (await peer.Http.GetAsync(url)).EnsureSuccessStatusCode());
+
+        await Eventually.HoldsAsync(() => HaveStatusAsync("pin_error"));
+
+        async Task<bool> HaveStatusAsync(string status) =>
+            (await Task.WhenAll(versions.Select(cid => peer.StatusAsync(cid)))).All(peers => peers.Values.Single() == status);
+    }
+
     [KuboTheory]
     [InlineData(0, false)]
     [InlineData(65536, true)]

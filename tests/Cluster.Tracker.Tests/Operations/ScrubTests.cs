@@ -51,6 +51,39 @@ public sealed class ScrubTests
     }
 
     [Fact]
+    public void A_block_that_stays_bad_has_the_other_copies_checked_once()
+    {
+        Pin(1, 2, 3);
+        Verify(1, Damage);
+        ReportUnhealed(Damage);
+        AssertQueue(ScrubQueue.Routine);
+
+        Verify(2);
+        Verify(3);
+        ReportUnhealed(Damage);
+        AssertQueue(ScrubQueue.Urgent);
+
+        ReportUnhealed("block Y is missing");
+        AssertQueue(ScrubQueue.Routine);
+    }
+
+    [Fact]
+    public void Further_bad_blocks_begin_a_running_search_again_only_after_a_day()
+    {
+        Pin(1, 2, 3);
+        Verify(1, Damage);
+        ReportUnhealed(Damage);
+        Verify(2);
+
+        ReportUnhealed("block Y is missing");
+        AssertQueue(ScrubQueue.Routine, 2);
+
+        _peer.Pass(TimeSpan.FromDays(1));
+        ReportUnhealed("block Y is missing");
+        AssertQueue(ScrubQueue.Routine);
+    }
+
+    [Fact]
     public void The_oldest_check_goes_first_also_after_a_rewrite_of_its_record()
     {
         Pin(3, 2, 1);
@@ -126,6 +159,13 @@ public sealed class ScrubTests
 
     private void Verify(int number, string damage = "") =>
         Assert.True(_peer.Tracker.Verified(CidOf(number), new Verification(_peer.Now, damage), _peer.Now));
+
+    private void ReportUnhealed(string damage)
+    {
+        _peer.Pass(TimeSpan.FromSeconds(1));
+        _peer.Tracker.Checks.OnUnhealed(damage, _peer.Now);
+        _peer.QueueAllSelected();
+    }
 
     private TimeSpan GetDelay(int number, TimeSpan interval) =>
         ScrubPosition.FromPin(_peer.View(number).Pin)!.Value.GetDelay(interval, _peer.Now);

@@ -101,4 +101,5 @@ public enum Script
     LatePeerSeesHandedOverFetch,
     PeersRestartAfterSuspension,
     OlderMemberMeetsSuspension,
+    BlockOfTwoVersionsStaysRotten,
 }

@@ -69,6 +69,20 @@ internal sealed partial class ScriptedScenario
         }
     }
 
+    /// <summary>Nobody can supply the block that a scrub of one version finds rotten, so the other version is damaged too.</summary>
+    private async Task LeaveSharedBlockRottenAsync()
+    {
+        await HoldAsync(Subject);
+        await HoldAsync(NextVersion);
+        await UntilAsync(() => HasRows(Subject) && HasRows(NextVersion));
+        await PassAsync(5);
+
+        TableHolder.Repo.Rot(Subject.Leaf);
+        await Peer.Get<IPeerCalls>().CallAsync(TableHolder.Id, ScrubHandler.Method, new() { Cid = Subject.Cid, Start = true }, default);
+
+        await UntilAsync(() => TableHolder.Process!.FindRow(NextVersion) is { IsDamaged: true });
+    }
+
     /// <summary>The peer dies after the first leaf, and again beside the anchor. It then loses a block whose row stays.</summary>
     private async Task FetchAcrossRestartsAsync()
     {

@@ -36,8 +36,8 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
                     new() { UnpinGrace = TimeSpan.FromHours(1) },
 
                 // A restart has recent copies hashed in any case, which would hide an inherited hash.
-                Script.DamagedDiskReturns or Script.PeerCrashesWhileFillingTable or Script.TableOfBlocksIsLost =>
-                    new() { RecentPinAge = TimeSpan.FromSeconds(1) },
+                Script.DamagedDiskReturns or Script.PeerCrashesWhileFillingTable or Script.TableOfBlocksIsLost
+                    or Script.BlockOfTwoVersionsStaysRotten => new() { RecentPinAge = TimeSpan.FromSeconds(1) },
                 Script.SharedBlockRots or Script.OldTableOfBlocksReturns =>
                     new() { RecentPinAge = TimeSpan.FromSeconds(1), UnpinGrace = TimeSpan.FromHours(1) },
                 _ => new(),
@@ -163,6 +163,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.PeerCrashesWhileFillingTable => CrashWhileFillingAsync(),
             Script.TableOfBlocksIsLost => LoseTableAsync(),
             Script.SharedBlockRots => RotSharedBlockAsync(restoresTable: false),
+            Script.BlockOfTwoVersionsStaysRotten => LeaveSharedBlockRottenAsync(),
             Script.OldTableOfBlocksReturns => RotSharedBlockAsync(restoresTable: true),
             Script.FetchOutlastsRestarts => FetchAcrossRestartsAsync(),
             Script.FollowerHasGapOfLostPeer => LeaveGapOnFollowerAsync(),
