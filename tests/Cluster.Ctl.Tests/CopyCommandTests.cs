@@ -138,6 +138,15 @@ public sealed class CopyCommandTests
     }
 
     [Fact]
+    public void A_job_that_knows_its_time_left_shows_it_from_the_first_report()
+    {
+        var terminal = new StringWriter();
+        using var bar = new ProgressBar(terminal, new FakeTimeProvider());
+        bar.Report(4, 10, 4000, 10_000, secondsLeft: 65);
+        Assert.EndsWith("4.0 kB of 10 kB, 1m05s left", terminal.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_time_left_follows_from_the_progress_since_the_first_report()
     {
         var (terminal, timeProvider) = (new StringWriter(), new FakeTimeProvider());

@@ -45,7 +45,9 @@ internal static class ScrubCommand
         if (invocation.Text("peer") is { Length: > 0 } name)
             query.Peer = (await PeerNames.ResolveAsync(context, name, cancellationToken)).ToString();
         using var bar = ProgressBar.Create(invocation, context);
-        var peers = await WaitAsync(context, query, !invocation.Boolean("attach"), PollInterval, all => Show(bar, all), cancellationToken);
+        Dictionary<string, long> passBytes = [];
+        var starts = !invocation.Boolean("attach");
+        var peers = await WaitAsync(context, query, starts, PollInterval, all => Show(bar, all, passBytes), cancellationToken);
         bar.Clear();
         if (context.Json)
         {
@@ -64,10 +66,15 @@ internal static class ScrubCommand
             throw new CommandException("scrubbing", $"copies that stay damaged: {damaged}; peers that were not checked: {failed}");
     }
 
-    private static void Show(ProgressBar bar, List<PeerScrub> peers)
+    /// <summary>Shows the peers that have been seen at work. One that has finished keeps the size that its pass had.</summary>
+    private static void Show(ProgressBar bar, List<PeerScrub> all, Dictionary<string, long> passBytes)
     {
-        var (copies, bytes) = (peers.Sum(peer => peer.Copies), peers.Sum(peer => peer.PassBytes > 0 ? peer.PassBytes : peer.SizeBytes));
-        bar.Report(copies - peers.Sum(peer => peer.Remaining), copies, bytes - peers.Sum(peer => peer.RemainingBytes), bytes);
+        foreach (var peer in all.Where(peer => peer.Remaining > 0))
+            passBytes[peer.Peer] = peer.PassBytes > 0 ? peer.PassBytes : peer.SizeBytes;
+        var peers = all.FindAll(peer => passBytes.ContainsKey(peer.Peer));
+        var (copies, bytes) = (peers.Sum(peer => peer.Copies), passBytes.Values.Sum());
+        var (doneCopies, doneBytes) = (copies - peers.Sum(peer => peer.Remaining), bytes - peers.Sum(peer => peer.RemainingBytes));
+        bar.Report(doneCopies, copies, doneBytes, bytes, secondsLeft: peers.Max(peer => peer.SecondsLeft));
     }
 
     /// <summary>Starts a scrub or attaches to one, and returns the reports of the peers when all have finished or failed.</summary>
@@ -103,7 +110,7 @@ internal static class ScrubCommand
     private static bool HasFailed(PeerScrub peer) => peer.Error.Length > 0;
 
     public static string DescribeUnchecked(PeerScrub peer) =>
-        HasFailed(peer) ? peer.Error : "it has left the cluster or was replaced as a holder meanwhile";
+        HasFailed(peer) ? peer.Error.ReplaceLineEndings("") : "it has left the cluster or was replaced as a holder meanwhile";
 
     public static bool IsUnchecked(PeerScrub peer) => HasFailed(peer) || peer.Remaining > 0;
 

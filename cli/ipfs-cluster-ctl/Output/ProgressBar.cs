@@ -18,7 +18,8 @@ internal sealed class ProgressBar(TextWriter terminal, TimeProvider timeProvider
         new(context.Json || !invocation.Channels.IsErrorTerminal ? TextWriter.Null : invocation.Error, context.Clock);
 
     /// <summary>Updates the line. Share and time left follow the bytes, or the pins while the total of bytes is unknown (0).</summary>
-    public void Report(double pins, long totalPins, long bytes = -1, long totalBytes = 0, string? stage = null)
+    /// <remarks>If the job knows its own time left, that is shown instead.</remarks>
+    public void Report(double pins, long totalPins, long bytes = -1, long totalBytes = 0, string? stage = null, long secondsLeft = 0)
     {
         var now = timeProvider.GetTimestamp();
         var first = _first ??= (now, pins, bytes);
@@ -33,7 +34,9 @@ internal sealed class ProgressBar(TextWriter terminal, TimeProvider timeProvider
             line += " of " + FormatBytes(totalBytes);
 
         // A job may have run before this command, so only the progress seen here gives its rate.
-        if (done > start && done < total)
+        if (secondsLeft > 0)
+            line += $", {FormatTime(secondsLeft)} left";
+        else if (done > start && done < total)
             line += $", {FormatTime(timeProvider.GetElapsedTime(first.At, now).TotalSeconds * (total - done) / (done - start))} left";
         else if (stage is not null)
             line += ", " + stage;
