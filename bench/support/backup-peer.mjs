@@ -8,7 +8,7 @@ import { pipeline } from 'node:stream/promises'
 const count = Number(process.argv[2])
 const RAW = 0x55
 const DAG_CBOR = 0x71
-const END = Buffer.from([128, 0, 0, 0, 0])
+const END = Buffer.from([2, 0, 0, 0, 2, ...Buffer.from('{}')])
 
 const cidOf = (codec, data) => Buffer.concat([Buffer.from([1, codec, 0x12, 32]), createHash('sha256').update(data).digest()])
 const leaf = (i) => Buffer.from(String(i).padStart(100, '0'))
