@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using static Cluster.EndToEnd.Tests.Recovery.CollectingClient;
@@ -71,8 +72,11 @@ public sealed partial class OwnCollectionTests
 
         await Task.WhenAll(work.Select(async task =>
         {
-            if (await Record.ExceptionAsync(() => task) is { } error)
-                output.WriteLine($"{step}: {Assert.IsType<HttpRequestException>(error).Message}");
+            // HttpClient's pool throws a bare SocketException if a connection is closed immediately after it was made.
+            var error = await Record.ExceptionAsync(() => task);
+            Assert.True(error is null or HttpRequestException or SocketException, $"{step}: {error}");
+            if (error is not null)
+                output.WriteLine($"{step}: {error.Message}");
         }));
         await RecoverAsync();
         Assert.Equal(wanted, await ReadAsync(Kubo, wantedCid));
