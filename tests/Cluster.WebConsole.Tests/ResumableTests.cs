@@ -61,8 +61,10 @@ public sealed class ResumableTests(BrowserFixture browser)
         var peer = cluster.Peer;
         var url = (string)(await peer.CallAsync("UploadService/CreateUploadUrl", new { maxBytes = 5_000_000 }))["url"]!;
         await using var tab = await browser.OpenAsync(peer);
-        tab.ExpectedErrors.AddRange(["net::ERR_", "status of 401", "status of 409", "status of 503"]);
-        await tab.Page.GotoAsync($"http://127.0.0.1:{peer.PinningService.Port}/pins");
+        tab.ExpectedErrors.AddRange(["net::ERR_", "status of 404", "status of 409", "status of 503"]);
+
+        // Any page of another origin will do, unless it asks for a password.
+        await tab.Page.GotoAsync(new Uri(cluster.Ipfs.ApiUri, "/").AbsoluteUri);
         await tab.Page.AddScriptTagAsync(new() { Path = Path.Combine(TusCalls.ClientFolder, "node_modules/tus-js-client/dist/tus.js") });
         await tab.Page.ExposeFunctionAsync("stopPeer", peer.KillDaemonAsync);
         await tab.Page.ExposeFunctionAsync("startPeer", () => peer.StartDaemonAsync());
