@@ -14,7 +14,7 @@ jobs:
     timeout-minutes: 360
     # The scripts install Debian's packages as root, and create namespaces and containers.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init
       # The store of podman cannot lie on the overlay of this container.
       volumes:
@@ -28,7 +28,7 @@ jobs:
       - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-dotnet@v4
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -23,5 +23,5 @@ trap stop_peers EXIT
 
 load() {
   local api=${IPFS_API-127.0.0.1:27000}
-  bench/Cluster.LoadTest/bin/Release/net10.0/cluster-load "$@" --url http://127.0.0.1:27100 --ipfs "http://${api%%,*}"
+  bench/Cluster.LoadTest/bin/Release/net11.0/cluster-load "$@" --url http://127.0.0.1:27100 --ipfs "http://${api%%,*}"
 }

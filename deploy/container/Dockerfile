@@ -2,10 +2,10 @@
 #   docker build -f deploy/container/Dockerfile -t localhost/cluster-micro .
 # This image has no Kubo, unlike those of ./build, which take only the last stage from here.
 
-# Debian or Ubuntu with the .NET 10 SDK and git.
-ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:10.0-noble
-# Node.js 20 with npm in /usr/local.
-ARG NODE_IMAGE=node:20-bookworm-slim
+# Debian or Ubuntu with the .NET 11 SDK and git.
+ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:11.0
+# Node.js 26 with npm in /usr/local.
+ARG NODE_IMAGE=node:26-bookworm-slim
 
 FROM ${NODE_IMAGE} AS node
 

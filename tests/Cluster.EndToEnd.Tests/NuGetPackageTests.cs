@@ -42,7 +42,7 @@ public sealed class NuGetPackageTests : IDisposable
         var cache = Environment.GetEnvironmentVariable("NUGET_PACKAGES") ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
         await RunAsync("dotnet", ["build", project, "-v", "quiet", "-nologo", $"-p:RestoreAdditionalProjectSources={feed}", $"-p:RestorePackagesPath={folder}/packages",
             $"-p:RestoreFallbackFolders={cache}"]);
-        return Path.Combine(project, "bin", "Debug", "net10.0", $"{char.ToUpperInvariant(example[0])}{example[1..]}.dll");
+        return Path.Combine(project, "bin", "Debug", "net11.0", $"{char.ToUpperInvariant(example[0])}{example[1..]}.dll");
     }
 
     private async Task<string> RunAsync(string program, string[] arguments)

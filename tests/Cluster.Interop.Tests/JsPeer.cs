@@ -46,7 +46,7 @@ internal sealed class JsPeer : IAsyncDisposable
     public static async Task<JsPeer> StartAsync(string[] command, NpmInstaller packages, NetworkSecret? secret, string script, params string[] arguments)
     {
         var bundle = await packages.GetBundleAsync(script);
-        string[] line = [.. command, "node", "--import", "./node20.mjs", bundle, secret?.ToHex() ?? "", .. arguments];
+        string[] line = [.. command, "node", bundle, secret?.ToHex() ?? "", .. arguments];
         var start = new ProcessStartInfo(line[0], line[1..])
         {
             WorkingDirectory = packages.Folder,

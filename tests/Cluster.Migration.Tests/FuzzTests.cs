@@ -68,7 +68,7 @@ public sealed class FuzzTests
             ["columns"] = (MigrationTarget.FuzzColumns, [columns]),
             ["range deletions"] = (MigrationTarget.FuzzRangeDeletions, [columns, index]),
             ["footer"] = (MigrationTarget.FuzzFooter, [end]),
-            ["compression"] = (MigrationTarget.FuzzCompression, [[0, 1, 2], [1, .. Snappier.Snappy.CompressToArray(columns)], [7, 3, .. new ZstdSharp.Compressor().Wrap("abc"u8)]]),
+            ["compression"] = (MigrationTarget.FuzzCompression, [[0, 1, 2], [1, .. Snappier.Snappy.CompressToArray(columns)], [7, 3, .. Convert.FromHexString("28B52FFD2003190000616263")]]),
             ["badger manifest"] = (MigrationTarget.FuzzBadgerManifest, [File.ReadAllBytes(Path.Combine(old, "MANIFEST")), File.ReadAllBytes(Path.Combine(present, "MANIFEST"))]),
             ["badger log"] = (MigrationTarget.FuzzBadgerLog,
             [

@@ -4,267 +4,267 @@
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:Cluster.Contracts.ApiFrames</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:Cluster.Contracts.V1.CancelOrderResponse</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:Cluster.Contracts.V1.CensusService</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:Cluster.Contracts.V1.CheckDenialsRequest</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:Cluster.Contracts.V1.CheckDenialsResponse</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:Cluster.Contracts.V1.GetCopiesRequest</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:Cluster.Contracts.V1.GetCopiesResponse</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:Cluster.Contracts.V1.ListPeerNamesRequest</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:Cluster.Contracts.V1.ListPeerNamesResponse</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:Cluster.Contracts.V1.MovePinResponse</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:Cluster.Contracts.V1.PlacementService</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:Cluster.Contracts.V1.PreviewAllocationRequest</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:Cluster.Contracts.V1.StartOrderResponse</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:Cluster.Contracts.V1.SurveyMovesResponse</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:Cluster.Contracts.V1.UndoService</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>F:Cluster.Contracts.V1.ListPinsResponse.WithoutTemporaryFieldNumber</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.FiguresService.FiguresServiceBase.PreviewAllocation(Cluster.Contracts.V1.PreviewAllocationRequest,Grpc.Core.ServerCallContext)</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.FiguresService.FiguresServiceClient.PreviewAllocation(Cluster.Contracts.V1.PreviewAllocationRequest,Grpc.Core.CallOptions)</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.FiguresService.FiguresServiceClient.PreviewAllocation(Cluster.Contracts.V1.PreviewAllocationRequest,Grpc.Core.Metadata,System.Nullable{System.DateTime},System.Threading.CancellationToken)</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.FiguresService.FiguresServiceClient.PreviewAllocationAsync(Cluster.Contracts.V1.PreviewAllocationRequest,Grpc.Core.CallOptions)</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.FiguresService.FiguresServiceClient.PreviewAllocationAsync(Cluster.Contracts.V1.PreviewAllocationRequest,Grpc.Core.Metadata,System.Nullable{System.DateTime},System.Threading.CancellationToken)</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.ListPinsResponse.get_WithoutTemporary</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.ListPinsResponse.set_WithoutTemporary(System.Boolean)</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.SearchService.SearchServiceBase.CountPins(Cluster.Contracts.V1.CountPinsRequest,Grpc.Core.ServerCallContext)</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.SearchService.SearchServiceBase.SearchPins(Cluster.Contracts.V1.SearchPinsRequest,Grpc.Core.ServerCallContext)</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.SearchService.SearchServiceClient.CountPins(Cluster.Contracts.V1.CountPinsRequest,Grpc.Core.CallOptions)</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.SearchService.SearchServiceClient.CountPins(Cluster.Contracts.V1.CountPinsRequest,Grpc.Core.Metadata,System.Nullable{System.DateTime},System.Threading.CancellationToken)</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.SearchService.SearchServiceClient.CountPinsAsync(Cluster.Contracts.V1.CountPinsRequest,Grpc.Core.CallOptions)</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.SearchService.SearchServiceClient.CountPinsAsync(Cluster.Contracts.V1.CountPinsRequest,Grpc.Core.Metadata,System.Nullable{System.DateTime},System.Threading.CancellationToken)</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.SearchService.SearchServiceClient.SearchPins(Cluster.Contracts.V1.SearchPinsRequest,Grpc.Core.CallOptions)</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.SearchService.SearchServiceClient.SearchPins(Cluster.Contracts.V1.SearchPinsRequest,Grpc.Core.Metadata,System.Nullable{System.DateTime},System.Threading.CancellationToken)</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.SearchService.SearchServiceClient.SearchPinsAsync(Cluster.Contracts.V1.SearchPinsRequest,Grpc.Core.CallOptions)</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.SearchService.SearchServiceClient.SearchPinsAsync(Cluster.Contracts.V1.SearchPinsRequest,Grpc.Core.Metadata,System.Nullable{System.DateTime},System.Threading.CancellationToken)</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.ServingService.ServingServiceBase.CheckDenials(Cluster.Contracts.V1.CheckDenialsRequest,Grpc.Core.ServerCallContext)</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.ServingService.ServingServiceClient.CheckDenials(Cluster.Contracts.V1.CheckDenialsRequest,Grpc.Core.CallOptions)</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.ServingService.ServingServiceClient.CheckDenials(Cluster.Contracts.V1.CheckDenialsRequest,Grpc.Core.Metadata,System.Nullable{System.DateTime},System.Threading.CancellationToken)</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.ServingService.ServingServiceClient.CheckDenialsAsync(Cluster.Contracts.V1.CheckDenialsRequest,Grpc.Core.CallOptions)</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Contracts.V1.ServingService.ServingServiceClient.CheckDenialsAsync(Cluster.Contracts.V1.CheckDenialsRequest,Grpc.Core.Metadata,System.Nullable{System.DateTime},System.Threading.CancellationToken)</Target>
-    <Left>lib/net10.0/Cluster.Contracts.dll</Left>
-    <Right>lib/net10.0/Cluster.Contracts.dll</Right>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
 </Suppressions>

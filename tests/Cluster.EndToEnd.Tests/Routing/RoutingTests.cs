@@ -115,10 +115,9 @@ public sealed class RoutingTests : IAsyncLifetime, IDisposable
     public async Task The_npm_package_ipns_validates_the_record_and_verified_fetch_reads_the_site()
     {
         var folder = Path.Combine(PublishedPrograms.Repository, "tests", "support", "routing-clients");
-        var node = Path.Combine(PublishedPrograms.Repository, ".programs", "node22", "bin", "node");
         await NpmInstaller.EnsureAsync(folder);
 
-        var (code, output) = await PublishedPrograms.RunAsync(node, [Path.Combine(folder, "fetch.mjs"), GatewayUrl, _name, "data.bin"]);
+        var (code, output) = await PublishedPrograms.RunAsync("node", [Path.Combine(folder, "fetch.mjs"), GatewayUrl, _name, "data.bin"]);
 
         Assert.True(code == 0, output);
         Assert.Contains($"\"status\":200,\"sha256\":\"{Convert.ToHexStringLower(SHA256.HashData(_file))}\"", output);

@@ -13,12 +13,8 @@ import { identify, identifyPush } from '@libp2p/identify'
 import { ping } from '@libp2p/ping'
 import { multiaddr } from '@multiformats/multiaddr'
 import { peerIdFromString } from '@libp2p/peer-id'
-import { WebSocket } from 'undici'
 import { times, connectionTimes, monitorTimes, pingOptions } from '../js/patience.mjs'
 import { describeFailure } from '../js/failures.mjs'
-
-// Node.js has it from version 22 on.
-globalThis.WebSocket ??= WebSocket
 
 // The address to listen on, and a relay to be reached through.
 const [secret, ip = '127.0.0.1', relay] = process.argv.slice(2)

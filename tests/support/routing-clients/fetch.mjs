@@ -1,5 +1,4 @@
 // Reads a file of a site by its IPNS name, with nothing but one gateway's routing, and prints what it has verified as JSON.
-// Helia needs Node 22.
 //   node fetch.mjs GATEWAY NAME PATH
 import { createHash } from 'node:crypto'
 import { withHTTP } from '@helia/http'

@@ -72,12 +72,8 @@ internal sealed class BlockFile : IDisposable
                     var length = reader.Varint();
                     CheckLength(length);
                     var result = new byte[length];
-                    using (var decompressor = new ZstdSharp.Decompressor())
-                    {
-                        if (decompressor.Unwrap(reader.Rest, result) != result.Length)
-                            throw new UnreadableDataException("a block has another length than it says");
-                    }
-
+                    if (!System.IO.Compression.ZstandardDecoder.TryDecompress(reader.Rest, result, out var written) || written != result.Length)
+                        throw new UnreadableDataException("a block is damaged, or has another length than it says");
                     return result;
                 default:
                     throw new UnreadableDataException($"a block has the unknown compression {kind}");
