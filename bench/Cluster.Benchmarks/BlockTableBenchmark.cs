@@ -72,7 +72,8 @@ internal sealed class BlockTableBenchmark(long blocks) : IBlockHasher
         {
             (_peakBytes, _reads) = (0, 0);
             var (watch, running) = (Stopwatch.StartNew(), Task.Run(job));
-            while (await Task.WhenAny(running, Task.Delay(50)) != running)
+            using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+            while (await Task.WhenAny(running, timer.WaitForNextTickAsync().AsTask()) != running)
                 _peakBytes = Math.Max(_peakBytes, ReadMemory() - before);
             await running;
             await output.WriteLineAsync($"  {name,-16} {watch.Elapsed.TotalSeconds,6:0.0} s {_reads,9} reads {_peakBytes / 1e6,4:0} MB of "

@@ -162,7 +162,8 @@ internal sealed class CollectorBenchmark(int pins, int leavesPerPin, ulong leafC
         var (before, peak, longestWait, gone) = (ReadMemory(), 0L, TimeSpan.Zero, _gone.Count);
         var (watch, processorTime) = (Stopwatch.StartNew(), Environment.CpuUsage.TotalTime);
         var running = Task.Run(() => deleter.TryCollectFilesAsync(order, this, CancellationToken.None));
-        while (await Task.WhenAny(running, Task.Delay(20)) != running)
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
+        while (await Task.WhenAny(running, timer.WaitForNextTickAsync().AsTask()) != running)
         {
             var asked = watch.Elapsed;
             (await uploads.BeginAsync(CancellationToken.None)).Dispose();

@@ -48,7 +48,7 @@ public static class CtlProgram
                 Action = async (invocation, _) =>
                 {
                     foreach (var line in CommandLineRunner.AllCommands(program!))
-                        await invocation.Output.WriteAsync(line + "\n");
+                        await invocation.Output.PrintAsync(line + "\n");
                     return ExitCodes.Success;
                 },
             },

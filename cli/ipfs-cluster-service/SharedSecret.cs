@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Cluster.CommandLine;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 
@@ -24,7 +25,7 @@ internal static class SharedSecret
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or StartupException)
         {
-            await Console.Error.WriteLineAsync($"error writing the cluster secret to {path}: {error.Message}");
+            await Console.Error.PrintLineAsync($"error writing the cluster secret to {path}: {error.Message}");
             return 1;
         }
     }

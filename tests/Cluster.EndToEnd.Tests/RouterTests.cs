@@ -67,7 +67,7 @@ public sealed class RouterTests : IAsyncLifetime
         lock (_peers)
             _peers.Add(peer);
         await listening.Task.WaitAsync(TimeSpan.FromMinutes(1));
-        return System.Text.Json.JsonDocument.Parse(await File.ReadAllTextAsync(Path.Combine(folder, "identity.json"))).RootElement.GetProperty("id").GetString()!;
+        return System.Text.Json.JsonElement.Parse(await File.ReadAllTextAsync(Path.Combine(folder, "identity.json"))).GetProperty("id").GetString()!;
 
         void Take(string line)
         {

@@ -97,7 +97,7 @@ internal sealed class JsPeer : IAsyncDisposable
         while (await process.StandardOutput.ReadLineAsync() is { } line)
         {
             if (!line.StartsWith('{')) continue;
-            var message = JsonDocument.Parse(line).RootElement;
+            var message = JsonElement.Parse(line);
             if (!message.TryGetProperty("id", out var id))
             {
                 ready.TrySetResult(message);

@@ -176,7 +176,7 @@ public sealed class TakeoverTests : IDisposable
         Run();
         using var xz = Process.Start(new ProcessStartInfo("xz", ["-dc", Path.Combine(Samples, "pebble-large.cids.xz")]) { RedirectStandardOutput = true })!;
         var expected = (await xz.StandardOutput.ReadToEndAsync()).Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        var pinned = (await ExportAsync()).Select(static line => JsonDocument.Parse(line).RootElement.GetProperty("cid").GetString());
+        var pinned = (await ExportAsync()).Select(static line => JsonElement.Parse(line).GetProperty("cid").GetString());
         Assert.Equal(expected.Order(StringComparer.Ordinal), pinned.Order(StringComparer.Ordinal));
     }
 

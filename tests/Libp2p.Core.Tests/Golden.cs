@@ -5,7 +5,7 @@ namespace Libp2p.Testing;
 /// <summary>Reads and runs recorded cases.</summary>
 internal static class Golden
 {
-    public static JsonElement Read(string path) => JsonDocument.Parse(GoldenFiles.Text(path)).RootElement;
+    public static JsonElement Read(string path) => JsonElement.Parse(GoldenFiles.Text(path));
 
     public static byte[] Hex(this JsonElement element, string name) => Convert.FromHexString(element.GetProperty(name).GetString()!);
 

@@ -57,7 +57,7 @@ public sealed class SlowLinkTests : IAsyncLifetime
         await _time.AdvanceAsync(10 * Second, Step);
 
         Assert.InRange(_received.Sum(), 9 * Rate, 10 * Rate);
-        Assert.InRange(_received[..4].Min() / (double)_received[..4].Max(), 0.8, 1);
+        Assert.InRange(_received.Take(4).Min() / (double)_received.Take(4).Max(), 0.8, 1);
         Assert.InRange(_received[4..].Sum() / (double)_received.Sum(), 0.17, 0.23);
     }
 

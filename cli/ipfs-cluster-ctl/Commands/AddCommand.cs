@@ -188,7 +188,7 @@ internal static class AddCommand
         if (progress is not null)
         {
             var link = invocation.Boolean("no-pin") ? ContentLink.NoPin : await ContentLink.DescribeAsync(session.Client, last.Cid, cancel);
-            await invocation.Error.WriteAsync(link + "\n");
+            await invocation.Error.PrintAsync(link + "\n");
         }
     }
 

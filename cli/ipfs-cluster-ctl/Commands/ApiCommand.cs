@@ -19,7 +19,7 @@ internal static class ApiCommand
     /// <summary>Returns whether the user answers a question with yes.</summary>
     public static async Task<bool> AskAsync(Invocation invocation, string question, CancellationToken cancellationToken)
     {
-        await invocation.Error.WriteAsync($"{question} [y/N]: ");
+        await invocation.Error.PrintAsync($"{question} [y/N]: ");
         await invocation.Error.FlushAsync(cancellationToken);
         return (await invocation.Channels.Input.ReadLineAsync(cancellationToken))?.Trim().ToLowerInvariant() is "y" or "yes";
     }

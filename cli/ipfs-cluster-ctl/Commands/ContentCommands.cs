@@ -105,7 +105,7 @@ internal static class ContentCommands
         };
         await (context.Json
             ? JsonOutput.WriteAsync(invocation.Output, result)
-            : invocation.Output.WriteAsync($"saved {TerminalText.Escape(target)} ({Summarize(extractor.Files, extractor.Bytes)})\n"));
+            : invocation.Output.PrintAsync($"saved {TerminalText.Escape(target)} ({Summarize(extractor.Files, extractor.Bytes)})\n"));
 
         Task NoteAsync(string text)
         {

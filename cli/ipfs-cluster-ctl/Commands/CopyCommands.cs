@@ -130,7 +130,7 @@ internal static class CopyCommands
             if (summary.Verifying < fewest)
             {
                 (fewest, progressAt) = (summary.Verifying, context.Clock.GetTimestamp());
-                await invocation.Error.WriteAsync($"waiting for other peers to hash their copies: {fewest} left\n");
+                await invocation.Error.PrintAsync($"waiting for other peers to hash their copies: {fewest} left\n");
             }
 
             if (summary.HashedBytes > hashed)

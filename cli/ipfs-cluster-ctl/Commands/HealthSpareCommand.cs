@@ -42,7 +42,7 @@ internal static class HealthSpareCommand
                 await WarnAsync($"{GetName(peer)} keeps {HumanReadable.Count(group.Copies, "upload")} whose record only the drained peer "
                     + "may have. The drain gives up each that you do not pin with \"pin add\"; \"health spare --list\" names them all:");
                 foreach (var cid in group.Cids.Take(MaxCids))
-                    await invocation.Error.WriteLineAsync("  " + TerminalText.Escape(cid));
+                    await invocation.Error.PrintLineAsync("  " + TerminalText.Escape(cid));
             }
             else if (group.Reason is SpareReason.Retention or SpareReason.OldBlocks && peers.Contains(peer.Peer.Id))
             {
@@ -53,7 +53,7 @@ internal static class HealthSpareCommand
         // A sender that answers settles its uploads by itself.
         bool IsSilent(string id) => !response!.Peers.Any(peer => peer.Peer.Id == id && peer.Error.Length == 0);
 
-        Task WarnAsync(string text) => invocation.Error.WriteLineAsync("warning: " + text);
+        Task WarnAsync(string text) => invocation.Error.PrintLineAsync("warning: " + text);
     }
 
     private static async Task RunAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
@@ -63,7 +63,7 @@ internal static class HealthSpareCommand
         if (context.Json)
             await JsonOutput.WriteAsync(invocation.Output, response);
         else
-            await invocation.Output.WriteAsync(Format(response, request.ListCids, GoTime.Now(context.Clock)));
+            await invocation.Output.PrintAsync(Format(response, request.ListCids, GoTime.Now(context.Clock)));
     }
 
     private static string Format(CountSpareCopiesResponse response, bool listsCids, GoTime now)

@@ -50,7 +50,7 @@ internal static class HealthSummaryCommand
         var (now, width) = (Model.GoTime.Now(context.Clock), context.GetTableWidth(invocation) ?? WidthInPipe);
         await (context.Json
             ? JsonOutput.WriteAsync(invocation.Output, overview)
-            : invocation.Output.WriteAsync(OverviewOutput.Format(overview, now, width)));
+            : invocation.Output.PrintAsync(OverviewOutput.Format(overview, now, width)));
         return overview.Verdict;
     }
 }

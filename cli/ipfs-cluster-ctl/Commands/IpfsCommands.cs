@@ -56,9 +56,9 @@ internal static class IpfsCommands
         if (session.Json)
             await JsonOutput.WriteAsync(invocation.Output, response);
         else if (response.Offering)
-            await invocation.Output.WriteAsync("The peer is still pinning the untracked blocks of listed pins; see \"health spare\".\n");
+            await invocation.Output.PrintAsync("The peer is still pinning the untracked blocks of listed pins; see \"health spare\".\n");
         else
-            await invocation.Output.WriteAsync("The peer may collect garbage now.\n");
+            await invocation.Output.PrintAsync("The peer may collect garbage now.\n");
     }
 
     private static async Task CollectAsync(Invocation invocation, CtlContext session, CancellationToken cancel)
@@ -83,13 +83,13 @@ internal static class IpfsCommands
 
         if (width is null || before is null)
         {
-            await invocation.Output.WriteAsync(TextOutput.Collected(collected));
+            await invocation.Output.PrintAsync(TextOutput.Collected(collected));
             return collected;
         }
 
         await Task.Delay(FiguresTtl, session.Clock, cancel);
         var after = await session.Client.CallAsync<ListPeersResponse>(new ListPeersRequest(), cancel);
-        await invocation.Output.WriteAsync(PeerTables.FormatCollection(collected, before.Peers, after.Peers, width.Value));
+        await invocation.Output.PrintAsync(PeerTables.FormatCollection(collected, before.Peers, after.Peers, width.Value));
         return collected;
     }
 }

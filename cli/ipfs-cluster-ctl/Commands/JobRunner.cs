@@ -127,7 +127,7 @@ internal sealed class JobRunner(Invocation invocation, CtlContext context)
                     names ??= await PeerNames.ReadAsync(context, cancellationToken);
                     var prefix = heading is null ? string.Empty : $"{names.GetName(heading)}: ";
                     bar.Clear();
-                    await invocation.Error.WriteAsync(prefix + MoveOutput.FormatWait(report, names.GetName));
+                    await invocation.Error.PrintAsync(prefix + MoveOutput.FormatWait(report, names.GetName));
                     await invocation.Error.FlushAsync(cancellationToken);
                 }
 
@@ -165,6 +165,6 @@ internal sealed class JobRunner(Invocation invocation, CtlContext context)
         if (context.Json)
             await JsonOutput.WriteAsync(invocation.Output, message);
         else
-            await invocation.Output.WriteAsync(format(message, (await PeerNames.ReadAsync(context, cancellationToken)).GetName));
+            await invocation.Output.PrintAsync(format(message, (await PeerNames.ReadAsync(context, cancellationToken)).GetName));
     }
 }

@@ -89,11 +89,11 @@ internal static class KeyCommands
         await ApiCommand.PrintAsync(invocation, context, created, created.Secret + "\n");
         await invocation.Output.FlushAsync(cancellationToken);
         if (!context.Json)
-            await invocation.Error.WriteAsync($"This is the key {created.Key.Id} of {request.User}. Store it: it is not shown again.\n");
+            await invocation.Error.PrintAsync($"This is the key {created.Key.Id} of {request.User}. Store it: it is not shown again.\n");
         if (created.First)
-            await invocation.Error.WriteAsync("All APIs now require credentials: give the key with CLUSTER_API_KEY or --key.\n");
+            await invocation.Error.PrintAsync("All APIs now require credentials: give the key with CLUSTER_API_KEY or --key.\n");
         foreach (var peer in created.UnprotectedPeers)
-            await invocation.Error.WriteAsync($"Warning: {peer} is down or too old to check keys; only passwords may protect its APIs.\n");
+            await invocation.Error.PrintAsync($"Warning: {peer} is down or too old to check keys; only passwords may protect its APIs.\n");
     }
 
     private static async Task ListAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
@@ -139,7 +139,7 @@ internal static class KeyCommands
 
         var text = $"This is the key {rotated.Key.Id} of {rotated.Key.User}, which replaces {rotated.Key.PreviousId}. {advice}.";
         if (!context.Json)
-            await invocation.Error.WriteAsync(TerminalText.Escape(text) + "\n");
+            await invocation.Error.PrintAsync(TerminalText.Escape(text) + "\n");
     }
 
     private static async Task RevokeAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)

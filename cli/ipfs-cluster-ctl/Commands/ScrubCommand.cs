@@ -58,7 +58,7 @@ internal static class ScrubCommand
         {
             var names = await PeerNames.ReadAsync(context, cancellationToken);
             foreach (var peer in peers)
-                await invocation.Output.WriteAsync($"{names.GetName(peer.Peer)}: {TerminalText.Escape(Describe(peer))}\n");
+                await invocation.Output.PrintAsync($"{names.GetName(peer.Peer)}: {TerminalText.Escape(Describe(peer))}\n");
         }
 
         var (damaged, failed) = (peers.Sum(peer => peer.Damaged), peers.Count(IsUnchecked));

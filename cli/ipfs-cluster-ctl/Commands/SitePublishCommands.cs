@@ -172,7 +172,7 @@ internal static class SitePublishCommands
             await invocation.NoteAsync(warning);
         if (version.Errors.Count > 0)
         {
-            await invocation.Error.WriteAsync(SiteOutput.FormatRejection(site, version));
+            await invocation.Error.PrintAsync(SiteOutput.FormatRejection(site, version));
             throw new CommandException("publishing", "correct these lines, or publish with --skip-bad-rules.", ExitCodes.PeerError);
         }
 

@@ -73,7 +73,7 @@ internal static class StatusCommands
             return;
         }
 
-        await invocation.Output.WriteAsync(TextOutput.Status(status));
+        await invocation.Output.PrintAsync(TextOutput.Status(status));
         await invocation.Output.FlushAsync(cancel);
     }
 

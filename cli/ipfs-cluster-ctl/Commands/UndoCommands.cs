@@ -119,7 +119,7 @@ internal static class UndoCommands
         }
 
         if (!context.Json)
-            await invocation.Output.WriteAsync($"Pins restored: {restored}\n");
+            await invocation.Output.PrintAsync($"Pins restored: {restored}\n");
         await invocation.Output.FlushAsync(cancellationToken);
         if (overQuota > 0)
             throw new CommandException("restoring", $"pins that exceed your limits: {overQuota}. Unpin others, and run the command again.");
@@ -159,7 +159,7 @@ internal static class UndoCommands
             catch (RestClient.ClusterApiException error) when (error.Error.Code is >= 400 and < 500)
             {
                 failed++;
-                await invocation.Error.WriteAsync(TerminalText.Escape($"{cid} | not purged: {error.Message}") + "\n");
+                await invocation.Error.PrintAsync(TerminalText.Escape($"{cid} | not purged: {error.Message}") + "\n");
             }
         }
 

@@ -120,14 +120,14 @@ internal static class UserCommands
             var caller = await context.Client.CallAsync<GetCallerResponse>(new GetCallerRequest(), cancellationToken);
             await ApiCommand.PrintAsync(invocation, context, caller.User, UserOutput.Format([caller.User]));
             if (caller.Key is { } key && !context.Json)
-                await invocation.Error.WriteAsync($"You are using the key {TerminalText.Escape(key.Id)}.\n");
+                await invocation.Error.PrintAsync($"You are using the key {TerminalText.Escape(key.Id)}.\n");
             return;
         }
 
         var list = await context.Client.CallAsync<ListUsersResponse>(new ListUsersRequest(), cancellationToken);
         await ApiCommand.PrintAsync(invocation, context, list, UserOutput.Format(list.Users.Concat(list.RemovedUsers)));
         if (!list.CredentialsRequired)
-            await invocation.Error.WriteAsync("There is no key yet: APIs without passwords are open to everybody. See 'keys create'.\n");
+            await invocation.Error.PrintAsync("There is no key yet: APIs without passwords are open to everybody. See 'keys create'.\n");
     }
 
     private static async Task PrintUsageAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)

@@ -47,15 +47,15 @@ internal static class WebhookCommands
         var request = new CreateWebhookRequest { Name = name, Url = url, Types_ = { invocation.GetStrings("type") } };
         var created = await context.Client.CallAsync<CreateWebhookResponse>(request, cancellationToken);
         if (!context.Json)
-            await invocation.Error.WriteAsync($"Added the webhook {name}. Its secret is shown only now:\n");
-        await invocation.Output.WriteAsync((context.Json ? ApiJson.Formatter.Format(created) : created.Secret) + "\n");
+            await invocation.Error.PrintAsync($"Added the webhook {name}. Its secret is shown only now:\n");
+        await invocation.Output.PrintAsync((context.Json ? ApiJson.Formatter.Format(created) : created.Secret) + "\n");
     }
 
     private static async Task ListAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
         var list = await context.Client.CallAsync<ListWebhooksResponse>(new ListWebhooksRequest(), cancellationToken);
         foreach (var webhook in list.Webhooks)
-            await invocation.Output.WriteAsync((context.Json ? ApiJson.Formatter.Format(webhook) : EventOutput.Format(webhook)) + "\n");
+            await invocation.Output.PrintAsync((context.Json ? ApiJson.Formatter.Format(webhook) : EventOutput.Format(webhook)) + "\n");
     }
 
     private static async Task RemoveAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)

@@ -104,14 +104,14 @@ internal static class LoginCommands
         var isTyped = invocation.Channels.IsInputTerminal;
         using var hidden = isTyped ? new HiddenTyping(invocation.Channels.Input) : null;
         if (isTyped)
-            await invocation.Error.WriteAsync($"Key for {url} (it is not shown): ");
+            await invocation.Error.PrintAsync($"Key for {url} (it is not shown): ");
 
         // Neither read can be cancelled, so Ctrl-C leaves the thread behind.
         using var piped = new StreamReader(invocation.Channels.InputBytes, leaveOpen: true);
         Func<int> read = hidden is null ? piped.Read : hidden.Read;
         var key = await Task.Run(() => ReadLine(read), cancellationToken).WaitAsync(cancellationToken);
         if (isTyped)
-            await invocation.Error.WriteAsync("\n");
+            await invocation.Error.PrintAsync("\n");
         return key;
     }
 

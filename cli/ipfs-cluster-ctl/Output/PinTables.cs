@@ -53,7 +53,7 @@ internal sealed class PinTables(CtlContext context, TextWriter output, int width
         var (min, max) = options.Replication;
         var names = count?.Copies.DistinctBy(copy => copy.Peer).ToDictionary(copy => copy.Peer, copy => copy.PeerName) ?? [];
         var peers = (pin.Allocations ?? []).Select(peer => TextOutput.PeerLabel(names.GetValueOrDefault($"{peer}", ""), $"{peer}"));
-        await output.WriteAsync(FormatFields(
+        await output.PrintAsync(FormatFields(
         [
             .. GetFields(pin.Cid, options.Name, count),
             ("Wanted", options.Replication.IsAllPeers ? "a copy on every peer" : min == max ? $"{min}" : $"{min} to {max}"),
@@ -82,17 +82,17 @@ internal sealed class PinTables(CtlContext context, TextWriter output, int width
         var table = new Table(width, new("PEER"), new("STATUS"), new("SINCE"), new("ATTEMPTS") { IsOptional = true });
         var rows = holders.Select(holder =>
             (string[])[holder.Peer, holder.Status, HumanReadable.Age(holder.Since, _now), holder.Attempts > 1 ? $"{holder.Attempts}" : ""]);
-        await output.WriteAsync($"{FormatFields(GetFields(status.Cid, status.Name, count))}\n{table.Format(rows)}");
+        await output.PrintAsync($"{FormatFields(GetFields(status.Cid, status.Name, count))}\n{table.Format(rows)}");
         foreach (var failed in holders.Where(holder => holder.Error.Length > 0).GroupBy(holder => holder.Error, holder => holder.Peer))
         {
             var cause = TerminalText.Escape(PeerErrors.Describe(failed.Key));
-            await output.WriteAsync($"\n{string.Join(", ", failed)}: {cause}\n");
+            await output.PrintAsync($"\n{string.Join(", ", failed)}: {cause}\n");
         }
 
         foreach (var (peer, copy) in status.PeerMap ?? [])
         {
             if (DescribeRoute(copy.FetchRoute) is { } route)
-                await output.WriteAsync($"\n{TextOutput.PeerLabel(copy.PeerName, $"{peer}")}: {route}\n");
+                await output.PrintAsync($"\n{TextOutput.PeerLabel(copy.PeerName, $"{peer}")}: {route}\n");
         }
     }
 
@@ -166,14 +166,14 @@ internal sealed class PinTables(CtlContext context, TextWriter output, int width
         await foreach (var page in items.Chunk(PageSize).WithCancellation(cancellationToken))
         {
             var counts = await CountAsync([.. page.Select(getCid)], cancellationToken);
-            await output.WriteAsync(table.Format(page.Zip(counts, toRow)));
+            await output.PrintAsync(table.Format(page.Zip(counts, toRow)));
             foreach (var note in counts.OfType<Api.PinStatus>().SelectMany(ListNotes))
-                await output.WriteAsync(TerminalText.Escape(note) + "\n");
+                await output.PrintAsync(TerminalText.Escape(note) + "\n");
             await output.FlushAsync(cancellationToken);
         }
 
         if (table.IsEmpty)
-            await output.WriteAsync(emptyText + "\n");
+            await output.PrintAsync(emptyText + "\n");
     }
 
     /// <summary>Returns the count for each CID; null for each if the peer is too old to count.</summary>

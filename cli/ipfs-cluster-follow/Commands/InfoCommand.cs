@@ -31,8 +31,8 @@ internal static class InfoCommand
         var runs = await IsRunningAsync(follower, cancellationToken);
         await invocation.SayAsync($"Cluster Peer online: {Text(runs)}\n");
         var ipfs = await IpfsDaemon.IsOnlineAsync(configuration.IpfsHttp.NodeAddress, cancellationToken);
-        await invocation.Output.WriteAsync($"IPFS peer online: {Text(ipfs)}\n");
-        await invocation.Output.WriteAsync(volunteer?.DescribeShare() ?? "");
+        await invocation.Output.PrintAsync($"IPFS peer online: {Text(ipfs)}\n");
+        await invocation.Output.PrintAsync(volunteer?.DescribeShare() ?? "");
         return 0;
     }
 

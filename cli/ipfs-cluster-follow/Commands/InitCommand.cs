@@ -26,7 +26,7 @@ internal static class InitCommand
         if (follower.IsInitialized)
         {
             // No line break at the end, as in v1.1.6.
-            await invocation.Error.WriteAsync($"Configuration for this cluster already exists.\nPlease delete {follower.Folder.Root} if you wish to re-initialize.");
+            await invocation.Error.PrintAsync($"Configuration for this cluster already exists.\nPlease delete {follower.Folder.Root} if you wish to re-initialize.");
             return 1;
         }
 
@@ -43,7 +43,7 @@ internal static class InitCommand
         {
             var isChosen = invocation.IsGiven("gateway") || invocation.Channels.Environment.ContainsKey("IPFS_GATEWAY");
             var gateway = volunteer is null || isChosen ? invocation.Text("gateway") : volunteer.Gateway;
-            await invocation.Output.WriteAsync(
+            await invocation.Output.PrintAsync(
                 $"""
                 {url} will be assumed to be an DNSLink-powered address: /ipns/{url}.
                 It will be resolved using the local IPFS daemon's gateway ({gateway}).
@@ -62,7 +62,7 @@ internal static class InitCommand
             ConfigurationFolder.Create(folder.Root);
             ConfigurationFolder.WriteSecret(folder.Identity, identity.ToJson());
         });
-        await invocation.Output.WriteAsync($"Identity written to {folder.Identity}.\n");
+        await invocation.Output.PrintAsync($"Identity written to {folder.Identity}.\n");
         Write(folder.Configuration, () => ConfigurationFolder.WriteSecret(folder.Configuration, DefaultConfiguration.SourceOnly(url)));
         await invocation.SayAsync(
             $"""

@@ -50,7 +50,7 @@ internal static class ListCommand
         if (!Directory.Exists(folder))
         {
             if (StateTakeover.FindFolder(follower.LoadDefaults()) is { } old)
-                await invocation.Error.WriteAsync($"The pinset in {old} is of v1.1.6. \"run\" takes it over.\n");
+                await invocation.Error.PrintAsync($"The pinset in {old} is of v1.1.6. \"run\" takes it over.\n");
             return;
         }
 

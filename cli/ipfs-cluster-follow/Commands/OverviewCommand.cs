@@ -25,14 +25,14 @@ internal static class OverviewCommand
 
         if (names.Length == 0)
         {
-            await invocation.Output.WriteAsync(FollowApplication.Text("no-clusters"));
+            await invocation.Output.PrintAsync(FollowApplication.Text("no-clusters"));
             return 0;
         }
 
-        await invocation.Output.WriteAsync($"Configurations found for {names.Length} follower peers. For info and help, try running:\n\n");
+        await invocation.Output.PrintAsync($"Configurations found for {names.Length} follower peers. For info and help, try running:\n\n");
         foreach (var name in names)
-            await invocation.Output.WriteAsync($"{FollowApplication.Name} \"{name}\"\n");
-        await invocation.Output.WriteAsync($"\nTip: \"{FollowApplication.Name} --help\" for help and examples.\n");
+            await invocation.Output.PrintAsync($"{FollowApplication.Name} \"{name}\"\n");
+        await invocation.Output.PrintAsync($"\nTip: \"{FollowApplication.Name} --help\" for help and examples.\n");
         return 0;
     }
 }

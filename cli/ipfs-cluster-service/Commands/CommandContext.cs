@@ -34,7 +34,7 @@ internal sealed class CommandContext
     {
         if (SecretText.IsMistakenForFolder(invocation.Text("config")))
         {
-            await invocation.Error.WriteAsync("--config takes the directory of the peer, but was given a key or an invite\n");
+            await invocation.Error.PrintAsync("--config takes the directory of the peer, but was given a key or an invite\n");
             return 1;
         }
 
@@ -50,7 +50,7 @@ internal sealed class CommandContext
         }
         catch (FormatException error)
         {
-            await invocation.Error.WriteAsync(error.Message + "\n");
+            await invocation.Error.PrintAsync(error.Message + "\n");
             return 1;
         }
     }
@@ -66,7 +66,7 @@ internal sealed class CommandContext
             catch (StartupException error)
             {
                 await invocation.Output.FlushAsync(cancellationToken);
-                await invocation.Error.WriteAsync(error.Message + "\n");
+                await invocation.Error.PrintAsync(error.Message + "\n");
                 if (StartupAdvice.Find(error, Get(invocation).Folder) is { } advice)
                     await invocation.NoteAsync(advice);
                 return 1;

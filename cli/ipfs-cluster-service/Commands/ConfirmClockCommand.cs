@@ -34,7 +34,7 @@ internal static class ConfirmClockCommand
         {
             var response = await new SetupService.SetupServiceClient(peer.Channels.For(ServiceName.Consensus))
                 .ConfirmClockAsync(new(), deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellationToken);
-            await invocation.Output.WriteAsync(response.HadJumped ? "Expiry follows the clock again.\n" : "The clock was not in doubt.\n");
+            await invocation.Output.PrintAsync(response.HadJumped ? "Expiry follows the clock again.\n" : "The clock was not in doubt.\n");
             return 0;
         }
         catch (RpcException error)

@@ -14,7 +14,7 @@ internal static class Confirmation
         var answer = "";
         for (var i = 0; i < MaxAttempts; i++)
         {
-            await invocation.Output.WriteAsync($"{text} Continue? [y/n]: ");
+            await invocation.Output.PrintAsync($"{text} Continue? [y/n]: ");
             await invocation.Output.FlushAsync(cancellationToken);
             // Only the first word counts.
             answer = (await invocation.Channels.Input.ReadLineAsync(cancellationToken))?.Trim().Split(' ', '\t')[0] ?? answer;
@@ -27,7 +27,7 @@ internal static class Confirmation
                 case "":
                     return await ExplainAsync(invocation);
                 default:
-                    await invocation.Output.WriteAsync("Please press either 'y' or 'n'\n");
+                    await invocation.Output.PrintAsync("Please press either 'y' or 'n'\n");
                     break;
             }
         }

@@ -138,14 +138,14 @@ internal static class DaemonCommand
             run.Loggers);
         if (peer.LostStore is { } lost)
         {
-            await invocation.Error.WriteAsync($"The peer has stopped: {lost.Reason}\n");
+            await invocation.Error.PrintAsync($"The peer has stopped: {lost.Reason}\n");
 
             // If the record has vanished too, a restart with --init would create a new peer. This code tells systemd not to restart.
             return File.Exists(record.Location) ? 1 : StartupException.DamageExitCode;
         }
 
         if (exitCode != 0 && !wasReady)
-            await invocation.Error.WriteAsync(StartReport.DescribeFailure(configuration, peer.StartFailure));
+            await invocation.Error.PrintAsync(StartReport.DescribeFailure(configuration, peer.StartFailure));
         return exitCode;
     }
 

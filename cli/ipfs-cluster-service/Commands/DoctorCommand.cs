@@ -32,7 +32,7 @@ internal static class DoctorCommand
     {
         if (invocation.Boolean("kubo-faults"))
         {
-            await invocation.Output.WriteAsync(VersionDiagnosis.ListFaults());
+            await invocation.Output.PrintAsync(VersionDiagnosis.ListFaults());
             return 0;
         }
 
@@ -74,14 +74,14 @@ internal static class DoctorCommand
         {
             // Names and errors of other peers must not control the terminal.
             var description = string.Concat(finding.Description.Select(static c => char.IsControl(c) ? ' ' : c));
-            await invocation.Output.WriteAsync(
+            await invocation.Output.PrintAsync(
                 $"{(finding.IsNote ? "note" : "problem")} [{finding.Topic}] {description}\n  cure: {finding.Cure}\n");
         }
 
         if (publicVerdict is not null)
-            await invocation.Output.WriteAsync($"Can others fetch? {publicVerdict}\n");
+            await invocation.Output.PrintAsync($"Can others fetch? {publicVerdict}\n");
         var problems = findings.Count(static finding => !finding.IsNote);
-        await invocation.Output.WriteAsync(problems switch { 0 => "no problems\n", 1 => "1 problem\n", _ => $"{problems} problems\n" });
+        await invocation.Output.PrintAsync(problems switch { 0 => "no problems\n", 1 => "1 problem\n", _ => $"{problems} problems\n" });
         return problems == 0 ? 0 : 1;
     }
 

@@ -43,12 +43,12 @@ internal static class HealthCommand
         foreach (var (name, fault) in checks)
         {
             healthy &= await fault is null;
-            await invocation.Output.WriteAsync($"{name}: {await fault ?? "ok"}\n");
+            await invocation.Output.PrintAsync($"{name}: {await fault ?? "ok"}\n");
         }
 
         await asking;
         if (readiness is { HasListIndexPercent: true, ListIndexPercent: var percent })
-            await invocation.Output.WriteAsync($"index: {percent} % built; lists of the Pinning Service API wait for it\n");
+            await invocation.Output.PrintAsync($"index: {percent} % built; lists of the Pinning Service API wait for it\n");
         return healthy ? 0 : 1;
     }
 

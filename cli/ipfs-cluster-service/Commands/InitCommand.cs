@@ -102,7 +102,7 @@ internal static class InitCommand
 
     private static async Task<ReadOnlyMemory<byte>> ReadSecretAsync(Invocation invocation, CommandContext run, CancellationToken cancellationToken)
     {
-        await invocation.Output.WriteAsync("Enter cluster secret (32-byte hex string): ");
+        await invocation.Output.PrintAsync("Enter cluster secret (32-byte hex string): ");
         await invocation.Output.FlushAsync(cancellationToken);
         var text = (await invocation.Channels.Input.ReadLineAsync(cancellationToken) ?? "").Trim();
         try
@@ -138,14 +138,14 @@ internal static class InitCommand
         InitLog.SavingConfiguration(logger);
         var text = source.Length > 0 ? DefaultConfiguration.SourceOnly(source) : configuration.ToJson();
         Try("saving default configuration", folder.Configuration, () => ConfigurationFolder.WriteSecret(folder.Configuration, text));
-        await invocation.Error.WriteAsync($"configuration written to {folder.Configuration}.\n");
+        await invocation.Error.PrintAsync($"configuration written to {folder.Configuration}.\n");
 
         if (!File.Exists(folder.Identity))
         {
             var identity = NewIdentity(invocation.Channels.Environment);
             InitLog.SavingIdentity(logger);
             Try("saving " + folder.Identity, folder.Identity, () => ConfigurationFolder.WriteSecret(folder.Identity, identity.ToJson()));
-            await invocation.Error.WriteAsync($"new identity written to {folder.Identity}\n");
+            await invocation.Error.PrintAsync($"new identity written to {folder.Identity}\n");
         }
 
         if (peers.Any(static peer => peer.PeerId is null))
@@ -153,7 +153,7 @@ internal static class InitCommand
         var peerstore = configuration.Cluster.PeerstorePath;
         var lines = string.Concat(peers.Select(static peer => peer + "\n"));
         Try("writing the peerstore", peerstore, () => ConfigurationFolder.WritePublic(peerstore, lines));
-        await invocation.Error.WriteAsync(
+        await invocation.Error.PrintAsync(
             peers.Count > 0 ? $"peerstore written to {peerstore} with {peers.Count} entries.\n" : $"new empty peerstore written to {peerstore}.\n");
     }
 

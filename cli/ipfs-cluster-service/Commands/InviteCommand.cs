@@ -48,11 +48,11 @@ internal static class InviteCommand
         if (new KuboRepository(configuration) is { Exists: true } repository)
             (invite.IpfsNetwork, invite.SwarmKey) = (repository.ReadNetwork(), ByteString.CopyFrom(repository.ReadSwarmKey()));
         foreach (var line in Describe(invite, Findings.GetApis(configuration).Any(static api => api.HasPasswords)))
-            await invocation.Error.WriteAsync(line + "\n");
+            await invocation.Error.PrintAsync(line + "\n");
 
         // Unlike an argument, a variable does not show in the list of processes.
         var flags = invite.IpfsNetwork.Length > 0 ? "--init --with-ipfs" : "--init";
-        await invocation.Output.WriteAsync(
+        await invocation.Output.PrintAsync(
             $"{SetupOptions.InviteVariable}={InviteCodec.Encode(invite)} ipfs-cluster-service daemon {flags}\n");
         return 0;
     }

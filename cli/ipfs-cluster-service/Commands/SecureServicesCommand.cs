@@ -46,7 +46,7 @@ internal static class SecureServicesCommand
         }
 
         foreach (var (name, value) in certificate.Variables)
-            await invocation.Output.WriteAsync($"{name}={value}\n");
+            await invocation.Output.PrintAsync($"{name}={value}\n");
         return 0;
     }
 

@@ -55,7 +55,7 @@ internal static class ServiceProgram
     private static async Task<int> PrintVersionAsync(Invocation invocation, CancellationToken cancellationToken)
     {
         var version = invocation.Channels.OutputWidth is null ? Version : Create().VersionText;
-        await invocation.Output.WriteAsync((invocation.Boolean("release") ? Release.Description : version) + "\n");
+        await invocation.Output.PrintAsync((invocation.Boolean("release") ? Release.Description : version) + "\n");
         return 0;
     }
 

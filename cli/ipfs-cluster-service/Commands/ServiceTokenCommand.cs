@@ -27,8 +27,8 @@ internal static class ServiceTokenCommand
         var token = ServiceToken.Load(run.Folder, environment.GetValueOrDefault, configuration.Cluster.Secret.Span)
             ?? throw new StartupException("reading the service token", "there is none: run \"ipfs-cluster-service secure-services\"");
         if (token.IsDerived)
-            await invocation.Error.WriteAsync($"warning: {ServiceToken.DerivedWarning}\n");
-        await invocation.Output.WriteAsync(token.Value + "\n");
+            await invocation.Error.PrintAsync($"warning: {ServiceToken.DerivedWarning}\n");
+        await invocation.Output.PrintAsync(token.Value + "\n");
         return 0;
     }
 }

@@ -71,7 +71,7 @@ internal static class StateCrdtCommands
         if (BlockHistory.Read(new CrdtStoreReader(store)) is { Bytes: > 0 } history)
             StateCommandLog.History(run.Loggers.CreateLogger("service"), history.Bytes, history.IsComplete ? "complete" : "older nodes are deleted");
         var heads = string.Join(' ', crdt.Heads.Keys.Select(static head => head.ToCid().ToString()));
-        await invocation.Output.WriteAsync(
+        await invocation.Output.PrintAsync(
             $"Number of heads: {crdt.Heads.Count}. Current max-height: {crdt.MaxHeight}. Dirty: {(crdt.IsDirty ? "true" : "false")}\nHeads: [{heads}]");
     }
 

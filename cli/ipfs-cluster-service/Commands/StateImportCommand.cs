@@ -103,7 +103,7 @@ internal static class StateImportCommand
 
     private static async Task<Stream> OpenInputAsync(Invocation invocation, CancellationToken cancellationToken)
     {
-        await invocation.Output.WriteAsync("reading from stdin, Ctrl-D to finish\n");
+        await invocation.Output.PrintAsync("reading from stdin, Ctrl-D to finish\n");
         await invocation.Output.FlushAsync(cancellationToken);
         return invocation.Channels.InputBytes;
     }

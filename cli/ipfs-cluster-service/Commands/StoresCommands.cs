@@ -56,7 +56,7 @@ internal static class StoresCommands
         SortedSet<string> replaced = new(StringComparer.Ordinal);
         Change(file, Replacing, record => invocation.Arguments.Select(Path.GetFullPath).Aggregate(record, Replace));
         foreach (var path in replaced)
-            await invocation.Output.WriteAsync($"declared replaced: {path}\n");
+            await invocation.Output.PrintAsync($"declared replaced: {path}\n");
         return 0;
 
         StoreRecord Replace(StoreRecord record, string path)
@@ -81,7 +81,7 @@ internal static class StoresCommands
     {
         PeerOwner.Assume(context.Folder, invocation.Error.WriteLine);
         Change(new(context.Folder.Root), "opening the APIs", static record => record with { IsClosed = false });
-        await invocation.Output.WriteAsync("From its next start, this peer requires keys only if its pinset or its cluster has some.\n");
+        await invocation.Output.PrintAsync("From its next start, this peer requires keys only if its pinset or its cluster has some.\n");
         return 0;
     }
 

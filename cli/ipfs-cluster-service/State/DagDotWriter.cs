@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cluster.CommandLine;
 using Crdt;
 
 namespace Cluster.Service.State;
@@ -12,10 +13,10 @@ internal static class DagDotWriter
     public static async Task WriteAsync(ICrdtTransaction store, TextWriter output, CancellationToken cancellationToken)
     {
         var heads = MerkleCrdt.Open(store).Heads.Keys.ToArray();
-        await output.WriteAsync("digraph CRDTDAG {\nsubgraph heads {\n");
+        await output.PrintAsync("digraph CRDTDAG {\nsubgraph heads {\n");
         foreach (var head in heads)
-            await output.WriteAsync(head.ToCid() + "\n");
-        await output.WriteAsync("}\n");
+            await output.PrintAsync(head.ToCid() + "\n");
+        await output.PrintAsync("}\n");
 
         var seen = new HashSet<BlockId>();
         var waiting = new Stack<BlockId>(heads.Reverse());
@@ -25,12 +26,12 @@ internal static class DagDotWriter
             if (!seen.Add(id) || !MerkleCrdt.TryGetBlock(store, id, out var block))
                 continue;
             var node = DagNode.Parse(block);
-            await output.WriteAsync(Draw(id, node));
+            await output.PrintAsync(Draw(id, node));
             foreach (var link in node.Links.Reverse())
                 waiting.Push(link);
         }
 
-        await output.WriteAsync("}\n");
+        await output.PrintAsync("}\n");
     }
 
     private static string Draw(BlockId id, DagNode node)

@@ -34,7 +34,7 @@ public static class CommandLineRunner
             // Commands report the errors that they expect. Whatever else happens (a full disk, missing rights) is one line too.
             await FlushAsync(channels.Output);
             var details = arguments.Any(static argument => argument is "--debug" or "-debug" or "-d") ? error + "\n" : string.Empty;
-            await channels.Error.WriteAsync(SecretText.Hide($"error running {program.Name}: {ErrorText.Describe(error)}\n{details}"));
+            await channels.Error.PrintAsync(SecretText.Hide($"error running {program.Name}: {ErrorText.Describe(error)}\n{details}"));
             return Failure;
         }
         finally
@@ -93,7 +93,7 @@ public static class CommandLineRunner
         if (IsTrue(parsed, "version"))
         {
             var forScripts = $"{program.Name} version {program.Version}";
-            await channels.Output.WriteAsync((channels.OutputWidth is null ? forScripts : $"{program.Name}: {program.VersionText}") + "\n");
+            await channels.Output.PrintAsync((channels.OutputWidth is null ? forScripts : $"{program.Name}: {program.VersionText}") + "\n");
             return 0;
         }
 

@@ -51,10 +51,10 @@ public sealed class PeerClockTests
 
         var forged = Ping(TestPeer.Id(7), GoTime.Now(TimeProvider.System), TimeSpan.FromHours(1)) with { Name = "freespace" };
         other.Peering.Metrics.Publish([forged, ping with { Name = "last" }]);
-        while (!peer.Latest.Latest("last").Any())
+        while (peer.Latest.Latest("last").Count == 0)
             await received.Batches.ReadAsync(_limit);
 
-        Assert.Equal(isTrusted, peer.Latest.Latest("freespace").Any());
+        Assert.Equal(isTrusted, peer.Latest.Latest("freespace").Count > 0);
         Assert.Equal(isTrusted, peer.Peering.Metrics.ClockLead > TimeSpan.Zero);
     }
 

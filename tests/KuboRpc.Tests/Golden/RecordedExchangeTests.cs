@@ -230,7 +230,7 @@ public sealed partial class RecordedExchangeTests
         };
         if (call?["Op"]?.GetValue<string>() is "pinlscid" or "unpin" or "blockget" && !Ipld.Cid.TryParse(call["Arg"]!.GetValue<string>(), out _, out _))
             return null;
-        return call == null ? null : JsonDocument.Parse(call.ToJsonString()).RootElement;
+        return call == null ? null : JsonElement.Parse(call.ToJsonString());
     }
 
     private static List<Step>? Steps(JsonElement answer)

@@ -25,7 +25,7 @@ internal static class Base256Emoji
         var text = new StringBuilder(data.Length * 2);
         foreach (var b in data)
         {
-            text.Append(Runes[b].ToString());
+            text.Append(Runes[b]);
         }
 
         return text.ToString();

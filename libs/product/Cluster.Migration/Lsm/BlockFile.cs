@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Compression;
 using Microsoft.Win32.SafeHandles;
 
 namespace Cluster.Migration.Lsm;
@@ -72,7 +73,7 @@ internal sealed class BlockFile : IDisposable
                     var length = reader.Varint();
                     CheckLength(length);
                     var result = new byte[length];
-                    if (!System.IO.Compression.ZstandardDecoder.TryDecompress(reader.Rest, result, out var written) || written != result.Length)
+                    if (!ZstandardDecoder.TryDecompress(reader.Rest, result, out var written) || written != result.Length)
                         throw new UnreadableDataException("a block is damaged, or has another length than it says");
                     return result;
                 default:

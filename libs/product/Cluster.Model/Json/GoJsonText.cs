@@ -61,7 +61,7 @@ internal static class GoJsonText
 
         var runes = new StringBuilder(text.Length);
         foreach (var rune in text.ToString().EnumerateRunes())
-            runes.Append(rune.ToString());
+            runes.Append(rune);
         return runes.ToString();
     }
 }

@@ -46,7 +46,7 @@ public static class GoQuote
                 case '\t': quoted.Append("\\t"); break;
                 case '\v': quoted.Append("\\v"); break;
                 case < ' ' or 0x7f: quoted.Append("\\x").Append(rune.Value.ToString("x2", null)); break;
-                default: quoted.Append(rune.ToString()); break;
+                default: quoted.Append(rune); break;
             }
         }
 

@@ -27,7 +27,7 @@ internal sealed partial class TableVerificationWorker(
         }
         catch (StorageException error) when (error.Kind == StorageErrorKind.Corruption)
         {
-            await Console.Error.WriteLineAsync(RecoveryAdvice.Create(error.Message, context.Configuration));
+            await Console.Error.WriteLineAsync(RecoveryAdvice.Create(error.Message, context.Configuration), CancellationToken.None);
             context.ExitCode = StartupException.DamageExitCode;
             lifetime.StopApplication();
         }
