@@ -32,8 +32,8 @@ internal static class RocksDbLibrary
         }
         catch (Exception error) when (error is DllNotFoundException or BadImageFormatException)
         {
-            // The runtime puts general advice first, and the loader's own words on the last line.
-            return $"{FileName} cannot be loaded: {error.Message.TrimEnd().Split('\n')[^1]}. "
+            // The runtime puts general advice first, and the loader's own words after it.
+            return $"{FileName} cannot be loaded: {error.Message.Split("environment variable:")[^1].Trim()}. "
                 + "Check that this system has the libraries which docs/start/install.md names, and that the file is undamaged";
         }
     }
