@@ -87,7 +87,7 @@ export async function sendResumable(file: File, destination: Destination, signal
   }
 
   async function attempt() {
-    for (let response = await begin(); ; ) {
+    for (let response = await begin(); ;) {
       const cid = response.getResponseHeader('Upload-Cid');
       if (cid) return cid;
       const offset = Number(response.getResponseHeader('Upload-Offset'));

@@ -57,7 +57,7 @@ export class PinWindow {
     this.update({ phase: 'loading', error: undefined });
     try {
       if (this.rank) await this.loadRanked(this.rank, signal);
-      for (let found = 0; found < PAGE_SIZE && this.state.peek()[this.direction] !== undefined; ) {
+      for (let found = 0; found < PAGE_SIZE && this.state.peek()[this.direction] !== undefined;) {
         const page = await this.load(PAGE_SIZE, this.state.peek()[this.direction], signal);
         found += page.pins.length;
         this.add(page);

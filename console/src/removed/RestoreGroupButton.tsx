@@ -21,7 +21,7 @@ async function listGroup(event: Event, filter: Filter, signal: AbortSignal) {
   const members: Item[] = [];
   const size = event.similarCount + 1;
   const request = { ...filter, types: [event.type], author: event.author, group: false, pageSize: Math.min(size, 1000) };
-  for (let pageToken = event.id; pageToken && members.length < size; ) {
+  for (let pageToken = event.id; pageToken && members.length < size;) {
     const page = await call('EventService/ListEvents', { ...request, pageToken }, signal);
     members.push(...page.events.filter((other) => groupOf(other) === groupOf(event)));
     pageToken = page.nextPageToken;
