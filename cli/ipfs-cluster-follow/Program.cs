@@ -1,5 +1,4 @@
 using Cluster.CommandLine;
-using Cluster.Hosting.Lifetime;
 using Cluster.Supervision;
 
 namespace Cluster.Follow;
@@ -9,7 +8,6 @@ public static class Program
 {
     public static Task<int> Main(string[] args)
     {
-        IdleThreads.StopSpinning();
         InterruptSignal.ListenToInterrupt();
         return ConsoleProgram.RunAsync(
             streams => CommandLineRunner.RunAsync(FollowApplication.Create(), args, streams.HideInOutput(args), CancellationToken.None));

@@ -1,5 +1,4 @@
 using Cluster.CommandLine;
-using Cluster.Hosting.Lifetime;
 using Cluster.Service.Commands;
 using Cluster.Supervision;
 
@@ -10,7 +9,6 @@ public static class Program
 {
     public static Task<int> Main(string[] args)
     {
-        IdleThreads.StopSpinning();
         InterruptSignal.ListenToInterrupt();
         return ConsoleProgram.RunAsync(streams => CommandLineRunner.RunAsync(ServiceProgram.Create(), args, streams, CancellationToken.None));
     }
