@@ -17,8 +17,8 @@ public sealed class TrimScheduleTests
         Assert.Empty(FindTrims(heapKiB: 0, [.. Enumerable.Repeat(5, 100)]));
 
     [Fact]
-    public void A_burst_of_less_than_a_quarter_of_the_heap_is_not_worth_a_collection() =>
-        Assert.Equal([4], FindTrims(heapKiB: 30_000, [5000, 10, 5000, 10]));
+    public void A_burst_of_less_than_an_eighth_of_the_heap_is_not_worth_a_collection() =>
+        Assert.Equal([4], FindTrims(heapKiB: 60_000, [5000, 10, 5000, 10]));
 
     /// <summary>Returns the numbers of the intervals that end in a trim, counted from 1.</summary>
     private static List<int> FindTrims(long heapKiB, int[] allocatedKiB)

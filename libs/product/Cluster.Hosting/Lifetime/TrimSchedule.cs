@@ -12,7 +12,7 @@ internal sealed class TrimSchedule
     /// </summary>
     private const int IdleIntervals = 12;
 
-    /// <summary>Allocated since the last trim; less, or less than a quarter of the heap, is not worth the work.</summary>
+    /// <summary>Allocated since the last trim; less, or less than an eighth of the heap, is not worth the work.</summary>
     private const long MinAllocatedBytes = 512 << 10;
 
     /// <summary>A process that allocates this much within an interval is busy.</summary>
@@ -30,7 +30,7 @@ internal sealed class TrimSchedule
         var isBusy = allocatedBytes - _allocatedBefore >= BusyBytes;
         _allocatedBefore = allocatedBytes;
         _intervalsToWait = isBusy ? 0 : Math.Max(0, _intervalsToWait - 1);
-        if (isBusy || _intervalsToWait > 0 || allocatedBytes - _allocatedAtTrim <= Math.Max(MinAllocatedBytes, heapBytes / 4))
+        if (isBusy || _intervalsToWait > 0 || allocatedBytes - _allocatedAtTrim <= Math.Max(MinAllocatedBytes, heapBytes / 8))
             return false;
         _allocatedAtTrim = allocatedBytes;
         _intervalsToWait = IdleIntervals;
