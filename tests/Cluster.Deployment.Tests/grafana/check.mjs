@@ -1,11 +1,11 @@
 // Prints what is wrong with a dashboard by Grafana's own types; unknown fields are, too.
 //   node check.mjs DASHBOARD.json
+import {spawnSync} from 'node:child_process';
 import fs from 'node:fs';
 import {fileURLToPath} from 'node:url';
-import ts from 'typescript';
 
 const {panels, ...dashboard} = JSON.parse(fs.readFileSync(process.argv[2], 'utf8'));
-const types = './node_modules/@grafana/schema/dist/types';
+const types = './@grafana/schema/dist/types';
 
 // Panels differ by their options. The types have all of those with their defaults, which a file may leave out.
 const source = `
@@ -28,21 +28,13 @@ export const dashboard: Dashboard = ${JSON.stringify(dashboard, null, 1)};
 export const panels: AnyPanel[] = ${JSON.stringify(panels, null, 1)};
 `;
 
-const file = fileURLToPath(new URL('dashboard.ts', import.meta.url));
-const options = {strict: true, noEmit: true, skipLibCheck: true, module: ts.ModuleKind.ESNext, moduleResolution: ts.ModuleResolutionKind.Bundler, types: []};
-const host = ts.createCompilerHost(options);
-const {getSourceFile, fileExists} = host;
-host.fileExists = name => name === file || fileExists(name);
-host.getSourceFile = (name, ...rest) => (name === file ? ts.createSourceFile(name, source, ts.ScriptTarget.Latest) : getSourceFile(name, ...rest));
-const faults = ts.getPreEmitDiagnostics(ts.createProgram([file], options, host));
-for (const fault of faults) {
-  const line = fault.file?.getLineAndCharacterOfPosition(fault.start).line;
-  console.log(`${fault.file?.text.split('\n')[line].trim()}: ${ts.flattenDiagnosticMessageText(fault.messageText, '\n')}`);
-}
+const file = fileURLToPath(new URL('node_modules/.dashboard.ts', import.meta.url));
+fs.writeFileSync(file, source);
+const compiler = fileURLToPath(new URL('node_modules/.bin/tsc', import.meta.url));
+const options = ['--ignoreConfig', '--strict', '--noEmit', '--skipLibCheck', '--module', 'esnext', '--moduleResolution', 'bundler'];
+process.exitCode = spawnSync(compiler, [...options, file], {stdio: 'inherit'}).status ?? 1;
 
 if (panels.length === 0 || new Set(panels.map(panel => panel.id)).size !== panels.length) {
   console.log('panels need ids of their own');
   process.exitCode = 1;
 }
-
-if (faults.length > 0) process.exitCode = 1;

@@ -64,7 +64,7 @@ async function perform (recorded) {
     case 'peerList': return cluster.peerList()
     case 'metricNames': return cluster.metricNames()
     case 'add': { const [file] = filesOf(request); return cluster.add(new File([file.content], file.name), options) }
-    case 'addCAR': { const [file] = filesOf(request); return cluster.addCAR(new Blob([file.content]), options) }
+    case 'addCAR': { const [file] = filesOf(request); return cluster.addCAR(new File([file.content], file.name), options) }
     case 'addDirectory': return cluster.addDirectory(filesOf(request).map(file => new File([file.content], file.name)), options)
     case 'pin': return cluster.pin(path[1].startsWith('ip') && path.length > 2 ? '/' + path.slice(1).join('/') : path[1], options)
     case 'unpin': return cluster.unpin(path[1].startsWith('ip') && path.length > 2 ? '/' + path.slice(1).join('/') : path[1])

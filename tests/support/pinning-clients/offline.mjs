@@ -2,6 +2,7 @@
 // and refuses every connection that does not go to this machine.
 import net from 'node:net'
 import { register } from 'node:module'
+import util from 'node:util'
 
 register('./description.mjs', import.meta.url)
 
@@ -15,3 +16,11 @@ net.Socket.prototype.connect = function (...args) {
   }
   return connect.apply(this, args)
 }
+
+// Its library enjoi calls functions that Node.js no longer has.
+Object.assign(util, {
+  isFunction: value => typeof value === 'function',
+  isNumber: value => typeof value === 'number',
+  isObject: value => typeof value === 'object' && value !== null,
+  isUndefined: value => value === undefined
+})
