@@ -3,11 +3,13 @@ using System.Runtime.InteropServices;
 namespace Cluster.Storage.Native;
 
 /// <summary>The native library of RocksDB, which is part of the program.</summary>
-internal static class RocksDbLibrary
+internal static partial class RocksDbLibrary
 {
     internal const string Name = "rocksdb";
 
     private const string FileName = "librocksdb.so";
+
+    private const int ResolveLazily = 1;
 
     private static readonly Lazy<string?> Error = new(() =>
         NativeLibrary.TryLoad(Name, typeof(RocksDbLibrary).Assembly, null, out _) ? null : FindLoadError(AppContext.BaseDirectory));
@@ -25,16 +27,18 @@ internal static class RocksDbLibrary
         var path = Path.Combine(folder, FileName);
         if (!File.Exists(path))
             return $"{FileName} cannot be loaded; it belongs beside the program, in {folder}: copy the whole folder that ./build wrote";
-        try
-        {
-            NativeLibrary.Load(path);
-            return null;
-        }
-        catch (Exception error) when (error is DllNotFoundException or BadImageFormatException)
-        {
-            // The runtime puts general advice first, and the loader's own words after it.
-            return $"{FileName} cannot be loaded: {error.Message.Split("environment variable:")[^1].Trim()}. "
+
+        // NativeLibrary.Load does not report the loader's reason. Binding dlerror would clear it too, so that happens before the load.
+        GetLoadError();
+        return Load(path, ResolveLazily) != 0
+            ? null
+            : $"{FileName} cannot be loaded: {Marshal.PtrToStringUTF8(GetLoadError())}. "
                 + "Check that this system has the libraries which docs/start/install.md names, and that the file is undamaged";
-        }
     }
+
+    [LibraryImport("libc", EntryPoint = "dlopen", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial nint Load(string path, int flags);
+
+    [LibraryImport("libc", EntryPoint = "dlerror")]
+    private static partial nint GetLoadError();
 }
