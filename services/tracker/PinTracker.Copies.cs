@@ -112,9 +112,8 @@ public sealed partial class PinTracker
         if (copy.Obstacle.Reason is not (SpareReason.Grace or SpareReason.Update))
             return copy.Obstacle.Reason == SpareReason.Confirmation ? copy with { AwaitedPin = copy.Cid } : copy;
 
-        // Neither the end of its grace nor a purge frees a version that a listed update needs.
         var later = _index.ListLaterVersions(copy.Cid).Take(VersionGraph.MaxUpdates).ToList();
-        if (later.Find(static version => version.InPinset) is { } update)
+        if (_core.Deletions.FindAwaitedUpdate(later, copy.Obstacle.Reason == SpareReason.Grace) is { } update)
             return copy with { Obstacle = new(SpareReason.Update), AwaitedPin = update.Cid, Remaining = null };
         return copy with { Remaining = copy.Remaining ?? later.Max(GetRemaining) };
     }

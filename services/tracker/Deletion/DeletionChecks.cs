@@ -160,6 +160,19 @@ public sealed class DeletionChecks(IPinIndex index, TrackerOptions settings, Ope
     internal bool IsInRetention(TrackedPin pin) =>
         settings.MinRetention > TimeSpan.Zero && index.GetSpareTime(pin.Cid) < settings.MinRetention;
 
+    /// <summary>Returns the listed update that keeps a version whatever graces end; null if none is known to do that.</summary>
+    /// <remarks>
+    /// The holders of an update are asked for their confirmations only when the versions before it have had their time. Until then nothing
+    /// suggests that the update is unfinished.
+    /// </remarks>
+    /// <param name="later">The items that need the version.</param>
+    /// <param name="isInGrace">Whether the version itself is in its grace.</param>
+    internal TrackedPin? FindAwaitedUpdate(List<TrackedPin> later, bool isInGrace)
+    {
+        var areHoldersAsked = !isInGrace && !later.Exists(version => !version.InPinset && IsWanted(version));
+        return later.Find(version => version.InPinset && (areHoldersAsked || version.State != TrackedPinState.Remote));
+    }
+
     /// <summary>Returns whether a permit still holds when its unpin gets its turn. An update may have arrived meanwhile.</summary>
     internal bool IsValid(DeletionPermit? permit, TrackedPin pin, DateTimeOffset now) =>
         Invariant.Holds(permit is not null, "every unpin has passed a check", pin.Cid, logger)

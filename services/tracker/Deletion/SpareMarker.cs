@@ -106,7 +106,7 @@ public sealed class SpareMarker(IPinIndex index, TrackerOptions settings, Deleti
 
         // An item that was purged already can still wait for the grace of an update.
         var later = index.ListLaterVersions(cid).Take(VersionGraph.MaxUpdates).ToList();
-        return !later.Exists(static version => version.InPinset)
+        return checks.FindAwaitedUpdate(later, pin.IsInGrace) is null
             && (pin.Stage != SpareStage.Urgent || later.Exists(static version => version.IsInGrace));
     }
 

@@ -102,4 +102,6 @@ public enum Script
     PeersRestartAfterSuspension,
     OlderMemberMeetsSuspension,
     BlockOfTwoVersionsStaysRotten,
+    OtherPeerHasUpdate,
+    OtherPeerLacksUpdate,
 }

@@ -32,8 +32,8 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             {
                 Script.RetentionOutlastsLostRecords => new() { MinRetention = TimeSpan.FromHours(1) },
                 Script.PinMovesDuringStopCheck => new() { ReleaseDelay = TimeSpan.FromSeconds(1) },
-                Script.SenderLosesPinsetAfterUnpin or Script.ChurnEndsNoOtherGrace or Script.ChurnWithoutQuotaEndsNoOtherGrace =>
-                    new() { UnpinGrace = TimeSpan.FromHours(1) },
+                Script.SenderLosesPinsetAfterUnpin or Script.ChurnEndsNoOtherGrace or Script.ChurnWithoutQuotaEndsNoOtherGrace
+                    or Script.OtherPeerHasUpdate or Script.OtherPeerLacksUpdate => new() { UnpinGrace = TimeSpan.FromHours(1) },
 
                 // A restart has recent copies hashed in any case, which would hide an inherited hash.
                 Script.DamagedDiskReturns or Script.PeerCrashesWhileFillingTable or Script.TableOfBlocksIsLost
@@ -81,6 +81,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             or Script.RepairWaitsForRoom),
         GcInterval = script is Script.WaitsOutlastRestarts or Script.CollectionAwaitsLostHead or Script.LongCollectionIsRare
             or Script.ChurnEndsNoOtherGrace or Script.ChurnWithoutQuotaEndsNoOtherGrace
+            or Script.OtherPeerHasUpdate or Script.OtherPeerLacksUpdate
             ? TimeSpan.FromHours(3)
             : TimeSpan.Zero,
         StateSyncInterval = TimeSpan.FromSeconds(15),
@@ -154,6 +155,8 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.VolunteerMissesUpdates => MissTwoUpdatesAsync(),
             Script.PeerMissesVersions => MissVersionsAsync(caller: null),
             Script.PeerMissesVersionsOfUser => MissVersionsAsync(Bob),
+            Script.OtherPeerHasUpdate => NeedSpaceOfOldVersionAsync(isUpdateWhole: true),
+            Script.OtherPeerLacksUpdate => NeedSpaceOfOldVersionAsync(isUpdateWhole: false),
             Script.HolderReturnsDuringRepair => ReturnDuringRepairsAsync(),
             Script.RepairWaitsForRoom => RepairWithoutRoomAsync(),
             Script.DeltaHasRuledBase => AddOnRuledBaseAsync(),
