@@ -227,7 +227,11 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
             MayBeLost = doubt != LossDoubt.None,
             Queueing = GetFacts(wanted, before) with { IsLateHolder = doubt == LossDoubt.LateHolder },
         };
-        var isNarrowed = row is { Kind: PinsetEntryType.Data, MaxDepth: 0 } && MayHaveRecursivePin(before);
+
+        // A recursive fetch may take days or never end, so a direct pin does not wait for it. It may succeed before it is interrupted.
+        var fetchesTooMuch = row is { Kind: PinsetEntryType.Data, MaxDepth: 0 }
+            && operation is { Kind: OperationType.Pin, Running: true, StartedDepth: not 0 };
+        var isNarrowed = fetchesTooMuch || (row is { Kind: PinsetEntryType.Data, MaxDepth: 0 } && MayHaveRecursivePin(before));
         if (isNarrowed)
             row = row with { Stage = SpareStage.Due };
         if (before is null && wanted.IsListed)
@@ -236,7 +240,7 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
             return;
         }
 
-        if (operation is { Kind: OperationType.Pin }
+        if (operation is { Kind: OperationType.Pin } && !fetchesTooMuch
             && Invariant.Holds(before is { State: TrackedPinState.PinQueued }, "a pin operation has a queued row", wanted.Cid, _logger))
         {
             // Not queued again: only the options are swapped in. A running request that was sent with another depth is repeated.

@@ -101,7 +101,10 @@ public sealed class KeptRootApiService(
         while (reader.MoveNext())
         {
             var pin = reader.Current;
-            var isDirect = pin is { MaxDepth: 0, Spare: not Deletion.SpareKind.Narrowed };
+
+            // The blocks below a root that has become a direct pin stay until the deletion rule gives them up.
+            var isDirect = pin is { MaxDepth: 0, Spare: not Deletion.SpareKind.Narrowed }
+                and not { State: TrackedPinState.PinQueued or TrackedPinState.PinError, Stage: SpareStage.Due };
             var isMissing = pins is null || (pins.Has(pin.Cid, isDirect ? IpfsPinStatus.Direct : IpfsPinStatus.Recursive) == false
                 && pins.Satisfies(pin.Cid, isDirect ? 0 : -1) != true);
             if ((KeepsBlocks(pin) || pin.IsAllocated) && isMissing)

@@ -160,6 +160,25 @@ public sealed class DeletionTests
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_direct_pin_interrupts_a_recursive_fetch_and_leaves_its_blocks_to_the_rule(bool fetchSucceeds)
+    {
+        _peer.Track(2);
+        var fetch = _peer.RequestOf(2);
+        _peer.Track(2, depth: 0);
+        Assert.Contains(fetch, _peer.Cancelled);
+        if (fetchSucceeds)
+            _peer.Complete(fetch);
+        else
+            _peer.Fail(fetch, "cancelled");
+
+        Assert.Equal(0, ((StartPin)_peer.Requests[_peer.RequestOf(2)]).Pin.MaxDepth);
+        _peer.Complete(2);
+        Assert.Equal(SpareKind.Narrowed, _peer.View(2).Pin!.Spare);
+    }
+
+    [Theory]
     [InlineData(true, TrackedPinState.InGrace)]
     [InlineData(false, TrackedPinState.Unpinned)]
     public void A_copy_without_a_row_gets_its_grace_too(bool isPinned, TrackedPinState expected)

@@ -170,6 +170,12 @@ internal sealed class TrackerFixture : IAsyncDisposable
         }
     }
 
+    public async Task<List<Cid>> ListKeptRootsAsync()
+    {
+        using var call = new KeptRootService.KeptRootServiceClient(_channels[^1]).ListKeptRoots(new(), deadline: Soon);
+        return await call.ResponseStream.ReadAllAsync().SelectMany(page => page.Cids).Select(cid => Cid.FromBytes(cid.Span)).ToListAsync();
+    }
+
     public async Task<Confirmation> ProbeAsync(Cid cid)
     {
         var request = new ConfirmCopiesRequest { Probe = true };
