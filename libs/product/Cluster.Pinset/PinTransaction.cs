@@ -117,6 +117,7 @@ public sealed class PinTransaction : IDisposable
     {
         if (!RemoveOld(cid, staysUpdate: false, out var record))
             return false;
+        _indexes.Remove(_before.Generation, new PinRecordView(record));
         if (remover is not null)
             record = PinRecord.WithRemover(record, remover);
         var number = ++_sequence;
@@ -195,7 +196,10 @@ public sealed class PinTransaction : IDisposable
         Batch.Put(_key.Begin(generation, StateKeys.Pins).Add(pin.Cid.Bytes).Span, value);
         Batch.Put(_key.Begin(generation, StateKeys.Puts).AddNumber(number).Span, pin.Cid.Bytes);
         var view = new PinRecordView(record);
-        _indexes.Add(generation, view);
+        if (old.Length == 0)
+            _indexes.Add(generation, view, Batch);
+        else
+            _indexes.Replace(generation, new PinRecordView(old), view);
         _counts[pin.Type.ToStoredIndex()]++;
         _staged[pin.Cid] = new StagedChange(number, record);
         _changes.Add(new StateChange(number, ChangeKind.Put, record)
@@ -248,7 +252,6 @@ public sealed class PinTransaction : IDisposable
         }
 
         var view = new PinRecordView(record);
-        _indexes.Remove(_before.Generation, view);
         if (view.IsUpdate)
             (_updates ??= new UpdateLogWriter(_store.Database, Batch, _before.Generation)).Supersede(cid, number, staysUpdate);
         else
