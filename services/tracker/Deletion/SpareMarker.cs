@@ -30,6 +30,9 @@ public sealed class SpareMarker(IPinIndex index, TrackerOptions settings, Deleti
             MaxDepth = before is { Spare: SpareKind.Narrowed } ? -1 : before?.MaxDepth ?? -1,
             Ancestry = before is { State: TrackedPinState.Remote, MayBePinned: false, MayBeLost: false } ? null : before?.Ancestry,
             NeededVersions = index.GetNeededVersions(before, null),
+
+            // If the item is restored for other holders, these blocks may be its last copy.
+            MayBeLost = before is { InPinset: false } ? before.MayBeLost : HasLostPin(before) && !before!.Queueing.IsLateHolder,
         }, before);
         if (before is not null)
             hashes.OnRemoved(before, row);

@@ -35,6 +35,20 @@ internal static class CopyRows
         };
     }
 
+    /// <summary>Returns whether the IPFS daemon may have the blocks of an item without its pin, so that only a row keeps them.</summary>
+    public static bool HasLostPin(TrackedPin? pin) => pin switch
+    {
+        { State: TrackedPinState.UnexpectedlyUnpinned } => true,
+        { State: TrackedPinState.Remote or TrackedPinState.Retained } => pin.MayBeLost,
+
+        // The blocks of a first fetch that does not fit must not keep the disk full.
+        { HasCopy: true } or { LacksSpace: true, HasHadCopy: false } => false,
+
+        // A lost pin is soon queued again, and may have been queued already when it was lost. The pin of a removed item is not watched.
+        { State: TrackedPinState.PinQueued or TrackedPinState.PinError } or { InPinset: false } => pin.MayBeLost || pin.HasHadCopy,
+        _ => false,
+    };
+
     public static TrackedPin WithoutCopy(TrackedPin pin) =>
         pin with { Size = 0, Verification = null, CheckedAt = null, IsCheckUrgent = false };
 

@@ -314,19 +314,6 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
             QueueLookup(before, row, now);
     }
 
-    private static bool HasLostPin(TrackedPin? pin) => pin switch
-    {
-        { State: TrackedPinState.UnexpectedlyUnpinned } => true,
-        { State: TrackedPinState.Remote or TrackedPinState.Retained } => pin.MayBeLost,
-
-        // The blocks of a first fetch that does not fit must not keep the disk full.
-        { HasCopy: true } or { LacksSpace: true, HasHadCopy: false } => false,
-
-        // A lost pin is soon queued again, and may have been queued already when it was lost.
-        { State: TrackedPinState.PinQueued or TrackedPinState.PinError } => pin.MayBeLost || pin.HasHadCopy,
-        _ => false,
-    };
-
     private static bool MayHaveRecursivePin(TrackedPin? pin) => pin switch
     {
         { MaxDepth: 0 } => pin is { Spare: SpareKind.Narrowed } or { InPinset: true, Stage: SpareStage.Due },

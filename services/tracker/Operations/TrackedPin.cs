@@ -31,8 +31,8 @@ namespace Cluster.Tracker.Operations;
 /// UnpinError            any Stage             removed, and the unpin has failed                the next attempt
 /// </code>
 /// A remote pin that fits none of its three lines has no row. Only removed rows have the stage Urgent. On any listed row with the depth 0,
-/// the stage Due says that a recursive pin may be left. MayBeLost occurs only with PinQueued, PinError, Remote and Retained, and
-/// MayBePinned only with Remote and Sharded. A Pinned row is never damaged, and needs no earlier versions.
+/// the stage Due says that a recursive pin may be left. MayBeLost occurs only with PinQueued, PinError, Remote, Retained and the
+/// removed states, and MayBePinned only with Remote and Sharded. A Pinned row is never damaged, and needs no earlier versions.
 /// </remarks>
 public sealed record TrackedPin
 {

@@ -94,6 +94,30 @@ public sealed class GraceTests
         Assert.Equal((TrackedPinState.Unpinning, TrackedPinState.Unpinning), (_peer.State(1), _peer.State(2)));
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void Blocks_without_a_pin_stay_until_the_holders_of_the_restored_pin_confirm(bool isLossKnown, bool isRestoredHereFirst)
+    {
+        if (isLossKnown)
+            _peer.Tracker.Observe(CidOf(1), IpfsPinStatus.Unpinned, _peer.Now, _peer.Now);
+        _peer.Disconnect();
+        _peer.Untrack(1);
+        _peer.Restart();
+        _peer.Disconnect();
+        if (isRestoredHereFirst)
+            _peer.Track(1);
+        _peer.Track(1, here: false);
+        _peer.Connect();
+        _peer.Complete(_peer.RequestOf(1), isPinned: false);
+        Assert.True(_peer.View(1).Pin is { State: TrackedPinState.Retained, IsKeptWithoutPin: true });
+
+        _peer.Confirm(_peer.RequestConfirmations());
+        _peer.Complete(1);
+        Assert.Empty(_peer.Index.Rows);
+    }
+
     [Fact]
     public void An_index_from_a_backup_unpins_nothing_when_its_grace_ends()
     {
