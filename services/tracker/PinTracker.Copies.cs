@@ -86,7 +86,11 @@ public sealed partial class PinTracker
         SpareCopy Describe(TrackedPin pin)
         {
             var since = pin.Spare == SpareKind.Narrowed ? pin.Created : pin.Since;
-            var copy = new SpareCopy(pin.Cid, since, pin.Size, _core.Deletions.Explain(pin, needed)) { Remaining = GetRemaining(pin) };
+            var copy = new SpareCopy(pin.Cid, since, pin.Size, _core.Deletions.Explain(pin, needed))
+            {
+                Remaining = GetRemaining(pin),
+                IsListed = pin.InPinset,
+            };
             return pin.KeepsRecursivePin && copy.Obstacle.Reason == SpareReason.Confirmation ? copy : AddAwaitedPin(copy);
         }
     }

@@ -23,7 +23,7 @@ export function SpareCopies() {
           rows.length > 0 && (
             <Table
               rows={rows}
-              rowKey={({ id, reason, awaitedPeer }) => `${id} ${reason} ${awaitedPeer}`}
+              rowKey={({ id, reason, awaitedPeer, command }) => `${id} ${reason} ${awaitedPeer} ${command}`}
               columns={[
                 { title: text.columns.peer, cell: ({ name }) => <UserText>{name}</UserText> },
                 { title: text.columns.copies, cell: ({ copies }) => (Number(copies) > 0 ? number(copies) : '') },

@@ -73,16 +73,18 @@ public sealed class SpareApiService(
     /// <summary>Returns the entries that need no call of another service, with CIDs of up to so many bytes.</summary>
     public PeerSpareCopies Report(long cidBytes, CancellationToken cancellationToken)
     {
-        Dictionary<(SpareReason, string), SpareGroup> groups = [];
+        Dictionary<(SpareReason Reason, string Peer, bool CanBePurged), SpareGroup> groups = [];
         foreach (var copy in tracker.ListSpare().Concat(holds.ListUploads()))
         {
             var (cid, spareSince, size, obstacle) = copy;
             cancellationToken.ThrowIfCancellationRequested();
             var since = new Timestamp { Seconds = spareSince.ToUnixTimeSeconds() };
-            if (!groups.TryGetValue((obstacle.Reason, obstacle.Peer), out var group))
+            var key = (obstacle.Reason, obstacle.Peer, CanBePurged: obstacle.Reason == SpareReason.Grace && !copy.IsListed);
+            if (!groups.TryGetValue(key, out var group))
             {
                 group = new() { Reason = obstacle.Reason, AwaitedPeer = obstacle.Peer, Message = obstacle.Detail, OldestTime = since };
-                groups.Add((obstacle.Reason, obstacle.Peer), group);
+                group.Command = key.CanBePurged ? HoldReport.PurgeCommand : "";
+                groups.Add(key, group);
             }
 
             group.Copies++;

@@ -10,6 +10,9 @@ public sealed record SpareCopy(Cid Cid, DateTimeOffset Since, long Size, Obstacl
 
     /// <summary>The listed pin whose copies or whose removal would end the obstacle; null if there is none.</summary>
     public Cid? AwaitedPin { get; init; }
+
+    /// <summary>Whether the CID is in the pinset, as that of a pin which has become direct. It cannot be purged then.</summary>
+    public bool IsListed { get; init; }
 }
 
 /// <summary>Remembers why the rule has kept the pins of uploads, which have no rows. It only serves reports. Not thread-safe.</summary>

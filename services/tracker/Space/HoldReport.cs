@@ -12,6 +12,8 @@ namespace Cluster.Tracker.Space;
 /// <summary>Reads the <see cref="HoldList"/>, and gives each entry the time or the command that ends it. Thread-safe.</summary>
 public sealed class HoldReport(PinTracker tracker, HoldList holds, OldBlocks oldBlocks, LocalPeer peer, TimeProvider timeProvider)
 {
+    internal const string PurgeCommand = $"{Program} pin purge CID";
+
     private const string Program = "ipfs-cluster-ctl";
 
     /// <summary>A reboot of another peer takes less, and needs no operator.</summary>
@@ -113,9 +115,6 @@ public sealed class HoldReport(PinTracker tracker, HoldList holds, OldBlocks old
 
     private SpareGroup AddEnd(SpareGroup group)
     {
-        if (group.Reason == SpareReason.Grace)
-            group.Command = $"{Program} pin purge CID";
-
         // Such a copy is the rest of a pin that has become direct, and no other peer will ever take it over.
         if (group is { Reason: SpareReason.Confirmation, AwaitedCid: "" })
             group.Command = $"{Program} pin rm CID";
