@@ -40,7 +40,7 @@ internal static class HealthCommands
         }),
     };
 
-    private static readonly Command Metrics = new("metrics", "Show a metric of each peer, such as its free space")
+    private static readonly Command Metrics = new("metrics", "Show a metric of each peer, such as its free capacity")
     {
         Description = HelpTexts.HealthMetrics,
         Arguments = "<metric name>",

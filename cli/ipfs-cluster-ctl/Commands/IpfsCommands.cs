@@ -23,14 +23,14 @@ internal static class IpfsCommands
                 MaxArguments = 0,
                 Action = CtlContext.Command(CollectAsync),
             },
-            new("allow-gc", "Let a peer collect garbage beside blocks that are older than its records")
+            new("allow-gc", "Let a peer collect garbage although it has untracked blocks")
             {
                 Description = """
                     A peer collects nothing if its IPFS daemon had blocks before the peer had its
-                    pinset, as with a disk that has survived its machine. Such blocks may be the
-                    only copy of something. Run this once the peer is in its cluster and all that
-                    you need is pinned. The peer keeps the blocks of listed pins, and the next
-                    garbage collection deletes the others. After a first start beside an IPFS
+                    pinset, as with a disk that has survived its machine. Such untracked blocks
+                    may be the only copy of something. Run this once the peer is in its cluster and
+                    all that you need is pinned. The peer keeps the blocks of listed pins, and the
+                    next garbage collection deletes the others. After a first start beside an IPFS
                     daemon that you run yourself, only automatic collections need this command.
 
                     The peer refuses unless another peer has sent it the pinset since its start,
