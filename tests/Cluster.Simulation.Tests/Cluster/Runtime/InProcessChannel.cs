@@ -164,7 +164,10 @@ internal sealed class InProcessChannel(Func<IMethod, CallHandler> route, Func<Ex
             {
                 if (_outcome is null)
                     _cause = error.GetCause();
-                End(_outcome ?? _channel.GetStatus(error));
+
+                // The exception stays on the server. A client would take it for a broken connection, and send the call again.
+                var status = _outcome ?? _channel.GetStatus(error);
+                End(new(status.StatusCode, status.Detail));
             }
         }
 
