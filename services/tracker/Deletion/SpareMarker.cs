@@ -27,7 +27,7 @@ public sealed class SpareMarker(IPinIndex index, TrackerOptions settings, Deleti
             RetryAt = now + settings.UnpinGrace,
             Created = now,
             Attempts = before is { State: TrackedPinState.UnpinError } ? before.Attempts : 0,
-            MaxDepth = before is { Spare: SpareKind.Narrowed } ? -1 : before?.MaxDepth ?? -1,
+            MaxDepth = before is { MayBeWider: true } ? -1 : before?.MaxDepth ?? -1,
             Ancestry = before is { State: TrackedPinState.Remote, MayBePinned: false, MayBeLost: false } ? null : before?.Ancestry,
             NeededVersions = index.GetNeededVersions(before, null),
 

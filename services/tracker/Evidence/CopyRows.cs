@@ -15,6 +15,7 @@ internal static class CopyRows
         Priority = false,
         Queueing = default,
         RetryAt = pin is { State: TrackedPinState.Pinned, IsDamaged: false } ? pin.RetryAt : null,
+        Stage = pin is { IsDamaged: true, MayBeWider: true } ? SpareStage.Due : pin.Stage,
         LacksSpace = false,
         MayBeLost = false,
     };
@@ -39,15 +40,23 @@ internal static class CopyRows
     public static bool HasLostPin(TrackedPin? pin) => pin switch
     {
         { State: TrackedPinState.UnexpectedlyUnpinned } => true,
-        { State: TrackedPinState.Remote or TrackedPinState.Retained } => pin.MayBeLost,
 
         // The blocks of a first fetch that does not fit must not keep the disk full.
-        { HasCopy: true } or { LacksSpace: true, HasHadCopy: false } => false,
+        { LacksSpace: true, HasHadCopy: false } => false,
+
+        // A direct pin satisfies such a row, so no comparison notices that the recursive one has gone.
+        { MayBeWider: true } => true,
+        { State: TrackedPinState.Remote or TrackedPinState.Retained } => pin.MayBeLost,
+        { HasCopy: true } => false,
 
         // A lost pin is soon queued again, and may have been queued already when it was lost. The pin of a removed item is not watched.
         { State: TrackedPinState.PinQueued or TrackedPinState.PinError } or { InPinset: false } => pin.MayBeLost || pin.HasHadCopy,
         _ => false,
     };
+
+    /// <summary>Returns whether the IPFS daemon may have the blocks of a recursive pin, with or without that pin.</summary>
+    public static bool MayHaveAllBlocks(TrackedPin? pin) =>
+        pin is { MayBeWider: true } || (pin is { MaxDepth: not 0 } && (pin.HasCopy || HasLostPin(pin)));
 
     public static TrackedPin WithoutCopy(TrackedPin pin) =>
         pin with { Size = 0, Verification = null, CheckedAt = null, IsCheckUrgent = false };

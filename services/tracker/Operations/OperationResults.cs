@@ -73,7 +73,7 @@ public sealed class OperationResults(
         if (row is { State: TrackedPinState.Pinned, MaxDepth: 0, Stage: SpareStage.Due })
             marks.MarkNarrowed(pin, row, now);
         else
-            index.Replace(pin, row);
+            index.Replace(pin, row.MaxDepth == 0 ? row : row with { Stage = SpareStage.None });
         checks.OnPinned(pin);
         deletions.EnqueueEarlierVersions(pin);
     }
@@ -91,13 +91,16 @@ public sealed class OperationResults(
 
         // The release of a direct pin leaves a recursive one alone.
         var isWider = pin is { MaxDepth: 0, State: not TrackedPinState.Sharded }
-            && (found == IpfsPinStatus.Recursive || (isDeleted && pin.Stage == SpareStage.Due));
+            && (found == IpfsPinStatus.Recursive || pin.Stage == SpareStage.Due);
+
+        // A direct pin does not keep the blocks that an earlier recursive one has left.
+        isPinned &= pin is not { MaxDepth: not 0, Stage: SpareStage.Due } || found == IpfsPinStatus.Recursive;
         var row = (pin.IsSatisfiedBy(found) ? pin : WithoutCopy(pin)) with
         {
             Stage = isWider ? SpareStage.Due : SpareStage.None,
 
             // A retained row describes the copy, so that a root block does not count as all of a recursive pin.
-            MaxDepth = found == IpfsPinStatus.Direct ? 0 : pin.MaxDepth,
+            MaxDepth = isPinned && found == IpfsPinStatus.Direct ? 0 : pin.MaxDepth,
             MayBePinned = false,
             RetryAt = null,
             Attempts = 0,

@@ -188,11 +188,14 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
             index.Replace(pin, pin with { State = TrackedPinState.Remote, MayBePinned = true, MayBeLost = true, RetryAt = now });
         }
 
-        if (!pin.RequiresVerification)
-            return;
         var state = pin.IsSatisfiedBy(kind) ? TrackedPinState.Pinned : TrackedPinState.UnexpectedlyUnpinned;
-        if (state != pin.State)
-            index.Replace(pin, pin with { State = state, Since = now, RetryAt = state == TrackedPinState.Pinned ? null : now + settings.LostPinDelay });
+        if (!pin.RequiresVerification || state == pin.State)
+            return;
+        var row = pin with { State = state, Since = now, RetryAt = null, Stage = pin.MayBeWider ? SpareStage.Due : SpareStage.None };
+        if (row is { State: TrackedPinState.Pinned, MayBeWider: true })
+            Marks.MarkNarrowed(pin, row, now);
+        else
+            index.Replace(pin, state == TrackedPinState.Pinned ? row : row with { RetryAt = now + settings.LostPinDelay });
     }
 
     /// <summary>Handles the request of a peer that retains a copy. A failed pin is queued again, because that peer is a source.</summary>
@@ -231,8 +234,9 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
         // A recursive fetch may take days or never end, so a direct pin does not wait for it. It may succeed before it is interrupted.
         var fetchesTooMuch = row is { Kind: PinsetEntryType.Data, MaxDepth: 0 }
             && operation is { Kind: OperationType.Pin, Running: true, StartedDepth: not 0 };
-        var isNarrowed = fetchesTooMuch || (row is { Kind: PinsetEntryType.Data, MaxDepth: 0 } && MayHaveRecursivePin(before));
-        if (isNarrowed)
+        var isNarrowed = row is { Kind: PinsetEntryType.Data, MaxDepth: 0 }
+            && (fetchesTooMuch || MayHaveAllBlocks(before) || before is { InPinset: false, MaxDepth: not 0 });
+        if (isNarrowed || before is { MayBeWider: true })
             row = row with { Stage = SpareStage.Due };
         if (before is null && wanted.IsListed)
         {
@@ -299,26 +303,22 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
         // Shards hold all blocks of their file, and no peer would ever confirm the root for an earlier version that waits for it.
         var row = isMeta
             ? Row(wanted, before, TrackedPinState.Sharded, now) with { NeededVersions = [] }
-            : Row(wanted, before, TrackedPinState.Remote, now) with { MayBeLost = HasLostPin(before) };
+            : Row(wanted, before, TrackedPinState.Remote, now);
         Scheduler.Cancel(operation, now);
 
         // An add may have pinned the content before it wrote the record again. A meta pin was never pinned.
         var wasAbsent = before is { State: TrackedPinState.Remote or TrackedPinState.Sharded, MayBePinned: false }
             and { KeepsRecursivePin: false };
-        var isWider = wanted.MaxDepth == 0 && before is not null && (before.MaxDepth != 0 || MayHaveRecursivePin(before));
+        var stage = MayHaveAllBlocks(before) ? SpareStage.Due : SpareStage.None;
         if (!isMeta && operation is null && before is { HasCopy: true } && (before.MaxDepth != 0 || wanted.MaxDepth == 0))
-            Marks.MarkMoved(before, row with { Stage = isWider ? SpareStage.Due : SpareStage.None });
+            Marks.MarkMoved(before, wanted.MaxDepth == 0 ? row with { Stage = stage } : row);
         else if (isMeta ? wasAbsent || before is null : wasAbsent && InSnapshot)
             Omitted.StoreOrOmit(before, row);
+        else if (!isMeta && (before is { HasCopy: true } || HasLostPin(before)))
+            QueueLookup(before, row with { MayBeLost = true, Stage = stage }, now);
         else
             QueueLookup(before, row, now);
     }
-
-    private static bool MayHaveRecursivePin(TrackedPin? pin) => pin switch
-    {
-        { MaxDepth: 0 } => pin is { Spare: SpareKind.Narrowed } or { InPinset: true, Stage: SpareStage.Due },
-        _ => pin is { State: TrackedPinState.Pinned } or { InPinset: false },
-    };
 
     private static bool IsUnchanged(TrackedPin before, PinsetEntry wanted) =>
         before.State is TrackedPinState.Pinned or TrackedPinState.UnexpectedlyUnpinned or TrackedPinState.PinError &&

@@ -30,9 +30,9 @@ namespace Cluster.Tracker.Operations;
 /// Deferred              any Stage             removed, and kept by the deletion rule           null
 /// UnpinError            any Stage             removed, and the unpin has failed                the next attempt
 /// </code>
-/// A remote pin that fits none of its three lines has no row. Only removed rows have the stage Urgent. On any listed row with the depth 0,
-/// the stage Due says that a recursive pin may be left. MayBeLost occurs only with PinQueued, PinError, Remote, Retained and the
-/// removed states, and MayBePinned only with Remote and Sharded. A Pinned row is never damaged, and needs no earlier versions.
+/// A remote pin that fits none of its three lines has no row. Only removed rows have the stage Urgent. On any listed row, the stage Due
+/// says that a recursive pin or its blocks may be left. MayBeLost occurs only with PinQueued, PinError, Remote, Retained and the removed
+/// states, and MayBePinned only with Remote and Sharded. A Pinned row is never damaged, and needs no earlier versions.
 /// </remarks>
 public sealed record TrackedPin
 {
@@ -149,6 +149,9 @@ public sealed record TrackedPin
 
     /// <summary>Whether a recursive pin has outlived the release of the copy, because the holders keep only the root block.</summary>
     public bool KeepsRecursivePin => this is { State: TrackedPinState.Remote, MaxDepth: 0, Stage: SpareStage.Due };
+
+    /// <summary>Whether the IPFS daemon may have more than this row describes: an earlier recursive pin, or its blocks.</summary>
+    public bool MayBeWider => this is { Spare: SpareKind.Narrowed } or { InPinset: true, Stage: SpareStage.Due };
 
     public bool IsInGrace => State == TrackedPinState.InGrace || (Spare == SpareKind.Narrowed && Stage == SpareStage.None);
 

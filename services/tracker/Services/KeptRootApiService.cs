@@ -40,8 +40,11 @@ public sealed class KeptRootApiService(
 
     /// <summary>The blocks of a first fetch that does not fit are not kept, because they would fill the peer for good.</summary>
     internal static bool KeepsBlocks(TrackedPin pin) => pin.State is TrackedPinState.Remote or TrackedPinState.Sharded
-        ? pin.MayBePinned
+        ? pin.MayBePinned || pin.KeepsRecursivePin
         : pin.HasHadCopy || pin is not { State: TrackedPinState.PinError or TrackedPinState.PinQueued, LacksSpace: true, MayBeLost: false };
+
+    /// <summary>The blocks below a root that has become a direct pin stay until the deletion rule gives them up.</summary>
+    internal static bool KeepsOnlyRoot(TrackedPin pin) => pin is { MaxDepth: 0, MayBeWider: false };
 
     private async Task ListAsync(
         bool isOrdered, bool withPinned, IServerStreamWriter<UnpinnedRoots> responseStream, ServerCallContext context)
@@ -101,10 +104,7 @@ public sealed class KeptRootApiService(
         while (reader.MoveNext())
         {
             var pin = reader.Current;
-
-            // The blocks below a root that has become a direct pin stay until the deletion rule gives them up.
-            var isDirect = pin is { MaxDepth: 0, Spare: not Deletion.SpareKind.Narrowed }
-                and not { State: TrackedPinState.PinQueued or TrackedPinState.PinError, Stage: SpareStage.Due };
+            var isDirect = KeepsOnlyRoot(pin);
             var isMissing = pins is null || (pins.Has(pin.Cid, isDirect ? IpfsPinStatus.Direct : IpfsPinStatus.Recursive) == false
                 && pins.Satisfies(pin.Cid, isDirect ? 0 : -1) != true);
             if ((KeepsBlocks(pin) || pin.IsAllocated) && isMissing)
