@@ -106,7 +106,7 @@ public sealed class TrackerService(
         },
     };
 
-    private async ValueTask<PinInfo> StatusAsync(TrackerStatusRequest request, CancellationToken cancellation)
+    internal async ValueTask<PinInfo> StatusAsync(TrackerStatusRequest request, CancellationToken cancellation)
     {
         var cid = request.Cid.ToCid();
         await WaitForSequenceAsync(request.AtLeastSequence, cancellation);

@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Testing;
 using Cluster.Tracker.Operations;
@@ -15,7 +16,7 @@ public class RaceConditionTests
     [Fact]
     public async Task A_status_call_that_joins_a_timed_out_check_returns_the_indexed_status()
     {
-        var time = new RecordingTimeProvider();
+        var time = new FakeTimeProvider();
         await using var house = new TrackerFixture { Time = time };
         await house.StartAsync();
         house.State.Put(FakeState.PinOf(C(1)));
@@ -23,17 +24,16 @@ public class RaceConditionTests
         house.Connector.Silent[C(1)] = true;
         var asked = house.Connector.Questions;
 
-        // The timer of the status call above can outlive its response, and must not be taken for that of the next call.
-        time.Advance(TimeSpan.FromMilliseconds(1));
-        var first = house.StatusAsync(C(1));
+        // A direct call has set its timer when it returns. The tracker has other timers of five seconds, so their number is no signal.
+        var request = new TrackerStatusRequest { Cid = C(1).ToByteString() };
+        var first = house.Service.StatusAsync(request, default);
         await TrackerFixture.UntilAsync(() => house.Connector.Questions == asked + 1);
 
         // The first request gets the index' status after five seconds; its request to the IPFS daemon continues for ten.
-        await TrackerFixture.UntilAsync(() => time.TimersIn(TimeSpan.FromSeconds(5)) == 1);
         time.Advance(TimeSpan.FromSeconds(6));
         Assert.Equal(TrackerStatus.Pinned, (await first).Status);
-        var second = house.StatusAsync(C(1));
-        await TrackerFixture.UntilAsync(() => time.TimersIn(TimeSpan.FromSeconds(5)) == 1);
+        var second = house.Service.StatusAsync(request, default);
+        Assert.False(second.IsCompleted);
         time.Advance(TimeSpan.FromSeconds(4));
         Assert.Equal(TrackerStatus.Pinned, (await second).Status);
         Assert.Equal(asked + 1, house.Connector.Questions);

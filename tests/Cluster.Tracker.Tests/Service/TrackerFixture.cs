@@ -62,6 +62,8 @@ internal sealed class TrackerFixture : IAsyncDisposable
 
     public PinTracker Tracker => _parts!.Tracker;
 
+    public Services.TrackerService Service => _parts!.Service;
+
     public Deletion.RemovedContent Removed => _parts!.Removed;
 
     public Deletion.SpareApiService Spare => _parts!.Spare;
