@@ -91,7 +91,6 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.BelievesMarks, "assertion")]
     [InlineData(BrokenFeature.MakesNoRound, "check 22")]
     [InlineData(BrokenFeature.ChangesVoidNothing, "assertion")]
-    [InlineData(BrokenFeature.UploadsVoidNothing, "check")]
     [InlineData(BrokenFeature.MajorityNeverWaits, "check 22")]
     [InlineData(BrokenFeature.IgnoresGrace, "check 13")]
     [InlineData(BrokenFeature.IgnoresRetention, "check 13")]

@@ -23,6 +23,9 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
     private ulong _unpins;
     private long _hashedBytes;
 
+    /// <summary>Runs when a check has passed, and its unpin is on the way from the tracker.</summary>
+    public Func<Task>? BeforeUnpin { get; set; }
+
     /// <summary>Returns the services of the connector.</summary>
     public object[] CreateServices() =>
     [
@@ -93,6 +96,8 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
         ConnectorCall call, Action<ConnectorCallResult> sendInterim, CancellationToken cancellationToken)
     {
         await Task.Delay(_cluster.Random.Seconds(0.001, 0.02), process.Clock, cancellationToken);
+        if (call.Unpin is not null && BeforeUnpin is not null)
+            await BeforeUnpin();
         if (!_machine.IsIpfsUp)
             return CreateError(StatusCode.Unavailable, Away);
         if (_cluster.BrokenFeature == BrokenFeature.UploadsVoidNothing && call.Unpin is { } unpin)

@@ -36,6 +36,7 @@ public enum Script
     WaitsOutlastRestarts,
     UnpinnableCidStopsNoCollection,
     UnsettledUploadIsListed,
+    UploadOvertakesUnpin,
     DamagedDiskReturns,
     VersionsOutgrowBudget,
     SenderLosesPinset,

@@ -11,9 +11,10 @@ public sealed class ScriptTests
         Assert.All(Enum.GetValues<Script>(), script => Assert.Contains($"{script}: passed", lines));
     }
 
-    [Theory]
+    [Theory, Trait("Category", "Slow")]
     [InlineData(Script.NewIdentityFindsOldBlocks, BrokenFeature.CollectsOldBlocks, "check 31", "the last whole copy")]
     [InlineData(Script.DamagedDiskReturns, BrokenFeature.DisksInheritHashes, "the script has not ended", "the returning disk counts")]
+    [InlineData(Script.UploadOvertakesUnpin, BrokenFeature.UploadsVoidNothing, "the script has not ended", "the unpin has taken")]
     [InlineData(Script.VolunteerHasLastCopies, BrokenFeature.BelievesPings, "check 28", "which no trusted peer has")]
     [InlineData(Script.PinOutgrowsBudget, BrokenFeature.MakesRoomInVain, "check 28", "fits beside it")]
     [InlineData(Script.CrowdHasShortBacklog, BrokenFeature.KeepsNoReserve, "check 36", "beside the crowd")]

@@ -38,6 +38,26 @@ internal sealed partial class ScriptedScenario
         await LoseSendersPinsetAsync(restartsHolder: false);
     }
 
+    /// <summary>The upload follows the check of an earlier unpin, so only the holder's connector knows that it is wanted.</summary>
+    private async Task UploadBeforeUnpinAsync()
+    {
+        Array.ForEach(Subject.Blocks, Holder.Repo.Put);
+        await PutAsync(CreatePin(Subject, Holder));
+        await UntilAsync(() => Holder.Process!.FindRow(Subject) is { HasCopy: true });
+        await PassAsync(10);
+        Task? upload = null;
+        Holder.Process!.Connector.BeforeUnpin = () => upload ??= UploadUnheardAsync();
+
+        await Peer.Consensus.CommitAsync([StateOperation.Remove(Subject.Root.Cid)], default);
+        await UntilAsync(() => upload is { IsCompleted: true });
+        await upload!;
+        await PassAsync(1);
+
+        Assert.True(Holder.Repo.Secures(Subject), "the unpin has taken the only copy of the upload");
+        Sender.StartPeer();
+        await OutlastAsync(Witness);
+    }
+
     private async Task DrainDeadSenderAsync()
     {
         await UploadUnheardAsync();

@@ -138,6 +138,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.WaitsOutlastRestarts => RestartEveryHourAsync(),
             Script.UnpinnableCidStopsNoCollection => CollectBesideUnpinnableAsync(),
             Script.UnsettledUploadIsListed => ListUnsettledUploadAsync(),
+            Script.UploadOvertakesUnpin => UploadBeforeUnpinAsync(),
             Script.DamagedDiskReturns => ReturnDamagedDiskAsync(),
             Script.VersionsOutgrowBudget => OutgrowBudgetAsync(),
             Script.SenderLosesPinset => LoseSendersPinsetAsync(restartsHolder: false),
