@@ -333,7 +333,7 @@ export const text = {
     span: 'Time range',
     spans: { 1: '1 h', 6: '6 h', 24: '24 h' },
     queue: 'Waiting and pinning',
-    free: 'Free space',
+    free: 'Free capacity',
     lines: { pins: 'Pins', waiting: 'Waiting', pinning: 'Pinning', failed: 'Failed' },
     asTable: 'Show as table',
     collecting: 'Collecting data every 30 s…',

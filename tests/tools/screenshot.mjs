@@ -5,7 +5,7 @@ import { startChromium } from '../../bench/support/chromium.mjs';
 
 const [profile, url, file] = process.argv.slice(2);
 const IS_COMPLETE = `new Promise((resolve) => setInterval(() => {
-  if (/fully replicated.*Data since.*Free space/s.test(document.body.innerText)) requestAnimationFrame(resolve);
+  if (/fully replicated.*Data since.*Free capacity/s.test(document.body.innerText)) requestAnimationFrame(resolve);
 }, 1000))`;
 
 const { call, receive, close } = startChromium(profile);
