@@ -69,8 +69,10 @@ internal sealed class ContentRelay(HolderFinder holders, HolderClient client, Da
             if (await CopyAsync(context, range.Response, rule.LeavesSlowHolder) is not ({ } error, var waited))
                 break;
             var broken = new BrokenRead(offset + context.BytesWritten - first, waited);
-            if (!holders.HandleBreak(rule, holder, download.Location.Root, broken, error.Message))
+            var decision = holders.HandleBreak(rule, holder, download.Location.Root, broken, error.Message);
+            if (!decision.Resumes)
                 throw CreateBrokenOff(download);
+            download.InterruptedHolder = decision.Demotes ? null : holder;
         }
 
         return true;

@@ -38,6 +38,9 @@ internal sealed class Download(RequestContext context, ContentRequest request, C
     /// <summary>Whether any of the content has come from another peer.</summary>
     public bool WasRelayed { get; set; }
 
+    /// <summary>The holder whose response has just broken off without blame. It has failed if another one continues.</summary>
+    public ContentHolder? InterruptedHolder { get; set; }
+
     /// <summary>The peer at which a search found the previous block.</summary>
     public ByteString LikelyPeer { get; set; } = ByteString.Empty;
 

@@ -63,8 +63,10 @@ internal sealed class HolderClient(HolderFinder holders, HolderConnections conne
             var relevant = failures.Where(static failure => failure.Holder.Allocated || failure.Status != 0).ToList();
             if (holder is not null && value is not null)
             {
-                if (relevant.Exists(static failure => failure.Fault != HolderFault.Incomplete && !failure.Holder.Offline))
+                var takesOver = download.InterruptedHolder is { } interrupted && interrupted.Peer != holder.Peer;
+                if (takesOver || relevant.Exists(static failure => failure.Fault != HolderFault.Incomplete && !failure.Holder.Offline))
                     ContentMetrics.Failovers.Add(1);
+                download.InterruptedHolder = null;
                 download.WasRelayed |= !holder.Local;
                 return (holder, value);
             }

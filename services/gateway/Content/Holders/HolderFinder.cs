@@ -132,8 +132,8 @@ internal sealed class HolderFinder
     public Task<SearchBlockResponse> SearchBlockAsync(SearchBlockRequest request, CancellationToken cancellationToken) =>
         Blocks.Liveness.CallAsync(options => Files.SearchBlockAsync(request, options), _timeProvider, cancellationToken);
 
-    /// <summary>Carries out what a rule decides about a response that has ended too early. Returns whether the read goes on.</summary>
-    public bool HandleBreak(ResumeRule rule, ContentHolder holder, ByteString root, BrokenRead read, string reason)
+    /// <summary>Carries out what a rule decides about a response that has ended too early, and returns the decision.</summary>
+    public ResumeDecision HandleBreak(ResumeRule rule, ContentHolder holder, ByteString root, BrokenRead read, string reason)
     {
         var decision = rule.Judge(read);
         if (decision.Demotes)
@@ -146,7 +146,7 @@ internal sealed class HolderFinder
 
         if (decision.Scrubs)
             RequestScrub(holder, root);
-        return decision.Resumes;
+        return decision;
     }
 
     /// <summary>Has a peer scrub a copy from which a read has failed, at most once an hour. It does not wait for that.</summary>

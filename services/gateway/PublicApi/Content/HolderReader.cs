@@ -57,7 +57,7 @@ internal sealed class HolderReader(
                     // A list has no bytes of content, but its first entry was progress too.
                     var bytes = request.CallCase == HolderRead.CallOneofCase.Read ? sent : 1;
                     var broken = new BrokenRead(bytes, timeProvider.GetElapsedTime(waitingSince), NamesDamage(error));
-                    if (!holders.HandleBreak(rule, read.Holder, root.ToByteString(), broken, error.Message))
+                    if (!holders.HandleBreak(rule, read.Holder, root.ToByteString(), broken, error.Message).Resumes)
                         throw;
                     break;
                 }
