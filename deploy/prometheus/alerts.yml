@@ -1,6 +1,6 @@
 # Each expression is a value, a comparison and a limit.
 # Every peer counts the copies of the whole cluster. The lowest count is used, because a peer that is cut off misses all others.
-# Series that differ in any label but "instance" and "pod" belong to different clusters, so give each cluster its own job or label.
+# The labels "job", "namespace", "cluster" and "env" tell clusters apart. The peers of a cluster must agree in these alone.
 # Two rules use metrics that other programs have too, and so need a job whose name begins with "ipfs-cluster".
 groups:
   - name: ipfs-cluster
@@ -13,49 +13,49 @@ groups:
           summary: "{{ $labels.instance }} does not answer"
           description: Its pins are repinned on other peers only if disable_repinning is false.
       - alert: ClusterCritical
-        expr: max without (instance, pod) (ipfscluster_problems{level="critical"}) > 0
+        expr: max by (job, namespace, cluster, env, type, level) (ipfscluster_problems{level="critical"}) > 0
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: "the cluster has the critical problem {{ $labels.type }}"
           description: Run "ipfs-cluster-ctl health summary", which names the cause and what to do about it.
       - alert: ClusterPinsOnLastCopy
-        expr: min without (instance, pod) (ipfscluster_pins_last_copy) > 0
+        expr: min by (job, namespace, cluster, env) (ipfscluster_pins_last_copy) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} pins are down to one copy while peers are missing"
           description: Bring the peers back, or add a machine. "ipfs-cluster-ctl peers drain" dismisses a machine that is gone for good.
       - alert: ClusterPeerCannotStore
-        expr: max without (instance, pod) (ipfscluster_problems{type="peer_cannot_store"}) > 0
+        expr: max by (job, namespace, cluster, env, type, level) (ipfscluster_problems{type="peer_cannot_store"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} IPFS daemons cannot write to their disks"
           description: Run "ipfs-cluster-ctl health summary" for the peers and their errors.
       - alert: ClusterPeersMissing
-        expr: max without (instance, pod) (max_over_time(ipfscluster_peers[1d])) - min without (instance, pod) (ipfscluster_peers) > 0
+        expr: max by (job, namespace, cluster, env) (max_over_time(ipfscluster_peers[1d])) - min by (job, namespace, cluster, env) (ipfscluster_peers) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} peers fewer than at times of the last day"
           description: Run "ipfs-cluster-ctl peers ls" to see which.
       - alert: ClusterPinsUnderReplicated
-        expr: min without (instance, pod) (ipfscluster_pins_by_health{state="degraded"}) > 0
+        expr: min by (job, namespace, cluster, env, state) (ipfscluster_pins_by_health{state="degraded"}) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} pins have fewer good copies than their minimum"
           description: Run "ipfs-cluster-ctl health copies --list". They are repaired unasked only if disable_repinning is false.
       - alert: ClusterPlacementRuleBroken
-        expr: min without (instance, pod) (ipfscluster_pins_by_rule_problem{state="breaking"}) > 0
+        expr: min by (job, namespace, cluster, env, state) (ipfscluster_pins_by_rule_problem{state="breaking"}) > 0
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} pins have a copy on a peer that their placement rule forbids"
           description: Run "ipfs-cluster-ctl health copies --list", and then "ipfs-cluster-ctl repair".
       - alert: ClusterPinsUnavailable
-        expr: min without (instance, pod) (ipfscluster_pins_by_health{state="unavailable"}) > 0
+        expr: min by (job, namespace, cluster, env, state) (ipfscluster_pins_by_health{state="unavailable"}) > 0
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -90,21 +90,21 @@ groups:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left for pins"
           description: Free space in the repository of the IPFS daemon, up to its StorageMax. With metric_type reposize this is its size instead.
       - alert: ClusterBackupOverdue
-        expr: min without (instance, pod) (ipfscluster_backup_age_seconds) > 129600
+        expr: min by (job, namespace, cluster, env) (ipfscluster_backup_age_seconds) > 129600
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "the last complete backup is {{ $value | humanizeDuration }} old"
           description: Check the job that runs "ipfs-cluster-ctl backup create".
       - alert: ClusterBackupAgeUnknown
-        expr: max without (instance, pod) (0 * ipfscluster_backup_age_seconds or 0 * ipfscluster_backup_unsaved_pins + 1) > 0
+        expr: max by (job, namespace, cluster, env) (0 * ipfscluster_backup_age_seconds or 0 * ipfscluster_backup_unsaved_pins + 1) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: no backup has been complete, or the last complete one is dated in the future
           description: Check the clocks of the peers, and the job that runs "ipfs-cluster-ctl backup create".
       - alert: ClusterBackupIncomplete
-        expr: max without (instance, pod) (ipfscluster_backup_unsaved_pins) > 0
+        expr: max by (job, namespace, cluster, env) (ipfscluster_backup_unsaved_pins) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
