@@ -19,6 +19,13 @@
     dpkg_options: force-confold
   notify: restart IPFS Cluster
 
+- name: look for a grace that was chosen in service.json
+  ansible.builtin.find:
+    paths: /var/lib/ipfs-cluster
+    patterns: service.json
+    contains: '.*"unpin_grace"\s*:\s*"(?!0s"|24h0m0s")'
+  register: chosen_grace
+
 - name: write the settings
   ansible.builtin.template:
     src: default.j2
