@@ -42,7 +42,7 @@ public static class RaftIdentityRows
     /// <summary>Returns the identity among the last writes of a pinset.</summary>
     public static RaftIdentity FromWrites(IEnumerable<KeyValuePair<PeerId, RaftWriteId>> lastWrites)
     {
-        var writes = lastWrites.ToDictionary();
+        var writes = lastWrites.Where(static write => !RaftTermMarks.IsMark(write.Key)).ToDictionary();
         writes.Remove(ClusterOrigin, out var cluster);
         writes.Remove(ImportOrigin, out var import);
         writes.Remove(ClaimsOrigin);

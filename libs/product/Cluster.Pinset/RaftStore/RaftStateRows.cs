@@ -67,6 +67,9 @@ public static class RaftStateRows
         batch.Put([prefix, LastWrites, .. peer.Bytes], value);
     }
 
+    /// <summary>Adds the removal of a last write to a batch.</summary>
+    internal static void DeleteLastWrite(WriteBatch batch, byte prefix, in PeerId peer) => batch.Delete([prefix, LastWrites, .. peer.Bytes]);
+
     private static RaftPosition Parse(PinnableSlice value) => value.Found
         ? new RaftPosition(
             BinaryPrimitives.ReadInt64LittleEndian(value.Span),

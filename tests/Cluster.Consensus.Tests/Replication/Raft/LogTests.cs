@@ -126,6 +126,56 @@ public sealed class LogTests : IDisposable
         Assert.Equal(2, log.Entries.LastIndex);
     }
 
+    [Theory]
+    [InlineData(1, 2, false)]
+    [InlineData(1, 7, true)]
+    [InlineData(2, 2, true)]
+    public async Task A_follower_notices_that_a_committed_entry_differs_from_the_leaders(long term, int pin, bool forks)
+    {
+        using var log = await OpenAsync();
+        await using var library = new RaftLog(log.Votes, log.Entries, log.Machine, new RaftLogLimits(64, 1 << 20));
+        await SendAsync(library, 1, 1, 1, 2);
+        log.Entries.Commit(2);
+
+        var error = await Record.ExceptionAsync(() => SendAsync(library, 2, term, pin, 8));
+        Assert.Equal((forks, forks, forks ? 2 : 3), (error is RaftForkException, log.Machine.HasForked, log.Entries.LastIndex));
+    }
+
+    [Fact]
+    public async Task An_uncommitted_entry_gives_way_to_another_one_of_the_same_term()
+    {
+        using var log = await OpenAsync();
+        await using var library = new RaftLog(log.Votes, log.Entries, log.Machine, new RaftLogLimits(64, 1 << 20));
+        await SendAsync(library, 1, 1, 1, 2);
+        await SendAsync(library, 2, 1, 7);
+        log.Entries.Commit(2);
+        await log.Entries.WaitForApplyAsync(2, CancellationToken.None);
+        Assert.True(log.State.Contains(TestPeer.Cid(7)) && !log.State.Contains(TestPeer.Cid(2)));
+    }
+
+    [Fact]
+    public async Task The_newest_marks_of_terms_outlast_their_entries_and_a_restart()
+    {
+        const int terms = RaftTermMarks.MaxCount + 2;
+        RaftLogPoint third;
+        using (var log = await OpenAsync())
+        {
+            for (var term = 1; term <= terms; term++)
+                log.Entries.AppendMark(term);
+            log.Entries.Commit(terms);
+            await log.Entries.WaitForApplyAsync(terms, CancellationToken.None);
+            third = log.Entries.GetPoint(3);
+        }
+
+        using var reopened = await OpenAsync();
+        Assert.True(third.Mark > 0 && reopened.Entries.StartIndex > 3);
+        Assert.Equal(new RaftLogPoint(3, null, third.Mark), reopened.Entries.GetPoint(3));
+        Assert.Equal(new RaftLogPoint(2, null, null), reopened.Entries.GetPoint(2));
+        Assert.True(reopened.Entries.ConflictsWith(third with { Mark = third.Mark ^ 1 }));
+        Assert.False(reopened.Entries.ConflictsWith(new RaftLogPoint(terms + 1, 1, 1)));
+        Assert.Equal(RaftIdentity.None, reopened.Machine.Identity);
+    }
+
     [Fact]
     public async Task A_log_of_an_earlier_version_is_continued()
     {
@@ -158,6 +208,12 @@ public sealed class LogTests : IDisposable
 
     private static byte[] Entry(int number) => RaftEntry.Join(
         TestPeer.Id(1), new RaftWriteId(1, (ulong)number + 1), [RaftEntry.Encode(StateOperation.Put(TestPeer.Request(number)))]);
+
+    private static async Task SendAsync(IAuditTrail<IRaftLogEntry> follower, long index, long term, params int[] pins)
+    {
+        BinaryLogEntry[] entries = [.. pins.Select(pin => new BinaryLogEntry { Term = term, Content = Entry(pin) })];
+        await follower.AppendAsync(new LogEntryProducer<BinaryLogEntry>(entries), index, skipCommitted: true, CancellationToken.None);
+    }
 
     private async Task<OpenLog> OpenAsync(RaftTrimming? trimming = null)
     {

@@ -8,13 +8,16 @@ using Libp2p;
 namespace Cluster.Consensus.RaftReplication;
 
 /// <summary>
-/// The check that another peer is in the same cluster. The Raft library follows any leader with a fitting term, so no stream reaches it
-/// before this check. Both ends check, because one of them may run an earlier version. Thread-safe.
+/// The check that another peer is in the same cluster, and has the same log. The Raft library follows any leader with a fitting term, so no
+/// stream reaches it before this check. Both ends check, because one of them may run an earlier version. Thread-safe.
 /// </summary>
 /// <param name="host">The cluster's host.</param>
 /// <param name="getView">Returns the view of the local peer.</param>
+/// <param name="entries">The local log.</param>
+/// <param name="state">The local state.</param>
 /// <param name="logger">Facility <c>raft</c>.</param>
-internal sealed class RaftClusterGuard(Libp2pHost host, Func<RaftPeerView> getView, ILogger logger) : IWorker
+internal sealed class RaftClusterGuard(
+    Libp2pHost host, Func<RaftPeerView> getView, RaftEntryStore entries, RaftStateMachine state, ILogger logger) : IWorker
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(10);
@@ -41,27 +44,33 @@ internal sealed class RaftClusterGuard(Libp2pHost host, Func<RaftPeerView> getVi
             && !receiving.Members.Any(peer => peer != receiver && sending.Members.Contains(peer));
     }
 
-    /// <summary>Returns whether a member runs in another cluster.</summary>
+    /// <summary>Returns whether a member runs in another cluster, or with a forked log.</summary>
     internal bool IsForeign(PeerId member) => _foreignMembers.ContainsKey(member) && host.IsConnected(member);
 
-    /// <summary>Returns whether an identity that passed the check conflicts with the local one by now.</summary>
-    internal bool ConflictsWith(RaftIdentity identity) => getView().Identity.ConflictsWith(identity);
+    /// <summary>Returns whether a peer that passed the check with an identity would fail it by now.</summary>
+    internal bool ConflictsWith(RaftIdentity identity) => state.HasForked || getView().Identity.ConflictsWith(identity);
 
     /// <summary>Checks a peer that is to send (<paramref name="inbound"/>) or receive Raft messages, and returns its identity.</summary>
-    /// <exception cref="IOException">It is in another cluster, or does not respond.</exception>
+    /// <exception cref="IOException">It is in another cluster, a log has forked, or it does not respond.</exception>
     internal async Task<RaftIdentity> CheckAsync(PeerId peer, bool inbound, CancellationToken cancellationToken)
     {
         // A rejected receiver never sees the stream. It gets the local view instead, so that both peers log the error.
-        var argument = inbound ? RaftPeerView.WithIdentity : Encoding.UTF8.GetBytes(getView().Format(withIdentity: true));
+        var local = getView() with { Point = entries.GetPoint() };
+        var argument = inbound ? RaftPeerView.CreateRequest(local.Point) : Encoding.UTF8.GetBytes(local.Format(withIdentity: true));
         var remote = await DescribeAsync(peer, argument, cancellationToken);
-        return Compare(peer, remote, inbound) ? remote.Identity : throw new IOException($"{peer} is in another Raft cluster");
+        if (!Compare(peer, remote, inbound))
+            throw new IOException($"{peer} is in another Raft cluster");
+        if (!CompareLogs(peer, remote) || state.HasForked)
+            throw new IOException($"the Raft log of {peer} differs from that of this peer");
+        _foreignMembers.TryRemove(peer, out _);
+        return remote.Identity;
     }
 
     /// <summary>Compares the view in the argument of another peer's <see cref="RaftCall.Describe"/>, if there is one.</summary>
     internal void OnChecked(PeerId caller, ReadOnlySpan<byte> argument)
     {
-        if (RaftPeerView.Parse(Encoding.UTF8.GetString(argument)) is { } remote)
-            Compare(caller, remote, inbound: true);
+        if (RaftPeerView.Parse(Encoding.UTF8.GetString(argument)) is { } remote && Compare(caller, remote, inbound: true))
+            CompareLogs(caller, remote);
     }
 
     /// <summary>Checks the connected members, because followers send each other no Raft messages, but allocate pins.</summary>
@@ -84,10 +93,7 @@ internal sealed class RaftClusterGuard(Libp2pHost host, Func<RaftPeerView> getVi
         var (sender, sending, receiver, receiving) = inbound ? (peer, remote, host.Id, local) : (host.Id, local, peer, remote);
         var conflicts = local.Identity.ConflictsWith(remote.Identity);
         if (!conflicts && !IsApart(sender, sending, receiver, receiving))
-        {
-            _foreignMembers.TryRemove(peer, out _);
             return true;
-        }
 
         // A removed peer that still asks for votes is no second cluster.
         if (conflicts || (sending.Leader is { } leader && leader != receiver))
@@ -98,6 +104,26 @@ internal sealed class RaftClusterGuard(Libp2pHost host, Func<RaftPeerView> getVi
                 RaftLogMessages.OtherCluster(logger, peer, Summarize(remote), Summarize(local));
         }
 
+        return false;
+    }
+
+    /// <summary>Returns whether the log of a peer of the same cluster may be the local one, and reports one that has forked.</summary>
+    private bool CompareLogs(PeerId peer, RaftPeerView remote)
+    {
+        if (!entries.ConflictsWith(remote.Point))
+            return true;
+        var local = getView();
+        if (local.Members.Contains(peer))
+        {
+            _foreignMembers[peer] = true;
+
+            // A peer that has a leader on its own side of the fork is not the one that has to give way.
+            if (remote.Leader == peer && remote.Members.Contains(host.Id) && (local.Leader ?? peer) == peer)
+                state.SetForked();
+        }
+
+        if (_errors.TryPass(peer))
+            RaftLogMessages.OtherLog(logger, peer);
         return false;
     }
 

@@ -113,9 +113,12 @@ public sealed class RaftConsensus : IConsensus
     public async ValueTask<bool> SynchronizeAsync(CancellationToken cancellationToken)
     {
         var answer = await _leader.CallAsync(RaftCall.Synchronize, default, cancellationToken);
-        return await _node.WaitForApplyAsync(answer.Index, _options.NetworkTimeout, cancellationToken)
-            ? true
-            : throw new ClusterException(ClusterErrorKind.Unavailable, "this peer lags behind the leader. Try again later");
+        var isApplied = await _node.WaitForApplyAsync(answer.Index, _options.NetworkTimeout, cancellationToken);
+
+        // An index alone does not show that this peer has the leader's changes, and the deletion rule relies on this call.
+        _node.CompareWithLeader(RaftLogPoint.Parse(answer.Text));
+        _node.ThrowIfForked();
+        return isApplied ? true : throw new ClusterException(ClusterErrorKind.Unavailable, "this peer lags behind the leader. Try again later");
     }
 
     /// <inheritdoc/>
@@ -345,7 +348,7 @@ public sealed class RaftConsensus : IConsensus
                 case RaftCall.Synchronize:
                     return await _node.SynchronizeAsync(cancellationToken);
                 case RaftCall.Describe:
-                    return new RaftCallAnswer(RaftCallResult.Done, _node.Applied, _node.View.Format(withIdentity: !argument.IsEmpty));
+                    return _node.Describe(argument.Span);
                 case RaftCall.CheckMembership:
                     _membership.CheckNow();
                     return new RaftCallAnswer(RaftCallResult.Done);

@@ -123,6 +123,36 @@ internal sealed class RaftEntryStore : IDisposable
         }
     }
 
+    /// <summary>Adds the first entry of a leader, with a new mark for its term. Returns its index.</summary>
+    internal long AppendMark(long term)
+    {
+        lock (_lock)
+        {
+            var (origin, write) = RaftTermMarks.CreateWrite(LastIndex + 1);
+            return Append(term, false, RaftEntry.Join(origin, write, []));
+        }
+    }
+
+    /// <summary>Returns whether the log has another entry at the index of the given one.</summary>
+    internal bool ConflictsWith(RaftLogEntry entry) => entry.Head.Index <= LastIndex
+        && Read(entry.Head.Index, entry.Head.Index, withPayloads: true) is [{ IsSnapshot: false } own]
+        && (own.Head != entry.Head || !own.Payload.Span.SequenceEqual(entry.Payload.Span));
+
+    /// <summary>Returns whether a point of another peer's log shows a fork. One that is not applied here yet shows none.</summary>
+    internal bool ConflictsWith(RaftLogPoint? point) => point is not null && GetPoint(point.Index).ConflictsWith(point);
+
+    /// <summary>Describes the entry at an index, or the last applied one if that is earlier.</summary>
+    internal RaftLogPoint GetPoint(long maxIndex = long.MaxValue)
+    {
+        lock (_lock)
+        {
+            // A fetched state may be ahead of the log.
+            var index = Math.Min(maxIndex, Applied);
+            var term = index > _start.Index && index <= _committed ? (ulong?)At(index).Term : null;
+            return new RaftLogPoint(index, term, _state.Marks.GetAt(index));
+        }
+    }
+
     /// <summary>Adds entries of the leader in place of all from the first one's index on.</summary>
     /// <exception cref="InvalidOperationException">They do not follow the log, or a committed entry would be replaced.</exception>
     internal void Replace(IReadOnlyList<RaftLogEntry> entries)

@@ -22,11 +22,15 @@ internal sealed class RaftLeaderCalls(
         var lastError = string.Empty;
         for (var attempt = 0; ; attempt++)
         {
+            node.ThrowIfForked();
             var left = options.WaitForLeader - time.GetElapsedTime(started);
             if (attempt > options.CommitRetries && left <= TimeSpan.Zero)
                 throw Failure(uncertain, lastError);
             if (await WaitForLeaderAsync(left > options.CommitRetryDelay ? left : options.CommitRetryDelay, cancellationToken) is not { } leader)
+            {
+                node.ThrowIfForked();
                 throw Failure(uncertain, lastError);
+            }
 
             var answer = await AttemptAsync(leader, call, argument, cancellationToken);
             switch (answer.Result)

@@ -13,6 +13,7 @@ namespace Cluster.Consensus.RaftReplication;
 /// ones that were acknowledged.</item>
 /// <item>A follower that lags gets entries in portions, because the other followers may get no heartbeat during a request. A portion does not count for the commit index.</item>
 /// <item>A snapshot is only a notice: the follower fetches the state beside the log, and installs it when it is complete.</item>
+/// <item>A leader begins its term with one of the <see cref="RaftTermMarks"/>. A follower whose committed entries differ from the leader's accepts nothing more.</item>
 /// </list>
 /// The base class stores term and vote; its own log stays empty. It is the base because the library's interface can only be implemented there.
 /// </summary>
@@ -41,6 +42,7 @@ internal sealed class RaftLog(string folder, RaftEntryStore entries, RaftStateMa
 
     ValueTask<long> IAuditTrail.CommitAsync(long endIndex, CancellationToken token)
     {
+        ThrowIfForked();
         var before = entries.Committed;
         entries.Commit(endIndex);
         return new(entries.Committed - before);
@@ -60,12 +62,17 @@ internal sealed class RaftLog(string folder, RaftEntryStore entries, RaftStateMa
         // The library takes the term of an entry from the log, where the next leader's may be already. Each leader begins with an empty entry of its term.
         else if (_ledTerm != 0 && entry.Term != _ledTerm)
             throw new RaftTermException();
-        return entries.Append(entry.Term, entry.IsConfiguration, payload);
+
+        // Earlier versions would take a mark before the cluster's ID for a change of another cluster's pinset.
+        return payload.Length == 0 && state.Identity.ClusterId != 0
+            ? entries.AppendMark(entry.Term)
+            : entries.Append(entry.Term, entry.IsConfiguration, payload);
     }
 
     async ValueTask IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(
         ILogEntryProducer<TEntry> source, long startIndex, bool skipCommitted, CancellationToken token)
     {
+        ThrowIfForked();
         if (source.RemainingCount == 0)
             return;
         if (startIndex + source.RemainingCount <= entries.StartIndex)
@@ -76,10 +83,17 @@ internal sealed class RaftLog(string folder, RaftEntryStore entries, RaftStateMa
         {
             index++;
             var entry = source.Current;
-            if (added.Count == 0 && (index <= entries.Committed || (index <= entries.LastIndex && entries.TermOf(index) == entry.Term)))
-                continue;
             var payload = await entry.ToByteArrayAsync(token: token);
-            added.Add(new RaftLogEntry(new RaftLogHead(index, entry.Term, payload.Length, entry.IsConfiguration), payload));
+            var received = new RaftLogEntry(new RaftLogHead(index, entry.Term, payload.Length, entry.IsConfiguration), payload);
+            if (added.Count == 0 && index <= entries.LastIndex && !entries.ConflictsWith(received))
+                continue;
+            if (index <= entries.Committed)
+            {
+                state.SetForked();
+                throw new RaftForkException();
+            }
+
+            added.Add(received);
         }
 
         if (added.Count > 0)
@@ -91,6 +105,7 @@ internal sealed class RaftLog(string folder, RaftEntryStore entries, RaftStateMa
     {
         if (!entry.IsSnapshot)
             throw new NotSupportedException("only a snapshot replaces the log");
+        ThrowIfForked();
         if (!state.Installer.IsReady(startIndex))
         {
             // The leader asks again as soon as it has this answer.
@@ -122,6 +137,12 @@ internal sealed class RaftLog(string folder, RaftEntryStore entries, RaftStateMa
         // The library takes the middle of the indexes that the first peers answer with, which is what a majority has only if none of them has a part.
         MoreToSend?.Invoke();
         return (TResult)(object)new Result<ReplicationStatus> { Term = result.Term, Value = status with { Result = HeartbeatResult.Replicated } };
+    }
+
+    private void ThrowIfForked()
+    {
+        if (state.HasForked)
+            throw new RaftForkException();
     }
 }
 

@@ -14,6 +14,9 @@ internal sealed class RaftTermException() : IOException("this peer no longer lea
 /// </summary>
 internal sealed class RaftSnapshotPendingException() : ConnectionResetException("the pinset is still being fetched from the leader");
 
+/// <summary>Committed entries of this peer differ from the leader's. The type has the library end the connection without logging an error.</summary>
+internal sealed class RaftForkException() : ConnectionResetException("the log of this peer differs from the leader's");
+
 /// <summary>
 /// The leader's entries lie before the beginning of this peer's log. A leader has everything that was committed, so it leads another cluster: most likely the
 /// pinset of this peer was imported and the others were not joined to it.

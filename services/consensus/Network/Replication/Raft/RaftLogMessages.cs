@@ -101,6 +101,16 @@ internal static partial class RaftLogMessages
         """)]
     internal static partial void OtherCluster(ILogger logger, PeerId peer, string remote, string local);
 
+    [LoggerMessage(1174, LogLevel.Error, """
+        the Raft log has forked: {Peer} has committed other changes than this peer; their pinsets are kept apart
+        Most likely the data of a member was restored from an older copy. On each peer that has no leader, stop the peer, save its pins with
+        'ipfs-cluster-service state export', run 'state cleanup', and start it with '--bootstrap'. Then pin what the cluster lacks.
+        """)]
+    internal static partial void OtherLog(ILogger logger, PeerId peer);
+
+    [LoggerMessage(1175, LogLevel.Error, "{Explanation}")]
+    internal static partial void Forked(ILogger logger, string explanation);
+
     [LoggerMessage(1172, LogLevel.Debug, "could not confirm that {Peer} is in this cluster: {Reason}")]
     internal static partial void NotConfirmed(ILogger logger, PeerId peer, string reason);
 

@@ -98,6 +98,9 @@ internal sealed class RaftMembership(Libp2pHost host, RaftNode node, RaftCallPro
         if (answer.IsForeign)
             return $"{peer} is in another cluster. Start it with '--bootstrap' and the address of a member of this one, after 'state cleanup'";
 
+        if (answer.IsForked)
+            return $"{peer} has committed other changes than this cluster. Run 'state export' and 'state cleanup' there, then start it with '--bootstrap'";
+
         // One that was a member before still has the list of that time.
         return answer.View is { Members.Count: > 0 } view && !view.Members.Any(node.Members.Contains)
             ? $"{peer} is in another cluster. Start it with '--bootstrap' and the address of a member of this one"
@@ -159,7 +162,7 @@ internal sealed class RaftMembership(Libp2pHost host, RaftNode node, RaftCallPro
     internal static bool HaveRemoved(PeerId self, long applied, IReadOnlyCollection<PeerId> members, IReadOnlyCollection<RaftPeerAnswer> answers)
     {
         var without = answers.Count(answer =>
-            !answer.IsForeign && answer.View is { Leader: not null, Members.Count: > 0 } view && !view.Members.Contains(self) && Continues(answer.Applied, applied));
+            answer is { IsForeign: false, IsForked: false } && answer.View is { Leader: not null, Members.Count: > 0 } view && !view.Members.Contains(self) && Continues(answer.Applied, applied));
         return 2 * without > members.Count(peer => peer != self);
     }
 
@@ -175,12 +178,13 @@ internal sealed class RaftMembership(Libp2pHost host, RaftNode node, RaftCallPro
         using var limit = new Deadline(AnswerTimeout, host.Options.Time, cancellationToken);
         try
         {
-            var answer = await calls.CallAsync(peer, RaftCall.Describe, RaftPeerView.WithIdentity, limit.Token);
+            var answer = await calls.CallAsync(peer, RaftCall.Describe, RaftPeerView.CreateRequest(node.GetPoint()), limit.Token);
             var view = RaftPeerView.Parse(answer.Text);
             return new RaftPeerAnswer(peer, view, "gave an answer that this program does not know")
             {
                 Applied = answer.Index,
                 IsForeign = view is not null && view.Identity.ConflictsWith(node.View.Identity),
+                IsForked = node.IsForkedFrom(view?.Point),
             };
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)

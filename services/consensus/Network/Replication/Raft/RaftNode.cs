@@ -51,16 +51,17 @@ internal sealed partial class RaftNode : IAsyncDisposable
         _host = host;
         _store = store;
         _logger = logger;
-        Guard = new RaftClusterGuard(host, () => View, logger);
         Progress = new RaftProgress(host.Options.Time);
         var shortest = (int)Math.Clamp(options.HeartbeatTimeout.TotalMilliseconds, 5, int.MaxValue / 4);
-        _transport = new RaftTransport(host, Guard, TimeSpan.FromMilliseconds(shortest), Progress);
         _state = new RaftStateMachine(store, failed);
         _state.IdentityChanged += OnIdentityChanged;
+        _state.Forked += OnForked;
         _state.Installer.Fetch = FetchState;
         _states = new RaftStateProtocol(host, store, _state) { Progress = Progress };
         var votes = ReleasedRaftLog.MoveAsync(options.Folder.Log, store.Database, _state.LogStart, CancellationToken.None).GetAwaiter().GetResult();
         _entries = new RaftEntryStore(store, _state, new RaftTrimming(options.TrailingLogs, options.SnapshotThreshold));
+        Guard = new RaftClusterGuard(host, () => View, _entries, _state, logger);
+        _transport = new RaftTransport(host, Guard, TimeSpan.FromMilliseconds(shortest), Progress);
         _log = new RaftLog(votes, _entries, _state, new RaftLogLimits(options.MaxAppendEntries, RaftWriter.EntryBytes)) { MoreToSend = Nudge };
         RaftFileCheck.CheckHistory(options, Term, _entries);
         _startedBlank = Term == 0 && LastEntry == 0;
@@ -95,7 +96,7 @@ internal sealed partial class RaftNode : IAsyncDisposable
     internal IReadOnlyList<PeerId> Members => _memberIds;
 
     /// <summary>The leader, as far as this peer knows.</summary>
-    internal PeerId? Leader => _cluster.Leader is { } leader ? ((RaftEndPoint)leader.EndPoint).Peer : null;
+    internal PeerId? Leader => !HasForked && _cluster.Leader is { } leader ? ((RaftEndPoint)leader.EndPoint).Peer : null;
 
     /// <summary>Whether this peer leads and may commit.</summary>
     internal bool Leads => !_cluster.LeadershipToken.IsCancellationRequested;
@@ -277,7 +278,7 @@ internal sealed partial class RaftNode : IAsyncDisposable
 
         await _entries.WaitForApplyAsync(committed, cancellationToken);
         Nudge();
-        return new RaftCallAnswer(RaftCallResult.Done, committed);
+        return new RaftCallAnswer(RaftCallResult.Done, committed, GetPoint(committed).Format());
     }
 
     /// <inheritdoc/>

@@ -15,8 +15,19 @@ internal sealed record RaftPeerView(PeerId? Leader, IReadOnlyList<PeerId> Member
     /// <summary>The identity of its pinset.</summary>
     internal RaftIdentity Identity { get; init; } = RaftIdentity.None;
 
+    /// <summary>A point of its log: in a response the requested one, or its last if that is earlier. Earlier versions report none.</summary>
+    internal RaftLogPoint? Point { get; init; }
+
+    /// <summary>Returns the argument of a <see cref="RaftCall.Describe"/> that requests the identity and a point, and shows no view.</summary>
+    internal static byte[] CreateRequest(RaftLogPoint point) => [.. WithIdentity.Span, .. Encoding.UTF8.GetBytes($"|{point.Format()}")];
+
+    /// <summary>Returns the index of the point that ends the argument of a <see cref="RaftCall.Describe"/>, if there is one.</summary>
+    internal static long? GetRequestedIndex(ReadOnlySpan<byte> argument) =>
+        RaftLogPoint.Parse(Encoding.UTF8.GetString(argument[(argument.LastIndexOf((byte)'|') + 1)..]))?.Index;
+
     /// <summary>For <see cref="RaftCall.Describe"/>.</summary>
-    internal string Format(bool withIdentity) => $"{Leader}|{string.Join(',', Members)}{(withIdentity ? $"|{Identity.Format()}" : "")}";
+    internal string Format(bool withIdentity) =>
+        $"{Leader}|{string.Join(',', Members)}{(withIdentity ? $"|{Identity.Format()}{(Point is null ? "" : $"|{Point.Format()}")}" : "")}";
 
     /// <summary>Reads what <see cref="Format"/> wrote; null if it is something else.</summary>
     internal static RaftPeerView? Parse(string text)
@@ -34,7 +45,11 @@ internal sealed record RaftPeerView(PeerId? Leader, IReadOnlyList<PeerId> Member
             members.Add(member);
         }
 
-        return new RaftPeerView(parts[0].Length > 0 && PeerId.TryParse(parts[0], out var leader, out _) ? leader : null, members) { Identity = identity };
+        return new RaftPeerView(parts[0].Length > 0 && PeerId.TryParse(parts[0], out var leader, out _) ? leader : null, members)
+        {
+            Identity = identity,
+            Point = parts.Length > 3 ? RaftLogPoint.Parse(parts[3]) : null,
+        };
     }
 }
 
@@ -50,6 +65,9 @@ internal sealed record RaftPeerAnswer(PeerId Peer, RaftPeerView? View, string Er
     /// <summary>Whether the identity of its pinset conflicts with that of the local peer.</summary>
     internal bool IsForeign { get; init; }
 
+    /// <summary>Whether its committed entries differ from those of the local peer.</summary>
+    internal bool IsForked { get; init; }
+
     /// <summary>Index of the last entry that the peer has applied.</summary>
     internal long Applied { get; init; }
 
@@ -61,6 +79,8 @@ internal sealed record RaftPeerAnswer(PeerId Peer, RaftPeerView? View, string Er
             return text.Append(Error).ToString();
         if (IsForeign)
             return text.Append("is in another cluster, with the members: ").AppendJoin(", ", View.Members).ToString();
+        if (IsForked)
+            return text.Append("has committed other changes than this peer").ToString();
         if (View.Members.Count == 0)
             return text.Append("waits to be added to a cluster").ToString();
         if (!View.Members.Contains(self))

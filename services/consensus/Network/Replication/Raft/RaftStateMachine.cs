@@ -25,7 +25,9 @@ internal sealed class RaftStateMachine
     private readonly Dictionary<PeerId, RaftWriteId> _lastWrites = [];
     private RaftPosition _position;
     private volatile RaftIdentity _identity;
+    private volatile RaftTermMarks _marks;
     private long _applied;
+    private bool _hasForked;
     private int _holds;
 
     /// <param name="store">The pinset.</param>
@@ -37,11 +39,21 @@ internal sealed class RaftStateMachine
         _position = RaftStateRows.ReadPosition(store);
         _applied = _position.Applied;
         _identity = RaftIdentityRows.Read(store);
+        _marks = RaftTermMarks.Read(store);
         Installer = new RaftStateInstaller(store);
     }
 
     /// <summary>Raised with the former identity, on the thread of the log, before the entry that changed it counts as applied.</summary>
     internal event Action<RaftIdentity>? IdentityChanged;
+
+    /// <summary>Raised once, when <see cref="HasForked"/> becomes true.</summary>
+    internal event Action? Forked;
+
+    /// <summary>Whether committed entries of this peer differ from a leader's. It then stays out of Raft until it is restarted.</summary>
+    internal bool HasForked => Volatile.Read(ref _hasForked);
+
+    /// <summary>The marks of the applied entries.</summary>
+    internal RaftTermMarks Marks => _marks;
 
     /// <summary>The cluster that the pinset belongs to.</summary>
     internal RaftIdentity Identity => _identity;
@@ -63,6 +75,24 @@ internal sealed class RaftStateMachine
 
     /// <summary>Ends a <see cref="HoldLog"/>.</summary>
     internal void ReleaseLog() => Interlocked.Decrement(ref _holds);
+
+    /// <summary>Sets <see cref="HasForked"/>.</summary>
+    internal void SetForked()
+    {
+        if (!Interlocked.Exchange(ref _hasForked, true))
+            Forked?.Invoke();
+    }
+
+    /// <summary>Compares the leader's state, given by its index and its last writes, with this one before it may replace it.</summary>
+    /// <exception cref="RaftForkException">It comes from another log.</exception>
+    internal void ThrowIfForkedFrom(long applied, IEnumerable<KeyValuePair<PeerId, RaftWriteId>> lastWrites)
+    {
+        var common = Math.Min(applied, Applied);
+        if (!Marks.DiffersFrom(RaftTermMarks.FromWrites(lastWrites), common))
+            return;
+        SetForked();
+        throw new RaftForkException();
+    }
 
     /// <summary>Tells that the log cannot be written: the peer must start again.</summary>
     internal void Fail(Exception error) => _failed(error);
@@ -89,6 +119,7 @@ internal sealed class RaftStateMachine
     {
         var applied = Installer.Install(new RaftPosition(0, start.Index, start.Term));
         _position = new RaftPosition(applied, start.Index, start.Term);
+        _marks = RaftTermMarks.Read(_store);
         ReadIdentity();
         Volatile.Write(ref _applied, applied);
     }
@@ -189,6 +220,8 @@ internal sealed class RaftStateMachine
         foreach (var (peer, write) in _lastWrites)
             RaftStateRows.Write(transaction.Batch, transaction.DagKeyPrefix, peer, write);
         RaftStateRows.Write(transaction.Batch, transaction.DagKeyPrefix, _position with { Applied = last });
+        var marks = _marks.Add(_lastWrites, transaction.Batch, transaction.DagKeyPrefix);
         transaction.Commit(Durability.Buffered);
+        _marks = marks;
     }
 }

@@ -59,6 +59,8 @@ internal sealed class RaftStateProtocol : IDisposable
         // An installed pinset unpins what it lacks. This check also holds for a sender of an earlier version, which reports no identity.
         if (RaftIdentityRows.FromWrites(writes).ConflictsWith(_state.Identity))
             throw new IOException("it is the pinset of another Raft cluster");
+        var applied = BinaryPrimitives.ReadInt64LittleEndian(head);
+        _state.ThrowIfForkedFrom(applied, writes);
         var replacement = _store.BeginReplacement();
         FetchedState? fetched = null;
         try
@@ -78,7 +80,7 @@ internal sealed class RaftStateProtocol : IDisposable
                 }
             }
 
-            fetched = new FetchedState(replacement, BinaryPrimitives.ReadInt64LittleEndian(head), writes);
+            fetched = new FetchedState(replacement, applied, writes);
         }
         finally
         {

@@ -54,7 +54,7 @@ internal sealed class RaftTransport : IConnectionFactory, IConnectionListenerFac
     /// <summary>The peer that opened all streams so far; null if there is none, or more than one.</summary>
     internal PeerId? OnlyCaller => _hadOtherCallers ? null : Volatile.Read(ref _firstCaller)?.Item1;
 
-    /// <summary>Ends the streams of peers that turn out to be in another cluster, after the local identity has changed.</summary>
+    /// <summary>Ends the streams of peers that turn out to be in another cluster, after the local identity has changed or the log has forked.</summary>
     internal void ResetForeignStreams()
     {
         foreach (var (stream, identity) in _admitted)
