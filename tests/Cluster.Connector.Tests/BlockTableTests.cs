@@ -202,6 +202,26 @@ public sealed class BlockTableTests : IBlockHasher, IDisposable
         Assert.Equal((reads, false), (_reads.Count, result.SpansRestart));
     }
 
+    [Theory]
+    [InlineData("nothing", 0)]
+    [InlineData("a file is shorter", 1)]
+    [InlineData("a file is gone", 1)]
+    [InlineData("the files cannot be seen", 7)]
+    public async Task A_release_looks_at_every_block_although_its_hash_counts(string change, int reads)
+    {
+        await CheckAsync(_second, Terms(2));
+        _clock.Advance(Hour);
+        _fileSizes[_leaves[2]] -= change == "a file is shorter" ? 1 : 0;
+        if (change == "a file is gone")
+            (_fileSizes[_leaves[2]], _blocks[_leaves[2]]) = (null, new(LocalBlockState.Missing));
+        var terms = Terms(2);
+        terms.MaxUnseenTicks = 0;
+
+        var result = await CheckAsync(_second, terms, seesFiles: change != "the files cannot be seen");
+
+        Assert.Equal((reads, change == "a file is gone"), (_reads.Count, result.Damage.Length > 0));
+    }
+
     [Fact]
     public async Task The_time_for_which_a_peer_is_off_ages_its_hashes()
     {

@@ -104,6 +104,15 @@ public sealed class CopyCommandTests
     }
 
     [Fact]
+    public async Task A_stop_before_an_erasure_asks_for_the_checks_of_a_drain()
+    {
+        await using var peer = new StubPeer(StubPeer.Json(Names), StubPeer.Json("""{"ok":true}"""));
+        var run = await CtlResult.OfAsync("--host", peer.Host, "peers", "ok-to-stop", "--erase", "a");
+        Assert.Equal(0, run.Exit);
+        Assert.Contains("\"erase\": true, \"waited\": \"0s\"", peer.Requests.Last(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_stop_beside_a_maintenance_names_it_and_advises_no_drain()
     {
         var refusal = StubPeer.Json("""

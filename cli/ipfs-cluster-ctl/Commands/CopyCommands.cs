@@ -52,6 +52,9 @@ internal static class CopyCommands
             day, and the command waits for that. In Raft mode it exits with 2 if the
             members that stay are no majority.
 
+            Give --erase before you erase or discard a disk. The other peers then check
+            every block of their copies anew, as they do for a drain.
+
             This is advice and reserves nothing: name all peers that will be down together
             in one command.
 
@@ -60,7 +63,11 @@ internal static class CopyCommands
 
             """,
         Arguments = "<peer name or ID>...",
-        Options = [Option.Boolean("list the pins that have no reliable copy elsewhere", "list")],
+        Options =
+        [
+            Option.Boolean("list the pins that have no reliable copy elsewhere", "list"),
+            Option.Boolean("check that the disks of these peers may be erased", "erase"),
+        ],
         Action = CtlContext.Command(CheckStopAsync),
     };
 
@@ -98,7 +105,7 @@ internal static class CopyCommands
     private static async Task CheckStopAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
         var peers = await PeerNames.ResolveAsync(context, invocation.Arguments.DefaultIfEmpty(string.Empty), cancellationToken);
-        var request = new CheckStopRequest { Peers = { peers.Select(peer => peer.ToString()) } };
+        var request = new CheckStopRequest { Peers = { peers.Select(peer => peer.ToString()) }, Erase = invocation.Boolean("erase") };
         var summary = await WaitForVerificationAsync(invocation, context, request, cancellationToken);
         var last = summary.LastCopies;
         if (!invocation.Boolean("list"))
@@ -120,9 +127,12 @@ internal static class CopyCommands
         Invocation invocation, CtlContext context, CheckStopRequest request, CancellationToken cancellationToken)
     {
         var (fewest, hashed) = (long.MaxValue, 0L);
-        var progressAt = context.Clock.GetTimestamp();
+        var began = context.Clock.GetTimestamp();
+        var progressAt = began;
         while (true)
         {
+            if (request.Erase)
+                request.Waited = new() { Seconds = (long)context.Clock.GetElapsedTime(began).TotalSeconds };
             var summary = await context.Client.CallAsync<CheckStopResponse>(request, cancellationToken);
             RequireCounts(summary.Ok || summary.LastCopies > 0);
             if (!IsOnlyVerifying(summary))

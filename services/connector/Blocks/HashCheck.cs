@@ -53,7 +53,10 @@ public sealed partial class HashCheck
         (_generation, _began) = _table.BeginCheck(terms);
         _walkBegan = _began;
         _rule = new(
-            _began - (terms?.MaxAgeTicks ?? 0), _began - (terms?.MaxAgeBeforeRestartTicks ?? 0), terms is { ComparesFiles: true });
+            _began - (terms?.MaxAgeTicks ?? 0), _began - (terms?.MaxAgeBeforeRestartTicks ?? 0), terms is { ComparesFiles: true })
+        {
+            SeenSince = terms is { HasMaxUnseenTicks: true } ? _began - terms.MaxUnseenTicks : long.MinValue,
+        };
     }
 
     /// <summary>Is called after each read with the bytes of the block, and may delay the next one.</summary>

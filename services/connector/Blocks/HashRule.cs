@@ -21,6 +21,9 @@ internal enum HashVerdict
 /// <param name="ComparesFiles">Whether a hash of an earlier life counts only after clean stops, and after a look at its file.</param>
 internal sealed record HashRule(long Since, long SinceBeforeRestart, bool ComparesFiles)
 {
+    /// <summary>A block that was last seen before this time may have lost its file since.</summary>
+    public long SeenSince { get; init; } = long.MinValue;
+
     public HashVerdict Judge(HashMark mark, bool isTree, HashHistory history)
     {
         if (mark.HashedAt < Math.Max(Since, history.ValidSince) || (isTree && mark.MadeAt < history.TreesSince))
@@ -29,7 +32,7 @@ internal sealed record HashRule(long Since, long SinceBeforeRestart, bool Compar
         if (isOfEarlierLife && (mark.HashedAt < SinceBeforeRestart || (ComparesFiles && mark.HashedAt < history.CleanSince)))
             return HashVerdict.Void;
         return history.IsInDoubt(mark) ? HashVerdict.InDoubt
-            : isOfEarlierLife && ComparesFiles ? HashVerdict.NeedsFiles
+            : (isOfEarlierLife && ComparesFiles) || mark.SeenAt < SeenSince ? HashVerdict.NeedsFiles
             : HashVerdict.Counts;
     }
 }

@@ -29,8 +29,17 @@ internal static class ConfirmationRule
         // of an earlier life's hash. The checks of the copies that a restart puts in doubt are urgent, which is tested above.
         var age = checks.Life.GetHashAge(pin) ?? (stop is { IsDrain: false } ? GetAgeByDate(pin, options, now) : null);
         var waited = stop?.Waited ?? checks.Shared.ContinueRelease(pin, now);
-        return age < options.VerificationTtl + waited ? CopyStatus.Confirmed : CopyStatus.Unverified;
+        return age < options.VerificationTtl + waited && HasSeenBlocks(pin, stop, checks.Life)
+            ? CopyStatus.Confirmed
+            : CopyStatus.Unverified;
     }
+
+    private static bool HasSeenBlocks(TrackedPin pin, StopTerms? stop, StoreLife life) => stop switch
+    {
+        null => life.FindPresence(pin)?.CoversRelease(life.Monotonic) == true,
+        { IsDrain: true } => life.FindPresence(pin)?.CoversDrain(stop.Waited, life.Monotonic) == true,
+        _ => true,
+    };
 
     private static TimeSpan? GetAgeByDate(TrackedPin pin, TrackerOptions options, DateTimeOffset now) =>
         pin.Verification is { StartedAt: var date } && date >= pin.Since && !options.IsInFuture(date, now) ? now - date : null;

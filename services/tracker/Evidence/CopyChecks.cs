@@ -159,7 +159,8 @@ public sealed class CopyChecks(IPinIndex index, TrackerOptions settings)
             Shared.OnChecked(pin, row, reuse.Plan, reuse.TableId, now);
         index.Replace(pin, pin.State == TrackedPinState.Retained ? row : WithStateOfCopy(row));
         var startedAt = reuse is { SpansRestart: true } ? StoreLife.BeforeRestart : hash.StartedAt - age;
-        Life.Record(hash with { CopySince = row.Since, StartedAt = startedAt });
+        var presence = isDamaged ? null : GetPresence(row, hash, reuse);
+        Life.Record(hash with { CopySince = row.Since, StartedAt = startedAt, Presence = presence });
         return true;
     }
 
@@ -240,6 +241,15 @@ public sealed class CopyChecks(IPinIndex index, TrackerOptions settings)
 
     /// <remarks>Records have whole seconds, so one of the restart's own second may be younger than the restart.</remarks>
     private bool IsBeforeRestart(DateTimeOffset created) => _restartedAt - created >= TimeSpan.FromSeconds(1);
+
+    /// <summary>A scrub may pass over blocks whose files are gone, so it leaves what an earlier check has seen.</summary>
+    private BlockPresence? GetPresence(TrackedPin pin, HashEvidence hash, HashReuse? reuse)
+    {
+        var earlier = Life.FindPresence(pin);
+        if (reuse is { Plan.Terms.HasMaxUnseenTicks: false })
+            return earlier;
+        return BlockPresence.Create(hash.StartedAt - new TimeSpan(reuse?.Plan.Terms.MaxUnseenTicks ?? 0), earlier, Life.Monotonic);
+    }
 
     private void WalkStore(int limit, DateTimeOffset now)
     {

@@ -35,4 +35,8 @@ public sealed record ScrubState(DateTimeOffset HashesSince = default, long Table
 /// <summary>What the one who waits for a check needs beyond what a scrub does.</summary>
 /// <param name="Since">The oldest hash that counts.</param>
 /// <param name="SinceBeforeRestart">The oldest hash of an earlier life that counts if its file is still there; null if none does.</param>
-public sealed record HashNeed(DateTimeOffset Since, DateTimeOffset? SinceBeforeRestart = null);
+public sealed record HashNeed(DateTimeOffset Since, DateTimeOffset? SinceBeforeRestart = null)
+{
+    /// <summary>Every block must have been read, or seen with its size, since this time; null if its hash is enough.</summary>
+    public DateTimeOffset? SeenSince { get; init; }
+}

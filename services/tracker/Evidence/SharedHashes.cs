@@ -67,6 +67,8 @@ public sealed class SharedHashes(IPinIndex index, StoreLife life, TrackerOptions
             // Healing writes blocks at any time.
             YoungTicks = pin.IsDamaged ? long.MaxValue : Math.Max(0, (settings.RecentPinAge - (now - pin.Since)).Ticks),
         };
+        if (need?.SeenSince is { } seenSince)
+            terms.MaxUnseenTicks = Math.Max(0, (now - seenSince).Ticks);
         return new(terms, since, demanded);
     }
 
@@ -125,8 +127,10 @@ public sealed class SharedHashes(IPinIndex index, StoreLife life, TrackerOptions
             index.PutHeldCopy(held = held with { AskedSince = now, AskedAt = now });
         var began = stop is null ? held.AskedSince : Shift(now, -stop.Waited);
 
-        // The other half is left for the caller to use the result.
-        return new(Shift(began, -settings.VerificationTtl / 2), began);
+        // The other half is left for the caller to use the result. A hash from before this copy arrived was made for another one, and
+        // pin/update succeeds over a block that has been damaged since.
+        var since = new[] { Shift(began, -settings.VerificationTtl / 2), pin.Since }.Max();
+        return new(since, began) { SeenSince = stop is null ? now : began };
     }
 
     private static bool IsCurrent([NotNullWhen(true)] HeldCopy? held, TrackedPin pin) =>

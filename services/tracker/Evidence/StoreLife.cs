@@ -70,6 +70,16 @@ public sealed class StoreLife(IPinIndex index, TrackerOptions options)
     public TimeSpan? GetHashAge(TrackedPin pin) =>
         index.FindHash(pin.Cid) is { } hash && Covers(hash, pin) && hash.StartedAt != BeforeRestart ? _monotonic - hash.StartedAt : null;
 
+    /// <summary>Returns the last check of this life that has seen every block of a copy; null if there is none.</summary>
+    public BlockPresence? FindPresence(TrackedPin pin) => index.FindHash(pin.Cid) is { } hash && Covers(hash, pin) ? hash.Presence : null;
+
+    /// <summary>Handles the start of a move, whose release must not rely on what was seen for an earlier one.</summary>
+    public void ForgetPresence(TrackedPin pin)
+    {
+        if (index.FindHash(pin.Cid) is { Presence: not null } hash)
+            index.PutHash(hash with { Presence = null });
+    }
+
     /// <summary>Returns whether a hash of a copy was begun in this life, at or after a reading of <see cref="Monotonic"/>.</summary>
     public bool WasHashedSince(TrackedPin pin, TimeSpan start) => GetHashAge(pin) <= _monotonic - start;
 

@@ -32,15 +32,21 @@ public sealed partial class PinIndex
     {
         if (_pendingHashes.TryGetValue(cid, out var pending))
             return pending;
-        return _database.GetBytes(IndexKeys.Hash(cid)) is { } bytes
-            ? new(cid, new DateTimeOffset(GetNumber(bytes, 0), TimeSpan.Zero), GetNumber(bytes, 1), new TimeSpan(GetNumber(bytes, 2)))
-            : null;
+        if (_database.GetBytes(IndexKeys.Hash(cid)) is not { } bytes)
+            return null;
+        return new(cid, new DateTimeOffset(GetNumber(bytes, 0), TimeSpan.Zero), GetNumber(bytes, 1), GetTime(2))
+        {
+            Presence = bytes.Length > NumbersLength ? new(GetTime(3), GetTime(4), GetTime(5)) : null,
+        };
+
+        TimeSpan GetTime(int place) => new(GetNumber(bytes, place));
     }
 
     /// <inheritdoc/>
     public void PutHash(HashEvidence hash)
     {
-        _batch.Put(IndexKeys.Hash(hash.Cid), EncodeNumbers(hash.CopySince.UtcTicks, hash.Life, hash.StartedAt.Ticks));
+        long[] presence = hash.Presence is { } seen ? [seen.SeenSince.Ticks, seen.AskedSince.Ticks, seen.EndedAt.Ticks] : [];
+        _batch.Put(IndexKeys.Hash(hash.Cid), EncodeNumbers([hash.CopySince.UtcTicks, hash.Life, hash.StartedAt.Ticks, .. presence]));
         _pendingHashes[hash.Cid] = hash;
         _dirty = true;
     }

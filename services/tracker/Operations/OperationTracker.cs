@@ -263,6 +263,8 @@ public sealed class OperationTracker(IPinIndex index, TrackerOptions settings, u
         if (operation is null && before is not null && (FetchPauses.Continues(before, row)
             || (IsUnchanged(before, wanted) && (InSnapshot || before.IsDamaged || IsReallocation(before, wanted)))))
         {
+            if (wanted.IsMoving)
+                Checks.Life.ForgetPresence(before);
             index.Replace(before, row with
             {
                 State = before.State, Since = before.Since, Attempts = before.Attempts, Priority = before.Priority,

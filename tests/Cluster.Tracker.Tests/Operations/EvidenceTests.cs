@@ -69,7 +69,7 @@ public sealed class EvidenceTests
         Assert.Null(Row.Verification);
 
         Hash();
-        _peer.Pass(Hour);
+        _peer.Pass(TimeSpan.FromSeconds(1));
         Assert.Equal((false, (true, true, true)), (_peer.Index.Store.IsUnchecked, Confirm()));
     }
 
@@ -143,8 +143,8 @@ public sealed class EvidenceTests
         Assert.True(Row is { IsCheckUrgent: true, Verification: null });
         Assert.Equal(_peer.Now, _peer.Index.Copies.LastCheck);
 
-        Hash();
         _peer.Pass(_peer.Settings.ReleaseDelay);
+        Hash();
         Assert.Equal((true, true, true), Confirm());
     }
 

@@ -168,7 +168,7 @@ public sealed class RetentionTests
         _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, "a block is missing"), _peer.Now);
         Assert.Equal(CopyStatus.Damaged, Confirm());
         _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, string.Empty), _peer.Now);
-        _peer.Pass(TimeSpan.FromHours(23));
+        _peer.Pass(TimeSpan.FromMinutes(1));
         Assert.Equal(CopyStatus.Confirmed, Confirm());
         _peer.Pass(TimeSpan.FromHours(1));
         Assert.Equal(CopyStatus.Unverified, Confirm());

@@ -149,11 +149,68 @@ public sealed class SharedHashesTests
     {
         End(Begin(Ask()));
         _peer.Pass(23 * Hour);
+        End(Begin(Ask()), oldestAge: 23 * Hour);
         Assert.True(Confirms());
         _peer.Pass(2 * Hour);
         Assert.False(Confirms());
         End(Begin(), spansRestart: true);
         Assert.Equal((false, true), (Confirms(), Confirms(new(AfterReleaseDelay: false, TimeSpan.Zero))));
+    }
+
+    [Fact]
+    public void A_release_takes_no_hash_from_before_the_copy_arrived()
+    {
+        Assert.Equal(Hour.Ticks, Begin(Ask()).Plan.Terms.MaxAgeTicks);
+        _peer.Pass(Day);
+        End(Begin(Ask()));
+        _peer.Pass(3 * Day);
+        Assert.Equal((12 * Hour).Ticks, Begin(Ask()).Plan.Terms.MaxAgeTicks);
+    }
+
+    [Fact]
+    public void A_scrub_is_enough_for_a_stop_but_not_for_a_release_or_a_drain()
+    {
+        var stop = new StopTerms(AfterReleaseDelay: false, Hour);
+        End(Begin());
+        Assert.Equal((true, false, false), (Confirms(stop), Confirms(), Confirms(stop with { IsDrain = true })));
+    }
+
+    [Fact]
+    public void A_drain_needs_the_blocks_seen_since_its_own_start()
+    {
+        var drain = new StopTerms(AfterReleaseDelay: false, TimeSpan.Zero) { IsDrain = true };
+        End(Begin(Checks.Ask(CidOf(1), drain, _peer.Now)));
+        _peer.Pass(Hour);
+        End(Begin());
+        Assert.Equal((true, false), (Confirms(drain with { Waited = Hour }), Confirms(drain)));
+    }
+
+    [Fact]
+    public void Seen_blocks_count_for_two_minutes_and_longer_if_the_release_has_to_ask_again()
+    {
+        End(Begin(Ask()));
+        _peer.Pass(TimeSpan.FromMinutes(1));
+        Assert.True(Confirms());
+        _peer.Pass(TimeSpan.FromMinutes(9));
+        Assert.False(Confirms());
+
+        End(Begin(Ask()));
+        _peer.Pass(TimeSpan.FromMinutes(10));
+
+        Assert.True(Confirms());
+    }
+
+    [Fact]
+    public void A_new_move_needs_the_blocks_seen_again_but_its_second_write_does_not()
+    {
+        var entry = new PinsetEntry { Cid = CidOf(1), ShouldBePinnedHere = true, Created = Row.Created, Details = new byte[] { 1 } };
+        End(Begin(Ask()));
+        _peer.Tracker.Track(entry, _peer.Now);
+        Assert.True(Confirms());
+
+        _peer.Tracker.Track(entry with { Details = new byte[] { 2 }, IsMoving = true }, _peer.Now);
+
+        Assert.Equal(CopyStatus.Unverified, _peer.Tracker.ConfirmCopy(CidOf(1), false, _peer.Now));
     }
 
     [Fact]

@@ -28,7 +28,10 @@ internal sealed class CopyApiService(
         if (request.Peers.Count == 0)
             throw ApiStatus.InvalidArgument("peers", "name the peers that are to stop");
         var query = new V1.CountCopiesRequest { Stopping = { OperationFields.ParsePeers(request.Peers, "peers") } };
-        var count = await copies.SummarizeAsync(query, context.CancellationToken);
+        if (request.Waited is { Seconds: < 0 })
+            throw ApiStatus.InvalidArgument("waited", "expected a duration that is not negative, such as 600s");
+        var waited = TimeSpan.FromSeconds(uint.CreateSaturating(request.Waited?.Seconds ?? 0));
+        var count = await copies.SummarizeAsync(query, context.CancellationToken, request.Erase ? waited : null);
         return new()
         {
             Ok = count.LastCopies == 0,

@@ -83,7 +83,7 @@ public sealed class CopyQueries(
         if (request.Stopping.Count == 0)
             await census.TakeAsync(query with { VisitsRoots = true }, AddAsync, cancellationToken);
         else
-            await CreateStopCheck().WalkAsync(query, AddIfAtRiskAsync, cancellationToken);
+            await CreateStopCheck(erasesAfter: null).WalkAsync(query, AddIfAtRiskAsync, cancellationToken);
         if (wantsMore)
             await visit(page);
 
@@ -137,9 +137,22 @@ public sealed class CopyQueries(
         }
     }
 
-    private StopCheck CreateStopCheck() => new(consensus.State, census, confirmer, new StopCheckOptions(), timeProvider);
+    private StopCheck CreateStopCheck(TimeSpan? erasesAfter)
+    {
+        if (erasesAfter is not { } waited)
+            return new(consensus.State, census, confirmer, new(), timeProvider);
 
-    internal async Task<CensusSummary> SummarizeAsync(V1.CountCopiesRequest request, CancellationToken cancellationToken)
+        // As in a drain, later pins need no release delay, or steady ingest would keep the check from ever passing.
+        var began = (timeProvider.GetUtcNow() - waited).ToUnixTimeSeconds();
+        var terms = new StopCheckOptions { IsDrain = true, Waited = waited, NeedsReleaseDelay = pin => pin.Timestamp.UnixSeconds <= began };
+        return new(consensus.State, census, confirmer, terms, timeProvider);
+    }
+
+    /// <param name="request">The count, or the peers of a stop.</param>
+    /// <param name="cancellationToken">Cancels the count.</param>
+    /// <param name="erasesAfter">If the disks of those peers will be erased, the time for which the caller has been waiting.</param>
+    internal async Task<CensusSummary> SummarizeAsync(
+        V1.CountCopiesRequest request, CancellationToken cancellationToken, TimeSpan? erasesAfter = null)
     {
         if (request is { Stopping.Count: 0, Silent.Count: 0, WithoutRefresh: false })
             return await _refreshedCount.TakeAsync(cancellationToken);
@@ -149,18 +162,18 @@ public sealed class CopyQueries(
             Silent = [.. request.Silent.Select(static peer => peer.ToPeerId())],
         };
         return request.Stopping.Count > 0
-            ? await CheckStopAsync(query, cancellationToken)
+            ? await CheckStopAsync(query, erasesAfter, cancellationToken)
             : await census.TakeAsync(query, null, cancellationToken);
     }
 
     /// <exception cref="ClusterException">
     /// No known pin stands against the stop, but it would cost the Raft majority, or a peer may have a pin that is unknown here.
     /// </exception>
-    private async Task<CensusSummary> CheckStopAsync(CensusQuery query, CancellationToken cancellationToken)
+    private async Task<CensusSummary> CheckStopAsync(CensusQuery query, TimeSpan? erasesAfter, CancellationToken cancellationToken)
     {
         // The peers are asked before the census, because that makes them merge the records of all senders that do respond.
         var unreported = await Task.WhenAll(query.Leaving.Select(peer => uploads.FindAsync(peer, cancellationToken)));
-        var summary = await CreateStopCheck().CountAsync(query, cancellationToken);
+        var summary = await CreateStopCheck(erasesAfter).CountAsync(query, cancellationToken);
         if (summary.LastCopies == summary.Verifying)
         {
             var away = consensus.State.Jobs.GetPeers(ClusterJobType.Maintenance, timeProvider.GetUtcNow()).Union(query.Leaving);

@@ -24,6 +24,7 @@ public sealed class StopCheck(
     private static readonly TimeSpan HealingTimeout = TimeSpan.FromSeconds(30);
 
     private readonly HashSet<PeerId> _hashing = [];
+    private readonly long _began = timeProvider.GetTimestamp();
     private TimeSpan _waited;
     private long _verifying;
 
@@ -182,7 +183,7 @@ public sealed class StopCheck(
             {
                 AfterReleaseDelay = request.Key.IsDelayed,
                 Drain = options.IsDrain,
-                WaitedSeconds = uint.CreateSaturating(options.Waited.TotalSeconds),
+                WaitedSeconds = uint.CreateSaturating((options.Waited + timeProvider.GetElapsedTime(_began)).TotalSeconds),
             };
             var confirmations = await peers.ConfirmForStopAsync(request.Key.Peer, [.. request], terms, cancellationToken);
             return request.Where((_, i) => confirmations[i]).Select(static pin => pin.Cid);

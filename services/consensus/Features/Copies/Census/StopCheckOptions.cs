@@ -14,7 +14,7 @@ public sealed record StopCheckOptions
     /// <summary>Returns whether a copy must also be as old as <c>release_delay</c>, so that it has reached the disk.</summary>
     public Func<Pin, bool> NeedsReleaseDelay { get; init; } = static _ => false;
 
-    /// <summary>Whether the peers leave for good, so that a hash from before a holder's last restart does not count.</summary>
+    /// <summary>Whether the peers leave for good, so that a holder must have seen its blocks since the job began.</summary>
     public bool IsDrain { get; init; }
 
     /// <summary>How long the job has been running. The hashes that it has caused stay valid.</summary>
