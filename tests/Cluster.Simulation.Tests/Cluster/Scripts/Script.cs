@@ -90,6 +90,7 @@ public enum Script
     CrowdHasShortBacklog,
     CrowdHasLongBacklog,
     KeysChangeInPartition,
+    OlderMemberImportsOlderExport,
     UserUnpinsNeededBase,
     AdministratorUnpinsNeededBase,
     DrainedPeerAcceptsUpload,

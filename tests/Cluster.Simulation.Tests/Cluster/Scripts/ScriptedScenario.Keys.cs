@@ -1,5 +1,7 @@
 using Cluster.Consensus;
+using Cluster.Consensus.Replication;
 using Cluster.Consensus.Users;
+using Cluster.Pinset.Transfer;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Simulation.Tests.Clusters;
@@ -93,6 +95,33 @@ internal sealed partial class ScriptedScenario
         Assert.InRange(cluster.Scheduler.Now - started, TimeSpan.Zero, TimeSpan.FromSeconds(5));
         await PassAsync(120);
         Assert.Equal(2, cluster.Machines.Count(machine => machine.Repo.Keeps(Subject)));
+    }
+
+    /// <summary>A member of v1.1.6 imports its own older export, which writes every record in it again.</summary>
+    private async Task ImportOlderExportAsync()
+    {
+        var (users, older) = (Peer.Get<UserAdministration>(), cluster.Machines[2]);
+        await AddUsersAsync(Alice);
+        await CreateKeyAsync(Alice);
+        var (revoked, rotated) = (await CreateKeyAsync(Bob), await CreateKeyAsync(Bob));
+        older.LacksProtocols = true;
+        using var export = new MemoryStream();
+        await StateExport.RunAsync(older.Replica!.State, export, default);
+
+        await users.RevokeKeyAsync(Operator, revoked, default);
+        var successor = (await users.RotateKeyAsync(Operator, rotated, default)).Key.Id;
+        await users.DeleteUserAsync(Operator, new() { Name = Alice.User }, default);
+        await UntilAsync(() => !older.Replica!.State.Access.Current.Users.ContainsKey(Alice.User));
+        await older.Replica!.CommitAsync([.. BackupLines.Read(export.ToArray()).Select(StateOperation.Put)], default);
+        await PassAsync(120);
+
+        // The older member does not judge keys.
+        Assert.All(cluster.Machines[..2].Select(static machine => machine.Replica!.State.Access.Current), access =>
+        {
+            Assert.Equal([successor], access.Keys.Select(static key => key.Id));
+            Assert.Equal([Bob.User], access.Users.Keys);
+            Assert.Equal(3, access.VoidKeys.Count);
+        });
     }
 
     /// <summary>Returns the ID of a new key when every peer has it.</summary>

@@ -110,6 +110,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.HandoverMeetsSuspension => HandOverWhileSuspendedAsync(),
             Script.LatePeerSeesHandedOverFetch => HandOverUnfoundFetchAsync(),
             Script.PeersRestartAfterSuspension => RestartAfterSuspensionAsync(),
+            Script.OlderMemberImportsOlderExport => ImportOlderExportAsync(),
             Script.OlderMemberMeetsSuspension => SuspendBesideOlderMemberAsync(),
             Script.RestoreOutlastsWeakerPin => RestoreWhileUnpinningAsync(PinType.Data, PinDepth.Recursive),
             Script.RestoreOutlastsWeakerShard => RestoreWhileUnpinningAsync(PinType.Shard, depth: 1),
