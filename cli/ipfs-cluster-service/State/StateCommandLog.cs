@@ -57,8 +57,12 @@ internal static partial class StateCommandLog
         + "sign in with that password, check 'users ls' and create new keys")]
     internal static partial void KeysLeftOut(ILogger service);
 
-    [LoggerMessage(8291, LogLevel.Warning, "imported {Count} keys. Any that were revoked since the export work again: check 'keys ls'")]
+    [LoggerMessage(8291, LogLevel.Warning, "imported {Count} keys. Any that were revoked since the export work again, "
+        + "unless the replaced pinset had their revocation: check 'keys ls'")]
     internal static partial void ImportedKeys(ILogger service, int count);
+
+    [LoggerMessage(8299, LogLevel.Warning, "could not read the revocations of the replaced pinset: {Reason}")]
+    internal static partial void RevocationsUnreadable(ILogger service, string reason);
 
     [LoggerMessage(8292, LogLevel.Warning, "this peer was closed, so its APIs accept only passwords until it has keys again, as it will "
         + "when it joins its cluster. To start over with APIs that are open to everybody, run: {Command}")]

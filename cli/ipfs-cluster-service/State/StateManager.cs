@@ -20,6 +20,7 @@ internal static class StateManager
     {
         if (!peer.IsCrdt)
         {
+            options = KeepRaftRevocations(peer, options, service);
             var imported = await OfflineRaftState.ImportAsync(peer.RaftFolder, input, options, peer.Configuration.Raft.BackupsRotate, cancellationToken);
             if (imported.OldData is { } place)
                 StateCommandLog.Kept(service, place);
@@ -36,7 +37,7 @@ internal static class StateManager
 
         var store = PinStore.Open(database);
         using var backup = Backup(store);
-        return await OfflineState.ImportAsync(store, input, options, cancellationToken, Keep);
+        return await OfflineState.ImportAsync(store, input, options.WithRevocationsOf(store), cancellationToken, Keep);
         void Keep() => StateManager.Keep(backup, peer, service);
     }
 
@@ -74,6 +75,23 @@ internal static class StateManager
         if (isClosed)
             StateCommandLog.KeysLeftOut(service);
         return count;
+    }
+
+    /// <summary>An import is also the way out of a state that cannot be read, so such a state does not stop it.</summary>
+    private static StateImportOptions KeepRaftRevocations(OfflinePeer peer, StateImportOptions options, ILogger service)
+    {
+        if (!Directory.Exists(peer.DatabasePath))
+            return options;
+        try
+        {
+            using var database = Database.Open(peer.DatabasePath, new DatabaseOptions { Format = PinStore.Format });
+            return options.WithRevocationsOf(PinStore.Open(database));
+        }
+        catch (StorageException error) when (error.Kind is StorageErrorKind.Corruption or StorageErrorKind.UnknownFormat)
+        {
+            StateCommandLog.RevocationsUnreadable(service, error.Message);
+            return options;
+        }
     }
 
     private static Database? OpenUnlessDamaged(OfflinePeer peer)

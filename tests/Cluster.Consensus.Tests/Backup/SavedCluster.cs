@@ -1,6 +1,5 @@
 using System.Text;
 using Cluster.Consensus.Backup;
-using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
 using Cluster.Pinset.Transfer;
@@ -44,7 +43,7 @@ internal sealed class SavedCluster
         var rule = new SavedRecordRule(target.State, snapshot, options, GoTime.Now(target.Clock));
         var results = Records.ConvertAll(rule.Decide);
         if (rule.Writes.Count > 0)
-            await target.Consensus.CommitAsync([.. rule.Writes.Select(StateOperation.Put)], default);
+            await target.Consensus.CommitAsync(rule.Writes, default);
         return results;
     }
 

@@ -6,6 +6,7 @@ using Cluster.Consensus.Users;
 using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
+using Cluster.Pinset.Transfer;
 using Libp2p;
 using Microsoft.Extensions.DependencyInjection;
 using static Cluster.Consensus.Tests.Users.UserActions;
@@ -109,12 +110,12 @@ public sealed class AccountTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_removed_user_leaves_no_record_and_no_suspension_for_a_namesake()
+    public async Task A_removed_user_leaves_no_suspension_for_a_namesake()
     {
         await Users.RevokeKeyAsync(_root, (await CreateKeyAsync("alice")).KeyId, default);
         await SuspendAsync(new() { Name = "alice" });
         await Users.DeleteUserAsync(_root, new() { Name = "alice" }, default);
-        Assert.DoesNotContain("alice", CrdtReplication.CrdtTestPeer.Export(_peer.State));
+        Assert.DoesNotContain(new Backup.SavedCluster(_peer).Records, static pin => AccessRecordCodec.ReadSuspension(pin) is not null);
 
         await _peer.ForceAsync(new Suspension("alice", Alice.Created, Alice.Created).ToPin());
         await Users.CreateUserAsync(_root, new() { Name = "alice" }, default);
@@ -173,7 +174,7 @@ public sealed class AccountTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_successor_that_arrives_after_the_revocation_is_void_and_is_cleared_away_with_it()
+    public async Task A_successor_that_arrives_after_the_revocation_is_void_and_is_cleared_away()
     {
         await CreateKeyAsync("alice");
         var stolen = Access.Keys.Single(key => key.User == "alice");
@@ -184,7 +185,81 @@ public sealed class AccountTests : IAsyncLifetime
         Assert.Equal((1, 1), (Access.Keys.Count, Access.VoidKeys.Count));
         _peer.Clock.Advance(TimeSpan.FromDays(91));
         await Users.RevokeKeyAsync(_root, (await CreateKeyAsync("bob")).KeyId, default);
-        Assert.Equal((1, 0, "bob"), (Access.Keys.Count, Access.VoidKeys.Count, Access.Revocations.Values.Single().User));
+        Assert.Equal((1, 0), (Access.Keys.Count, Access.VoidKeys.Count));
+
+        await _peer.ForceAsync(stolen.ToPin());
+        Assert.Equal(_root.KeyId, Access.Keys.Single().Id);
+    }
+
+    [Fact]
+    public async Task A_removed_user_whose_record_is_written_again_stays_removed()
+    {
+        var id = (await CreateKeyAsync("alice")).KeyId;
+        var key = Access.FindKey(id)!;
+        await Users.DeleteUserAsync(_root, new() { Name = "alice" }, default);
+
+        await _peer.ForceAsync(Alice.ToPin(), key.ToPin());
+        Assert.DoesNotContain("alice", Access.Users.Keys);
+
+        await Users.CreateUserAsync(_root, new() { Name = "alice" }, default);
+        Assert.NotEqual(Alice.Created, Access.Users["alice"].Created);
+        Assert.Equal(_root.KeyId, Access.Keys.Single().Id);
+    }
+
+    [Fact]
+    public async Task Only_a_restore_with_keys_brings_back_a_revoked_key_or_those_of_a_removed_user()
+    {
+        var revoked = (await CreateKeyAsync("alice")).KeyId;
+        var ofBob = (await Users.RotateKeyAsync(await CreateKeyAsync("bob"), "", default)).Key.Id;
+        var (saved, keys) = (new Backup.SavedCluster(_peer), Access.Keys);
+        await Users.RevokeKeyAsync(_root, revoked, default);
+        await Users.DeleteUserAsync(_root, new() { Name = "bob" }, default);
+        var stolen = keys.Single(key => key.Id == revoked);
+        await _peer.ForceAsync([.. keys.Add(stolen with { Hash = new('a', 64), Predecessors = revoked }).Select(key => key.ToPin())]);
+        var later = new Backup.SavedCluster(_peer);
+
+        await later.RestoreRecordsAsync(_peer, new() { Keys = true });
+        await saved.RestoreRecordsAsync(_peer, new());
+        Assert.Contains("bob", Access.Users.Keys);
+        Assert.Equal(_root.KeyId, Access.Keys.Single().Id);
+
+        await saved.RestoreRecordsAsync(_peer, new() { Keys = true });
+        await later.RestoreRecordsAsync(_peer, new() { Keys = true });
+        Assert.Equal(((string[])[_root.KeyId, revoked, ofBob]).Order(), Access.Keys.Select(static key => key.Id).Order());
+    }
+
+    [Fact]
+    public async Task An_export_has_the_revocations_that_wait_for_a_Raft_leader()
+    {
+        var stolen = (await CreateKeyAsync("alice")).KeyId;
+        _consensus.CatchUp = () => throw new ClusterException(ClusterErrorKind.Unavailable, "timed out waiting for leader");
+        await Users.RevokeKeyAsync(_root, stolen, default);
+
+        using var export = new MemoryStream();
+        await StateExport.RunAsync(_peer.State, export, default);
+
+        Assert.All([BackupLines.Read(export.ToArray()), new Backup.SavedCluster(_peer).Records], records =>
+        {
+            Assert.Equal(_root.KeyId, records.Select(AccessRecordCodec.ReadKey).OfType<ApiKey>().Single().Id);
+            Assert.Equal(stolen, records.Select(AccessRecordCodec.ReadRevocation).OfType<KeyRevocation>().Single().FirstId);
+        });
+    }
+
+    [Fact]
+    public async Task The_import_of_an_older_export_undoes_no_revocation_and_no_removal()
+    {
+        var (committed, pending) = (await CreateKeyAsync("alice"), await CreateKeyAsync("alice"));
+        using var export = new MemoryStream();
+        await StateExport.RunAsync(_peer.State, export, default);
+        await Users.RevokeKeyAsync(_root, committed.KeyId, default);
+        await Users.DeleteUserAsync(_root, new() { Name = "bob" }, default);
+        _peer.Get<PendingRevocations>().Add(pending.KeyId, null, null);
+
+        export.Position = 0;
+        await _peer.Consensus.ImportAsync(export, new StateImportOptions().WithRevocationsOf(_peer.State), default);
+
+        Assert.Equal(_root.KeyId, Access.Keys.Single().Id);
+        Assert.DoesNotContain("bob", Access.Users.Keys);
     }
 
     [Fact]

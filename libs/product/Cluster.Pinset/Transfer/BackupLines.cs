@@ -95,7 +95,8 @@ public static class BackupLines
     {
         if (records.Exists(static record => AccessRecordCodec.IsClosing(record) || AccessRecordCodec.ReadKey(record) is not null))
             yield return AccessRecordCodec.CreateClosingPin();
-        var others = records.Where(static record => !AccessRecordCodec.IsClosing(record) && SiteRecordCodec.ReadVersion(record) is null);
+        var others = OmitEndedAccess(snapshot, records)
+            .Where(static record => !AccessRecordCodec.IsClosing(record) && SiteRecordCodec.ReadVersion(record) is null);
 
         // A suspension precedes its user, because it is restored only while that user is missing.
         var ordered = others.OrderBy(static record => AccessRecordCodec.ReadSuspension(record) is null).ThenByDescending(IsReferredTo);
@@ -123,6 +124,19 @@ public static class BackupLines
 
         static bool IsReferredTo(Pin record) => SiteRecordCodec.IsSite(record.Cid) || AccessRecordCodec.ReadUser(record) is not null
             || FolderRecordCodec.ReadLimits(record) is not null || AccessRecordCodec.ReadRevocation(record) is not null;
+    }
+
+    /// <summary>Leaves out the keys and users that have ended, because their restore would undo that.</summary>
+    private static IEnumerable<Pin> OmitEndedAccess(StateSnapshot snapshot, List<Pin> records)
+    {
+        var state = new AccessState();
+        state.Load(records);
+        var revokedHere = PendingRevocationRows.ReadIds(snapshot.Database, snapshot);
+        return records.Where(record => !IsVoid(record)).Select(record => PendingRevocationRows.Apply(revokedHere, record));
+
+        bool IsVoid(Pin record) => AccessRecordCodec.ReadKey(record) is { } key
+            ? state.Current.VoidKeys.Contains(key)
+            : AccessRecordCodec.ReadUser(record) is { } user && state.Current.FindRemoval(user) is not null;
     }
 
     /// <summary>Lists the pins. A replaced version comes after its successor, because its request ends as soon as it has none.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Immutable;
 using Cluster.Model;
 using Cluster.Pinset.Records;
 using Cluster.Pinset.SystemRecords;
@@ -13,6 +14,7 @@ public sealed class StateExport : IDisposable
     private readonly StateSnapshot _snapshot;
     private readonly PinCursor _cursor;
     private readonly SystemRecordCursor _records;
+    private readonly ImmutableHashSet<string> _revokedHere;
 
     /// <summary>Begins at the present state.</summary>
     public StateExport(PinStore store)
@@ -20,6 +22,7 @@ public sealed class StateExport : IDisposable
         _snapshot = store.CreateSnapshot();
         _cursor = _snapshot.List();
         _records = _snapshot.ListSystemRecords();
+        _revokedHere = PendingRevocationRows.ReadIds(store.Database, _snapshot);
     }
 
     /// <summary>Pins written so far.</summary>
@@ -40,7 +43,7 @@ public sealed class StateExport : IDisposable
         while (output.WrittenCount < aboutBytes && _records.MoveNext())
         {
             any = true;
-            ApiJsonWriter.Write(output, PinRecord.Read(_records.Record));
+            ApiJsonWriter.Write(output, PendingRevocationRows.Apply(_revokedHere, PinRecord.Read(_records.Record)));
             output.Write("\n"u8);
         }
 

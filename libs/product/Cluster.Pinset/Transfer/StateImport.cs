@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Cluster.Model;
+using Cluster.Pinset.SystemRecords;
 using Libp2p;
 
 namespace Cluster.Pinset.Transfer;
@@ -25,9 +26,28 @@ public sealed record StateImportOptions
     /// <summary>Called for each key of a user in the input, from any thread.</summary>
     public Action? OnKey { get; init; }
 
+    /// <summary>The records of the replaced pinset that join the input.</summary>
+    internal IReadOnlyList<Pin> KeptRecords { get; private init; } = [];
+
+    /// <summary>Returns options that keep the revocations and the removals of users of a pinset, so that an older export undoes none.</summary>
+    public StateImportOptions WithRevocationsOf(PinStore replaced)
+    {
+        var access = replaced.Access.Current;
+        var pending = PendingRevocationRows.ReadIds(replaced.Database);
+        return this with
+        {
+            KeptRecords =
+            [
+                .. access.Revocations.Values.Select(static revocation => revocation.ToPin()),
+                .. access.Removals.Values.Select(static removal => removal.ToPin()),
+                .. access.Keys.Where(key => pending.Contains(key.FirstId)).Select(key => PendingRevocationRows.Apply(pending, key.ToPin())),
+            ],
+        };
+    }
+
     internal Pin Apply(Pin pin)
     {
-        if (OnKey is not null && SystemRecords.AccessRecordCodec.ReadKey(pin) is not null)
+        if (OnKey is not null && AccessRecordCodec.ReadKey(pin) is not null)
             OnKey();
         if (ReplicationMinimum > 0)
             pin = pin with { Options = pin.Options with { Replication = pin.Options.Replication with { Minimum = ReplicationMinimum } } };
@@ -63,6 +83,8 @@ public static class StateImport
     public static async IAsyncEnumerable<Pin> ReadAsync(
         Stream input, StateImportOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        foreach (var record in options.KeptRecords)
+            yield return record;
         await using var text = await TextFileDecoder.ToUtf8Async(input, cancellationToken);
         var splitter = new JsonSplitter(text, options.MaxEntryBytes);
         var pending = new Queue<Task<List<Pin>>>();

@@ -157,7 +157,7 @@ internal sealed class BackupApiService(
         var response = new Api.RestoreRecordsResponse { Results = { records.ConvertAll(rule.Decide) } };
         if (options.ValidateOnly || rule.Writes.Count == 0)
             return response;
-        await sites.WriteAsync(scope, [.. rule.Writes.Select(StateOperation.Put)]);
+        await sites.WriteAsync(scope, [.. rule.Writes]);
         var restored = response.Results.Where(static result => result.Outcome == Api.RestoreOutcome.Restored);
         foreach (var result in restored.Where(static result => result.Kind is "user" or "key"))
             BackupLog.AccessRestored(logger, scope.Author ?? "a client without credentials", result.Kind, result.Name);

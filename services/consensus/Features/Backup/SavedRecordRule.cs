@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset;
@@ -16,9 +18,10 @@ internal sealed class SavedRecordRule(PinStore state, StateSnapshot snapshot, Ap
     private readonly SiteCatalog _catalog = state.Sites.Current;
     private readonly Dictionary<string, User> _users = new(state.Access.Current.Users);
     private readonly List<Site> _sites = [.. state.Sites.Current.Sites];
+    private ImmutableDictionary<string, KeyRevocation> _revocations = state.Access.Current.Revocations;
 
-    /// <summary>The records to write.</summary>
-    public List<Pin> Writes { get; } = [];
+    /// <summary>The writes of the records, and the removals of those that would void them.</summary>
+    public List<StateOperation> Writes { get; } = [];
 
     /// <summary>Returns whether a record shows that the saved cluster required credentials.</summary>
     public static bool ClosesApis(Pin record) => AccessRecordCodec.IsClosing(record) || AccessRecordCodec.ReadKey(record) is not null;
@@ -45,6 +48,8 @@ internal sealed class SavedRecordRule(PinStore state, StateSnapshot snapshot, Ap
             return ("other", $"the suspension of {name}", Select(name, _access.Users.ContainsKey(name)) ?? Write(record));
         if (AccessRecordCodec.ReadRevocation(record) is { } revocation)
             return ("other", $"the revocation of the key {revocation.FirstId}", DecideRevocation(revocation, record));
+        if (AccessRecordCodec.ReadRemoval(record) is { } removal)
+            return ("other", $"the removal of the user {removal.User}", DecideRemoval(removal, record));
         if (SiteRecordCodec.ReadSite(record) is { } site)
             return ("site", site.Name, DecideSite(site, record));
         if (SiteRecordCodec.ReadDenial(record) is { } denial)
@@ -93,7 +98,7 @@ internal sealed class SavedRecordRule(PinStore state, StateSnapshot snapshot, Ap
 
     private Api.RestoreResult Write(Pin record)
     {
-        Writes.Add(record);
+        Writes.Add(StateOperation.Put(record));
         return RestoreResults.Restored();
     }
 
@@ -106,12 +111,26 @@ internal sealed class SavedRecordRule(PinStore state, StateSnapshot snapshot, Ap
         if (Select(user.Name, _users.ContainsKey(user.Name)) is { } result)
             return result;
         _users.Add(user.Name, user);
+        if (_access.FindRemoval(user) is { } removal)
+            Writes.Add(StateOperation.Remove(removal.ToPin().Cid));
         return Write(record);
     }
 
-    private Api.RestoreResult DecideRevocation(KeyRevocation revocation, Pin record) =>
-        Select(revocation.User, _access.Revocations.ContainsKey(revocation.FirstId))
-        ?? (options.Keys ? Write(record) : RestoreResults.NotSelected);
+    /// <summary>A user who exists has been restored since, and stays.</summary>
+    private Api.RestoreResult DecideRemoval(UserRemoval removal, Pin record) =>
+        Select(removal.User, _access.Removals.ContainsKey((removal.User, removal.UserCreated)))
+        ?? (_users.GetValueOrDefault(removal.User)?.Created == removal.UserCreated ? RestoreResults.NotSelected : Write(record));
+
+    /// <summary>A key that is valid has been restored since, and stays.</summary>
+    private Api.RestoreResult DecideRevocation(KeyRevocation revocation, Pin record)
+    {
+        if (Select(revocation.User, _revocations.ContainsKey(revocation.FirstId)) is { } result)
+            return result;
+        if (!options.Keys || _access.Keys.Any(key => key.FirstId == revocation.FirstId))
+            return RestoreResults.NotSelected;
+        _revocations = _revocations.Add(revocation.FirstId, revocation);
+        return Write(record);
+    }
 
     private Api.RestoreResult DecideKey(ApiKey key, Pin record)
     {
@@ -119,15 +138,28 @@ internal sealed class SavedRecordRule(PinStore state, StateSnapshot snapshot, Ap
             return result;
         if (!options.Keys)
             return RestoreResults.Skipped("keys are restored only with --keys");
-        if (key.Rotations > 0 && _access.Revocations.ContainsKey(key.FirstId))
+        var revocation = _revocations.GetValueOrDefault(key.FirstId);
+        if (key.Rotations > 0 && revocation is { EndedWithUser: false })
             return RestoreResults.Skipped("it descends from a key that was revoked");
+        if (_access.Keys.Any(other => other.Succeeds(key.Id)))
+            return RestoreResults.Skipped("it was rotated, and its successor is valid");
         if (key.Expires <= now.ToDateTimeOffset())
             return RestoreResults.Skipped("it has expired");
         if (!_users.TryGetValue(key.User, out var user))
             return options.ValidateOnly ? Write(record) : RestoreResults.Skipped("its user does not exist");
 
         // A user of the same name may be another person, with another role.
-        return user.Created == key.UserCreated ? Write(record) : RestoreResults.Skipped($"the cluster has another user named {key.User}");
+        if (user.Created != key.UserCreated)
+            return RestoreResults.Skipped($"the cluster has another user named {key.User}");
+        if (revocation is not null)
+        {
+            // Without the revocation, a successor that a thief has made would be valid.
+            var others = _access.VoidKeys.Where(other => other.FirstId == key.FirstId && other.Hash != key.Hash);
+            Writes.AddRange(others.Select(static other => StateOperation.Remove(other.ToPin().Cid)));
+            Writes.Add(StateOperation.Remove(revocation.ToPin().Cid));
+        }
+
+        return Write(record);
     }
 
     private Api.RestoreResult DecideSite(Site site, Pin record)

@@ -12,11 +12,19 @@ namespace Cluster.Consensus.Users;
 /// </summary>
 public sealed class HeldNames(IConsensus consensus, MemberExchange exchange, PinOperations pins)
 {
+    private static readonly TimeSpan HoldTtl = TimeSpan.FromDays(90);
+
+    /// <summary>Returns whether a record is the hold of a name, and so old that it may be removed.</summary>
+    public static bool HasLapsed(KeyRevocation record, DateTimeOffset now) =>
+        record.FirstId == GetId(record.User) && now - record.Created > HoldTtl;
+
     public bool Contains(string name) => consensus.State.Access.Current.Revocations.ContainsKey(GetId(name));
 
     /// <summary>Returns the write that belongs in the commit which removes a user, if one is needed.</summary>
     public async Task<StateOperation[]> PlanHoldAsync(string name, DateTimeOffset now, CancellationToken cancellationToken) =>
-        await exchange.IsNeededAsync(cancellationToken) ? [StateOperation.Put(CreateRecord(name, now))] : [];
+        await exchange.IsNeededAsync(cancellationToken) ? [StateOperation.Put(CreateRecord(name, now))]
+        : Contains(name) ? [StateOperation.Remove(CreateRecord(name, now).Cid)]
+        : [];
 
     /// <summary>Frees a name unless that would wait for a machine that is off. Creating a user of that name tries again.</summary>
     public async Task ReleaseIfConnectedAsync(PinScope scope, string name, CancellationToken cancellationToken)
@@ -36,7 +44,7 @@ public sealed class HeldNames(IConsensus consensus, MemberExchange exchange, Pin
         return unconfirmed;
     }
 
-    /// <summary>The record is a revocation whose ID no key can have, so it is forgotten like one.</summary>
+    /// <summary>The record is a revocation whose ID no key can have.</summary>
     private static Pin CreateRecord(string name, DateTimeOffset now) => new KeyRevocation(GetId(name), name, now).ToPin();
 
     private static string GetId(string name) => $"user/{name}";

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using Cluster.Pinset;
 using Cluster.Pinset.Journal;
+using Cluster.Pinset.SystemRecords;
 using Cluster.Storage;
 
 namespace Cluster.Consensus.Users;
@@ -9,13 +10,10 @@ namespace Cluster.Consensus.Users;
 /// <summary>
 /// The keys that were revoked on this peer while Raft had no leader. The peer rejects them from then on, also after a restart, and
 /// <see cref="RevocationWorker"/> commits the revocations when there is a leader again. A key is named by its
-/// <see cref="Pinset.SystemRecords.ApiKey.FirstId"/>, so that its successors are rejected too. Thread-safe.
+/// <see cref="ApiKey.FirstId"/>, so that its successors are rejected too. Thread-safe.
 /// </summary>
 public sealed class PendingRevocations(PinStore state)
 {
-    /// <summary>Prefix of the rows in the database of the pinset. The ID of a key follows it, and the value names the revoker.</summary>
-    private const byte KeyPrefix = 0x4B;
-
     private readonly Lock _lock = new();
     private TaskCompletionSource _added = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ImmutableHashSet<string>? _ids;
@@ -27,7 +25,7 @@ public sealed class PendingRevocations(PinStore state)
         get
         {
             lock (_lock)
-                return (_ids ??= Load(), _version, _added.Task);
+                return (_ids ??= PendingRevocationRows.ReadIds(state.Database), _version, _added.Task);
         }
     }
 
@@ -35,7 +33,8 @@ public sealed class PendingRevocations(PinStore state)
     {
         lock (_lock)
         {
-            state.Database.Put(GetKey(id), Encoding.UTF8.GetBytes(KeyAttribution.CreateNote(revoker, keyId)), Durability.Synced);
+            var note = Encoding.UTF8.GetBytes(KeyAttribution.CreateNote(revoker, keyId));
+            state.Database.Put(PendingRevocationRows.GetKey(id), note, Durability.Synced);
             _ids = Current.Ids.Add(id);
             _version++;
             _added.SetResult();
@@ -44,8 +43,8 @@ public sealed class PendingRevocations(PinStore state)
     }
 
     /// <summary>Returns the user who has revoked a key, and the key of that call; each is null if there was none.</summary>
-    public (string? User, string? KeyId) FindRevoker(string id) =>
-        KeyAttribution.ParseNote(state.Database.GetBytes(GetKey(id)) is [_, ..] note ? Encoding.UTF8.GetString(note) : null);
+    public (string? User, string? KeyId) FindRevoker(string id) => KeyAttribution.ParseNote(
+        state.Database.GetBytes(PendingRevocationRows.GetKey(id)) is [_, ..] note ? Encoding.UTF8.GetString(note) : null);
 
     /// <summary>Forgets a key that has left the pinset.</summary>
     public void Remove(string id)
@@ -54,20 +53,9 @@ public sealed class PendingRevocations(PinStore state)
         {
             // The pinset is written without a sync. This one takes the removal of the key to the disk with it.
             using var batch = new WriteBatch();
-            batch.Delete(GetKey(id));
+            batch.Delete(PendingRevocationRows.GetKey(id));
             state.Database.Write(batch, Durability.Synced);
             _ids = Current.Ids.Remove(id);
         }
-    }
-
-    private static byte[] GetKey(string id) => [KeyPrefix, .. Encoding.UTF8.GetBytes(id)];
-
-    private ImmutableHashSet<string> Load()
-    {
-        var ids = new List<string>();
-        using var rows = state.Database.CreateCursor(CursorRange.Prefix([KeyPrefix]));
-        while (rows.MoveNext())
-            ids.Add(Encoding.UTF8.GetString(rows.Key[1..]));
-        return [.. ids];
     }
 }

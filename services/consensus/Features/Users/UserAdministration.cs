@@ -67,6 +67,10 @@ public sealed class UserAdministration(
             if (Access.Users.Count >= MaxRecords)
                 throw Rejected($"a cluster has at most {MaxRecords} users: remove some");
             ThrowIfConfusable(user.Name);
+
+            // The time of creation is all that tells this user from a removed namesake.
+            while (Access.FindRemoval(user) is not null)
+                user = user with { Created = user.Created.AddMilliseconds(1) };
             if (!request.AdoptPins)
                 await ClearNameAsync(scope, user.Name, unconfirmed, cancellationToken);
             var follows = !request.AdoptPins && consensus.State.History.Requests.MayHaveOwner(user.Name);
@@ -281,7 +285,6 @@ public sealed class UserAdministration(
         var key = Access.FindKey(id) is { } found && IsInForce(found) ? found : throw UnknownKey();
         var obstacle = key.Expires <= Now ? "has expired"
             : key.Rotations >= MaxRotations ? $"was rotated {MaxRotations} times"
-            : Access.Revocations.ContainsKey(key.FirstId) ? "was revoked, and then restored from a backup"
             : null;
         return obstacle is null ? key : throw Rejected($"this key {obstacle}: an administrator can make a new one with 'keys create'")
             .WithCause(ErrorCause.KeyNotRotatable);
@@ -426,14 +429,13 @@ public sealed class UserAdministration(
             ThrowIfLockedOut(caller, key => key.User == user.Name);
         else if (Access.Users.Count > 1)
             throw Rejected("the APIs can be opened only with the last user: remove the others first");
-        var records = Access.Keys.Concat(Access.VoidKeys).Where(key => key.User == user.Name).Select(key => key.ToPin())
-            .Concat(Access.Revocations.Values.Where(each => each.User == user.Name).Select(each => each.ToPin()))
-            .Append(user.ToPin())
-            .Concat(user.Suspended is null ? [] : [GetSuspension(user)])
-            .Concat(request.OpenApis ? [AccessRecordCodec.CreateClosingPin()] : []);
-        var hold = await heldNames.PlanHoldAsync(user.Name, Now, cancellationToken);
-        var removals = records.Select(pin => StateOperation.Remove(pin.Cid)).ExceptBy(hold.Select(each => each.Cid), each => each.Cid);
-        await WriteAsync(caller, $"removed the user {user.Name}", [.. removals, .. hold], cancellationToken);
+        List<StateOperation> operations = [.. RevocationRule.Plan(Access, user, Now)];
+        if (user.Suspended is not null)
+            operations.Add(StateOperation.Remove(GetSuspension(user).Cid));
+        if (request.OpenApis)
+            operations.Add(StateOperation.Remove(AccessRecordCodec.CreateClosingPin().Cid));
+        operations.AddRange(await heldNames.PlanHoldAsync(user.Name, Now, cancellationToken));
+        await WriteAsync(caller, $"removed the user {user.Name}", [.. operations], cancellationToken);
         return owned;
     }
 

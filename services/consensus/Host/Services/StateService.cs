@@ -128,7 +128,7 @@ public class StateService(
         IAsyncStreamReader<V1.StateImportRequest> requestStream, ServerCallContext context)
     {
         using var input = new ImportStream(requestStream);
-        var options = ToOptions(await input.ReadOptionsAsync(context.CancellationToken)) with
+        var options = ToOptions(await input.ReadOptionsAsync(context.CancellationToken)).WithRevocationsOf(_state) with
         {
             Defaults = new(settings.DefaultReplication, localPeer.Id),
         };

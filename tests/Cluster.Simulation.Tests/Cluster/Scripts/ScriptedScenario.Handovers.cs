@@ -151,7 +151,7 @@ internal sealed partial class ScriptedScenario
 
         // While all members are connected, a removal leaves no record of the name.
         await users.DeleteUserAsync(Operator, new() { Name = Alice.User }, default);
-        Assert.Empty(Peer.Consensus.State.Access.Current.Revocations);
+        Assert.False(Peer.Get<HeldNames>().Contains(Alice.User));
         await PassDaysAsync();
         Assert.Equal(2, cluster.Machines.Count(machine => machine.Repo.Keeps(Subject)));
         Assert.All(cluster.Machines, machine => Assert.Equal(2, machine.Replica!.State.Owners.GetUsage(Bob.User).Pins));

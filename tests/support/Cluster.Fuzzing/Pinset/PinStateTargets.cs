@@ -34,6 +34,8 @@ public static class PinRecordTarget
         var valid = new ApiKey(new('a', 64), "a", DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch);
         if (AccessRecordCodec.ReadKey(WithMetadata(valid.ToPin(), pin)) is { } key)
             Check.That(AccessRecordCodec.ReadKey(key.ToPin()) == key, "a key changed in a round trip");
+        if (AccessRecordCodec.ReadRemoval(WithMetadata(new UserRemoval("a", valid.Created, valid.Created).ToPin(), pin)) is { } removal)
+            Check.That(AccessRecordCodec.ReadRemoval(removal.ToPin()) == removal, "a removal changed in a round trip");
 
         var written = PinRecord.ToBytes(pin);
         var again = PinRecord.Read(written);

@@ -11,14 +11,20 @@ namespace Cluster.Pinset.SystemRecords;
 public sealed record AccessList(
     IReadOnlyDictionary<string, User> Users, ImmutableSortedSet<ApiKey> Keys, bool IsClosed, long Version, Task WhenReplaced)
 {
-    /// <summary>The recent revocations by their <see cref="KeyRevocation.FirstId"/>.</summary>
+    /// <summary>The revocations by their <see cref="KeyRevocation.FirstId"/>.</summary>
     public ImmutableDictionary<string, KeyRevocation> Revocations { get; internal init; } = [];
 
-    /// <summary>The keys that still have a record, but are not among <see cref="Keys"/> because of such a revocation.</summary>
+    /// <summary>The removals of users, by the name and the <see cref="User.Created"/> of each.</summary>
+    public ImmutableDictionary<(string, DateTimeOffset), UserRemoval> Removals { get; internal init; } = [];
+
+    /// <summary>The keys that have a record, but are not among <see cref="Keys"/> because they were revoked or rotated.</summary>
     public ImmutableHashSet<ApiKey> VoidKeys { get; internal init; } = [];
 
     /// <summary>For each of the latest versions, the keys that it has added or removed, or whose user it has changed.</summary>
     internal ImmutableList<ApiKey[]> Changes { get; init; } = [];
+
+    /// <summary>Returns the record that voids a user, or null.</summary>
+    public UserRemoval? FindRemoval(User user) => Removals.GetValueOrDefault((user.Name, user.Created));
 
     /// <summary>Returns the key that has an <see cref="ApiKey.Id"/>, or null.</summary>
     public ApiKey? FindKey(string id)

@@ -45,7 +45,18 @@ public static class AccessRecordCodec
         Create('s', suspension.User, suspension.Created, ("user-since", suspension.UserCreated.ToUnixTimeMilliseconds()));
 
     public static Pin ToPin(this KeyRevocation revocation) =>
-        Create('r', revocation.FirstId, revocation.Created, ("user", revocation.User));
+        Create(
+            'r',
+            revocation.FirstId,
+            revocation.Created,
+            [("user", revocation.User), .. Optional("with-user", revocation.EndedWithUser ? "1" : string.Empty)]);
+
+    public static Pin ToPin(this UserRemoval removal) => Create(
+        'd',
+        FormattableString.Invariant($"{removal.User}/{removal.UserCreated.ToUnixTimeMilliseconds()}"),
+        removal.Created,
+        ("user", removal.User),
+        ("user-since", removal.UserCreated.ToUnixTimeMilliseconds()));
 
     /// <summary>Returns null if the pin is no valid record of a user.</summary>
     public static User? ReadUser(Pin pin) =>
@@ -87,7 +98,15 @@ public static class AccessRecordCodec
 
     /// <summary>Returns null if the pin is no valid record of a revocation.</summary>
     public static KeyRevocation? ReadRevocation(Pin pin) =>
-        IsType(pin, 'r') && ReadTime(pin, "since") is { } since ? new(pin.Options.Name, ReadText(pin, "user"), since) : null;
+        IsType(pin, 'r') && ReadTime(pin, "since") is { } since
+            ? new(pin.Options.Name, ReadText(pin, "user"), since) { EndedWithUser = ReadText(pin, "with-user").Length > 0 }
+            : null;
+
+    /// <summary>Returns null if the pin is no valid record of a user's removal.</summary>
+    public static UserRemoval? ReadRemoval(Pin pin) =>
+        IsType(pin, 'd') && ReadTime(pin, "user-since") is { } userSince && ReadTime(pin, "since") is { } since
+            ? new(ReadText(pin, "user"), userSince, since)
+            : null;
 
     /// <summary>Returns whether a pin is the record that closes the APIs.</summary>
     public static bool IsClosing(Pin pin) => IsType(pin, 'c');

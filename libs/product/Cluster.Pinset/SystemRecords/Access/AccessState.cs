@@ -23,10 +23,18 @@ public sealed class AccessState
     private readonly HashSet<Cid> _closingRecords = [];
     private readonly Dictionary<Cid, Suspension> _suspensionRecords = [];
     private readonly Dictionary<Cid, KeyRevocation> _revocationRecords = [];
+    private readonly Dictionary<Cid, UserRemoval> _removalRecords = [];
+    private readonly Dictionary<string, User> _recordedUsers = [];
     private readonly Dictionary<string, Suspension> _suspensions = [];
     private readonly ImmutableHashSet<ApiKey>.Builder _voidKeys = ImmutableHashSet.CreateBuilder<ApiKey>();
     private readonly ImmutableDictionary<string, KeyRevocation>.Builder _revocations =
         ImmutableDictionary.CreateBuilder<string, KeyRevocation>();
+
+    private readonly ImmutableDictionary<(string, DateTimeOffset), UserRemoval>.Builder _removals =
+        ImmutableDictionary.CreateBuilder<(string, DateTimeOffset), UserRemoval>();
+
+    /// <summary>All keys by their <see cref="ApiKey.FirstId"/>.</summary>
+    private readonly Dictionary<string, HashSet<ApiKey>> _keysByFirstId = [];
 
     /// <summary>All keys by the names of their users. In CRDT mode, a key can arrive before its user.</summary>
     private readonly Dictionary<string, HashSet<ApiKey>> _keysByUser = [];
@@ -40,7 +48,7 @@ public sealed class AccessState
     internal void Load(IReadOnlyList<Pin> records)
     {
         var changes = _userRecords.Keys.Concat(_keyRecords.Keys).Concat(_closingRecords).Concat(_suspensionRecords.Keys)
-            .Concat(_revocationRecords.Keys).ToDictionary(static cid => cid, _ => (Pin?)null);
+            .Concat(_revocationRecords.Keys).Concat(_removalRecords.Keys).ToDictionary(static cid => cid, _ => (Pin?)null);
         foreach (var record in records)
             changes[record.Cid] = record;
         Apply(changes);
@@ -65,8 +73,8 @@ public sealed class AccessState
 
         foreach (var key in touched.Where(key => _keysByUser.GetValueOrDefault(key.User)?.Contains(key) == true))
         {
-            // Another peer may have rotated a key while it was revoked, or created one while its user was removed.
-            if (key.Rotations > 0 && _revocations.ContainsKey(key.FirstId))
+            // Another peer may have written an ended key again, rotated one while it was revoked, or created one while its user was removed.
+            if (_revocations.ContainsKey(key.FirstId) || _keysByFirstId[key.FirstId].Any(other => other.Succeeds(key.Id)))
                 _voidKeys.Add(key);
             else if (_users.GetValueOrDefault(key.User)?.Created == key.UserCreated)
                 _validKeys.Add(key);
@@ -75,25 +83,38 @@ public sealed class AccessState
         Publish([.. touched]);
     }
 
-    /// <summary>Gives a user the state of its suspension, and has its keys judged again.</summary>
+    private static void AddToIndex(Dictionary<string, HashSet<ApiKey>> index, string name, ApiKey key)
+    {
+        if (!index.TryGetValue(name, out var keys))
+            index[name] = keys = [];
+        keys.Add(key);
+    }
+
+    private static void RemoveFromIndex(Dictionary<string, HashSet<ApiKey>> index, string name, ApiKey key)
+    {
+        if (index[name] is var keys && keys.Remove(key) && keys.Count == 0)
+            index.Remove(name);
+    }
+
+    /// <summary>Derives a user from its record, its removal and its suspension, and has its keys judged again.</summary>
     private void Refresh(string name, HashSet<ApiKey> touched)
     {
         touched.UnionWith(_keysByUser.GetValueOrDefault(name) ?? []);
-        if (!_users.TryGetValue(name, out var user))
+        _users.Remove(name);
+        if (!_recordedUsers.TryGetValue(name, out var user) || _removals.ContainsKey((name, user.Created)))
             return;
         var suspension = _suspensions.GetValueOrDefault(name);
         _users[name] = user with { Suspended = suspension?.UserCreated == user.Created ? suspension.Created : null };
     }
 
-    private void TouchSuccessors(KeyRevocation revocation, HashSet<ApiKey> touched) =>
-        touched.UnionWith(_keysByUser.GetValueOrDefault(revocation.User)?.Where(key => key.FirstId == revocation.FirstId) ?? []);
+    private void TouchKeys(string firstId, HashSet<ApiKey> touched) => touched.UnionWith(_keysByFirstId.GetValueOrDefault(firstId) ?? []);
 
     private void Remove(Cid cid, HashSet<ApiKey> touched)
     {
         _closingRecords.Remove(cid);
         if (_userRecords.Remove(cid, out var user))
         {
-            _users.Remove(user.Name);
+            _recordedUsers.Remove(user.Name);
             Refresh(user.Name, touched);
         }
         else if (_suspensionRecords.Remove(cid, out var suspension))
@@ -104,13 +125,18 @@ public sealed class AccessState
         else if (_revocationRecords.Remove(cid, out var revocation))
         {
             _revocations.Remove(revocation.FirstId);
-            TouchSuccessors(revocation, touched);
+            TouchKeys(revocation.FirstId, touched);
+        }
+        else if (_removalRecords.Remove(cid, out var removal))
+        {
+            _removals.Remove((removal.User, removal.UserCreated));
+            Refresh(removal.User, touched);
         }
         else if (_keyRecords.Remove(cid, out var key))
         {
-            touched.Add(key);
-            if (_keysByUser[key.User] is var keys && keys.Remove(key) && keys.Count == 0)
-                _keysByUser.Remove(key.User);
+            TouchKeys(key.FirstId, touched);
+            RemoveFromIndex(_keysByUser, key.User, key);
+            RemoveFromIndex(_keysByFirstId, key.FirstId, key);
         }
     }
 
@@ -118,15 +144,15 @@ public sealed class AccessState
     {
         if (AccessRecordCodec.ReadUser(record) is { } user)
         {
-            _users[user.Name] = _userRecords[record.Cid] = user;
+            _recordedUsers[user.Name] = _userRecords[record.Cid] = user;
             Refresh(user.Name, touched);
         }
         else if (AccessRecordCodec.ReadKey(record) is { } key)
         {
-            touched.Add(_keyRecords[record.Cid] = key);
-            if (!_keysByUser.TryGetValue(key.User, out var keys))
-                _keysByUser[key.User] = keys = [];
-            keys.Add(key);
+            _keyRecords[record.Cid] = key;
+            AddToIndex(_keysByUser, key.User, key);
+            AddToIndex(_keysByFirstId, key.FirstId, key);
+            TouchKeys(key.FirstId, touched);
         }
         else if (AccessRecordCodec.ReadSuspension(record) is { } suspension)
         {
@@ -136,7 +162,12 @@ public sealed class AccessState
         else if (AccessRecordCodec.ReadRevocation(record) is { } revocation)
         {
             _revocations[revocation.FirstId] = _revocationRecords[record.Cid] = revocation;
-            TouchSuccessors(revocation, touched);
+            TouchKeys(revocation.FirstId, touched);
+        }
+        else if (AccessRecordCodec.ReadRemoval(record) is { } removal)
+        {
+            _removals[(removal.User, removal.UserCreated)] = _removalRecords[record.Cid] = removal;
+            Refresh(removal.User, touched);
         }
         else if (AccessRecordCodec.IsClosing(record))
         {
@@ -153,6 +184,7 @@ public sealed class AccessState
         {
             Changes = (before.Changes.Count < MaxKeptVersions ? before.Changes : before.Changes.RemoveAt(0)).Add(touched),
             Revocations = _revocations.ToImmutable(),
+            Removals = _removals.ToImmutable(),
             VoidKeys = _voidKeys.ToImmutable(),
         };
         replaced?.SetResult();
