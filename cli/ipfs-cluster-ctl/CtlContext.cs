@@ -62,6 +62,8 @@ internal sealed class CtlContext(ClusterClient client, bool json, EndpointOption
             try
             {
                 await work(invocation, session, cancel);
+                if (session is { Client.HasReadWithLag: true, Json: false })
+                    await invocation.NoteAsync("this peer has no Raft leader, so its answer may lack recent changes.");
                 return ExitCodes.Success;
             }
             catch (ClusterApiException e)

@@ -26,6 +26,19 @@ public sealed class RaftIdentityTests
     }
 
     [Fact]
+    public void A_point_of_the_log_is_read_as_written()
+    {
+        var random = new Random(1);
+        for (var i = 0; i < 200; i++)
+        {
+            var point = new RaftLogPoint(random.NextInt64(), i % 2 == 0 ? null : (ulong)i, i % 3 == 0 ? null : ~(ulong)random.NextInt64());
+            Assert.Equal(point, RaftLogPoint.Parse(point.Format()));
+            Assert.False(point.ConflictsWith(new RaftLogPoint(point.Index, null, null)));
+            FuzzRunner.Run(RaftIdentityTarget.Fuzz, [Encoding.UTF8.GetBytes(point.Format())], iterations: 100, seed: i);
+        }
+    }
+
+    [Fact]
     public void An_identity_is_read_as_written_and_rejected_when_cut_off()
     {
         var random = new Random(1);

@@ -126,7 +126,7 @@ internal static class VersionCommands
         do
         {
             var page = await context.Client.CallAsync<ListFoldersResponse>(request, cancellationToken);
-            all.Folders.Add(page.Folders);
+            all.WithLag(page.MayLag).Folders.Add(page.Folders);
             request.PageToken = page.NextPageToken;
         }
         while (request.PageToken.Length > 0);
@@ -144,7 +144,7 @@ internal static class VersionCommands
             request.PageSize = Math.Min(PageSize, limit - all.Versions.Count);
             var page = await context.Client.CallAsync<ListFolderVersionsResponse>(request, cancellationToken);
             all.Folder ??= page.Folder;
-            all.Versions.Add(page.Versions);
+            all.WithLag(page.MayLag).Versions.Add(page.Versions);
             all.OtherPins.Add(page.OtherPins);
             request.PageToken = page.NextPageToken;
         }

@@ -10,6 +10,9 @@ namespace Cluster.RestClient;
 // Calls of ipfscluster.api.v1. They use its JSON form, which passes proxies and libp2p like the other routes.
 public sealed partial class ClusterClient
 {
+    /// <summary>Whether a response has come from a Raft peer without a leader, and so may lack recent changes.</summary>
+    public bool HasReadWithLag { get; private set; }
+
     /// <summary>Calls the method of the public API that takes this request.</summary>
     public Task<TResponse> CallAsync<TResponse>(IMessage request, CancellationToken cancellationToken)
         where TResponse : IMessage, new() => ReadAsync(CreateCall(request), ParseMessage<TResponse>, cancellationToken);
@@ -73,7 +76,7 @@ public sealed partial class ClusterClient
             ? new ApiError(404, "not found: the version of this peer lacks the command; use --host with an upgraded peer")
             : error;
 
-    private static T ParseLine<T>(JsonElement line)
+    private T ParseLine<T>(JsonElement line)
         where T : IMessage, new() => line.ValueKind switch
         {
             JsonValueKind.Object when line.TryGetProperty("result", out var result) => ParseMessage<T>(result),
@@ -94,13 +97,16 @@ public sealed partial class ClusterClient
         return new(error) { Cause = ErrorCauses.Resolve(named.ToName(), error.Message) };
     }
 
-    private static T ParseMessage<T>(JsonElement json)
+    private T ParseMessage<T>(JsonElement json)
         where T : IMessage, new()
     {
         try
         {
             // A newer peer may send more fields.
-            return new JsonParser(JsonParser.Settings.Default.WithIgnoreUnknownFields(true)).Parse<T>(json.GetRawText());
+            var message = new JsonParser(JsonParser.Settings.Default.WithIgnoreUnknownFields(true)).Parse<T>(json.GetRawText());
+            if (message is Contracts.Api.V1.ILaggingRead { MayLag: true })
+                HasReadWithLag = true;
+            return message;
         }
         catch (IOException error)
         {

@@ -76,17 +76,19 @@ internal sealed class FolderApi(ServiceClients peer, ILogger logger) : FolderSer
         {
             await context.GetRequest().BeginListAsync();
             var (blocks, token) = (new FolderBlocks(peer), context.CancellationToken);
-            var current = await FindDirectoryAsync(blocks, request.To, isParent: false, token);
+            var (current, mayLag) = await FindDirectoryAsync(blocks, request.To, isParent: false, token);
             var isParent = request.From.Length == 0;
-            var old = await FindDirectoryAsync(blocks, isParent ? request.To : request.From, isParent, token);
+            var (old, _) = await FindDirectoryAsync(blocks, isParent ? request.To : request.From, isParent, token);
             if (!old.IsDefined && !current.IsDefined)
                 throw ApiStatus.Create(StatusCode.NotFound, ErrorCause.PathNotFound, "neither version has that directory");
-            await WriteDifferencesAsync(blocks.Reader, [], old, current, responseStream, token);
+            await WriteDifferencesAsync(blocks.Reader, [], old, current, WriteAsync, token);
             return true;
+
+            Task WriteAsync(FolderDifference difference) => responseStream.WriteAsync(difference.WithLag(mayLag), token);
         });
 
     private static async Task WriteDifferencesAsync(
-        FolderReader reader, string[] directory, Cid old, Cid current, IServerStreamWriter<FolderDifference> output,
+        FolderReader reader, string[] directory, Cid old, Cid current, Func<FolderDifference, Task> output,
         CancellationToken token)
     {
         foreach (var (name, before, after) in await reader.CompareAsync(old, current, token))
@@ -103,7 +105,7 @@ internal sealed class FolderApi(ServiceClients peer, ILogger logger) : FolderSer
             var kind = before is null ? DifferenceKind.Added : after is null ? DifferenceKind.Removed : DifferenceKind.Changed;
             var difference = new FolderDifference { Path = string.Join('/', path), Kind = kind, Type = type };
             (difference.OldCid, difference.NewCid) = ($"{before?.Cid}", $"{after?.Cid}");
-            await output.WriteAsync(difference, token);
+            await output(difference);
         }
     }
 
@@ -128,13 +130,14 @@ internal sealed class FolderApi(ServiceClients peer, ILogger logger) : FolderSer
     }
 
     /// <summary>Returns an undefined CID if the version lacks the path, which then counts as an empty directory.</summary>
-    private async Task<Cid> FindDirectoryAsync(FolderBlocks blocks, string name, bool isParent, CancellationToken cancellationToken)
+    private async Task<(Cid Cid, bool MayLag)> FindDirectoryAsync(
+        FolderBlocks blocks, string name, bool isParent, CancellationToken cancellationToken)
     {
         var found = await _calls.FindAsync(new() { Name = name, Parent = isParent }, cancellationToken);
         var path = FolderInput.ParsePath(found.Path, "path", mayBeRoot: true);
         var entry = await blocks.Reader.FindAsync(blocks.Open(found.Cid), path, cancellationToken);
         return entry is null || await blocks.Reader.IsDirectoryAsync(entry, cancellationToken)
-            ? entry?.Cid ?? default
+            ? (entry?.Cid ?? default, found.MayLag)
             : throw ApiStatus.Create(StatusCode.FailedPrecondition, ErrorCause.Unspecified, $"\"{name}\" is not a directory");
     }
 }

@@ -141,7 +141,7 @@ public sealed class OwnerRestoreTests : IAsyncLifetime
         await Alice.UnpinAsync(_peer, 4);
 
         var undo = new UndoRequests(_peer.Consensus, Restorer, null!, null!, null!, NullLoggerFactory.Instance);
-        var listed = Assert.Single(await undo.ListAsync(Alice.GetScope(), new(), default));
+        var listed = Assert.Single(undo.List(Alice.GetScope(), new(), default));
         Assert.True(listed is { Pin.Options.Name: "alice", StillPinned: false, Owners.Count: 0 });
         foreach (var number in (int[])[1, 2, 3, 5])
             await AssertFailsAsync(ClusterErrorKind.NotFound, "not removed", Restorer.RestoreAsync(Alice.GetScope(), Cid(number), default));

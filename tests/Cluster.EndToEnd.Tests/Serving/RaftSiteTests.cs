@@ -44,6 +44,51 @@ public sealed class RaftSiteTests : IDisposable
         }
     }
 
+    [KuboFact]
+    [Trait("Category", "Long")]
+    public async Task A_survivor_that_restarts_serves_its_site_and_answers_reads_by_name()
+    {
+        const string Note = "may lack recent changes";
+        await using var cluster = await RaftSteps.Describe(2).WithGateway().WithKuboGateway()
+            .With(json => json["consensus"]!["raft"]!["wait_for_leader_timeout"] = "15s").StartAsync();
+        var (survivor, lost) = (cluster.Peers[0], cluster.Peers[1]);
+        await RunAsync(survivor, "sites", "add", "--host", "docs.example.org", "docs");
+        var site = await PublishAsync(survivor, "first");
+        var file = Path.Combine(_folder, "note.txt");
+        await File.WriteAllTextAsync(file, "removed");
+        var removed = (await RunAsync(survivor, "add", "-Q", file)).Split('\n')[0];
+        await RunAsync(survivor, "pin", "rm", "--no-status", removed);
+        await RunAsync(survivor, "deny", "add", removed);
+        await RunAsync(survivor, "add", "-r", "--name", "notes", _folder);
+        await File.WriteAllTextAsync(file, "changed");
+        await RunAsync(survivor, "folder", "put", file, "notes/note.txt");
+        Assert.DoesNotContain(Note, await RunAsync(survivor, "folder", "ls"));
+
+        await lost.KillDaemonAsync();
+        await survivor.KillDaemonAsync();
+        await survivor.StartDaemonAsync();
+
+        Assert.Equal("200 first", await ReadAsync(survivor));
+        (string Command, string Shown)[] reads =
+        [
+            ("cat notes/note.txt", "changed"), ("folder ls", "notes"), ("folder ls notes", "note.txt"), ("folder diff notes", "note.txt"),
+            ("folder versions notes", "2"), ("pin ls --name notes", "notes"), ("sites ls", "docs"), ("sites versions docs", site),
+            ("deny ls", removed), ("pin ls --removed", removed), ($"pin ls --removed {removed}", removed),
+        ];
+        foreach (var (command, shown) in reads)
+        {
+            var output = await RunAsync(survivor, command.Split(' '));
+            Assert.True(output.Contains(shown) && output.Contains(Note), $"{command}: {output}");
+        }
+
+        using var strict = await survivor.Http.GetAsync(new Uri(survivor.Rest, $"allocations/{site}"));
+        Assert.Contains("timed out waiting for leader", await strict.Content.ReadAsStringAsync());
+
+        await lost.StartDaemonAsync();
+        await RunAsync(survivor, "deny", "rm", removed);
+        Assert.DoesNotContain(Note, await RunAsync(survivor, "sites", "ls"));
+    }
+
     private static async Task<string> ReadAsync(PeerProcess peer)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, peer.Gateway) { Headers = { Host = "docs.example.org" } };

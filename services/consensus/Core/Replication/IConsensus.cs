@@ -31,7 +31,7 @@ public interface IConsensus : IAsyncDisposable
     /// <summary>This peer's replica.</summary>
     PinStore State { get; }
 
-    /// <summary>Completes when operations can be committed.</summary>
+    /// <summary>Completes when operations can be committed. A Raft member that has a pinset stops waiting for a leader, and serves reads.</summary>
     /// <exception cref="ClusterException">The component will not become ready (such as no leader in time); the message says why.</exception>
     Task ReadyAsync(CancellationToken cancellationToken);
 
@@ -57,6 +57,10 @@ public interface IConsensus : IAsyncDisposable
     /// </summary>
     /// <exception cref="ClusterException">There is no leader, so the last change is unknown.</exception>
     ValueTask<bool> SynchronizeAsync(CancellationToken cancellationToken) => new(false);
+
+    /// <summary>Synchronizes as <see cref="SynchronizeAsync"/> does, but goes on with the local pinset if the Raft leader is lost.</summary>
+    async ValueTask<Freshness> SynchronizeForReadAsync(CancellationToken cancellationToken) =>
+        await SynchronizeAsync(cancellationToken) ? Freshness.Current : Freshness.Unknown;
 
     /// <summary>
     /// Commits operations in order and atomically. Completes when they are durable on this peer (and, in Raft mode, on a majority). Concurrent calls share a batch; a

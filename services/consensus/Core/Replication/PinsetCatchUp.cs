@@ -16,6 +16,10 @@ public sealed class PinsetCatchUp(
     {
         if (_hasCaughtUp)
             return await HasMetOthersAsync(cancellationToken) ? GetSourceInCluster() : PinsetSource.Local;
+
+        // A Raft peer without a leader fails here. It would otherwise wait for as long as the majority is away.
+        await consensus.ReadyAsync(cancellationToken);
+        await consensus.SynchronizeAsync(cancellationToken);
         await consensus.CaughtUpAsync(cancellationToken);
         var contact = await consensus.CatchUpWithPeersAsync(cancellationToken);
 

@@ -27,12 +27,13 @@ public sealed class ClusterFigures(
             UnjoinedAddresses = { await reader.GetUnjoinedAddressesAsync(cancellationToken) },
             ExpiryObstacle = await expiry.RunAsync(cancellationToken) is { } found ? $"{found.Description} {found.Cure}" : "",
         };
+        var members = consensus.HasExplicitPeerset ? await consensus.PeersAsync(cancellationToken) : [];
+        figures.SeparatedMembers.Add(members.Where(member => !consensus.IsMember(member)).Select(static member => member.ToString()));
         if (consensus is { HasExplicitPeerset: true, Leader: null })
         {
-            var members = await consensus.PeersAsync(cancellationToken);
             figures.LeaderlessMembers = members.Count;
             figures.RespondingMembers = figures.Peers.Count(peer =>
-                (peer.Local || peer.Presence != PeerPresence.Unreachable) && members.Contains(peer.Peer.Id.ToPeerId()));
+                (peer.Local || peer.Presence != PeerPresence.Unreachable) && consensus.IsMember(peer.Peer.Id.ToPeerId()));
         }
 
         if (listIndex.Percent is { } percent)

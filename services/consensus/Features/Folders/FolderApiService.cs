@@ -5,6 +5,7 @@ using Cluster.Hosting.PublicApi;
 using Cluster.Pinset;
 using Cluster.Pinset.SystemRecords;
 using Grpc.Core;
+using static Cluster.Contracts.Api.V1.LaggingReads;
 using Api = Cluster.Contracts.Api.V1;
 using V1 = Cluster.Contracts.V1;
 
@@ -18,8 +19,9 @@ internal sealed class FolderApiService(FolderFinder finder, FolderCoordinator co
     private const int MaxPageBytes = 2 << 20;
     private const long MaxAgeSeconds = 100L * 365 * 24 * 3600;
 
-    public override Task<Api.ResolvedName> ResolveName(Api.ResolveNameRequest request, ServerCallContext context) => finder.ReadAsync(
-        snapshot =>
+    public override Task<Api.ResolvedName> ResolveName(
+        Api.ResolveNameRequest request, ServerCallContext context) => finder.ReadLocallyAsync(
+        (snapshot, mayLag) =>
         {
             var found = FolderNames.Resolve(snapshot, GetOwner(request.Owner, context), request.Name);
             var history = found.Version is { } version ? snapshot.Folders.Find(version.Folder) : null;
@@ -27,13 +29,13 @@ internal sealed class FolderApiService(FolderFinder finder, FolderCoordinator co
             resolved.Version = history?.FindById(found.Version!.Id)?.ToMessage(isPinned: true);
             if (history is { Heads.Count: > 1 } && resolved.Version is not null)
                 resolved.Warnings.Add($"{FolderErrors.DescribeHeads(history)}. This is the version {resolved.Version.Id}");
-            return resolved;
+            return resolved.WithLag(mayLag);
         },
         context.CancellationToken);
 
     public override Task<Api.ListFoldersResponse> ListFolders(
-        Api.ListFoldersRequest request, ServerCallContext context) => finder.ReadAsync(
-        snapshot =>
+        Api.ListFoldersRequest request, ServerCallContext context) => finder.ReadLocallyAsync(
+        (snapshot, mayLag) =>
         {
             var (owner, after) = (context.GetScope().Owner, ReadToken(request.PageToken));
             var folders = snapshot.Folders.Histories.Values
@@ -41,7 +43,7 @@ internal sealed class FolderApiService(FolderFinder finder, FolderCoordinator co
                 .Where(history => history.Versions.Any(each => !each.IsDropped && FolderNames.FindClaim(snapshot, each) is not null));
             var (page, hasMore) = TakePage(folders.Select(history => history.ToMessage(snapshot)), request.PageSize);
             var token = hasMore ? Base64Url.EncodeToString(Encoding.UTF8.GetBytes($"{page[^1].Owner}\n{page[^1].Name}")) : "";
-            return new Api.ListFoldersResponse { Folders = { page }, NextPageToken = token };
+            return new Api.ListFoldersResponse { Folders = { page }, NextPageToken = token }.WithLag(mayLag);
         },
         context.CancellationToken);
 
@@ -49,8 +51,9 @@ internal sealed class FolderApiService(FolderFinder finder, FolderCoordinator co
         Api.ListFolderVersionsRequest request, ServerCallContext context)
     {
         var folder = GetKey(request.Folder, request.Owner, context);
-        return finder.ReadAsync(
-            snapshot => ListVersions(snapshot, FolderNames.GetHistory(snapshot, folder), request), context.CancellationToken);
+        return finder.ReadLocallyAsync(
+            (snapshot, mayLag) => ListVersions(snapshot, FolderNames.GetHistory(snapshot, folder), request).WithLag(mayLag),
+            context.CancellationToken);
     }
 
     public override async Task<Api.ChangeFolderResponse> RollBackFolder(Api.RollBackFolderRequest request, ServerCallContext context)

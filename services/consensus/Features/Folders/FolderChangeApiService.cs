@@ -18,7 +18,8 @@ internal sealed class FolderChangeApiService(
 {
     public override async Task<V1.FoundContent> FindContent(V1.FindContentRequest request, ServerCallContext context)
     {
-        var found = await finder.ReadAsync(snapshot => Find(snapshot, context.GetScope(), request), context.CancellationToken);
+        var found = await finder.ReadLocallyAsync(
+            (snapshot, mayLag) => Find(snapshot, context.GetScope(), request, mayLag), context.CancellationToken);
         if (request.ChecksDamage)
             found.IsDamaged = (await starter.CountAsync(found.Cid.ToCid(), context.CancellationToken)).Contains(CopyState.Damaged);
         return found;
@@ -62,11 +63,11 @@ internal sealed class FolderChangeApiService(
         return (FolderNames.FindClaim(snapshot, parent) ?? throw FolderNames.CreateUnpinnedError(parent)).Cid;
     }
 
-    private V1.FoundContent Find(StateSnapshot snapshot, PinScope scope, V1.FindContentRequest request)
+    private V1.FoundContent Find(StateSnapshot snapshot, PinScope scope, V1.FindContentRequest request, bool mayLag)
     {
         var named = FolderNames.Resolve(snapshot, scope.Owner, request.Name);
         var pin = VersionPins.GetWhole(state, snapshot, scope, request.Parent ? GetParent(snapshot, named.Version) : named.Cid);
-        return new() { Cid = pin.Cid.ToByteString(), Path = named.Path };
+        return new() { Cid = pin.Cid.ToByteString(), Path = named.Path, MayLag = mayLag };
     }
 
     private Task<V1.FolderAnswer> CallAsync(string name, V1.FolderCall call, ServerCallContext context)

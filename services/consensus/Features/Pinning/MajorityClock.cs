@@ -44,8 +44,8 @@ public sealed class MajorityClock(
         if (!quorum.IsReachedBy(asked))
             return null;
 
-        await consensus.CaughtUpAsync(cancellationToken);
         await consensus.SynchronizeAsync(cancellationToken);
+        await consensus.CaughtUpAsync(cancellationToken);
         var votes = await Task.WhenAll(asked.Select(peer => ReadClockAsync(peer, pinging.Contains(peer), cancellationToken)));
 
         // In falling order, every time is one that all the clocks before it have reached.

@@ -68,7 +68,7 @@ internal sealed class PinApiService(
             PreviousPageToken = Base64Url.EncodeToString(page.PreviousPageToken.Span),
             SearchedCount = page.SearchedCount,
             TotalCount = page.TotalCount,
-        };
+        }.WithLag(page.MayLag);
         var showsOthers = request.Owner.Length > 0 && context.GetScope().Owner is null;
         foreach (var pin in response.Pins)
             (pin.Owner, pin.Editable) = (request.Owner, pin.Editable && !showsOthers);

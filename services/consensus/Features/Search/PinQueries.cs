@@ -18,10 +18,17 @@ internal sealed class PinQueries(
             request.Owner = owner;
         }
 
-        await consensus.SynchronizeAsync(cancellationToken);
+        // The search for one CID promises every acknowledged change, as "pin ls CID" does.
+        var mayLag = false;
+        if (request.Cid.IsEmpty)
+            mayLag = await consensus.SynchronizeForReadAsync(cancellationToken) == Freshness.MayLag;
+        else
+            await consensus.SynchronizeAsync(cancellationToken);
         using var snapshot = consensus.State.CreateSnapshot();
         var search = new PinSearch(snapshot, consensus.State.Sites.Current, request, timed.Census, timeProvider);
-        return await search.RunAsync(cancellationToken);
+        var response = await search.RunAsync(cancellationToken);
+        response.MayLag = mayLag;
+        return response;
     }
 
     public async Task<V1.CountPinsResponse> CountAsync(PinScope scope, V1.CountPinsRequest request, CancellationToken cancellationToken)

@@ -27,9 +27,9 @@ internal sealed class DenialApiService(DenialAdministration denials, IConsensus 
 
     public override async Task<ListDenialsResponse> ListDenials(ListDenialsRequest request, ServerCallContext context)
     {
-        await consensus.SynchronizeAsync(context.CancellationToken);
+        var mayLag = await consensus.SynchronizeForReadAsync(context.CancellationToken) == Freshness.MayLag;
         var all = consensus.State.Sites.Current.Denials.Values.OrderBy(static each => each.Created).ThenBy(static each => each.Cid);
-        return new() { Denials = { all.Select(ToMessage) } };
+        return new ListDenialsResponse { Denials = { all.Select(ToMessage) } }.WithLag(mayLag);
     }
 
     public override async Task<Denial> DeleteDenial(DeleteDenialRequest request, ServerCallContext context) =>

@@ -20,14 +20,17 @@ internal sealed class SiteApiService(
 
     public override async Task<ListSitesResponse> ListSites(ListSitesRequest request, ServerCallContext context)
     {
-        await consensus.SynchronizeAsync(context.CancellationToken);
+        var mayLag = await consensus.SynchronizeForReadAsync(context.CancellationToken) == Freshness.MayLag;
         var (catalog, scope) = (sites.Catalog, context.GetScope());
         var visible = catalog.Sites.Where(site => SiteStore.IsVisible(scope, site)).OrderBy(site => site.Name, StringComparer.Ordinal);
-        return new() { Sites = { visible.Select(site => mapper.ToMessage(catalog, site)) } };
+        return new ListSitesResponse { Sites = { visible.Select(site => mapper.ToMessage(catalog, site)) } }.WithLag(mayLag);
     }
 
-    public override async Task<Site> GetSite(GetSiteRequest request, ServerCallContext context) =>
-        Describe(await sites.GetAsync(context.GetScope(), request.Name, context.CancellationToken));
+    public override async Task<Site> GetSite(GetSiteRequest request, ServerCallContext context)
+    {
+        var (site, mayLag) = await sites.ReadAsync(context.GetScope(), request.Name, context.CancellationToken);
+        return Describe(site).WithLag(mayLag);
+    }
 
     public override async Task<Site> UpdateSite(UpdateSiteRequest request, ServerCallContext context)
     {
@@ -78,19 +81,19 @@ internal sealed class SiteApiService(
 
     public override async Task<ListSiteVersionsResponse> ListSiteVersions(ListSiteVersionsRequest request, ServerCallContext context)
     {
-        var site = await sites.GetAsync(context.GetScope(), request.Name, context.CancellationToken);
+        var (site, mayLag) = await sites.ReadAsync(context.GetScope(), request.Name, context.CancellationToken);
         var catalog = sites.Catalog;
         var versions = catalog.GetVersions(site.Id);
         var list = new ListSiteVersionsResponse { Versions = { versions.Select(version => mapper.ToMessage(catalog, version)) } };
         var rolledBack = RollbackRule.ListRolledBack(versions);
         foreach (var version in list.Versions)
             version.RolledBack = version is { State: SiteVersionState.Live, Served: false } && rolledBack.Contains(version.Number);
-        return list;
+        return list.WithLag(mayLag);
     }
 
     public override async Task<SiteVersion> GetSiteVersion(GetSiteVersionRequest request, ServerCallContext context)
     {
-        var site = await sites.GetAsync(context.GetScope(), request.Name, context.CancellationToken);
+        var (site, mayLag) = await sites.ReadAsync(context.GetScope(), request.Name, context.CancellationToken);
 
         // Behind a load balancer, the version may have been published through another peer a moment ago.
         if (VersionRule.Find(sites.Catalog.GetVersions(site.Id), request.Version) is null)
@@ -98,7 +101,7 @@ internal sealed class SiteApiService(
         if (request.Wait)
             await WaitAsync(site, request.Version, context.CancellationToken);
         var version = publisher.GetVersion(site, request.Version);
-        var message = Describe(version);
+        var message = Describe(version).WithLag(mayLag);
         if (message.State == SiteVersionState.Waiting && await copies.CountAsync([version], context.CancellationToken) is [var progress])
         {
             var obstacle = checker.FindObstacle(version) ?? progress.Error;

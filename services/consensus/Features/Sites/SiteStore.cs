@@ -7,7 +7,8 @@ using Cluster.Pinset.SystemRecords;
 namespace Cluster.Consensus.Sites;
 
 /// <summary>Finds the sites that a caller may see, and lets one change at a time read and write their records. Thread-safe.</summary>
-internal sealed class SiteStore(IConsensus consensus, PinOperations pins, PinPlanner planner, TimeProvider timeProvider) : IDisposable
+internal sealed class SiteStore(
+    IConsensus consensus, LocalPinReads reads, PinOperations pins, PinPlanner planner, TimeProvider timeProvider) : IDisposable
 {
     /// <summary>A peer that is cut off goes on with the records that it has.</summary>
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(2);
@@ -42,6 +43,16 @@ internal sealed class SiteStore(IConsensus consensus, PinOperations pins, PinPla
             await CatchUpAsync(cancellationToken);
         return Get(scope, name);
     }
+
+    /// <summary>Returns a site as <see cref="GetAsync"/> does, also without a Raft leader, and whether it may lag for that reason.</summary>
+    public Task<(Site Site, bool MayLag)> ReadAsync(PinScope scope, string name, CancellationToken cancellationToken) => reads.ReadAsync(
+        async freshness =>
+        {
+            if (freshness == Freshness.Unknown && Find(scope, name) is null)
+                await CatchUpAsync(cancellationToken);
+            return (Get(scope, name), freshness == Freshness.MayLag);
+        },
+        cancellationToken);
 
     /// <summary>Runs a client's change, after the peer has fetched the changes that the other peers have acknowledged.</summary>
     public async Task<T> ChangeAsync<T>(Func<Task<T>> change, CancellationToken cancellationToken)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cluster.Consensus.Replication;
 using Cluster.Consensus.Search;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
@@ -11,7 +12,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Undo;
 
 /// <summary>The handlers of <see cref="RemovedPinService"/>.</summary>
-internal sealed class RemovedPinApiService(UndoRequests undo, ApiSteps steps, TimeProvider timeProvider)
+internal sealed class RemovedPinApiService(UndoRequests undo, LocalPinReads reads, ApiSteps steps, TimeProvider timeProvider)
     : RemovedPinService.RemovedPinServiceBase
 {
     // Restores that run at the same time share a commit.
@@ -32,19 +33,23 @@ internal sealed class RemovedPinApiService(UndoRequests undo, ApiSteps steps, Ti
         selection.NewestFirst = request.NewestFirst;
         var (query, scope) = (request.Query.Trim(), context.GetScope().ForOwner(request.Owner));
         var matchesName = NameFilter.Create(query);
-        var pins = (await undo.ListAsync(scope, selection, context.CancellationToken)).Select(item => ToMessage(item, scope))
+        var mayLag = await reads.SynchronizeAsync(context.CancellationToken) == Freshness.MayLag;
+        var pins = undo.List(scope, selection, context.CancellationToken).Select(item => ToMessage(item, scope))
             .Where(removed => matchesName(removed.Pin.Name) || removed.Pin.Cid.StartsWith(query, StringComparison.Ordinal));
         var response = new ListRemovedPinsResponse { EndTime = request.EndTime ?? timeProvider.GetUtcNow().ToTimestamp() };
         var filler = new PageFiller<RemovedPin>(response.RemovedPins, request.PageSize, FormatToken);
         if (!pins.All(filler.TryAdd))
             response.NextPageToken = filler.NextToken;
-        return response;
+        return response.WithLag(mayLag);
     }
 
     public override async Task<RemovedPin> GetRemovedPin(GetRemovedPinRequest request, ServerCallContext context)
     {
         var scope = context.GetScope().ForOwner(request.Owner);
-        return ToMessage((await undo.ListAsync(scope, Select(request.Cid), context.CancellationToken)).Single(), scope);
+        return await reads.ReadAsync(freshness => Task.FromResult(Read(freshness == Freshness.MayLag)), context.CancellationToken);
+
+        RemovedPin Read(bool mayLag) =>
+            ToMessage(undo.List(scope, Select(request.Cid), context.CancellationToken).Single(), scope).WithLag(mayLag);
     }
 
     public override async Task<RemovedPin> RestorePin(RestorePinRequest request, ServerCallContext context) =>

@@ -18,10 +18,9 @@ public sealed class UndoRequests(
     private readonly ILogger _logger = loggers.CreateLogger("cluster");
 
     /// <summary>Lists what <see cref="RestoreAsync"/> would restore or skip for the same selection.</summary>
-    public async Task<IEnumerable<V1.RemovedPins.Types.Item>> ListAsync(
-        PinScope scope, V1.RemovedSelection request, CancellationToken cancellationToken)
+    /// <remarks>The caller synchronizes the pinset.</remarks>
+    public IEnumerable<V1.RemovedPins.Types.Item> List(PinScope scope, V1.RemovedSelection request, CancellationToken cancellationToken)
     {
-        await consensus.SynchronizeAsync(cancellationToken);
         if (request.HasCid)
             return [ToMessage(scope, restorer.Plans.Get(scope, request.Cid.ToCid()))];
         var maxAge = request.HasSinceNanos ? GetMaxAge(request) : TimeSpan.MaxValue;

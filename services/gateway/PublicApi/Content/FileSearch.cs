@@ -61,7 +61,7 @@ internal sealed class FileSearch(ServiceClients peer, SearchFilesRequest request
 
         var end = new SearchFilesResponse { NextPageToken = page.NextPageToken, SearchedCount = page.SearchedCount };
         end.TotalCount = page.TotalCount;
-        await output.WriteAsync(end, cancellationToken);
+        await output.WriteAsync(end.WithLag(page.MayLag), cancellationToken);
     }
 
     /// <summary>A direct pin holds only its root, and a shard only some blocks.</summary>

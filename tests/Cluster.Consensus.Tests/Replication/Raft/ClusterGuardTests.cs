@@ -46,9 +46,9 @@ public sealed class ClusterGuardTests
             await cluster[1].PinAsync(i);
         await cluster.RestartAsync(cluster[0], static options => options with { WaitForLeader = TimeSpan.FromMilliseconds(1) });
 
-        var error = await Assert.ThrowsAsync<ClusterException>(() => cluster[0].Consensus.ReadyAsync(CancellationToken.None));
+        var warning = await cluster[0].StartsWithoutLeaderAsync();
         Assert.False(cluster[0].Consensus.IsRemoved);
-        Assert.Contains($"{cluster[1].Id}: is in another cluster", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"{cluster[1].Id}: is in another cluster", warning, StringComparison.Ordinal);
     }
 
     private static RaftPeerView CreateView(ulong id, int leader, int[] members) =>

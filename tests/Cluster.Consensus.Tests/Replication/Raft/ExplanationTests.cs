@@ -11,16 +11,26 @@ public sealed class ExplanationTests
     private const string NotRaft = "does not run in Raft mode. Peers in Raft mode, peers in CRDT mode and Raft peers of v1.1.6 cannot be in one cluster";
 
     [Fact]
-    public async Task A_peer_without_a_leader_says_what_each_member_answered()
+    public async Task A_restarted_survivor_says_what_each_member_answered_and_catches_up_later()
     {
         await using var cluster = await RaftTestCluster.StartAsync(3);
         await cluster[0].PinAsync(0);
+        await cluster.HavePinsAsync(1);
+        await cluster[0].StopAsync();
+        await cluster[1].PinAsync(1);
         await Task.WhenAll(cluster.Select(static peer => peer.StopAsync()));
         await cluster.RestartAsync(cluster[0], Impatient);
-        var error = await Assert.ThrowsAsync<ClusterException>(() => cluster[0].Consensus.ReadyAsync(CancellationToken.None));
-        Assert.Contains("no leader among 3 members. Asked:", error.Message, StringComparison.Ordinal);
-        Assert.Contains($"{cluster[1].Id}: cannot be reached", error.Message, StringComparison.Ordinal);
-        Assert.Contains($"{cluster[2].Id}: cannot be reached", error.Message, StringComparison.Ordinal);
+        var caughtUp = cluster[0].Consensus.CaughtUpAsync(CancellationToken.None);
+        var warning = await cluster[0].StartsWithoutLeaderAsync();
+        Assert.Contains("no leader among 3 members. Asked:", warning, StringComparison.Ordinal);
+        Assert.Contains($"{cluster[1].Id}: cannot be reached", warning, StringComparison.Ordinal);
+        Assert.Contains($"{cluster[2].Id}: cannot be reached", warning, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<ClusterException>(() => cluster[0].UnpinAsync(0).AsTask());
+        Assert.False(caughtUp.IsCompleted);
+
+        await cluster.StartAsync(cluster[1]);
+        await caughtUp.WaitAsync(TimeSpan.FromMinutes(2));
+        Assert.True(cluster[0].Has(0) && cluster[0].Has(1));
     }
 
     [Fact]
@@ -97,9 +107,9 @@ public sealed class ExplanationTests
         await cluster[1].Consensus.ReadyAsync(CancellationToken.None);
         await cluster.RestartAsync(cluster[0], static options => options with { WaitForLeader = TimeSpan.FromMilliseconds(1) });
 
-        var error = await Assert.ThrowsAsync<ClusterException>(() => cluster[0].Consensus.ReadyAsync(CancellationToken.None));
+        var warning = await cluster[0].StartsWithoutLeaderAsync();
         Assert.False(cluster[0].Consensus.IsRemoved);
-        Assert.Contains($"{cluster[1].Id}: does not have this peer among its members: {cluster[1].Id}", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"{cluster[1].Id}: does not have this peer among its members: {cluster[1].Id}", warning, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Cluster.Consensus.RaftReplication;
+using Cluster.Consensus.Replication;
 
 namespace Cluster.Consensus.Tests.RaftReplication;
 
@@ -28,6 +29,7 @@ public sealed class ForkTests : IDisposable
         Assert.Equal([0, 1, 2, 3], Enumerable.Range(0, 100).Where(forked.Has));
         Assert.Null(forked.Consensus.Leader);
         Assert.False(other.Consensus.IsMember(forked.Id));
+        Assert.Equal(Freshness.MayLag, await forked.Consensus.SynchronizeForReadAsync(_timeout.Token));
 
         await forked.Consensus.CleanAsync(_timeout.Token);
         await cluster.RestartAsync(forked, static options => options with { Joins = true });

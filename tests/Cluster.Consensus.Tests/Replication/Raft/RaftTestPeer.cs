@@ -75,6 +75,14 @@ internal sealed class RaftTestPeer : IAsyncDisposable
 
     public ValueTask<ulong> UnpinAsync(int number) => Consensus.CommitAsync([StateOperation.Remove(TestPeer.Cid(number))], CancellationToken.None);
 
+    /// <summary>Waits until this peer is ready without a leader, and returns its warning.</summary>
+    public async Task<string> StartsWithoutLeaderAsync()
+    {
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        await Consensus.ReadyAsync(limit.Token);
+        return await Log.LineWithAsync("serves reads from its own pinset", limit.Token);
+    }
+
     public bool Has(int number) => Consensus.State.Contains(TestPeer.Cid(number));
 
     /// <summary>Waits until this peer has a number of pins.</summary>

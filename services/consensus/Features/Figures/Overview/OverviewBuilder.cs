@@ -71,6 +71,8 @@ internal sealed class OverviewBuilder(
             overview.Problems.Add(ProblemFinder.DescribeUnjoined(figures.UnjoinedAddresses));
         if (ProblemFinder.FindLostMajority(figures.LeaderlessMembers, figures.RespondingMembers) is { } lostMajority)
             overview.Problems.Add(lostMajority);
+        overview.Problems.Add(figures.SeparatedMembers.Select(
+            id => ProblemFinder.DescribeSeparated(overview.Peers.FirstOrDefault(peer => peer.Id == id) ?? new() { Id = id })));
         if (figures.ExpiryObstacle.Length > 0)
             overview.Problems.Add(ProblemFinder.DescribeWaitingExpiry(figures.ExpiryObstacle));
         overview.Problems.Add(ProblemFinder.FindWaitingDeletions(figures.Peers, peers));

@@ -34,7 +34,7 @@ internal static class ProblemFinder
     /// <summary>Returns the severity of a kind of problem, unless it concerns a peer that is allowed to be away.</summary>
     public static Verdict GetSeverity(ProblemType type) =>
         type is ProblemType.PinsUnavailable or ProblemType.PeerAway or ProblemType.IpfsDown or ProblemType.NoMajority
-            or ProblemType.SiteUnserved
+            or ProblemType.SiteUnserved or ProblemType.MemberSeparated
             ? Verdict.Critical
             : Verdict.Warning;
 
@@ -52,6 +52,13 @@ internal static class ProblemFinder
         null,
         responding,
         $"Changes are refused, because Raft needs {(members / 2) + 1} of the {members} members and this peer reaches {responding}.");
+
+    /// <summary>Returns the problem of a Raft member that is in another cluster or on the other side of a fork.</summary>
+    public static Problem DescribeSeparated(Peer peer)
+    {
+        const string Advice = "The error in the log of either peer says how to join them again.";
+        return Create(ProblemType.MemberSeparated, peer, 0, $"{GetName(peer)} has another Raft log than this peer. {Advice}");
+    }
 
     /// <summary>Returns the problem of expired pins that wait for a majority.</summary>
     public static Problem DescribeWaitingExpiry(string obstacle) => Create(ProblemType.ExpiryWaits, null, 0, $"{obstacle}");

@@ -45,7 +45,7 @@ internal sealed class RaftClusterGuard(
     }
 
     /// <summary>Returns whether a member runs in another cluster, or with a forked log.</summary>
-    internal bool IsForeign(PeerId member) => _foreignMembers.ContainsKey(member) && host.IsConnected(member);
+    internal bool IsForeign(PeerId member) => (state.HasForked || _foreignMembers.ContainsKey(member)) && host.IsConnected(member);
 
     /// <summary>Returns whether a peer that passed the check with an identity would fail it by now.</summary>
     internal bool ConflictsWith(RaftIdentity identity) => state.HasForked || getView().Identity.ConflictsWith(identity);

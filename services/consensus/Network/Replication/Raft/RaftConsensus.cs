@@ -19,6 +19,11 @@ public sealed class RaftConsensus : IConsensus
     /// <summary>Maximum size of a pin in bytes, as in CRDT mode.</summary>
     private const int MaxPinBytes = 2 << 20;
 
+    /// <summary>A leader that is slow is waited for, so a read has no timeout of its own. It looks this often whether the leader is lost.</summary>
+    private static readonly TimeSpan LeaderCheckInterval = TimeSpan.FromMilliseconds(250);
+
+    private static readonly TimeSpan CatchUpRetryDelay = TimeSpan.FromSeconds(1);
+
     private readonly PeerId _self;
     private readonly RaftOptions _options;
     private readonly TimeProvider _time;
@@ -35,7 +40,8 @@ public sealed class RaftConsensus : IConsensus
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stopping = new();
     private Task _guarding = Task.CompletedTask;
-    private Task? _ready;
+    private Task<bool>? _ready;
+    private Task? _caughtUp;
     private Task? _shutdown;
 
     /// <summary>Creates the consensus for a state that nothing else writes to.</summary>
@@ -101,12 +107,37 @@ public sealed class RaftConsensus : IConsensus
     }
 
     /// <inheritdoc/>
-    public Task ReadyAsync(CancellationToken cancellationToken)
+    public Task ReadyAsync(CancellationToken cancellationToken) => GetReady().WaitAsync(cancellationToken);
+
+    /// <inheritdoc/>
+    public Task CaughtUpAsync(CancellationToken cancellationToken)
     {
-        // One wait for all callers: they must not come to different results.
         lock (_lock)
-            _ready ??= WaitUntilReadyAsync(_stopping.Token);
-        return _ready.WaitAsync(cancellationToken);
+            _caughtUp ??= CatchUpAsync(_stopping.Token);
+        return _caughtUp.WaitAsync(cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<Freshness> SynchronizeForReadAsync(CancellationToken cancellationToken)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task synchronizing = SynchronizeAsync(ended.Token).AsTask();
+        while (!synchronizing.IsCompletedSuccessfully)
+        {
+            if (_node.HasLostLeader && !State.IsEmpty)
+            {
+                await ended.CancelAsync();
+                await synchronizing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                return Freshness.MayLag;
+            }
+
+            if (synchronizing.IsCompleted)
+                break;
+            await synchronizing.WaitAsync(LeaderCheckInterval, _time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await synchronizing;
+        return Freshness.Current;
     }
 
     /// <inheritdoc/>
@@ -252,7 +283,24 @@ public sealed class RaftConsensus : IConsensus
         }
     }
 
-    private async Task WaitUntilReadyAsync(CancellationToken cancellationToken)
+    private Task<bool> GetReady()
+    {
+        // One wait for all callers: they must not come to different results.
+        lock (_lock)
+            return _ready ??= WaitUntilReadyAsync(_stopping.Token);
+    }
+
+    private async Task CatchUpAsync(CancellationToken cancellationToken)
+    {
+        if (await GetReady())
+            return;
+        while (!await TrySynchronizeAsync(cancellationToken))
+            await Task.Delay(CatchUpRetryDelay, _time, cancellationToken);
+        RaftLogMessages.CaughtUp(_logger);
+    }
+
+    /// <returns>Whether the peer has caught up with a leader. Otherwise it is a member that has a pinset to serve.</returns>
+    private async Task<bool> WaitUntilReadyAsync(CancellationToken cancellationToken)
     {
         await _started.Task.WaitAsync(cancellationToken);
         int fetches;
@@ -266,7 +314,7 @@ public sealed class RaftConsensus : IConsensus
                 await _node.WaitForMembershipAsync(limit.Token);
                 while (!await TrySynchronizeAsync(limit.Token))
                     await Task.Delay(_options.CommitRetryDelay, limit.Token);
-                return;
+                return true;
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
@@ -275,7 +323,13 @@ public sealed class RaftConsensus : IConsensus
         }
         while (!IsRemoved && (_node.IsFetchingState || _node.StateFetches != fetches));
 
-        var answers = await _membership.ExplainAsync(cancellationToken);
+        var (answers, isMember) = await _membership.ExplainAsync(cancellationToken);
+        if (isMember && !IsRemoved && !State.IsEmpty)
+        {
+            RaftLogMessages.ServingWithoutLeader(_logger, answers);
+            return false;
+        }
+
         throw IsRemoved
             ? new ClusterException(ClusterErrorKind.Unavailable, answers)
             : new ClusterException(

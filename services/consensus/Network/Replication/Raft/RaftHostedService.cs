@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Consensus.RaftReplication;
 
 /// <summary>
-/// Takes part in Raft as soon as the host listens. Ends the peer when it finds no leader in time, and the process when committed entries can no longer be applied:
-/// after a restart the log repeats them.
+/// Takes part in Raft as soon as the host listens. Ends a peer that finds no leader in time and has nothing to serve, and the process when committed entries
+/// can no longer be applied: after a restart the log repeats them.
 /// </summary>
 internal sealed class RaftHostedService : BackgroundService
 {

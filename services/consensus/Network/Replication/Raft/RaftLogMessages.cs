@@ -111,6 +111,15 @@ internal static partial class RaftLogMessages
     [LoggerMessage(1175, LogLevel.Error, "{Explanation}")]
     internal static partial void Forked(ILogger logger, string explanation);
 
+    [LoggerMessage(1176, LogLevel.Warning, """
+        this peer serves reads from its own pinset, but changes, unpins and collects nothing until it has caught up with a Raft leader
+        {Reason}
+        """)]
+    internal static partial void ServingWithoutLeader(ILogger logger, string reason);
+
+    [LoggerMessage(1177, LogLevel.Information, "this peer has caught up with the Raft leader")]
+    internal static partial void CaughtUp(ILogger logger);
+
     [LoggerMessage(1172, LogLevel.Debug, "could not confirm that {Peer} is in this cluster: {Reason}")]
     internal static partial void NotConfirmed(ILogger logger, PeerId peer, string reason);
 

@@ -73,11 +73,17 @@ internal sealed class RaftMembership(Libp2pHost host, RaftNode node, RaftCallPro
     /// <summary>Records that this peer's removal is committed.</summary>
     internal Task MarkRemovedAsync() => _removed.CancelAsync();
 
-    /// <summary>Why there is no leader, in words.</summary>
-    internal async Task<string> ExplainAsync(CancellationToken cancellationToken)
+    /// <summary>Says why there is no leader, and whether this peer is a member as far as anybody in its cluster can tell.</summary>
+    internal async Task<(string Reason, bool IsMember)> ExplainAsync(CancellationToken cancellationToken)
     {
         var members = node.Members;
         var answers = await AskAllAsync(members.Count > 0 ? members : host.ConnectedPeers, cancellationToken);
+        var isMember = members.Contains(host.Id) && !answers.Any(answer => GoesOnWithout(host.Id, node.Applied, answer));
+        return (Explain(members, answers), isMember);
+    }
+
+    private string Explain(IReadOnlyList<PeerId> members, RaftPeerAnswer[] answers)
+    {
         if (answers.Length == 0)
             return members.Count > 0 ? "leader unknown or not existing yet" : "no cluster has added this peer, and no peer of --bootstrap can be reached";
         return (members.Count > 0 ? $"no leader among {members.Count} members" : "no cluster has added this peer") + ". Asked:\n"
@@ -161,10 +167,14 @@ internal sealed class RaftMembership(Libp2pHost host, RaftNode node, RaftCallPro
     /// </summary>
     internal static bool HaveRemoved(PeerId self, long applied, IReadOnlyCollection<PeerId> members, IReadOnlyCollection<RaftPeerAnswer> answers)
     {
-        var without = answers.Count(answer =>
-            answer is { IsForeign: false, IsForked: false } && answer.View is { Leader: not null, Members.Count: > 0 } view && !view.Members.Contains(self) && Continues(answer.Applied, applied));
+        var without = answers.Count(answer => GoesOnWithout(self, applied, answer));
         return 2 * without > members.Count(peer => peer != self);
     }
+
+    private static bool GoesOnWithout(PeerId self, long applied, RaftPeerAnswer answer) =>
+        answer is { IsForeign: false, IsForked: false, View: { Leader: not null, Members.Count: > 0 } view }
+        && !view.Members.Contains(self)
+        && Continues(answer.Applied, applied);
 
     /// <summary>Whether a log can be the continuation of this peer's. That of an imported pinset begins at an index of its own.</summary>
     private static bool Continues(long other, long applied) =>

@@ -36,6 +36,7 @@ internal sealed partial class RaftNode : IAsyncDisposable
     private CancellationTokenSource _leaderChange = new();
     private TaskCompletionSource _memberChange = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile IReadOnlyList<PeerId> _memberIds = [];
+    private long _leaderChangedAt;
     private Task _nudging = Task.CompletedTask;
     private volatile Task _fetching = Task.CompletedTask;
 
@@ -51,6 +52,7 @@ internal sealed partial class RaftNode : IAsyncDisposable
         _host = host;
         _store = store;
         _logger = logger;
+        _leaderChangedAt = host.Options.Time.GetTimestamp();
         Progress = new RaftProgress(host.Options.Time);
         var shortest = (int)Math.Clamp(options.HeartbeatTimeout.TotalMilliseconds, 5, int.MaxValue / 4);
         _state = new RaftStateMachine(store, failed);
@@ -97,6 +99,10 @@ internal sealed partial class RaftNode : IAsyncDisposable
 
     /// <summary>The leader, as far as this peer knows.</summary>
     internal PeerId? Leader => !HasForked && _cluster.Leader is { } leader ? ((RaftEndPoint)leader.EndPoint).Peer : null;
+
+    /// <summary>Whether this peer has been without a leader for longer than two elections take, or has forked.</summary>
+    internal bool HasLostLeader => HasForked || (Leader is null
+        && _host.Options.Time.GetElapsedTime(Volatile.Read(ref _leaderChangedAt)) > (2 * _options.HeartbeatTimeout) + _options.ElectionTimeout);
 
     /// <summary>Whether this peer leads and may commit.</summary>
     internal bool Leads => !_cluster.LeadershipToken.IsCancellationRequested;
@@ -317,6 +323,7 @@ internal sealed partial class RaftNode : IAsyncDisposable
 
     private void OnLeaderChanged(PeerId? leader)
     {
+        Volatile.Write(ref _leaderChangedAt, _host.Options.Time.GetTimestamp());
         CancellationTokenSource before;
         lock (_lock)
         {
