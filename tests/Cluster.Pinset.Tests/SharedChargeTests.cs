@@ -100,6 +100,10 @@ public sealed class SharedChargeTests : IDisposable
     public void Any_lineage_is_read_or_ignored() => FuzzRunner.Run(
         LineageTarget.Fuzz, [Encoding.UTF8.GetBytes($"3 {StoreFixture.Cid(1)}:17 {StoreFixture.Cid(2)}:0")], 5_000, seed: 1);
 
+    [Fact]
+    public void Any_text_of_next_versions_reads_back() => FuzzRunner.Run(
+        NextVersionsTarget.Fuzz, [Encoding.UTF8.GetBytes($"{StoreFixture.Cid(1)} {StoreFixture.Cid(2)}")], 5_000, seed: 1);
+
     private static PinningRequest Create(int number, long size, Lineage? lineage) =>
         new() { Id = PinningRequestId.Create(number), Cid = StoreFixture.Cid(number), Owner = Owner, Size = size, Lineage = lineage };
 

@@ -26,6 +26,10 @@ internal static class VersionGraph
     {
         if (before is not { NeededVersions.Count: > 0 } && record is null or { PinUpdate: null, Ancestry: null })
             return [];
+
+        // The user's charge for the earlier versions has ended with the removal, so a new request must not make them stay for good.
+        if (before is { InPinset: false } && record is { IsMetered: true, PinUpdate: null, Ancestry: null })
+            return [];
         List<Cid> needed = [.. (before?.NeededVersions ?? []).Where(IsStillNeeded).Take(MaxNeededVersions)];
         if (record?.PinUpdate is { } source)
             needed.Add(source);

@@ -218,6 +218,9 @@ public sealed record PinsetEntry
     /// <summary>Whether the pin is a part of a sharded file that was written again without an upload.</summary>
     public bool IsRenewed { get; init; }
 
+    /// <summary>Whether only users want the content, so that it counts against their quotas.</summary>
+    public bool IsMetered { get; init; }
+
     /// <inheritdoc cref="QueueFacts.Owner"/>
     public ulong Owner { get; init; }
 

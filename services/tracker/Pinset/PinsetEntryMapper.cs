@@ -32,6 +32,7 @@ internal static class PinsetEntryMapper
             IsChoosable = isVolunteer && pin.IsChoosable(localPeer),
             IsMoving = pin.LeavingPeers.Count > 0,
             IsRenewed = pin.Type is PinType.Shard or PinType.ClusterDag && options.Metadata.ContainsKey(Model.ShardParts.RenewedKey),
+            IsMetered = Model.PinningService.RequestedContent.IsMetered(options.Metadata),
             MaxDepth = pin.MaxDepth,
             PinUpdate = !options.PinUpdate.IsEmpty && Cid.TryFromBytes(options.PinUpdate.Span, out var source, out _) ? source : null,
             Ancestry = pin.Ancestry.IsEmpty ? null : Model.PinAncestry.Read(pin.Ancestry.Span),

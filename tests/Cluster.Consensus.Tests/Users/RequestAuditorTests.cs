@@ -207,6 +207,51 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_replaced_version_counts_while_another_party_waits_for_the_new_one(bool arrives)
+    {
+        await Alice.UnpinAsync(_peer, 1);
+        await Alice.UploadAsync(_peer, 2, 900);
+        await ReplaceAsync(2, 1);
+        await Bob.PinAsync(_peer, 1);
+        await Alice.UnpinAsync(_peer, 1);
+        await Expirer.StepAsync(default);
+        Assert.Equal((0, 900), Usage);
+
+        if (arrives)
+            _copies[TestPeer.Cid(1)] = Waiting with { State = CopyState.Good, Size = 50 };
+        else
+            await Bob.UnpinAsync(_peer, 1);
+        await Expirer.StepAsync(default);
+        Assert.Equal(default, Usage);
+    }
+
+    [Fact]
+    public async Task The_source_of_an_update_counts_beyond_its_expiry_also_if_the_target_was_pinned_before()
+    {
+        var end = GoTime.Now(_peer.Clock).Add(GoDuration.FromSeconds(600));
+        await Alice.UploadAsync(_peer, 2, 900, new PinOptions { ExpireAt = end });
+        await Alice.PinAsync(_peer, 1, new PinOptions { PinUpdate = TestPeer.Cid(2), ExpireAt = end.Add(GoDuration.FromSeconds(9000)) });
+        _peer.Clock.Advance(TimeSpan.FromHours(1));
+        await Expirer.StepAsync(default);
+
+        Assert.Equal((1, 900), Usage);
+    }
+
+    [Fact]
+    public async Task Unfinished_versions_that_have_replaced_each_other_end_with_the_last_request()
+    {
+        await ReplaceAsync(1, 2);
+        await ReplaceAsync(2, 1);
+        await Alice.UnpinAsync(_peer, 1);
+        for (var step = 0; step < 3; step++)
+            await Expirer.StepAsync(default);
+
+        Assert.Equal(0, _peer.State.Owners.GetUsage("alice").Hidden);
+    }
+
     [Fact]
     public async Task Only_its_owner_finds_and_reads_a_kept_version()
     {

@@ -21,6 +21,7 @@ public sealed record PinningRequest
     private const string FailureKey = "failure";
     private const string FailedContentKey = "failed-cid";
     private const string ParentKey = "parent";
+    private const string NextKey = "next";
     private const string LineageKey = "lineage";
     private const string UploadKey = "upload";
     private const string FirstTimeKey = "since";
@@ -70,6 +71,12 @@ public sealed record PinningRequest
     /// Undefined for a request that its sender can see.
     /// </summary>
     public Cid Parent { get; init; }
+
+    /// <summary>
+    /// Of a user's replaced version, the contents that were to follow it. Peers keep it for as long as one of them is pinned and has no
+    /// copy, whoever wants that, so the request and its charge last as long.
+    /// </summary>
+    public NextVersions Next { get; init; }
 
     /// <summary>The key of the unfinished upload whose base this request keeps; undefined for any other request.</summary>
     public Cid Upload { get; init; }
@@ -130,6 +137,7 @@ public sealed record PinningRequest
                 IsHandedOver = metadata.ContainsKey(HandedOverKey),
                 Failure = metadata.GetValueOrDefault(FailureKey, string.Empty),
                 Lineage = Lineage.Parse(metadata.GetValueOrDefault(LineageKey)),
+                Next = NextVersions.Parse(metadata.GetValueOrDefault(NextKey)),
                 Upload = metadata.TryGetValue(UploadKey, out var key) && Cid.TryParse(key, out var upload, out _) ? upload : default,
             };
         }
@@ -203,6 +211,8 @@ public sealed record PinningRequest
             yield return new(ExpiryKey, ExpireAt.UnixSeconds.ToString(CultureInfo.InvariantCulture));
         if (Upload.IsDefined)
             yield return new(UploadKey, Upload.ToString());
+        if (Next != default)
+            yield return new(NextKey, Next.ToString());
         if (IsHandedOver)
             yield return new(HandedOverKey, "1");
         if (Failure.Length == 0)

@@ -57,7 +57,7 @@ public sealed class OwnedPinPlanner
         var request = CreateRequest(owner, continues ? old!.Id : _requests.CreateId(), pin, uploadedBytes ?? 0);
 
         // The user may unpin the source of an update at once. Its blocks are needed until the new version is whole, and count as long.
-        var keepsSource = source is not null && source.Cid != pin.Cid && !continues;
+        var keepsSource = source is not null && source.Cid != pin.Cid && !(continues && IsKeptFor(request, source.Cid));
         var keeping = keepsSource ? _requests.PlanKeeping(source!, request) : [];
         return Plan(user, request, pin, existing, old, source, keeping, delta);
     }
@@ -133,6 +133,12 @@ public sealed class OwnedPinPlanner
         var (pin, maxBytes, _) = PlanUpload(owner, requested);
         var error = _quotas.FindError(GetUser(owner), _state.Owners.GetUsage(owner), new OwnerUsage(1, bytes), isNewContent: true);
         return error is not null && bytes > maxBytes ? throw error : (pin, error is not null);
+    }
+
+    private bool IsKeptFor(PinningRequest successor, Cid version)
+    {
+        using var snapshot = _state.CreateSnapshot();
+        return snapshot.Requests.ListEarlier(successor).Any(kept => kept.HeldCid == version);
     }
 
     /// <summary>A name selects the newest request, and a request is dated by its ID, so a restored version needs a new ID.</summary>

@@ -4,6 +4,8 @@ using Cluster.Hosting.Workers;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset;
+using Cluster.Pinset.Claims;
+using Cluster.Pinset.SystemRecords;
 using Ipld;
 
 namespace Cluster.Consensus.Pinning;
@@ -83,7 +85,8 @@ public sealed class RequestExpirer(
         foreach (var page in before.Requests.ListReplaced().Chunk(PageSize))
         {
             var successors = page.Select(before.Requests.FindSuccessor).OfType<PinningRequest>();
-            var copies = await census.CountAsync(successors.Select(static request => request.Cid), cancellationToken);
+            var next = page.SelectMany(static request => request.Next.List()).Where(cid => before.Find(cid) is { Type: PinType.Data });
+            var copies = await census.CountAsync(successors.Select(static request => request.Cid).Union(next), cancellationToken);
             if (!page.Any(request => HasEnded(before, request, copies, absenceCounts: true)))
                 continue;
             if (await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
@@ -101,15 +104,44 @@ public sealed class RequestExpirer(
 
     private static bool HasEnded(StateSnapshot snapshot, PinningRequest replaced, Dictionary<Cid, PinCensus> copies, bool absenceCounts)
     {
+        // The peers keep an old version for an unfinished one also if another party wants that, so its owner goes on paying for it.
+        if (replaced.Next.List().Any(cid => !HasCopy(copies, cid) && IsWanted(snapshot, cid)))
+            return false;
         if (snapshot.Requests.FindSuccessor(replaced) is not { } successor)
             return absenceCounts;
 
         // The shared pin may have the higher minimum of another user. Followers and leaving peers may help to reach the minimum,
         // or a pin on all peers would never reach it, but the old version is not given up on their word alone.
         var minimum = successor.Replication.Minimum;
-        return copies.TryGetValue(successor.HeldCid, out var counted) && counted.Copies.Any(static copy => copy.IsReliable)
+        return HasCopy(copies, successor.HeldCid) && copies[successor.HeldCid] is var counted
             && counted.Count.Good >= (minimum > 0 ? minimum : Math.Max(1, counted.Count.Needed));
     }
+
+    /// <summary>Returns whether a claim that somebody can see keeps a version. Replaced versions alone may form a circle.</summary>
+    private static bool IsWanted(StateSnapshot snapshot, Cid version)
+    {
+        HashSet<Cid> seen = [version];
+        for (Queue<Cid> pending = new(seen); pending.TryDequeue(out var cid);)
+        {
+            if (snapshot.Find(cid) is not { Type: PinType.Data } pin)
+                continue;
+            if (ClaimRule.GetOwn(pin) is not null)
+                return true;
+            foreach (var request in snapshot.Requests.ListAll(cid))
+            {
+                var successor = request.AwaitsSuccessor() ? snapshot.Requests.FindSuccessor(request) : request;
+                if (successor?.AwaitsSuccessor() == false)
+                    return true;
+                foreach (var next in request.Next.List().Append(successor?.Cid ?? cid).Where(seen.Add))
+                    pending.Enqueue(next);
+            }
+        }
+
+        return false;
+    }
+
+    private static bool HasCopy(Dictionary<Cid, PinCensus> copies, Cid cid) =>
+        copies.TryGetValue(cid, out var counted) && counted.Copies.Any(static copy => copy.IsReliable);
 
     private T Read<T>(Func<StateSnapshot, T> read)
     {

@@ -109,7 +109,7 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
             if (!stays)
                 removed.Add(request);
             else if (parent != request.Parent)
-                moved.Add(Hide(request, parent));
+                moved.Add(Hide(snapshot, request, parent, successor.Cid));
         }
 
         return [.. moved, .. PlanRemoval(removed)];
@@ -125,7 +125,7 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
         foreach (var version in versions.Prepend(source).Where(each => HasContent(snapshot, each)).DistinctBy(static each => each.Cid))
         {
             var copy = version with { Id = CreateId() };
-            copies.Add(Hide(copy, parent));
+            copies.Add(Hide(snapshot, copy, parent, successor.Cid));
             parent = copy.Id.ToEntryCid();
         }
 
@@ -136,8 +136,13 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
         snapshot.Find(request.HeldCid) is { Type: PinType.Data };
 
     // The content has its hold already. A new one would undo an unpin that this peer has not heard of.
-    private static StateOperation Hide(PinningRequest request, Cid parent) =>
-        StateOperation.Put((request with { Parent = parent }).ToPin());
+    // The peers keep an old version beyond its expiry, so its charge must not expire either.
+    private static StateOperation Hide(StateSnapshot snapshot, PinningRequest request, Cid parent, Cid next)
+    {
+        var pinned = request.Next.List().Where(cid => snapshot.Find(cid) is not null);
+        var versions = NextVersions.From(pinned.Prepend(next).Where(cid => cid != request.Cid));
+        return StateOperation.Put((request with { Parent = parent, Next = versions, ExpireAt = GoTime.Zero }).ToPin());
+    }
 
     // The request comes first, so that the pin is computed once, with it.
     private static PlannedWrite CreateWrite(PinningRequest request, Pin content) =>

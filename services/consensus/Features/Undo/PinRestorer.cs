@@ -87,6 +87,9 @@ public sealed class PinRestorer(PinStore state, RemovedPinReader reader, PinOper
             plan = plan with { Pin = plan.Pin with { Options = options with { Metadata = metadata, PinUpdate = default } } };
         }
 
+        // Content that was pinned by its CID may never arrive, and the peers would keep its earlier versions for it without a charge.
+        if (plan.Requests.All(static request => request.Size == 0))
+            plan = plan with { Pin = plan.Pin with { Ancestry = null } };
         var charge = pins.Owned.ChargeRestore(scope.Owner!, plan.Requests);
         batch.Add(scope, new PlannedWrite(plan.Pin, plan.ToOperations()) { Charge = charge }, null);
     }
