@@ -26,6 +26,9 @@ public sealed class TrackerComponents : IDisposable
     private readonly CopyVerifier _verifier;
     private readonly HoldList _holds;
     private readonly OldBlockOffer _offer;
+    private readonly StoreCounter _counter;
+    private readonly StalePins _stalePins;
+    private readonly LostPinRestorer _lostPins;
     private readonly ShareScheduler? _share;
     private readonly CancellationTokenSource _stopping = new();
 
@@ -41,7 +44,12 @@ public sealed class TrackerComponents : IDisposable
         var space = index.ReadSpace() ?? new() { Origin = OriginRule.Upgrade(index.Position, index.Store, index.RunningTime, settings, time.GetUtcNow()) };
         Tracker = new PinTracker(index, settings, time, logger, operations);
         _holds = new HoldList(Tracker, space, time);
-        var oldBlocks = new OldBlocks(Tracker, _holds, new Connector.ConnectorClient(connector), time, logger);
+        _counter = new StoreCounter(Tracker, _holds, time, logger);
+        _stalePins = new StalePins(Tracker, _holds, connector, time, logger);
+        _lostPins = new LostPinRestorer(Tracker, connector, time, logger);
+        var oldBlocks = new OldBlocks(Tracker, _holds, _counter, new Connector.ConnectorClient(connector), time, logger);
+        _counter.MismatchFound += oldBlocks.Changed.Set;
+        _counter.MismatchFound += _stalePins.Due.Set;
         var holds = new HoldReport(Tracker, _holds, oldBlocks, peer, time);
         _link = new ConnectorConnection(Tracker, new Connector.ConnectorClient(connector), time, logger)
         {
@@ -71,7 +79,7 @@ public sealed class TrackerComponents : IDisposable
             _watcher.Handled += _share.Changed.Set;
         }
 
-        KeptRoots = new KeptRootApiService(Tracker, comparison, oldBlocks, holds, state, time) { Share = _share };
+        KeptRoots = new KeptRootApiService(Tracker, comparison, oldBlocks, _stalePins, holds, state, time) { Share = _share };
         var findings = new FindingsReader(Tracker, _holds, consensus, connector, peer) { Share = _share };
         _offer = new OldBlockOffer(Tracker, _holds, oldBlocks, _finder, findings, consensus, connector, peer, time, logger);
         _watcher.Handled += _offer.OnHandled;
@@ -114,6 +122,7 @@ public sealed class TrackerComponents : IDisposable
             _finder.RunAsync(ended.Token),
             .. _share is null ? [] : (Task[])[_share.RunAsync(ended.Token)],
             _unpins.RunAsync(ended.Token), _holds.RunAsync(ended.Token), _offer.RunAsync(ended.Token),
+            _counter.RunAsync(ended.Token), _stalePins.RunAsync(ended.Token), _lostPins.RunAsync(ended.Token),
             _watcher.RunAsync(ended.Token), _link.RunAsync(ended.Token), _link.WatchHealthAsync(ended.Token), _recovery.RunAsync(ended.Token),
             _removals.RunAsync(ended.Token), _moves.RunAsync(ended.Token), _verifier.RunAsync(ended.Token),
         ];
@@ -133,11 +142,12 @@ public sealed class TrackerComponents : IDisposable
         }
     }
 
-    /// <summary>Ends the long-lived streams of callers before the process stops, and stores the running time.</summary>
+    /// <summary>Ends the long-lived streams of callers before the process stops, and stores the running time and the counter.</summary>
     public void CloseStreams()
     {
         _stopping.Cancel();
         _holds.SaveRunningTime();
+        _counter.Stop();
     }
 
     /// <inheritdoc/>

@@ -81,6 +81,12 @@ internal static partial class TrackerLog
     [LoggerMessage(2025, LogLevel.Debug, "operations: {Completed} completed, {Pinning} pinning, {PinQueued} waiting to be pinned, {UnpinQueued} to be unpinned")]
     public static partial void Operations(ILogger logger, int completed, int pinning, int pinQueued, int unpinQueued);
 
+    [LoggerMessage(2026, LogLevel.Information, "pinned {Count} spare copies again whose pins the IPFS daemon had lost")]
+    public static partial void PinnedAgain(ILogger logger, int count);
+
+    [LoggerMessage(2027, LogLevel.Debug, "could not pin the spare copies that have lost their pins, retrying: {Reason}")]
+    public static partial void NotPinnedAgain(ILogger logger, string reason);
+
     [LoggerMessage(2015, LogLevel.Error, "cannot store statuses of pins, retrying every second: {Error}")]
     public static partial void DiskFull(ILogger logger, string error);
 

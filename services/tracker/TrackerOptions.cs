@@ -122,6 +122,9 @@ public sealed record TrackerOptions
     /// <summary>Those of the marks that belong to the blocks.</summary>
     public string BlockMarks { get; init; } = string.Empty;
 
+    /// <summary>The counters in the datastores of the peer's own Kubo; null if there are none.</summary>
+    public Hosting.Stores.IStoreCounters? StoreCounters { get; init; }
+
     /// <summary>Whether an earlier release has held back garbage collection. It matters only for that release's index.</summary>
     public bool WereCollectionsWithheld { get; init; }
 

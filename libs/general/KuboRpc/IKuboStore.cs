@@ -20,6 +20,9 @@ public interface IKuboStore : IKuboRepository, IBlockHasher
     /// <inheritdoc cref="KuboClient.FindStoredAsync"/>
     Task<Cid[]> FindStoredAsync(Cid[] blocks, CancellationToken cancellationToken);
 
+    /// <inheritdoc cref="KuboClient.FindMissingBlocksAsync"/>
+    Task<HashSet<Cid>> FindMissingBlocksAsync(IEnumerable<Cid> blocks, CancellationToken cancellationToken);
+
     /// <inheritdoc cref="KuboClient.ReadStoredNodeAsync"/>
     Task<StoredNode?> ReadStoredNodeAsync(Cid cid, CancellationToken cancellationToken);
 

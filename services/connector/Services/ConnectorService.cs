@@ -270,6 +270,10 @@ public sealed partial class ConnectorService(
     public override Task<PinStoredResponse> PinStored(PinStoredRequest request, ServerCallContext context) =>
         CallAsync(context, cancelled => pins.PinStoredAsync(request, cancelled));
 
+    /// <inheritdoc/>
+    public override Task<DropStalePinsResponse> DropStalePins(DropStalePinsRequest request, ServerCallContext context) =>
+        CallAsync(context, cancelled => pins.Deleter.DropStalePinsAsync(request, cancelled));
+
     private async Task<bool> TryCollectFilesAsync(
         CollectRequest? automatic, IServerStreamWriter<RepoGcResponse> responses, CancellationToken cancellationToken)
     {

@@ -18,12 +18,14 @@ public static class TrackerFactory
         ArgumentNullException.ThrowIfNull(context);
         var configuration = context.Configuration;
         var clock = new ClockGuard(time, new ClockFile(context.Folder, context.Logger("pintracker")).Read());
-        var stores = new StoreRecordFile(context.Folder).Read();
+        var file = new StoreRecordFile(context.Folder);
+        var stores = file.Read();
         var settings = CreateOptions(configuration) with
         {
             ClockMayBeAhead = () => clock.MayBeAhead,
             StoreMarks = stores.GetRepositoryMarks(),
             BlockMarks = stores.GetBlockMarks(),
+            StoreCounters = StoreCounterFiles.Find(file, stores),
             WereCollectionsWithheld = EarlierCollections.WereWithheld(
                 stores,
                 EarlierCollections.HasDefault(configuration, context.Options.Variable(EarlierCollections.Variable)),

@@ -163,6 +163,7 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
         ReplaceMark(cid, before?.Spare, after?.Spare);
         ReplaceCopy(buffer, before, after);
         ReplacePiece(cid, after);
+        SetSignals(before, after);
         _pending[cid] = after;
         _dirty = true;
     }

@@ -26,7 +26,7 @@ public sealed class OperationResults(
                 index.Replace(pin, WithStateOfCopy(pin with { Stage = SpareStage.None, RetryAt = null }));
                 break;
             default:
-                NotePresence(pin, found, isDeleted: operation.Kind == OperationType.Unpin);
+                NotePresence(pin, found, isDeleted: operation.Kind == OperationType.Unpin, now);
                 break;
         }
     }
@@ -79,7 +79,7 @@ public sealed class OperationResults(
     }
 
     /// <summary>Stores what the IPFS daemon has of an item that is not allocated here.</summary>
-    private void NotePresence(TrackedPin pin, IpfsPinStatus found, bool isDeleted)
+    private void NotePresence(TrackedPin pin, IpfsPinStatus found, bool isDeleted, DateTimeOffset now)
     {
         var isPinned = found is IpfsPinStatus.Recursive or IpfsPinStatus.Direct;
         if (!pin.InPinset)
@@ -109,6 +109,10 @@ public sealed class OperationResults(
             // The blocks may have outlived their pin. The row keeps them from a garbage collection until the rule lets them go.
             MayBeLost = pin.MayBeLost && !isPinned && !isDeleted,
         };
+
+        // Blocks that have been without a pin are a new copy, for which no earlier hash counts. Its check also gives its size.
+        if (isPinned && pin is { MayBeLost: true, Size: 0, CheckedAt: null })
+            row = row with { Since = now, IsCheckUrgent = true };
         if (pin.State == TrackedPinState.Sharded)
             index.Replace(pin, row with { MayBePinned = isPinned });
         else if (isPinned || row.MayBeLost)

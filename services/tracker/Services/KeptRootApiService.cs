@@ -14,8 +14,8 @@ namespace Cluster.Tracker.Services;
 
 /// <summary>Tells the connector what a garbage collection must spare, because the IPFS daemon can lose its pins. Thread-safe.</summary>
 public sealed class KeptRootApiService(
-    PinTracker tracker, PinReconciler reconciler, OldBlocks oldBlocks, HoldReport holds, State.StateClient state, TimeProvider timeProvider)
-    : KeptRootService.KeptRootServiceBase
+    PinTracker tracker, PinReconciler reconciler, OldBlocks oldBlocks, StalePins stalePins, HoldReport holds, State.StateClient state,
+    TimeProvider timeProvider) : KeptRootService.KeptRootServiceBase
 {
     private const int CidsPerMessage = 512;
 
@@ -60,6 +60,9 @@ public sealed class KeptRootApiService(
             ThrowIfBlocksAreOld(isOrdered);
         }
 
+        // A stale pin must not pass for the pin of a root that is kept.
+        await stalePins.WaitAsync(context.CancellationToken);
+
         // These come first, so that a pin which the volunteer takes meanwhile is found among the rows.
         var pending = Share?.ListPendingAsync(context.CancellationToken) ?? AsyncEnumerable.Empty<Cid>();
         await foreach (var cids in pending.Chunk(CidsPerMessage))
@@ -74,6 +77,7 @@ public sealed class KeptRootApiService(
         // The IPFS daemon or the pinset may have been exchanged a moment ago.
         await oldBlocks.InspectAsync(pinset.Epoch, context.CancellationToken);
         ThrowIfBlocksAreOld(isOrdered);
+        stalePins.ThrowIfPending();
     }
 
     private void ThrowIfBlocksAreOld(bool isOrdered)

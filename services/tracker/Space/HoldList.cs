@@ -54,6 +54,10 @@ public sealed class HoldList
                 return;
             next.RunningMs = Now;
             _tracker.PutSpace(next);
+
+            // An upload has no row until its record arrives.
+            if (!next.Uploads.Equals(_record.Uploads))
+                _tracker.CopiesChanged.Set();
             _record = next;
         }
     }

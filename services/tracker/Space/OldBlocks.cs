@@ -11,7 +11,8 @@ namespace Cluster.Tracker.Space;
 /// Thread-safe.
 /// </summary>
 public sealed class OldBlocks(
-    PinTracker tracker, HoldList holds, Connector.ConnectorClient connector, TimeProvider timeProvider, ILogger logger)
+    PinTracker tracker, HoldList holds, StoreCounter counter, Connector.ConnectorClient connector, TimeProvider timeProvider,
+    ILogger logger)
 {
     private static readonly TimeSpan InspectionTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan OfferPollInterval = TimeSpan.FromMilliseconds(100);
@@ -49,6 +50,7 @@ public sealed class OldBlocks(
         await Interlocked.Exchange(ref _lastInspection, ended.Task);
         try
         {
+            CompareCounters();
             var knownId = OriginRule.GetKnownId(holds.Record.Origin, tracker.Settings.BlockMarks, epoch);
             var store = await RequestAsync(knownId ?? string.Empty, cancellationToken);
             var isKnown = knownId is not null && (knownId.Length == 0 || knownId == store.IpfsId);
@@ -150,6 +152,19 @@ public sealed class OldBlocks(
         holds.Update(static record => (record.Origin.IsAllowed, record.Origin.OfferAfter) = (true, ByteString.Empty));
         Changed.Set();
         return null;
+    }
+
+    private void CompareCounters()
+    {
+        try
+        {
+            counter.Compare();
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            var detail = $"this peer cannot tell whether a disk is from a snapshot: {error.Message.TrimEnd('.')}. Check that disk";
+            throw new RpcException(new Status(StatusCode.FailedPrecondition, detail));
+        }
     }
 
     private StoreOrigin CreateOrigin(bool hasOldBlocks, bool isFirst) => new()

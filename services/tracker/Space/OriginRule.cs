@@ -7,7 +7,7 @@ namespace Cluster.Tracker.Space;
 
 /// <summary>
 /// Decides what the stored origin of a store still says. It holds for one store and one life of the pinset, and it is lost with the index,
-/// so the loss of any record leads to a new look at the store. Does no I/O.
+/// so the loss of any record leads to a new look at the store. So do blocks that are newer than the records. Does no I/O.
 /// </summary>
 public static class OriginRule
 {
@@ -16,7 +16,7 @@ public static class OriginRule
     /// <param name="marks">The present marks of the blocks.</param>
     /// <param name="epoch">The present epoch of the pinset; empty if it has not been read.</param>
     public static string? GetKnownId(StoreOrigin? origin, string marks, ByteString epoch) =>
-        origin is not null && origin.Marks == marks && (epoch.IsEmpty || origin.Epoch.IsEmpty || origin.Epoch == epoch)
+        origin is { IsOutdated: false } && origin.Marks == marks && (epoch.IsEmpty || origin.Epoch.IsEmpty || origin.Epoch == epoch)
             ? origin.IpfsId
             : null;
 

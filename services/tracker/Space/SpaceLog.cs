@@ -15,4 +15,16 @@ internal static partial class SpaceLog
 
     [LoggerMessage(2648, LogLevel.Information, "garbage collections may now delete the untracked blocks that no pin needs")]
     public static partial void CollectionsAllowed(ILogger logger);
+
+    [LoggerMessage(2649, LogLevel.Warning, "{Mismatch}, as after a restore or an exchange of a disk; all copies are hashed again")]
+    public static partial void StoreMismatch(ILogger logger, string mismatch);
+
+    [LoggerMessage(2650, LogLevel.Warning, "could not raise the counter that reveals a restored disk, retrying: {Reason}")]
+    public static partial void CounterFailed(ILogger logger, string reason);
+
+    [LoggerMessage(2651, LogLevel.Information, "removed {Count} pins from Kubo's list whose content is not among its blocks")]
+    public static partial void StalePinsDropped(ILogger logger, int count);
+
+    [LoggerMessage(2652, LogLevel.Debug, "could not compare Kubo's list of pins with its blocks, retrying: {Reason}")]
+    public static partial void StalePinsLeft(ILogger logger, string reason);
 }

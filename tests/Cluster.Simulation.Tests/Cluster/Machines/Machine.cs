@@ -143,6 +143,25 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
         Repo.ForgetFailedChecks(static _ => true);
     }
 
+    /// <summary>Takes a snapshot of the peer's own disk, and returns the action that restores it. The peer must be down.</summary>
+    public Action SnapshotPeerDisk()
+    {
+        var snapshot = $"{Folder}-snapshot";
+        _database!.Sync();
+        foreach (var file in Directory.GetFiles(Folder, "*", SearchOption.AllDirectories))
+        {
+            var copy = new FileInfo(Path.Combine(snapshot, Path.GetRelativePath(Folder, file)));
+            copy.Directory!.Create();
+            File.Copy(file, copy.FullName);
+        }
+
+        return () =>
+        {
+            ErasePeerDisk();
+            Directory.Move(snapshot, Folder);
+        };
+    }
+
     /// <summary>Makes it a new peer, which has the IPFS daemon's disk of the former one. The disk of the peer must be blank.</summary>
     public void TakeIdentity(Identity next) => (Identity, Id, Peer) = (next, next.Id, next.Id.ToByteString());
 

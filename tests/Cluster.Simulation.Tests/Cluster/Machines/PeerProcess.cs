@@ -52,6 +52,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
             {
                 CopyBeforeRelease = !machine.ReleasesAtOnce,
                 GcInterval = GcInterval,
+                StoreCounters = _cluster.BrokenFeature == BrokenFeature.DisksInheritHashes ? null : new SimStoreCounters(this),
                 RunningTimeInterval = TimeSpan.FromSeconds(10),
                 Share = machine.IsVolunteer ? new(machine.Budget, Path.Combine(machine.Folder, "share"), machine.Peer) : null,
             },

@@ -63,6 +63,13 @@ internal sealed partial class SimConnector : IKuboRepository
         return await pinning;
     }
 
+    public override async Task<DropStalePinsResponse> DropStalePins(DropStalePinsRequest request, ServerCallContext context)
+    {
+        var dropping = Keeper.Deleter.DropStalePinsAsync(request, context.CancellationToken);
+        await MapErrorsAsync(dropping);
+        return await dropping;
+    }
+
     public override Task<MeasurePinResponse> MeasurePin(MeasurePinRequest request, ServerCallContext context)
     {
         var content = _cluster.FindContent(request.Cid);

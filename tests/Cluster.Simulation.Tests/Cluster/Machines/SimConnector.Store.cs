@@ -18,6 +18,9 @@ internal sealed partial class SimConnector : IKuboStore
     Task<Cid[]> IKuboStore.FindStoredAsync(Cid[] blocks, CancellationToken cancellationToken) =>
         Task.FromResult(Array.FindAll(blocks, IsStored));
 
+    Task<HashSet<Cid>> IKuboStore.FindMissingBlocksAsync(IEnumerable<Cid> blocks, CancellationToken cancellationToken) =>
+        Task.FromResult(blocks.Where(cid => !IsStored(cid)).ToHashSet());
+
     Task<StoredNode?> IKuboStore.ReadStoredNodeAsync(Cid cid, CancellationToken cancellationToken)
     {
         var below = GetBlocks(cid).Where(block => block.Cid != cid);

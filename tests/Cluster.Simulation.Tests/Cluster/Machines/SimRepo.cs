@@ -46,6 +46,9 @@ internal sealed class SimRepo
     /// <summary>The anchors that cannot be pinned, because they link a root that the IPFS daemon rejects.</summary>
     public HashSet<Cid> UnpinnableNodes { get; } = [];
 
+    /// <summary>The counters beside the blocks and beside the list of pins.</summary>
+    public Hosting.Stores.StoreCounts Counts { get; set; } = new(0, 0);
+
     public IEnumerable<SimBlock> Blocks => _isWhole.Keys;
 
     /// <summary>The blocks whose files a collection by the peer has moved away.</summary>
@@ -124,6 +127,38 @@ internal sealed class SimRepo
     {
         foreach (var (content, _) in LastChecks.Where(check => !check.Value && isSelected(check.Key)).ToList())
             LastChecks.Remove(content);
+    }
+
+    /// <summary>Takes a snapshot of the directory of the blocks, and returns the action that restores it.</summary>
+    public Action SnapshotBlocks()
+    {
+        var blocks = _isWhole.Concat(_trash).ToList();
+        var count = Counts.Blocks;
+        return () =>
+        {
+            _isWhole.Clear();
+            _trash.Clear();
+            _proven.Clear();
+            blocks.ForEach(block => _isWhole.TryAdd(block.Key, block.Value));
+            Counts = Counts with { Blocks = count };
+        };
+    }
+
+    /// <summary>Takes a snapshot of the datastore with the list of pins, and returns the action that restores it.</summary>
+    public Action SnapshotPinList()
+    {
+        var pins = Pins.ToList();
+        var directPins = DirectPins.ToList();
+        var anchors = Anchors.ToList();
+        var count = Counts.Pins;
+        return () =>
+        {
+            LosePinList();
+            Pins.UnionWith(pins);
+            DirectPins.UnionWith(directPins);
+            anchors.ForEach(anchor => Anchors.Add(anchor.Key, anchor.Value));
+            Counts = Counts with { Pins = count };
+        };
     }
 
     /// <summary>Loses the datastore, and keeps the blocks.</summary>

@@ -112,6 +112,7 @@ internal sealed class ClusterScenario
         [
             _faults.PartitionAsync, _faults.PartitionAsync, _faults.KillAsync, _faults.StopIpfsAsync, _faults.LoseDiskAsync,
             _faults.RotAsync, _faults.SkewClockAsync, _faults.SlowDownAsync, _faults.UnmountDiskAsync, _faults.LosePinListAsync,
+            _faults.RestoreBlocksAsync,
         ];
         var faults = _random.Sample(kinds, _random.Next(1, 5));
         if (_cluster.HasVersions || _random.OneIn(4))

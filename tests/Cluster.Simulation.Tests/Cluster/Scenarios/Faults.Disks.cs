@@ -68,6 +68,30 @@ internal sealed partial class Faults
             || replica.State.Find(content.Root.Cid)?.IsRemoteFor(machine.Id) == false;
     }
 
+    /// <summary>Takes a snapshot of the blocks of a running machine, and later puts it in their place.</summary>
+    public Task RestoreBlocksAsync() => RestoreBlocksAsync(PickMachine(), LastAsync);
+
+    public async Task RestoreBlocksAsync(Machine machine, Func<Task> meanwhile)
+    {
+        var repo = machine.Repo;
+        var restore = repo.SnapshotBlocks();
+        await meanwhile();
+        if (machine.Repo != repo || machine.IsLying)
+            return;
+        await StopAsync(machine, "restored disks", "gets its blocks from a snapshot", () =>
+        {
+            _oracle.OnIpfsDiskFailing(machine);
+            PowerOff(machine);
+            restore();
+            repo.LastChecks.Clear();
+
+            // The blocks that have returned without a pin are those of copies that the deletion rule has given up since.
+            foreach (var content in cluster.AllContents.Where(content => !repo.Pins.Contains(content)))
+                cluster.Collections.OnGivenUp(machine, content);
+            _oracle.OnBlocksChanged();
+        });
+    }
+
     /// <summary>Loses Kubo's list of pins but not its blocks, at times with the disk of the peer. A collection follows at once.</summary>
     public async Task LosePinListAsync()
     {

@@ -14,6 +14,8 @@ public sealed class ScriptTests
     [Theory, Trait("Category", "Slow")]
     [InlineData(Script.NewIdentityFindsOldBlocks, BrokenFeature.CollectsOldBlocks, "check 31", "the last whole copy")]
     [InlineData(Script.DamagedDiskReturns, BrokenFeature.DisksInheritHashes, "the script has not ended", "the returning disk counts")]
+    [InlineData(Script.RecordsAreRestored, BrokenFeature.DisksInheritHashes, "check 31", "the last whole copy")]
+    [InlineData(Script.BlocksAreRestored, BrokenFeature.DisksInheritHashes, "the script has not ended", "the restored disk counts")]
     [InlineData(Script.UploadOvertakesUnpin, BrokenFeature.UploadsVoidNothing, "the script has not ended", "the unpin has taken")]
     [InlineData(Script.VolunteerHasLastCopies, BrokenFeature.BelievesPings, "check 28", "which no trusted peer has")]
     [InlineData(Script.PinOutgrowsBudget, BrokenFeature.MakesRoomInVain, "check 28", "fits beside it")]

@@ -143,6 +143,7 @@ internal sealed partial class ScriptedScenario
     /// <summary>One user pins and unpins more than the disks hold, after another has removed a file by mistake.</summary>
     private async Task ChurnBesideMistakeAsync(long quota)
     {
+        cluster.Network.IsGossipReliable = true;
         await new Api.UserService.UserServiceClient(Peer.Channel)
             .CreateUserAsync(new() { Name = Ann.User, Limits = new() { MaxBytes = quota } });
         cluster.Machines.ForEach(machine => machine.Disk = new(6 * Subject.Bytes, long.MaxValue));

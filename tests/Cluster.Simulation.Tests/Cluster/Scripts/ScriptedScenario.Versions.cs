@@ -1,4 +1,7 @@
+using Cluster.Consensus;
+using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
+using Cluster.Model;
 using Api = Cluster.Contracts.Api.V1;
 
 namespace Cluster.Simulation.Tests.Clusters;
@@ -30,5 +33,31 @@ internal sealed partial class ScriptedScenario
 
         entry = Assert.Single((await ReadSpareCopiesAsync()).Groups);
         Assert.Equal((Api.SpareReason.Update, $"{update.Root.Cid}"), (entry.Reason, entry.AwaitedCid));
+    }
+
+    /// <summary>A user withdraws an update that nobody can fetch, while another request keeps its CID, and later pins that again.</summary>
+    private async Task ChargeReplacedVersionAsync()
+    {
+        cluster.Network.IsGossipReliable = true;
+        var (bob, update) = (PinScope.FromCaller(Bob), cluster.Contents[3]);
+        var pins = Peer.Get<PinOperations>();
+        Subject.IsPublished = true;
+        await pins.PinAsync(bob, Pin.WithOptions(Subject.Root.Cid, Copies(-1)), default);
+        await PassAsync(30);
+        await pins.PinAsync(bob, Pin.WithOptions(update.Root.Cid, Copies(-1) with { PinUpdate = Subject.Root.Cid }), default);
+        await pins.UnpinAsync(bob, Subject.Root.Cid, default);
+        await pins.PinAsync(PinScope.All, Pin.WithOptions(update.Root.Cid, Copies(-1)), default);
+        await pins.UnpinAsync(bob, update.Root.Cid, default);
+        await PassAsync(60);
+        Assert.True(Peer.Machine.Repo.Keeps(Subject));
+        Assert.Equal(Subject.Bytes, Peer.Consensus.State.Owners.GetUsage(Bob.User).Bytes);
+
+        // The update is in its grace when it is pinned again.
+        await pins.UnpinAsync(PinScope.All, update.Root.Cid, default);
+        await UntilAsync(() => Peer.Consensus.State.Owners.GetUsage(Bob.User).Bytes == 0);
+        await pins.PinAsync(bob, Pin.WithOptions(update.Root.Cid, Copies(-1)), default);
+        await PassAsync(10);
+        cluster.Leap(TimeSpan.FromHours(2));
+        await UntilAsync(() => !cluster.Machines.Exists(machine => machine.Repo.Pins.Contains(Subject)));
     }
 }

@@ -33,11 +33,12 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
                 Script.RetentionOutlastsLostRecords => new() { MinRetention = TimeSpan.FromHours(1) },
                 Script.PinMovesDuringStopCheck => new() { ReleaseDelay = TimeSpan.FromSeconds(1) },
                 Script.SenderLosesPinsetAfterUnpin or Script.ChurnEndsNoOtherGrace or Script.ChurnWithoutQuotaEndsNoOtherGrace
-                    or Script.OtherPeerHasUpdate or Script.OtherPeerLacksUpdate => new() { UnpinGrace = TimeSpan.FromHours(1) },
+                    or Script.OtherPeerHasUpdate or Script.OtherPeerLacksUpdate or Script.ReplacedVersionStaysCharged =>
+                    new() { UnpinGrace = TimeSpan.FromHours(1) },
 
                 // A restart has recent copies hashed in any case, which would hide an inherited hash.
                 Script.DamagedDiskReturns or Script.PeerCrashesWhileFillingTable or Script.TableOfBlocksIsLost
-                    or Script.BlockOfTwoVersionsStaysRotten => new() { RecentPinAge = TimeSpan.FromSeconds(1) },
+                    or Script.BlockOfTwoVersionsStaysRotten or Script.BlocksAreRestored => new() { RecentPinAge = TimeSpan.FromSeconds(1) },
                 Script.SharedBlockRots or Script.OldTableOfBlocksReturns =>
                     new() { RecentPinAge = TimeSpan.FromSeconds(1), UnpinGrace = TimeSpan.FromHours(1) },
                 _ => new(),
@@ -141,6 +142,11 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.UnsettledUploadIsListed => ListUnsettledUploadAsync(),
             Script.UploadOvertakesUnpin => UploadBeforeUnpinAsync(),
             Script.DamagedDiskReturns => ReturnDamagedDiskAsync(),
+            Script.RecordsAreRestored => RestoreRecordsAsync(),
+            Script.BlocksAreRestored => RestoreBlocksAsync(),
+            Script.PinListIsRestored => RestorePinListAsync(),
+            Script.SpareCopyLosesPin => LoseSparePinAsync(),
+            Script.ReplacedVersionStaysCharged => ChargeReplacedVersionAsync(),
             Script.VersionsOutgrowBudget => OutgrowBudgetAsync(),
             Script.SenderLosesPinset => LoseSendersPinsetAsync(restartsHolder: false),
             Script.SenderLosesPinsetAndHolderRestarts => LoseSendersPinsetAsync(restartsHolder: true),
