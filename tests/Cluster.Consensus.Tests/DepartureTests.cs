@@ -71,6 +71,7 @@ public sealed class DepartureTests : IAsyncLifetime
             HasExplicitPeerset = true,
             RemovalError = error,
         });
+        peer.Copies.Members.Add(TestPeer.Id(2));
         peer.Readiness.SetReady();
         var failures = 0;
         var logger = _log.CreateLogger("cluster");

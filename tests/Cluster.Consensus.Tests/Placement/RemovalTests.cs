@@ -27,6 +27,43 @@ public sealed class RemovalTests
         Assert.DoesNotContain(Id(1), cluster.Peerset.Members);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_running_member_stays_while_the_others_are_no_majority(bool repins)
+    {
+        await using var cluster = new MoveFixture(repins ? Automatic : Manual, 1, 2);
+        await cluster.PinAsync([1, 2], minimum: 1);
+        cluster.Set(3, CopyState.Absent);
+        cluster.Set(4, CopyState.Absent);
+
+        var error = await Assert.ThrowsAsync<ClusterException>(() => cluster.Peer.Membership.RemoveAsync(Id(1), default));
+        Assert.Contains("Raft needs 3 of the 4 remaining members and 2 of them run", error.Message);
+        Assert.EndsWith($"{Id(3)}, {Id(4)}", error.Message);
+        Assert.Empty(cluster.Peer.State.Jobs.All);
+
+        await cluster.Peer.Membership.RemoveAsync(Id(3), default);
+        await cluster.Peer.Membership.RemoveAsync(Id(1), default, force: true);
+        Assert.DoesNotContain(Id(1), cluster.Peerset.Members);
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    public async Task A_peer_that_the_majority_needs_does_not_leave_at_shutdown(int down, bool stays)
+    {
+        await using var cluster = new MoveFixture(Manual with { LeaveOnShutdown = true }, 0, 1);
+        var peer = cluster.Peer;
+        foreach (var member in Enumerable.Range(3, down))
+            cluster.Set(member, CopyState.Absent);
+        var leaver = new ClusterLeaver(Self, peer.Consensus, peer.Guard, peer.Settings, peer.Readiness, NullLogger.Instance);
+
+        await leaver.PrepareAsync(default);
+        await leaver.LeaveAsync(default);
+
+        Assert.Equal(stays, cluster.Peerset.Members.Contains(Self));
+    }
+
     [Fact]
     public async Task A_live_peer_is_removed_after_its_drain_and_its_mark_goes()
     {

@@ -9,10 +9,11 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Placement;
 
-/// <summary>Keeps a peer from taking the last copy of a pin out of the cluster. Thread-safe.</summary>
+/// <summary>Keeps a peer from taking the last copy of a pin, or the majority of Raft, out of the cluster. Thread-safe.</summary>
 public sealed class DepartureGuard(
     PeerId localPeer, IConsensus consensus, MetricCache metrics, StopCheckFactory stopChecks, PlacementReader placement,
-    ClusterJobWriter jobWriter, ClusterOptions options, TimeProvider timeProvider, ILogger logger, MoveSurvey survey)
+    ClusterJobWriter jobWriter, ClusterOptions options, TimeProvider timeProvider, ILogger logger, MoveSurvey survey,
+    RemainingMajority majority)
 {
     /// <summary>Time for the drain at shutdown.</summary>
     public static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(30);
@@ -25,7 +26,7 @@ public sealed class DepartureGuard(
     private bool Drains => options is { DisableRepinning: false, FollowerMode: false };
 
     /// <summary>Drains a live member if repinning is on. If that cannot save every last copy, nothing is moved.</summary>
-    /// <exception cref="ClusterException">The peer holds a last copy, or its drain was cancelled.</exception>
+    /// <exception cref="ClusterException">The peer holds a last copy or is needed for a majority, or its drain was cancelled.</exception>
     public async Task PrepareRemovalAsync(PeerId peer, CancellationToken cancellationToken)
     {
         // The consensus has its own response to these.
@@ -38,6 +39,7 @@ public sealed class DepartureGuard(
             ThrowIfAny(peer, report.BlockedLastCopies);
             if (!IsMoved(report))
             {
+                await ThrowIfNeededForMajorityAsync(peer, null, cancellationToken);
                 await jobWriter.SetAsync(ClusterJobType.Drain, peer, null, cancellationToken);
                 await consensus.SynchronizeAsync(cancellationToken);
                 if (!(await WaitAsync(peer, static report => !report.Ordered || IsMoved(report), cancellationToken)).Ordered)
@@ -45,17 +47,17 @@ public sealed class DepartureGuard(
             }
         }
 
-        await VerifyOtherCopiesAsync(peer, cancellationToken);
+        await ThrowIfNeededForMajorityAsync(peer, await VerifyOtherCopiesAsync(peer, cancellationToken), cancellationToken);
 
         static bool IsMoved(V1.MoveReport report) => report is { Queued: 0, Fetching: 0, Confirming: 0 };
     }
 
-    /// <summary>Drains the local peer for a limited time if repinning is on; returns the number of last copies that it keeps.</summary>
-    public async Task<long> PrepareLeaveAsync(CancellationToken cancellationToken)
+    /// <summary>Drains the local peer for a limited time if repinning is on; returns whether it may leave, and logs why not.</summary>
+    public async Task<bool> PrepareLeaveAsync(CancellationToken cancellationToken)
     {
         // The others do not report their copies to a follower.
         if (options.FollowerMode)
-            return 0;
+            return await LeavesMajorityAsync(null, cancellationToken);
         var local = localPeer;
         using var deadline = new Deadline(LeaveTimeout, timeProvider, cancellationToken);
         try
@@ -63,6 +65,9 @@ public sealed class DepartureGuard(
             await consensus.SynchronizeAsync(deadline.Token);
             if (Drains && !IsFetched(await survey.SurveyDepartureAsync(local, deadline.Token)))
             {
+                if (!await LeavesMajorityAsync(null, deadline.Token))
+                    return false;
+
                 // It expires, so that a peer that is killed now does not come back drained.
                 if (placement.FindJob(ClusterJobType.Drain, local) is null)
                     await jobWriter.SetAsync(ClusterJobType.Drain, local, LeaveTimeout, deadline.Token);
@@ -74,10 +79,12 @@ public sealed class DepartureGuard(
             PlacementLog.DrainIncomplete(logger, LeaveTimeout.TotalSeconds);
         }
 
-        var lastCopies = (await CheckStopAsync(local, TimeSpan.Zero, cancellationToken)).LastCopies;
+        var check = await CheckStopAsync(local, TimeSpan.Zero, cancellationToken);
         if (consensus.State.Jobs.All.Any(job => job is { Type: ClusterJobType.Drain, Until: not null } && job.Peer == local))
             await jobWriter.RemoveAsync(ClusterJobType.Drain, local, cancellationToken);
-        return lastCopies;
+        if (check.LastCopies > 0)
+            PlacementLog.LastCopiesStay(logger, check.LastCopies);
+        return check.LastCopies == 0 && await LeavesMajorityAsync(check, cancellationToken);
 
         // Confirmations take release_delay, which is longer than a shutdown. The others make the second writes.
         static bool IsFetched(V1.MoveReport report) => report is { Queued: 0, Fetching: 0 };
@@ -101,13 +108,27 @@ public sealed class DepartureGuard(
         }
     }
 
+    private async Task ThrowIfNeededForMajorityAsync(PeerId peer, CensusSummary? census, CancellationToken cancellationToken)
+    {
+        if (await majority.FindObstacleAsync(peer, census, cancellationToken) is { } reason)
+            throw new ClusterException(ClusterErrorKind.FailedPrecondition, $"{peer} stays a member: {reason}");
+    }
+
+    private async Task<bool> LeavesMajorityAsync(CensusSummary? census, CancellationToken cancellationToken)
+    {
+        if (await majority.FindObstacleAsync(localPeer, census, cancellationToken) is not { } reason)
+            return true;
+        PlacementLog.MajorityStays(logger, reason);
+        return false;
+    }
+
     /// <summary>A departure ends the cluster peer, but not an IPFS daemon that it shares with another one.</summary>
     private Task<CensusSummary> CheckStopAsync(PeerId peer, TimeSpan waited, CancellationToken cancellationToken) =>
         stopChecks.Create(new StopCheckOptions { IsDrain = true, Waited = waited })
             .CountAsync(new CensusQuery { Leaving = [peer], LosesIpfsDaemons = false, Refresh = true }, cancellationToken);
 
     /// <summary>Waits until every pin of the peer has a confirmed copy elsewhere, for as long as the others make progress.</summary>
-    private async Task VerifyOtherCopiesAsync(PeerId peer, CancellationToken cancellationToken)
+    private async Task<CensusSummary> VerifyOtherCopiesAsync(PeerId peer, CancellationToken cancellationToken)
     {
         var began = timeProvider.GetTimestamp();
         var (fewest, hashed, progressAt) = (long.MaxValue, 0L, began);
@@ -116,7 +137,7 @@ public sealed class DepartureGuard(
             var check = await CheckStopAsync(peer, timeProvider.GetElapsedTime(began), cancellationToken);
             ThrowIfAny(peer, check.LastCopies - check.Verifying);
             if (check.Verifying == 0)
-                return;
+                return check;
             if (check.Verifying < fewest || check.HashedBytes > hashed)
                 progressAt = timeProvider.GetTimestamp();
             (fewest, hashed) = (Math.Min(fewest, check.Verifying), check.HashedBytes);

@@ -20,6 +20,9 @@ internal static partial class PlacementLog
     [LoggerMessage(2904, LogLevel.Error, "this peer may hold the last copy of {Count} pins and stays a member; start it and drain it")]
     internal static partial void LastCopiesStay(ILogger logger, long count);
 
+    [LoggerMessage(2950, LogLevel.Error, "this peer does not leave, and keeps its data: {Reason}")]
+    internal static partial void MajorityStays(ILogger logger, string reason);
+
     [LoggerMessage(2905, LogLevel.Error, "could not tell whether this peer holds a last copy, so it stays a member: {Reason}")]
     internal static partial void CopiesUncounted(ILogger logger, string reason);
 }

@@ -22,6 +22,7 @@ internal static class PlacementRegistration
         services.AddSingleton<MoveStarter>();
         services.AddSingleton<MoveFinisher>();
         services.AddSingleton<MoveSurvey>();
+        services.AddSingleton<RemainingMajority>();
         services.AddSingleton<DepartureGuard>();
         services.AddSingleton<PlacementCommands>();
         services.AddSingleton<IJobHandler, PeerRepinner>();

@@ -32,7 +32,7 @@ public sealed class ClusterLeaver(
 
     /// <summary>
     /// Decides to leave if configured, and if the peer was ready once: one that never was keeps its state. So does the last peer, because no other peer has the
-    /// pinset, and a peer with a last copy.
+    /// pinset, a peer with a last copy, and one without which the running members would be no majority.
     /// </summary>
     public async Task PrepareAsync(CancellationToken cancellationToken)
     {
@@ -47,10 +47,7 @@ public sealed class ClusterLeaver(
                 return;
             }
 
-            var lastCopies = await guard.PrepareLeaveAsync(cancellationToken);
-            _mayLeave = lastCopies == 0;
-            if (lastCopies > 0)
-                PlacementLog.LastCopiesStay(logger, lastCopies);
+            _mayLeave = await guard.PrepareLeaveAsync(cancellationToken);
         }
         catch (Exception e) when (e is ClusterException or OperationCanceledException)
         {

@@ -35,7 +35,8 @@ public static class MajorityRule
                 + "forward the port 9096 to one of them, or add a member with a public address";
     }
 
-    private static PeerId[] GetStaying(Quorum quorum, CensusSummary census, IEnumerable<PeerId> away) =>
+    /// <summary>Returns the members that have reported in a census, except those that are away.</summary>
+    public static PeerId[] GetStaying(Quorum quorum, CensusSummary census, IEnumerable<PeerId> away) =>
     [
         .. census.Peers
             .Where(static peer => peer.Presence is PeerPresence.Present or PeerPresence.Legacy or PeerPresence.IpfsDown)
