@@ -1,4 +1,5 @@
 using Cluster.Hosting;
+using Cluster.Migration;
 using Cluster.Model;
 using Cluster.Model.Configuration;
 using Libp2p;
@@ -51,15 +52,25 @@ internal static class FollowerConfiguration
             Source = null,
             Present = published.Present
                 .Where(static component => !component.StartsWith("api.", StringComparison.Ordinal) && !component.StartsWith("datastore.", StringComparison.Ordinal))
-                // All datastores of v1.1.6 are replaced by the same database.
-                .Concat(["api.restapi", "datastore.pebble"])
+                .Concat(["api.restapi", $"datastore.{FindDatastore(published, follower)}"])
                 .ToHashSet(StringComparer.Ordinal),
             Cluster = published.Cluster with { FollowerMode = true },
             RestApi = defaults.RestApi with { HttpListenAddresses = [Multiaddr.Parse(follower.SocketAddress)] },
             // The publisher does not know the disks of this machine.
             Pebble = defaults.Pebble,
+            Badger3 = defaults.Badger3,
+            Badger = defaults.Badger,
+            LevelDb = defaults.LevelDb,
             Metrics = published.Metrics with { EnableStats = false },
             Tracing = published.Tracing with { EnableTracing = false },
         };
     }
+
+    /// <summary>
+    /// Returns the datastore whose data v1.1.6 has left, so that it is taken over. All are replaced by the same database. The publisher may have chosen
+    /// another one since v1.1.6 last ran here.
+    /// </summary>
+    private static string FindDatastore(ClusterConfiguration published, Follower follower) =>
+        DataFolder.Kinds.Where(static kind => kind != "raft").OrderByDescending(kind => kind == published.Datastore)
+            .FirstOrDefault(kind => new DataFolder(kind, Path.Combine(follower.Folder.Root, kind)).HasData, "pebble");
 }

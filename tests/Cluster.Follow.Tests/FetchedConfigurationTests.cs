@@ -70,6 +70,28 @@ public sealed class FetchedConfigurationTests : IDisposable
     }
 
     [Theory]
+    [InlineData("badger")]
+    [InlineData("badger3")]
+    [InlineData("leveldb")]
+    [InlineData("pebble")]
+    public async Task A_follower_takes_over_whichever_datastore_v1_1_6_has_left(string kind)
+    {
+        var follower = Follower.Find(_folder, "mine", new Dictionary<string, string>())!;
+        var root = Directory.CreateDirectory(follower.Folder.Root).FullName;
+        var sample = GoldenFiles.GetCommittedPath("files", "folders", kind + ".tar.xz");
+        using (var tar = System.Diagnostics.Process.Start("tar", ["-xJf", sample, "-C", root]))
+            await tar.WaitForExitAsync();
+        var published = ConfigurationLoader.LoadFetched(Publish("cluster.peername", "origin"), "source", follower.CreateContext());
+
+        // The services get the configuration as text.
+        var configuration = ConfigurationLoader.Load(FollowerConfiguration.Create(published, follower).ToJson(), follower.CreateContext());
+
+        var database = Hosting.Configuration.DatabaseFolder.Get(root, configuration, "consensus");
+        Assert.Equal(Path.Combine(root, "consensus"), database);
+        Assert.StartsWith("took over 5 pins", Pinset.Takeover.StateTakeover.Run(database, configuration, new(), default)!.Message);
+    }
+
+    [Theory]
     [InlineData("CLUSTER_FOLLOWERMODE", "true", null)]
     [InlineData("CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS", "/ip4/127.0.0.1/tcp/1", null)]
     [InlineData("CLUSTER_METRICS_ENABLESTATS", "true", "CLUSTER_METRICS_ENABLESTATS has no effect: a follower sets it itself")]

@@ -24,6 +24,7 @@ public sealed class TakeoverTests : IDisposable
     [Theory]
     [InlineData("pebble")]
     [InlineData("leveldb")]
+    [InlineData("leveldb-restarted")]
     [InlineData("badger")]
     [InlineData("badger3")]
     [InlineData("raft")]
@@ -32,7 +33,7 @@ public sealed class TakeoverTests : IDisposable
         await UnpackAsync(sample);
         var before = Snapshot();
         var report = Run();
-        Assert.Equal($"took over 5 pins of v1.1.6 from {_folder}/{sample}, which stays as it is", report!.Message);
+        Assert.Equal($"took over 5 pins of v1.1.6 from {_folder}/{sample.Split('-')[0]}, which stays as it is", report!.Message);
         Assert.Equal(before, Snapshot());
         Assert.Equal(
             (await File.ReadAllLinesAsync(Path.Combine(Samples, sample + ".jsonl"))).Order(StringComparer.Ordinal),
@@ -135,6 +136,79 @@ public sealed class TakeoverTests : IDisposable
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task After_an_import_of_v1_1_6_only_its_later_changes_are_added(bool wasTakenOverByEarlierRelease)
+    {
+        await TakeOverThreePinsAsync();
+        if (wasTakenOverByEarlierRelease)
+            DeleteTakeoverRecord();
+
+        // Pin 9 was exported and then unpinned here. v1.1.6 adds pin 4 and removes pin 2.
+        ReplaceData([1, 2, 3, 9], [4], [-2]);
+        Assert.Equal($"took over 2 changes that v1.1.6 has made since its import, from {_folder}/pebble", Run()!.Message);
+        Assert.Equal([1, 3, 4], ListPins());
+        Assert.Null(Run());
+
+        // It runs again on the same data. Its first changes are not repeated.
+        ReplaceData([1, 2, 3, 9], [4], [-2], [5]);
+        Assert.StartsWith("took over 1 changes", Run()!.Message, StringComparison.Ordinal);
+        Assert.Equal([1, 3, 4, 5], ListPins());
+    }
+
+    [Fact]
+    public async Task An_import_of_v1_1_6_that_fills_several_nodes_is_no_change()
+    {
+        await TakeOverThreePinsAsync();
+        ReplaceData([1, 2, 3, .. Enumerable.Range(100, 7000)], [9], [4]);
+        Run();
+        Assert.Equal([1, 2, 3, 4], ListPins());
+    }
+
+    [Fact]
+    public async Task The_first_pin_after_a_cleanup_of_v1_1_6_is_added()
+    {
+        await TakeOverThreePinsAsync();
+        ReplaceData([4], [5]);
+        Run();
+        Assert.Equal([1, 2, 3, 4, 5], ListPins());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_import_of_v1_1_6_counts_only_if_it_follows_our_own_import(bool wasTakenOverByEarlierRelease)
+    {
+        await TakeOverThreePinsAsync();
+        var export = (await ExportAsync())[0];
+        ReplaceData([1, 2, 3], [4]);
+        if (wasTakenOverByEarlierRelease)
+            DeleteTakeoverRecord();
+        using (var database = Open())
+            await OfflineState.ImportAsync(PinStore.Open(database), new MemoryStream(Encoding.UTF8.GetBytes(export)), new(), default);
+
+        Assert.True(Run()!.IsWarning);
+        ReplaceData([1, 2, 3], [4], [5]);
+        Assert.True(Run()!.IsWarning);
+        Assert.Equal([1], ListPins());
+
+        ReplaceData([1], [6]);
+        Assert.False(Run()!.IsWarning);
+        Assert.Equal([1, 6], ListPins());
+    }
+
+    [Fact]
+    public async Task Changes_of_v1_1_6_do_not_undo_an_empty_start()
+    {
+        await UnpackAsync("pebble");
+        ReplaceData(pins: 3);
+        Run(new TakeoverOptions { StartEmpty = true });
+        ReplaceData(pins: 5);
+        Assert.True(Run()!.IsWarning);
+        Assert.Empty(ListPins());
+    }
+
+    [Theory]
     [InlineData("pebble", "marker.format-version.000011.024", "marker.format-version.000011.025", "has the unknown format version 025")]
     [InlineData("pebble", "000005.sst", "000006.sst", "000005.sst is missing or incomplete")]
     [InlineData("pebble", "000004.log", "000004.lost", "lacks the log 000004")]
@@ -199,37 +273,82 @@ public sealed class TakeoverTests : IDisposable
 
     private static string Samples => GoldenFiles.GetCommittedPath("files", "folders");
 
-    /// <summary>Writes the data of a peer that has made one pin after the other.</summary>
-    private static void WriteFolder(string folder, int pins)
+    /// <summary>Writes the data of a peer that has made one node after the other. A negative number removes that pin.</summary>
+    private static void WriteFolder(string folder, int[][] nodes)
     {
         var entries = new SortedDictionary<string, byte[]>(StringComparer.Ordinal) { ["/c/crdt_version"] = [2] };
+        var additions = new Dictionary<string, string>();
         BlockId[] heads = [];
-        for (var i = 1; i <= pins; i++)
+        var height = 0ul;
+        foreach (var numbers in nodes)
         {
-            var pin = StoreFixture.Pin(i, new string('n', 100));
-            var (key, value) = (CrdtPinEntry.FromCid(pin.Cid), PinProtobuf.ToBytes(pin));
-            var block = new DagNode { Links = heads, Delta = new Delta { Elements = [new DeltaElement(key, value)], Priority = (ulong)i } }.Encode();
+            var added = numbers.Where(static number => number > 0).Select(static number => StoreFixture.Pin(number, new string('n', 100)));
+            var removed = numbers.Where(static number => number < 0).Select(static number => CrdtPinEntry.FromCid(StoreFixture.Cid(-number)));
+            var delta = new Delta
+            {
+                Elements = [.. added.Select(static pin => new DeltaElement(CrdtPinEntry.FromCid(pin.Cid), PinProtobuf.ToBytes(pin)))],
+                Tombstones = [.. removed.Select(key => new DeltaTombstone(key, additions[key]))],
+                Priority = ++height,
+            };
+            var block = new DagNode { Links = heads, Delta = delta }.Encode();
             heads = [BlockId.FromBlock(block)];
             var id = heads[0].ToElementId();
             entries["/c/b" + id] = [];
             entries["/c/b/blocks" + id] = block;
-            entries["/c/s/s" + key + id] = [];
-            entries["/c/s/k" + key + "/v"] = value;
-            entries["/c/s/k" + key + "/p"] = Varint((ulong)i + 1);
+            foreach (var (key, value) in delta.Elements)
+            {
+                additions[key] = id;
+                entries["/c/s/s" + key + id] = [];
+                entries["/c/s/k" + key + "/v"] = value.ToArray();
+                entries["/c/s/k" + key + "/p"] = Varint(height + 1);
+            }
+
+            foreach (var (key, addition) in delta.Tombstones)
+            {
+                entries["/c/s/t" + key + addition] = [];
+                entries.Remove("/c/s/k" + key + "/v");
+                entries.Remove("/c/s/k" + key + "/p");
+            }
         }
 
-        entries["/c/h" + heads[0].ToElementId()] = Varint((ulong)pins);
+        entries["/c/h" + heads[0].ToElementId()] = Varint(height);
         var writer = new PebbleFolderWriter(folder);
         foreach (var table in entries.Select(static entry => (entry.Key, 1ul, KeyKind.Set, entry.Value)).Chunk(10_000))
             writer.AddTable(6, table);
         writer.Finish();
     }
 
-    private void ReplaceData(int pins)
+    private void ReplaceData(int pins) => ReplaceData([.. Enumerable.Range(1, pins).Select(static number => new[] { number })]);
+
+    private void ReplaceData(params int[][] nodes)
     {
         var folder = Path.Combine(_folder, "pebble");
         Directory.Delete(folder, recursive: true);
-        WriteFolder(folder, pins);
+        WriteFolder(folder, nodes);
+    }
+
+    private async Task TakeOverThreePinsAsync()
+    {
+        await UnpackAsync("pebble");
+        ReplaceData([3], [2], [1]);
+        Run();
+    }
+
+    private void DeleteTakeoverRecord()
+    {
+        using var database = Open();
+        using var batch = new WriteBatch();
+        batch.Delete([0x0F, (byte)'T']);
+        database.Write(batch, Durability.Synced);
+    }
+
+    private int[] ListPins()
+    {
+        using var database = Open();
+        var store = PinStore.Open(database);
+        int[] pins = [.. Enumerable.Range(1, 9).Where(number => store.Contains(StoreFixture.Cid(number)))];
+        Assert.Equal((ulong)pins.Length, store.Totals.Count);
+        return pins;
     }
 
     private static byte[] Varint(ulong value)

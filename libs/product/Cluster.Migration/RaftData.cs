@@ -57,6 +57,11 @@ public sealed class RaftData
         }
     }
 
+    /// <summary>Tells the operator how to find the member that has every acknowledged change.</summary>
+    public string DescribePosition() =>
+        $"The log of this peer ends in term {LastTerm} at index {LastIndex}. A member that lags lacks acknowledged pins, so use the export of "
+        + "the one with the highest term, and among those with the highest index";
+
     private static (ulong Term, ulong Index) Order(string snapshot)
     {
         // The name is term-index-milliseconds; an unfinished snapshot ends with .tmp.

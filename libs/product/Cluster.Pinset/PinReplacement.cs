@@ -18,7 +18,7 @@ namespace Cluster.Pinset;
 public sealed partial class PinReplacement : IDisposable
 {
     // The numbers of the new state begin beyond all that the old one can reach until the end: numbers only grow.
-    private const ulong SequenceGap = 1UL << 32;
+    internal const ulong SequenceGap = 1UL << 32;
 
     private readonly PinStore _store;
     private readonly WriteBatch _batch = new();

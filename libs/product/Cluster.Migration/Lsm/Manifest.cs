@@ -89,7 +89,8 @@ internal sealed class Manifest
                 throw new UnreadableDataException("the manifest deletes a table that does not exist");
         }
 
-        foreach (var table in added)
+        // The first edit of a reopened LevelDB lists all tables, and then once more the one that it has made of the recovered log.
+        foreach (var table in added.DistinctBy(static table => (table.Level, table.Number, table.Size)))
         {
             if (!_tables.TryAdd((table.Level, table.Number), table))
                 throw new UnreadableDataException("the manifest adds a table twice");

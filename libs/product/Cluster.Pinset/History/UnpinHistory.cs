@@ -89,6 +89,36 @@ public sealed class UnpinHistory
         }
     }
 
+    /// <summary>Returns whether a removal of a CID is stored, however old it is.</summary>
+    internal bool HasRecord(Cid cid) => _store.Database.Contains(GetKey(cid.Bytes));
+
+    /// <summary>Adds the removals of another database, durably. Of two removals of the same pin or request, the later one stays.</summary>
+    internal void CopyFrom(Database source)
+    {
+        // The time keys come first, because a row without one would never be trimmed.
+        Copy(StateKeys.HistoryByTime);
+        Copy(StateKeys.RequestHistoryByTime);
+        Copy(StateKeys.History);
+        Copy(StateKeys.RequestHistory);
+
+        void Copy(ReadOnlySpan<byte> prefix)
+        {
+            using var batch = new WriteBatch();
+            using var rows = source.CreateCursor(CursorRange.Prefix(prefix), fillCache: false);
+            while (rows.MoveNext())
+            {
+                if (rows.Value.IsEmpty || _store.Database.GetBytes(rows.Key) is not { } row || ReadTicks(row) < ReadTicks(rows.Value))
+                    batch.Put(rows.Key, rows.Value);
+                if (batch.SizeInBytes < MaxPageBytes)
+                    continue;
+                _store.Database.Write(batch, Durability.Buffered);
+                batch.Clear();
+            }
+
+            _store.Database.Write(batch, Durability.Synced);
+        }
+    }
+
     /// <summary>Adds a record to the batch that removes it. Reads nothing: the time key of an earlier removal stays until a trim.</summary>
     internal void Add(WriteBatch batch, ReadOnlySpan<byte> cid, ReadOnlySpan<byte> record, DateTimeOffset removedAt)
     {

@@ -81,6 +81,9 @@ internal static class StateKeys
 
     /// <summary>Fingerprint of the data of v1.1.6 that was taken over.</summary>
     internal static ReadOnlySpan<byte> TakenOver => [0x0F, (byte)'t'];
+
+    /// <summary>See <see cref="Takeover.TakeoverRecord"/>.</summary>
+    internal static ReadOnlySpan<byte> TakenOverDag => [0x0F, (byte)'T'];
 }
 
 /// <summary>Builds keys in a buffer that is used again and again. One instance per writer or reader.</summary>

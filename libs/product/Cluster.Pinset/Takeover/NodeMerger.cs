@@ -27,15 +27,21 @@ internal static class NodeMerger
             var output = new CrdtOutput();
             core.HeadsReceived(set, [id], output);
             core.BlockArrived(set, id, block, output);
-            var writes = new AutomaticWrites(set);
-            writes.Resolve(output);
-            var projection = new PinProjection();
-            projection.Add(output.Changes);
-            projection.ApplyTo(transaction, unreadable, writes);
-            if (transaction.Batch.Count > 0)
-                transaction.Commit(Durability.Buffered);
+            Commit(transaction, set, output, unreadable);
             foreach (var next in output.Fetches.Where(next => next != id))
                 waiting.Enqueue(next);
         }
+    }
+
+    /// <summary>Applies the changes of the replicated set to the pinset, and commits both.</summary>
+    public static void Commit(PinTransaction transaction, CrdtTransaction set, CrdtOutput output, UnreadableEntryHandler unreadable)
+    {
+        var writes = new AutomaticWrites(set);
+        writes.Resolve(output);
+        var projection = new PinProjection();
+        projection.Add(output.Changes);
+        projection.ApplyTo(transaction, unreadable, writes);
+        if (transaction.Batch.Count > 0)
+            transaction.Commit(Durability.Buffered);
     }
 }

@@ -40,7 +40,7 @@ public static class StateTakeover
 
         if (options.StartEmpty)
         {
-            Write(databaseFolder, data, Clear);
+            Write(databaseFolder, data, Clear, static _ => TakeoverRecord.Unused);
             return new TakeoverReport($"beginning with an empty pinset; the data of v1.1.6 in {data.Path} stays as it is and is not used", IsWarning: true);
         }
 
@@ -49,7 +49,10 @@ public static class StateTakeover
             if (data.Kind != ExpectedKind(configuration))
                 throw new UnreadableDataException($"the configuration has {ExpectedKind(configuration)}, but there is only data of {data.Kind} in {data.Path}");
             var unreadable = new List<string>();
-            var count = Write(databaseFolder, data, store => Copy(data, store, configuration, unreadable, cancellationToken));
+            var raft = data.Kind == "raft" ? RaftData.Read(data.Path) : null;
+            var count = Write(databaseFolder, data, store => Copy(data, raft, store, configuration, unreadable, cancellationToken), DescribeCopy);
+            if (raft is { Members: > 1 })
+                return new TakeoverReport($"read {count} pins of v1.1.6 from {data.Path}. {raft.DescribePosition()}", IsWarning: true);
             var except = unreadable.Count == 0 ? "" : $", except for {unreadable.Count} entries that are not valid pins for v1.1.6 either, such as {unreadable[0]}";
             return new TakeoverReport($"took over {count} pins of v1.1.6 from {data.Path}, which stays as it is{except}", IsWarning: unreadable.Count > 0);
         }
@@ -93,7 +96,10 @@ public static class StateTakeover
         replacement.Finish();
     }
 
-    private static ulong Write(string databaseFolder, DataFolder data, Action<PinStore> fill)
+    private static TakeoverRecord DescribeCopy(PinStore store) =>
+        new(store.Totals.Epoch, IsFollowed: false, [.. MerkleCrdt.Open(new CrdtStoreReader(store)).Heads.Keys]);
+
+    private static ulong Write(string databaseFolder, DataFolder data, Action<PinStore> fill, Func<PinStore, TakeoverRecord> describe)
     {
         var unfinished = Path.TrimEndingDirectorySeparator(databaseFolder) + ".unfinished";
         try
@@ -104,7 +110,7 @@ public static class StateTakeover
             {
                 var store = PinStore.Open(database);
                 fill(store);
-                LaterChanges.SetHandled(store, data);
+                LaterChanges.SetHandled(store, data, describe(store));
                 database.Flush();
                 count = store.Totals.Count;
             }
@@ -125,12 +131,12 @@ public static class StateTakeover
     }
 
     private static void Copy(
-        DataFolder data, PinStore store, ClusterConfiguration configuration, List<string> unreadable, CancellationToken cancellationToken)
+        DataFolder data, RaftData? raft, PinStore store, ClusterConfiguration configuration, List<string> unreadable, CancellationToken cancellationToken)
     {
-        if (data.Kind == "raft")
+        if (raft is not null)
         {
             using var replacement = store.BeginReplacement();
-            foreach (var pin in RaftData.Read(data.Path).Pins)
+            foreach (var pin in raft.Pins)
                 replacement.Add(pin);
             replacement.Finish();
             return;
