@@ -25,6 +25,22 @@ public sealed class TakeoverTests : IDisposable
     }
 
     [Fact]
+    public async Task A_second_export_has_what_v1_1_6_has_changed_in_Raft_mode_since_the_first()
+    {
+        await UnpackAsync("raft");
+        var file = Path.Combine(_folder, "out.json");
+        await RunAsync(0, "took over 5 pins", "state", "export", "-f", file);
+        var raft = Path.Combine(_folder, "raft");
+        Directory.Delete(Path.Combine(raft, "snapshots"), recursive: true);
+        var other = Path.Combine(Samples, "raft-gone-back.tar.xz");
+        using (var tar = Process.Start("tar", ["-xJf", other, "-C", raft, "--wildcards", "--transform", "s,.*raft.old.0/,,", "*raft.old.0/*"]))
+            await tar.WaitForExitAsync();
+
+        await RunAsync(0, "took over 1 pins", "state", "export", "-f", file);
+        Assert.Single(await File.ReadAllLinesAsync(file));
+    }
+
+    [Fact]
     public async Task Data_that_is_not_understood_is_refused_and_the_advice_works()
     {
         await UnpackAsync("pebble");

@@ -25,7 +25,7 @@ internal static class StoredPinset
             using var database = Database.Open(folder, new DatabaseOptions { Format = PinStore.Format, ReadOnly = true });
             var pinset = PinStore.Open(database);
 
-            // A Raft peer that joins puts its data aside if the members in the invite have left. One that has seen changes is a member.
+            // A Raft peer puts its data aside if the invite leads to another cluster. One that has seen changes is a member.
             return pinset.IsEmpty && (!isRaft || pinset.Totals.Sequence == 0);
         }
         catch (Exception error) when (error is StorageException or FormatException or IOException or UnauthorizedAccessException)

@@ -68,7 +68,11 @@ internal sealed class OfflinePeer
         new StoreCheck(Configuration).Require();
         try
         {
-            if ((IsCrdt || RaftFolder.IsOfVersion1) && StateTakeover.Run(DatabasePath, Configuration, new TakeoverOptions(), cancellationToken) is { } report)
+            // v1.1.6 may have run since an earlier export made its copy of the Raft data.
+            var readsRaftOfVersion1 = !IsCrdt && RaftFolder.IsOfVersion1;
+            if (readsRaftOfVersion1)
+                Database.Destroy(DatabasePath);
+            if ((IsCrdt || readsRaftOfVersion1) && StateTakeover.Run(DatabasePath, Configuration, new TakeoverOptions(), cancellationToken) is { } report)
                 StateCommandLog.TookOver(service, report.IsWarning ? LogLevel.Warning : LogLevel.Information, report.Message);
         }
         catch (TakeoverException error)

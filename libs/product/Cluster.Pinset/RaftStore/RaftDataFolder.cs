@@ -1,3 +1,5 @@
+using Cluster.Migration;
+using Cluster.Storage;
 using DurableFiles;
 
 namespace Cluster.Pinset.RaftStore;
@@ -9,6 +11,9 @@ namespace Cluster.Pinset.RaftStore;
 public sealed class RaftDataFolder(string path)
 {
     private const string Tracker = "tracker";
+
+    /// <summary>An empty file in a backup, until the next pinset has got from it what <see cref="FormerRaftData"/> reads.</summary>
+    private const string Unread = "unread";
 
     private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
@@ -24,8 +29,14 @@ public sealed class RaftDataFolder(string path)
     /// <summary>The list of members.</summary>
     public string Members => Path.Combine(Root, "members");
 
-    /// <summary>Whether the folder has the data of a peer of v1.1.6.</summary>
-    public bool IsOfVersion1 => File.Exists(Path.Combine(Root, "raft.db"));
+    /// <summary>Whether the folder has files of v1.1.6. They lie beside this program's if v1.1.6 was started again.</summary>
+    public bool HasDataOfVersion1 => new DataFolder("raft", Root).HasData;
+
+    /// <summary>Whether this program has run or imported here. An export of the data of v1.1.6 leaves a database too, which does not count.</summary>
+    public bool HasOwnData => Directory.Exists(Log) || File.Exists(Members) || (Database.Exists(State) && MayHavePosition());
+
+    /// <summary>Whether the folder has the data of v1.1.6, and no other.</summary>
+    public bool IsOfVersion1 => HasDataOfVersion1 && !HasOwnData;
 
     /// <summary>A database in the making, which <see cref="Replace"/> puts into the place of the present data.</summary>
     public string Draft => Root + ".import";
@@ -58,7 +69,7 @@ public sealed class RaftDataFolder(string path)
     public string? PutAside(int backups)
     {
         var data = VolumeEntries.ListData(Root)
-            .Where(static entry => Path.GetFileName(entry) is not (Tracker or DirectoryMark.FileName)).ToArray();
+            .Where(static entry => Path.GetFileName(entry) is not (Tracker or Unread or DirectoryMark.FileName)).ToArray();
         if (data.Length == 0)
             return null;
         if (Directory.Exists(Backup(backups - 1)))
@@ -73,6 +84,7 @@ public sealed class RaftDataFolder(string path)
         var moved = 0;
         try
         {
+            File.WriteAllBytes(Path.Combine(Backup(0), Unread), []);
             for (; moved < data.Length; moved++)
                 Directory.Move(data[moved], Path.Combine(Backup(0), Path.GetFileName(data[moved])));
         }
@@ -81,12 +93,40 @@ public sealed class RaftDataFolder(string path)
             // A peer must not start with the log of one pinset and another pinset.
             while (--moved >= 0)
                 Directory.Move(Path.Combine(Backup(0), Path.GetFileName(data[moved])), data[moved]);
+            File.Delete(Path.Combine(Backup(0), Unread));
             Directory.Delete(Backup(0));
             throw;
         }
 
         DirectoryMark.Copy(Root, Backup(0));
         return Backup(0);
+    }
+
+    /// <summary>Returns the data that was put aside and has not been marked as read since, the newest first.</summary>
+    /// <param name="backups">Number of backups to keep.</param>
+    public IReadOnlyList<RaftDataFolder> ListUnread(int backups) =>
+    [
+        .. Enumerable.Range(0, backups).Select(Backup).TakeWhile(Directory.Exists)
+            .Where(static backup => File.Exists(Path.Combine(backup, Unread))).Select(static backup => new RaftDataFolder(backup)),
+    ];
+
+    /// <summary>Takes this backup out of <see cref="ListUnread"/>.</summary>
+    public void MarkRead() => File.Delete(Path.Combine(Root, Unread));
+
+    internal Database OpenReadOnly() => Database.Open(State, new DatabaseOptions { Format = PinStore.Format, ReadOnly = true });
+
+    private bool MayHavePosition()
+    {
+        try
+        {
+            using var database = OpenReadOnly();
+            return RaftStateRows.ReadPosition(PinStore.Open(database)) != default;
+        }
+        catch (StorageException)
+        {
+            // Whoever opens it next reports the damage.
+            return true;
+        }
     }
 
     private string? Complete(int backups)

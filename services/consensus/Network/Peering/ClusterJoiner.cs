@@ -84,11 +84,15 @@ public sealed class ClusterJoiner(
     {
         // In Raft mode a peer is nothing until a cluster has taken it in; the others may start later.
         var pause = RetryDelays.First;
-        while (!await TryBootstrapAsync(cancellationToken) && consensus.HasExplicitPeerset && settings.Bootstrap.Count > 0)
+        var isEstablished = false;
+        while (!await TryBootstrapAsync(cancellationToken) && consensus.HasExplicitPeerset && settings.Bootstrap.Count > 0 && !isEstablished)
         {
             try
             {
                 await Task.Delay(pause, network.Host.Options.Time, cancellationToken);
+
+                // A member whose address is that of a retired peer makes one last attempt.
+                isEstablished = consensus.Leader is not null && consensus.IsMember(network.Host.Id);
                 pause = RetryDelays.Next(pause);
             }
             catch (OperationCanceledException)

@@ -107,9 +107,10 @@ internal sealed class RaftMembership(Libp2pHost host, RaftNode node, RaftCallPro
         if (answer.IsForked)
             return $"{peer} has committed other changes than this cluster. Run 'state export' and 'state cleanup' there, then start it with '--bootstrap'";
 
-        // One that was a member before still has the list of that time.
+        // One that was a member before still has the list of that time, of which nobody may be left. Then only its ID shows the cluster.
         return answer.View is { Members.Count: > 0 } view && !view.Members.Any(node.Members.Contains)
-            ? $"{peer} is in another cluster. Start it with '--bootstrap' and the address of a member of this one"
+            && (view.Leader is not null || view.Identity.ClusterId == 0 || view.Identity.ClusterId != node.View.Identity.ClusterId)
+            ? $"{peer} is in another cluster. Start it with '--bootstrap' and the address of a member of this one, after 'state cleanup'"
             : null;
     }
 
