@@ -15,17 +15,25 @@ internal sealed partial record Guide(string Name, IReadOnlyList<Guide.Step> Step
         .Where(guide => guide.GetSteps(part).OfType<Command>().Any());
 
     /// <param name="name">The path of the page below <c>docs</c>.</param>
-    public static Guide Read(string name) => Parse(name, File.ReadAllText(Path.Combine(Folder, name)));
+    public static Guide Read(string name) => Read(name, "crdt");
 
-    public static Guide Parse(string name, string page)
+    /// <summary>Reads a page without the passages that are only for the other consensus mode.</summary>
+    public static Guide Read(string name, string mode) => Parse(name, File.ReadAllText(Path.Combine(Folder, name)), mode);
+
+    public static Guide Parse(string name, string page, string mode = "crdt")
     {
         List<Step> steps = [];
         var part = GuidePart.Quick;
+        var applies = true;
         foreach (var item in Item().Matches(page).Select(static match => match.Groups))
         {
             var (verb, language, text) = (item["verb"].Value, item["language"].Value, item["text"].Value);
             if (Enum.TryParse<GuidePart>(verb, ignoreCase: true, out var next))
                 part = next;
+            else if (verb is "crdt" or "raft" or "both")
+                applies = verb == mode || verb == "both";
+            else if (!applies)
+                continue;
             else if (verb.Length > 0)
                 steps.Add(new Instruction(part, verb, item["arguments"].Value.Trim()));
             else if (language == "console")

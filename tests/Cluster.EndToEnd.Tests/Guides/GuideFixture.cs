@@ -22,6 +22,9 @@ internal sealed partial class GuideFixture(Network network, List<ModestMachine> 
 
     public GuideTranscript Transcript { get; } = new();
 
+    /// <summary>The consensus mode of the cluster that a guide begins with.</summary>
+    public string Mode { get; set; } = "crdt";
+
     /// <summary>The number of processes that the kernel has killed for lack of memory.</summary>
     public int MemoryKills => limits.Sum(static machine => machine.MemoryKills);
 
@@ -62,6 +65,7 @@ internal sealed partial class GuideFixture(Network network, List<ModestMachine> 
         Guide.Instruction { Verb: "cluster" } cluster => StartClusterAsync(cluster.Arguments.Split(' ')),
         Guide.Instruction { Verb: "start" } start => StartAsync(start.Arguments, Daemon),
         Guide.Instruction { Verb: "stop" } stop => StopAsync(stop.Arguments),
+        Guide.Instruction { Verb: "removed" } removed => WaitForEndAsync(removed.Arguments),
         Guide.Instruction { Verb: "destroy" } destroy => DestroyAsync(destroy.Arguments),
         Guide.Instruction { Verb: "ends" } ends => Task.FromResult(_finalVerdict = ends.Arguments),
         Guide.Instruction { Verb: "run" } run when run.Arguments.Split(' ', 2) is [var name, var command] => RunAsync(name, command),
@@ -130,7 +134,7 @@ internal sealed partial class GuideFixture(Network network, List<ModestMachine> 
 
     private async Task StartClusterAsync(string[] names)
     {
-        await StartAsync(names[0], $"{Daemon} --ipfs-network private");
+        await StartAsync(names[0], $"{Daemon} --ipfs-network private{(Mode == "raft" ? " --consensus raft" : "")}");
         foreach (var name in names[1..])
         {
             var invite = await _machines[names[0]].RunAsync("ipfs-cluster-service invite 2>/dev/null");
@@ -201,6 +205,12 @@ internal sealed partial class GuideFixture(Network network, List<ModestMachine> 
 
         _running.Remove(name);
         await _machines[name].DisposeAsync();
+    }
+
+    private async Task WaitForEndAsync(string name)
+    {
+        _running.Remove(name);
+        Assert.Equal(0, await _machines[name].WaitForExitAsync());
     }
 
     private async Task StopAsync(string name)

@@ -36,10 +36,14 @@ public sealed class GuideTests
     public void Output_may_differ_only_in_ids_times_order_and_marked_places(string shown, string actual, bool matches) =>
         Assert.Equal(matches, Screen.Matches(shown, actual));
 
-    private static async Task FollowAsync(string page, GuidePart part, params MachineLimits[] profile)
+    private static Task FollowAsync(string page, GuidePart part, params MachineLimits[] profile) =>
+        FollowAsync(page, "crdt", part, profile);
+
+    private static async Task FollowAsync(string page, string mode, GuidePart part, params MachineLimits[] profile)
     {
-        var guide = Guide.Read(page);
+        var guide = Guide.Read(page, mode);
         await using var reader = await GuideFixture.CreateAsync(profile);
+        reader.Mode = mode;
         try
         {
             foreach (var step in guide.GetSteps(GuidePart.Quick, part))
@@ -47,7 +51,7 @@ public sealed class GuideTests
         }
         finally
         {
-            await reader.Transcript.SaveAsync(guide, part);
+            await reader.Transcript.SaveAsync(guide, part, mode);
         }
 
         Assert.True(reader.Transcript.Differences.Count == 0, string.Join('\n', reader.Transcript.Differences));
@@ -63,6 +67,22 @@ public sealed class GuideTests
         [InlineData("operate/dead-machine.md")]
         public Task A_guide_works_after_a_new_address_and_behind_a_full_queue(string page) =>
             FollowAsync(page, GuidePart.Slow, MachineLimits.RouterProfile);
+    }
+
+    public sealed class InRaftMode
+    {
+        public static TheoryData<string> OperatorGuides =>
+        [
+            .. Guide.List(GuidePart.Quick).Concat(Guide.List(GuidePart.Slow))
+                .Where(static guide => guide.Name.StartsWith("operate/", StringComparison.Ordinal))
+                .Where(static guide => guide.Steps.Any(static step => step is Guide.Instruction { Verb: "cluster" }))
+                .Select(static guide => guide.Name).Distinct(),
+        ];
+
+        [MachineTheory]
+        [Trait("Category", "Long")]
+        [MemberData(nameof(OperatorGuides))]
+        public Task A_guide_for_operators_works(string page) => FollowAsync(page, "raft", GuidePart.Slow);
     }
 
     public sealed class FirstShare

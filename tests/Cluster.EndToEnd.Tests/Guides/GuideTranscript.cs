@@ -30,10 +30,10 @@ internal sealed partial class GuideTranscript
     }
 
     /// <summary>Writes the transcript to <c>.test/guides</c>, from where an author can copy new output.</summary>
-    public Task SaveAsync(Guide guide, GuidePart part)
+    public Task SaveAsync(Guide guide, GuidePart part, string mode = "crdt")
     {
         var folder = Directory.CreateDirectory(Path.Combine(RepositoryPaths.Root, ".test", "guides")).FullName;
-        var name = Path.ChangeExtension(guide.Name.Replace('/', '-'), $"{part}.txt".ToLowerInvariant());
+        var name = Path.ChangeExtension(guide.Name.Replace('/', '-'), $"{part}{(mode == "crdt" ? "" : $".{mode}")}.txt".ToLowerInvariant());
         return File.WriteAllTextAsync(Path.Combine(folder, name), _text.ToString());
     }
 
