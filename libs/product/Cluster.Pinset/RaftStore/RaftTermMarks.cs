@@ -53,7 +53,8 @@ public sealed class RaftTermMarks
     }
 
     /// <summary>Returns whether two pinsets come from different logs, given an index that both have applied.</summary>
-    public bool DiffersFrom(RaftTermMarks other, long index) => (GetAt(index), other.GetAt(index)) is ({ } own, { } others) && own != others;
+    public bool DiffersFrom(RaftTermMarks other, long index) =>
+        (GetAt(index), other.GetAt(index)) is ({ } own, { } others) && own != others;
 
     /// <summary>Adds the marks among new writes, and deletes the rows of the oldest ones beyond <see cref="MaxCount"/>.</summary>
     public RaftTermMarks Add(IEnumerable<KeyValuePair<PeerId, RaftWriteId>> writes, WriteBatch batch, byte prefix)

@@ -44,7 +44,7 @@ internal sealed class SiteStore(
         return Get(scope, name);
     }
 
-    /// <summary>Returns a site as <see cref="GetAsync"/> does, also without a Raft leader, and whether it may lag for that reason.</summary>
+    /// <summary>Returns a site as <see cref="GetAsync"/> does, also without a Raft leader, and whether it may lag.</summary>
     public Task<(Site Site, bool MayLag)> ReadAsync(PinScope scope, string name, CancellationToken cancellationToken) => reads.ReadAsync(
         async freshness =>
         {

@@ -37,7 +37,9 @@ public sealed class LocalPinReadsTests
         Assert.Equal(Freshness.MayLag, await reads.ReadAsync(Task.FromResult, CancellationToken.None));
 
         var reading = reads.ReadAsync(
-            freshness => freshness == Freshness.MayLag && missed.TrySetResult() ? throw ClusterException.NotPinned() : Task.FromResult(freshness),
+            freshness => freshness == Freshness.MayLag && missed.TrySetResult()
+                ? throw ClusterException.NotPinned()
+                : Task.FromResult(freshness),
             CancellationToken.None);
         await missed.Task;
         await cluster.StartAsync(cluster[1]);

@@ -73,7 +73,7 @@ public sealed class AccessState
 
         foreach (var key in touched.Where(key => _keysByUser.GetValueOrDefault(key.User)?.Contains(key) == true))
         {
-            // Another peer may have written an ended key again, rotated one while it was revoked, or created one while its user was removed.
+            // Another peer may have written an ended key again, rotated a revoked one, or created one for a removed user.
             if (_revocations.ContainsKey(key.FirstId) || _keysByFirstId[key.FirstId].Any(other => other.Succeeds(key.Id)))
                 _voidKeys.Add(key);
             else if (_users.GetValueOrDefault(key.User)?.Created == key.UserCreated)
