@@ -18,7 +18,7 @@ public static class CtlProgram
 
         Exit codes: 0 success, 1 wrong usage, no response or a failed check, 2 an error
         from the peer, 3 unknown command or pins that a backup command has missed,
-        62 a wait timed out, 130 ended by Ctrl-C.
+        4 pins have no copy yet, 62 a wait timed out, 130 ended by Ctrl-C.
 
         Examples:
           ipfs-cluster-ctl add photo.jpg

@@ -14,5 +14,8 @@ internal static class ExitCodes
     /// <summary>A backup command has finished, but has not saved, verified or restored every pin.</summary>
     public const int Incomplete = 3;
 
+    /// <summary>A check has found no fault, but some pins are still waiting for their first copy.</summary>
+    public const int NotYet = 4;
+
     public const int WaitTimeout = 62;
 }

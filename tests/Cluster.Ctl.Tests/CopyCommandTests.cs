@@ -13,7 +13,7 @@ public sealed class CopyCommandTests
     [Theory]
     [InlineData("healthy", 0)]
     [InlineData("misplaced", 0)]
-    [InlineData("pending", 0)]
+    [InlineData("pending", 4)]
     [InlineData("degraded", 1)]
     [InlineData("unavailable", 1)]
     [InlineData("unfetched", 1)]
@@ -31,6 +31,20 @@ public sealed class CopyCommandTests
         Assert.Matches($"(?s){state} +2\n.*old +: 2 good . unverified", text.Output);
         Assert.Equal("2", (string?)JsonNode.Parse(json.Output)!["pins"]![state]);
         Assert.Equal($"c | {state.ToUpperInvariant()} | 1 of 2 copies\n    > a                    : ABSENT: down\\u001b\n", list.Output);
+    }
+
+    [Fact]
+    public async Task A_healthy_pin_without_its_second_copy_fails_the_check_even_beside_a_pending_one()
+    {
+        const string Summary = """{"pins":{"healthy":"1","pending":"1","lackingSecondCopy":"1"}}""";
+        const string Pin = """{"cid":"c","health":"PIN_HEALTH_HEALTHY","good":1,"needed":1,"lacksSecondCopy":true}""";
+        await using var peer = new StubPeer(StubPeer.Json(Summary), StubPeer.Json(Pin));
+
+        var all = await CtlResult.OfAsync("--host", peer.Host, "health", "copies");
+        var one = await CtlResult.OfAsync("--host", peer.Host, "health", "copies", "bafkqaaa");
+
+        Assert.Equal((1, 1), (all.Exit, one.Exit));
+        Assert.Contains("no second copy", one.Output, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -134,7 +134,7 @@ public sealed class TerminalOutputTests
     [InlineData("health", 120, "HEALTHY", 0, "Healthy: ")]
     [InlineData("health", 120, "CRITICAL", 1, "Critical: ")]
     [InlineData("health summary", null, "WARNING", 1, "Warning: ")]
-    [InlineData("health", null, "CRITICAL", 0, "NAME:")]
+    [InlineData("health", null, "CRITICAL", 1, "Critical: ")]
     public async Task Health_prints_the_verdict_unless_a_script_asks(string command, int? width, string verdict, int exit, string start)
     {
         await using var peer = new StubPeer(Json($$"""{"verdict": "VERDICT_{{verdict}}", {{Peers}} }"""));

@@ -17,6 +17,7 @@ public sealed class TranscriptTests : IDisposable
     private static readonly Dictionary<string, string> Exceptions = new()
     {
         ["bad duration"] = "the help says that --wait-timeout is in seconds: a number without a unit is accepted",
+        ["health (no sub-command)"] = "it exits by the verdict, because a script took its help for a healthy cluster",
         ["status with a path"] = "every command that takes a CID also takes a path",
         ["global flag after the command"] = "the error shows where the option belongs, instead of the help of the command",
     };
@@ -58,7 +59,8 @@ public sealed class TranscriptTests : IDisposable
             var environment = (step["env"]?.AsObject() ?? []).ToDictionary(e => e.Key, e => e.Value!.GetValue<string>());
 
             // These make a request, unlike in v1.1.6, which must not reach a peer that runs on this machine.
-            if (arguments is ["peers", "rm", ..] or ["pin", "add", "--allocations", ..] or ["status", ['/', ..]] or [.., "bad"])
+            if (arguments is ["peers", "rm", ..] or ["pin", "add", "--allocations", ..] or ["status", ['/', ..]] or [.., "bad"]
+                or ["health"])
                 arguments = ["--host", Expand("<dead>"), .. arguments];
             var run = await CtlResult.OfAsync(arguments, environment);
             RecordedHelp.Reduce(step);

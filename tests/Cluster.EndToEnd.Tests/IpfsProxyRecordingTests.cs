@@ -23,6 +23,7 @@ public sealed class IpfsProxyRecordingTests(ITestOutputHelper output)
     private const string Spelling = "v1.1.6 ignores short names and other spellings of flags";
     private const string Crash = "the handler of v1.1.6 crashes (marked as its fault)";
     private const string SecondArgument = "the CID is pinned: it was the second argument of an earlier pin/add";
+    private const string NoTrailers = "a client that is not known to read trailers gets the error as the status";
     private const string FirstRemoval = "the removal before it is not recorded";
 
     // Cases with another response than that of v1.1.6, and why.
@@ -58,8 +59,10 @@ public sealed class IpfsProxyRecordingTests(ITestOutputHelper output)
         [("pin.json", "pin add stdin")] = SeveralArguments,
         [("pin.json", "pin rm two")] = SeveralArguments,
         [("kubo-rpc-client.json", "add(..., {onlyHash: true})")] = OnlyHash,
+        [("kubo-rpc-client.json", "add(..., {chunker: 'bogus'})")] = NoTrailers,
         [("kubo-rpc-client.json", "pin.rm again")] = FirstRemoval,
         [("ipfs-http-client.json", "add(..., {onlyHash: true})")] = OnlyHash,
+        [("ipfs-http-client.json", "add(..., {chunker: 'bogus'})")] = NoTrailers,
         [("ipfs-http-client.json", "pin.rm again")] = FirstRemoval,
     };
 
@@ -77,7 +80,10 @@ public sealed class IpfsProxyRecordingTests(ITestOutputHelper output)
         // Three peers with failing daemons are covered by tests of their own; the other two clients use the REST API.
         files = [.. files.Where(file => Path.GetFileName(file) is not ("three-peers.json" or "ipfs-cluster-api.json" or "nftstorage-ipfs-cluster.json"))];
         await using var kubo = new RecordedKubo();
+        await using var anyContent = new AnyContentKubo();
         await using var cluster = await ClusterBuilder.DefaultPeers()
+            .With(json => json["ipfs_connector"]!["ipfshttp"]!["node_multiaddress"] =
+                anyContent.Cover((string)json["ipfs_connector"]!["ipfshttp"]!["node_multiaddress"]!))
             .With(json => json["api"]!["ipfsproxy"]!["node_multiaddress"] = kubo.ApiMultiaddress)
             .StartAsync();
         var peer = cluster.Peer;
@@ -140,6 +146,11 @@ public sealed class IpfsProxyRecordingTests(ITestOutputHelper output)
     {
         var wanted = Describe(exchange.ResponseHeaders).Select(header => header.Replace("<version>", "1.1.6", StringComparison.Ordinal)).ToHashSet();
         var got = Describe(response.Headers).ToHashSet();
+
+        // Node's clients are not known to read trailers, so their adds are answered at the end, without any.
+        var isNode = exchange.RequestBytes.AsSpan().IndexOf("user-agent: node"u8) >= 0;
+        if (isNode && exchange.Target.StartsWith("/api/v0/add", StringComparison.Ordinal))
+            wanted.Remove("Trailer: X-Stream-Error");
         return wanted.SetEquals(got) ? null : $"headers without {string.Join(", ", wanted.Except(got))} and with {string.Join(", ", got.Except(wanted))}";
 
         // How a body is framed and when a connection ends is each server's own choice.

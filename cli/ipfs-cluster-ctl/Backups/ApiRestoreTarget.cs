@@ -14,6 +14,9 @@ internal sealed class ApiRestoreTarget(ClusterClient client, RestoreOptions opti
     /// <summary>Small blocks are copied into messages of about this size. A larger block is sent at once, without a copy.</summary>
     private const int MessageSize = 64 << 10;
 
+    /// <summary>Whether some restored pin lacks the second copy that the factor -1 promises.</summary>
+    public bool HasSingleCopy { get; private set; }
+
     public async Task<IReadOnlyList<ItemResult>> RestoreRecordsAsync(
         ReadOnlyMemory<byte> lines, bool validateOnly, CancellationToken cancellationToken)
     {
@@ -26,6 +29,8 @@ internal sealed class ApiRestoreTarget(ClusterClient client, RestoreOptions opti
     {
         var requests = PackAsync(parts, validateOnly, cancellationToken);
         var response = await client.SendFramesAsync<RestoreContentRequest, RestoreContentResponse>(requests, cancellationToken);
+        if (response.Results.Any(static result => result.SingleCopy))
+            HasSingleCopy = true;
         return [.. response.Results.Select(Convert)];
     }
 

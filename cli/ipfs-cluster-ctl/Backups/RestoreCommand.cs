@@ -36,6 +36,8 @@ internal static class RestoreCommand
         if (invocation.Boolean("webhooks"))
             failed += await CreateWebhooksAsync(session, backup.Manifest.Webhooks, cancellationToken);
         Print(session, backup.Id, summary, records.Restored);
+        if (target.HasSingleCopy)
+            session.Note("some pins have only one copy, because no second peer could take one. See \"health copies --list\".");
         if (records.SkippedKeys > 0)
             session.Note($"the backup has {HumanReadable.Count(records.SkippedKeys, "key")}, which only --keys restores.");
         if (summary.Failed + failed > 0)

@@ -50,6 +50,7 @@ internal static class AddCommand
             Option.Text("With --shard, the size of a shard, such as 1GB", "shard-size") with { Default = "100MiB" },
             Option.Boolean("Store the blocks without a pin; garbage collection can remove them", "no-pin"),
             Option.Text("Kind of input: unixfs for files, car for an archive of blocks", "format") with { Default = "unixfs" },
+            Option.Boolean("With --format car, accept a file that lacks blocks, such as one part of several", "partial"),
             Option.Text("Shape of a file's tree of blocks: balanced or trickle", "layout"),
             .. UploadFilter.Options,
             ProfileOption.Option,
@@ -80,7 +81,10 @@ internal static class AddCommand
             throw new CommandException(string.Empty, "name a file to upload, a directory with -r, or - for standard input");
         var paths = OperatingSystem.IsWindows() ? [.. invocation.Arguments.SelectMany(Platform.Wildcards.Expand)] : invocation.Arguments;
         var wrap = invocation.Boolean("wrap-with-directory") || paths.Count > 1;
-        if (invocation.Text("format") == "car" && wrap)
+        var isCar = invocation.Text("format") == "car";
+        if (invocation.Boolean("partial") && !isCar)
+            throw new CommandException(string.Empty, "--partial has no effect without --format car. Add that option.");
+        if (isCar && wrap)
             throw new CommandException(string.Empty, "--format car takes one file, and no --wrap-with-directory. Add each CAR by itself.");
         if (invocation.Boolean("full") && invocation.Boolean("resume"))
             throw new CommandException(string.Empty, "--full sends one request, which --resume cannot continue. Leave one of them out.");
@@ -94,6 +98,8 @@ internal static class AddCommand
         if (invocation.Channels.IsTerminal && !invocation.IsGiven("name"))
             options = options with { Name = sources.SingleName };
         var parameters = ProfileOption.Apply(invocation, Parameters(invocation, options, wrap));
+        if (isCar && !invocation.Boolean("partial"))
+            parameters.Set("whole", "true");
 
         var quieter = invocation.Boolean("quieter");
         var collect = invocation.Boolean("no-stream");
@@ -134,7 +140,9 @@ internal static class AddCommand
                 last = added;
                 if (quieter)
                     continue;
-                if (collect)
+
+                // The peer names the root of a CAR file before it knows whether the file is whole.
+                if (collect || isCar)
                 {
                     collected.Add(added);
                     continue;

@@ -31,14 +31,16 @@ internal static class CopyCommands
               pending      there has never been one, and the peers are fetching
               unfetched    there has never been one, and a user's fetch has failed
 
-            Exits with 1 if a pin is degraded, unavailable or unfetched.
+            Exits with 1 if a pin is degraded, unavailable or unfetched, or has the factor
+            -1 and only one copy on several trusted peers. Otherwise it exits with 4 while
+            a pin is pending, and with 0 when every pin has its copies.
 
             Example:
               ipfs-cluster-ctl health copies --list
 
             """,
         Arguments = "[CID]",
-        Options = [Option.Boolean("list the pins that are not healthy", "list")],
+        Options = [Option.Boolean("list the pins that are not healthy or lack their second copy", "list")],
         Action = CtlContext.Command(CountAsync),
     };
 
@@ -75,7 +77,7 @@ internal static class CopyCommands
     {
         if (invocation.Arguments.Count > 1)
             throw new CommandException(Counting, "give one CID, or none for all pins");
-        long lacking;
+        var tally = new Tally();
         var advice = string.Empty;
         if (invocation.Arguments is [var text])
         {
@@ -83,23 +85,26 @@ internal static class CopyCommands
             var pin = await context.Client.CallAsync<CountedPin>(new GetCopiesRequest { Cid = cid.ToString() }, cancellationToken);
             RequireCounts(pin.Health != PinHealth.Unspecified);
             await PrintAsync(invocation, context, pin, CopyOutput.FormatPin);
-            lacking = LacksCopies(pin) ? 1 : 0;
+            tally.Add(pin);
         }
         else if (invocation.Boolean("list"))
         {
-            lacking = await ListAsync(invocation, context, [], LacksCopies, cancellationToken);
+            await ListAsync(invocation, context, [], tally.Add, cancellationToken);
         }
         else
         {
             var summary = await context.Client.CallAsync<CountCopiesResponse>(new CountCopiesRequest(), cancellationToken);
             RequireCounts(summary.Pins is not null);
             await PrintAsync(invocation, context, summary, CopyOutput.FormatSummary);
-            lacking = summary.Pins!.Degraded + summary.Pins.Unavailable + summary.Pins.Unfetched;
+            tally.Lacking = summary.Pins!.Degraded + summary.Pins.Unavailable + summary.Pins.Unfetched + summary.Pins.LackingSecondCopy;
+            tally.Pending = summary.Pins.Pending;
             advice = ". Add --list to see which";
         }
 
-        if (lacking > 0)
-            throw new CommandException(Counting, $"{FormatSubject(lacking)} too few good copies{advice}");
+        if (tally.Lacking > 0)
+            throw new CommandException(Counting, $"{FormatSubject(tally.Lacking)} too few good copies{advice}");
+        if (tally.Pending > 0)
+            throw new CommandException(Counting, $"{FormatSubject(tally.Pending)} no copy yet{advice}", ExitCodes.NotYet);
     }
 
     private static async Task CheckStopAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
@@ -111,7 +116,7 @@ internal static class CopyCommands
         if (!invocation.Boolean("list"))
             await PrintAsync(invocation, context, summary, CopyOutput.FormatStop);
         else if (last > 0)
-            await ListAsync(invocation, context, request.Peers, static _ => true, cancellationToken);
+            await ListAsync(invocation, context, request.Peers, visit: null, cancellationToken);
 
         if (IsOnlyVerifying(summary))
             throw new CommandException(Stopping, $"{FormatSubject(last)} no verified copy on another peer yet. Repeat the command");
@@ -156,8 +161,6 @@ internal static class CopyCommands
 
     private static string FormatSubject(long pins) => pins == 1 ? "1 pin has" : $"{pins} pins have";
 
-    private static bool LacksCopies(CountedPin pin) => pin.Health is PinHealth.Degraded or PinHealth.Unavailable or PinHealth.Unfetched;
-
     // The response of another server must not pass for "nothing is missing".
     private static void RequireCounts(bool hasCounts)
     {
@@ -165,26 +168,41 @@ internal static class CopyCommands
             throw new CommandException(Counting, "the response has no counts. Check that --host names the REST API of a peer");
     }
 
-    /// <returns>The number of listed pins that match.</returns>
-    private static async Task<long> ListAsync(
+    private static async Task ListAsync(
         Invocation invocation,
         CtlContext context,
         IEnumerable<string> stopping,
-        Func<CountedPin, bool> matches,
+        Action<CountedPin>? visit,
         CancellationToken cancellationToken)
     {
-        var (count, request) = (0L, new StreamCopiesRequest { StoppingPeers = { stopping } });
+        var request = new StreamCopiesRequest { StoppingPeers = { stopping } };
         await foreach (var page in context.Client.CallStreamAsync<StreamCopiesResponse>(request, cancellationToken))
         {
             foreach (var pin in page.Pins)
+            {
                 await PrintAsync(invocation, context, pin, CopyOutput.FormatPin);
-            count += page.Pins.Count(matches);
+                visit?.Invoke(pin);
+            }
         }
-
-        return count;
     }
 
     private static Task PrintAsync<T>(Invocation invocation, CtlContext context, T message, Func<T, string> format)
         where T : IMessage =>
         context.Json ? JsonOutput.WriteAsync(invocation.Output, message) : invocation.Output.WriteAsync(format(message));
+
+    /// <summary>The pins that decide the exit code.</summary>
+    private sealed class Tally
+    {
+        public long Lacking { get; set; }
+
+        public long Pending { get; set; }
+
+        public void Add(CountedPin pin)
+        {
+            if (pin.Health == PinHealth.Pending)
+                Pending++;
+            else if (pin.LacksSecondCopy || pin.Health is not (PinHealth.Healthy or PinHealth.Misplaced))
+                Lacking++;
+        }
+    }
 }

@@ -112,6 +112,5 @@ internal static class HealthCommands
             HealthPublicCommand.Command,
         ],
         Action = HealthSummaryCommand.Command.Action,
-        ActsOnTerminalOnly = true,
     };
 }

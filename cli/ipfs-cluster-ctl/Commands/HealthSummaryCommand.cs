@@ -4,7 +4,7 @@ using Cluster.Ctl.Output;
 
 namespace Cluster.Ctl.Commands;
 
-/// <summary><c>health summary</c>, which is also what plain <c>health</c> runs on a terminal.</summary>
+/// <summary><c>health summary</c>, which is also what plain <c>health</c> runs.</summary>
 internal static class HealthSummaryCommand
 {
     private const int MaxRequests = 6;
@@ -15,8 +15,8 @@ internal static class HealthSummaryCommand
     public static Command Command { get; } = new("summary", "Print the verdict, the problems and the peers")
     {
         Description = """
-            Says whether the cluster is healthy, and if not, what needs attention. On a
-            terminal, "health" alone does the same. Exits with 1 unless it is healthy.
+            Says whether the cluster is healthy, and if not, what needs attention.
+            "health" alone does the same. Exits with 1 unless it is healthy.
 
             Example:
               ipfs-cluster-ctl health summary

@@ -16,6 +16,7 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
 
     private long _sentBytes;
     private DeltaResult? _delta;
+    private bool _hasSingleCopy;
 
     public static Option Full { get; } = Option.Boolean("Send everything in one request, even what the cluster has", "full");
 
@@ -48,20 +49,23 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
         await CheckBaseAsync(cancellationToken);
         await using var waits = progress is null ? null : new UploadWaitReporter(context, parameters, progress);
         _delta = await TrySendDeltaAsync(cancellationToken);
-        var entries = _delta?.Entries.ToAsyncEnumerable()
-            ?? context.Client.AddAsync(parameters, new(sources.PartsAsync(cancellationToken)) { Progress = Report }, cancellationToken);
+        var whole = new MultipartUpload(sources.PartsAsync(cancellationToken)) { Progress = Report, OnSingleCopy = NoteSingleCopy };
+        var entries = _delta?.Entries.ToAsyncEnumerable() ?? context.Client.AddAsync(parameters, whole, cancellationToken);
         await foreach (var added in entries.WithCancellation(cancellationToken))
             yield return added;
     }
 
-    /// <summary>Says how much was sent, if the upload had a base or has continued an earlier one.</summary>
-    public Task ReportAsync()
+    /// <summary>Says how much was sent, if the upload had a base or has continued an earlier one, and warns of a single copy.</summary>
+    public async Task ReportAsync()
     {
         var (sent, total) = _delta is null ? (_sentBytes, _sentBytes) : (_delta.SentBytes, _delta.TotalBytes);
-        return !context.Json && (IsDeltaWanted || sent < total)
-            ? invocation.Error.WriteAsync($"sent {SizeText.Format(sent)} of {SizeText.Format(total)}\n")
-            : Task.CompletedTask;
+        if (!context.Json && (IsDeltaWanted || sent < total))
+            await invocation.Error.WriteAsync($"sent {SizeText.Format(sent)} of {SizeText.Format(total)}\n");
+        if (_hasSingleCopy)
+            await invocation.NoteAsync(SecondCopies.Warning);
     }
+
+    private void NoteSingleCopy() => _hasSingleCopy = true;
 
     private void Report(long bytes)
     {
@@ -129,6 +133,7 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
             ListsEntries = ListsEntries,
             Progress = progress is null ? null : progress.Report,
             NoteAsync = NoteAsync,
+            OnSingleCopy = NoteSingleCopy,
         };
         var uploader = new DeltaUploader(context.Client, options, context.Clock);
         try

@@ -40,6 +40,7 @@ internal static class CopyOutput
     public static string FormatPin(CountedPin pin) =>
         Join(pin.Cid, pin.Name, FormatState(pin.Health, string.Empty), FormatCount(pin.Good, pin.Needed), pin.Rule)
         + Sort(pin.Copies.Select(FormatCopy))
+        + (pin.LacksSecondCopy ? "    It has no second copy on a trusted peer, because peers are missing.\n" : string.Empty)
         + string.Concat(pin.RuleProblems.Select(problem => "    " + Join(problem)));
 
     public static string FormatCount(int good, int needed) =>

@@ -33,9 +33,6 @@ public sealed record Command(string Name, string Usage)
     /// <summary>Does the work; the result is the exit code. A group without one prints its help.</summary>
     public Func<Invocation, CancellationToken, Task<int>>? Action { get; init; }
 
-    /// <summary>Whether a group runs its <see cref="Action"/> only on a terminal. Scripts then get its help, as from v1.1.6.</summary>
-    public bool ActsOnTerminalOnly { get; init; }
-
     internal IEnumerable<string> Names => Aliases.Prepend(Name);
 
     internal bool Is(string name) => Name == name || Aliases.Contains(name);

@@ -232,7 +232,7 @@ public static class CommandLineRunner
             return code;
         if (parsed.Arguments.Count == 0)
         {
-            if (command.Action is not null && (!command.ActsOnTerminalOnly || channels.OutputWidth is not null))
+            if (command.Action is not null)
                 return await command.Action(invocation, cancel);
             await WriteHelpAsync(channels, Help.ForGroup(path, command));
             return 0;

@@ -122,7 +122,12 @@ public sealed partial class ClusterClient
     {
         ArgumentNullException.ThrowIfNull(upload);
         return StreamAsync(
-            new HttpRequest("POST", "/add?" + parameters) { Body = upload.WriteAsync, ContentType = upload.ContentType },
+            new HttpRequest("POST", "/add?" + parameters)
+            {
+                Body = upload.WriteAsync,
+                ContentType = upload.ContentType,
+                OnSingleCopy = upload.OnSingleCopy,
+            },
             ApiJsonReader.ReadAddedOutput,
             cancel);
     }
@@ -137,6 +142,7 @@ public sealed partial class ClusterClient
             Body = upload.WriteAsync,
             ContentType = upload.ContentType,
             IsBodyRepeatable = true,
+            OnSingleCopy = upload.OnSingleCopy,
         },
         static json => ReadList(json, ApiJsonReader.ReadAddedOutput) is [var root]
             ? root.Allocations
@@ -172,6 +178,7 @@ public sealed partial class ClusterClient
                 return default!;
             if (response.Status >= 400)
                 throw ErrorOf(request, response, body);
+            ReportSingleCopy(request, response);
             try
             {
                 using var json = GoJsonSyntax.Parse(body);
@@ -227,6 +234,16 @@ public sealed partial class ClusterClient
             var errors = response.Body.Trailers.Where(t => t.Name.Equals("X-Stream-Error", StringComparison.OrdinalIgnoreCase) && t.Value.Length > 0);
             if (string.Join("; ", errors.Select(t => t.Value)) is { Length: > 0 } error)
                 throw CreateStreamError(error, response.Body.Trailers.Find(t => t.Name.Equals(ErrorCauses.Header, StringComparison.OrdinalIgnoreCase)).Value);
+            ReportSingleCopy(request, response);
+        }
+    }
+
+    private static void ReportSingleCopy(HttpRequest request, HttpResponse response)
+    {
+        if (response.Header(SecondCopies.Header).Length > 0
+            || response.Body.Trailers.Exists(static t => t.Name.Equals(SecondCopies.Header, StringComparison.OrdinalIgnoreCase)))
+        {
+            request.OnSingleCopy?.Invoke();
         }
     }
 

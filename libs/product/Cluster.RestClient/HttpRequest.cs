@@ -13,6 +13,9 @@ internal sealed record HttpRequest(string Method, string Target)
     /// <summary>Whether the body can be sent again, to another endpoint.</summary>
     public bool IsBodyRepeatable { get; init; }
 
+    /// <summary>Is called if the response to an add says that it has only one copy.</summary>
+    public Action? OnSingleCopy { get; init; }
+
     public string ContentType { get; init; } = string.Empty;
 
     /// <summary><c>Get</c>, as in Go's messages for failed URLs.</summary>

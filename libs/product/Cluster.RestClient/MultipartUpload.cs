@@ -28,6 +28,9 @@ public sealed class MultipartUpload(IAsyncEnumerable<UploadPart> parts)
     /// <summary>Receives the number of sent bytes of files.</summary>
     public Action<long>? Progress { get; init; }
 
+    /// <summary>Is called if the add succeeds with one copy, although the factor -1 promises two.</summary>
+    public Action? OnSingleCopy { get; init; }
+
     public string ContentType => "multipart/form-data; boundary=" + _boundary;
 
     internal async Task WriteAsync(Stream output, CancellationToken cancel)

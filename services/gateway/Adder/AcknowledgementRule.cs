@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Google.Protobuf;
 
@@ -10,6 +11,9 @@ namespace Cluster.Gateway.Adder;
 /// <param name="Stored">The destinations that have only stored them, as older peers do.</param>
 public sealed record SentRoot(Pin Pin, CopyGoal Goal, IReadOnlyList<ByteString> Pinned, IReadOnlyList<ByteString> Stored)
 {
+    /// <summary>The destinations that were only too slow, and can fetch what they lack.</summary>
+    public IReadOnlyList<ByteString> Dropped { get; init; } = [];
+
     /// <summary>Whether blocks were left out, so that no destination has a copy from the upload alone.</summary>
     public bool IsDelta { get; init; }
 
@@ -34,6 +38,9 @@ public sealed record AcknowledgementTerms(
 
     /// <summary>Whether the peers to which the drain moves the pin count in their place.</summary>
     public bool FollowsMove { get; init; }
+
+    /// <summary>The holders that have or can get one of the two copies of <see cref="CopyGoal.Candidates"/>.</summary>
+    public IReadOnlyList<ByteString> Candidates { get; init; } = [];
 }
 
 /// <summary>
@@ -66,14 +73,20 @@ public static class AcknowledgementRule
         if (recorded is null || sent.Pin.Type == PinType.Meta || !holders.Any(draining.Contains))
             draining = [];
         holders = [.. holders.Except(draining)];
+
+        // No peer can fetch the root of a part.
+        var able = isPart ? receivers : receivers.Union(sent.Dropped);
+        ByteString[] candidates = [.. (goal.Candidates ?? []).Intersect(holders).Intersect(able)];
         if (sent.IsDelta)
-            return new(required, holders, Counted: [], AwaitsPins: false, AwaitsHashes: true);
+            return new(required, holders, Counted: [], AwaitsPins: false, AwaitsHashes: true) { Candidates = candidates };
 
         // A holder that has received nothing may report an old, damaged copy as pinned. Only a recursive pin can be proven by a hash.
         ByteString[] counted = [.. holders.Intersect(goal.CanWait ? sent.Pinned : receivers)];
-        var needsOthers = holders.Intersect(receivers).Count() < required;
+        var needsOthers = holders.Intersect(receivers).Count() < required
+            || (candidates.Length >= SecondCopies.Promised && candidates.Intersect(receivers).Count() < SecondCopies.Promised);
         return new(required, holders, counted, counted.Length < required, sent.SharesBlocks || (needsOthers && isRecursive))
         {
+            Candidates = candidates,
             Draining = draining,
             FollowsMove = draining.Count > 0 && !isPart,
         };

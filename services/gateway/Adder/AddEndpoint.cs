@@ -67,10 +67,14 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
             try
             {
                 using var reader = new MultipartReader(exchange.Body.AsStream(leaveOpen: true), boundary);
-                var importer = new Importer(Options(parameters) with { OnSectionBytes = exchange.ReserveMessage }, session, new Outputs(session, response));
+                using WholeDagCheck? check = parameters.MustBeWhole ? new(session) : null;
+                ImportOptions options = Options(parameters) with { OnSectionBytes = exchange.ReserveMessage };
+                var importer = new Importer(options, (IBlockSink?)check ?? session, new Outputs(session, response));
                 session.Roots = importer.Roots;
                 await importer.RunAsync(PartsAsync(reader, cancellationToken), cancellationToken).ConfigureAwait(false);
+                check?.ThrowIfIncomplete(importer.Roots);
                 await session.FinishAsync(cancellationToken).ConfigureAwait(false);
+                response.HasSingleCopy = session.HasSingleCopy;
                 foreach (Cid root in parameters.Delta == DeltaPart.Piece ? [] : importer.Roots) GatewayLog.Added(logger, root);
                 return null;
             }

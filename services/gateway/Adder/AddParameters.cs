@@ -12,6 +12,9 @@ public sealed record AddParameters
     /// <summary>Whether the upload consists of blocks that the client has made, as in a CAR file.</summary>
     public bool Car { get; init; }
 
+    /// <summary>Whether a CAR file that lacks a block is refused. Otherwise it is taken for one part of its DAG.</summary>
+    public bool MustBeWhole { get; init; }
+
     /// <summary>The role of the CAR file, if it leaves out known blocks.</summary>
     public DeltaPart Delta { get; init; }
 
@@ -93,7 +96,8 @@ public sealed record AddParameters
         var flags = new Dictionary<string, bool>(StringComparer.Ordinal);
         foreach ((string name, bool absent) in ((string, bool)[])[
             ("raw-leaves", version > 0), ("local", false), ("recursive", false), ("hidden", false), ("wrap-with-directory", false),
-            ("shard", false), ("progress", false), ("stream-channels", true), ("nocopy", false), ("no-pin", false), ("merge", false)])
+            ("shard", false), ("progress", false), ("stream-channels", true), ("nocopy", false), ("no-pin", false), ("merge", false),
+            ("whole", false)])
         {
             if (ParseFlag(query.Get(name), absent) is not { } flag) return Fail($"parameter {name} invalid", out error);
             flags[name] = flag;
@@ -105,6 +109,7 @@ public sealed record AddParameters
         {
             Options = options with { Mode = PinMode.Recursive, PinUpdate = default, KeepsLabels = flags["merge"] },
             Car = query.Get("format") == "car",
+            MustBeWhole = flags["whole"] && query.Get("format") == "car",
             Trickle = query.Get("layout") == "trickle",
             Chunker = query.Get("chunker") is { Length: > 0 } chunker ? chunker : profile?.Chunker ?? "",
             Shape = profile?.Shape ?? new(),

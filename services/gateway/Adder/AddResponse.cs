@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Gateway.Http;
 using Cluster.IpfsUploads;
 using Cluster.Model;
@@ -8,7 +9,14 @@ namespace Cluster.Gateway.Adder;
 /// <summary>Sends the added files to the client: as a stream, or all at the end.</summary>
 internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter write) : IAddOutput, IDisposable
 {
+    /// <inheritdoc cref="ClusterDagService.HasSingleCopy"/>
+    public bool HasSingleCopy { get; set; }
+
     protected RequestContext Exchange => exchange;
+
+    /// <summary>The clients that read the trailers of v1.1.6 get its responses unchanged, unless they ask for causes.</summary>
+    protected bool ReportsSingleCopy =>
+        HasSingleCopy && (exchange.RequestHeaders.ContainsKey(ErrorCauses.RequestHeader) || Relays.MayMissTrailers(exchange));
 
     protected AddedOutputWriter Write => write;
 
@@ -17,7 +25,7 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
         exchange.ResponseHeaders.CacheControl = "no-cache";
         // A new connection would add a tenth to the cost of a small upload. After any other, it is closed as in v1.1.6.
         if (exchange.RequestHeaders.ContentLength is not <= SmallUploadLimits.MaxBytes) exchange.CloseConnection();
-        return parameters.Stream && !Relays.IsRelayed(exchange) ? new Streamed(exchange, write) : new Buffered(exchange, write, isArray: !parameters.Stream);
+        return parameters.Stream && !Relays.MayMissTrailers(exchange) ? new Streamed(exchange, write) : new Buffered(exchange, write, isArray: !parameters.Stream);
     }
 
     /// <summary>Starts the response before the upload is read.</summary>
@@ -53,7 +61,8 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
 
         public override async ValueTask EndAsync(ApiError? error)
         {
-            KeyValuePair<string, string>[] trailers = error is null ? [] : [new("X-Stream-Error", error.Message)];
+            KeyValuePair<string, string>[] trailers = error is not null ? [new("X-Stream-Error", error.Message)]
+                : ReportsSingleCopy ? [new(SecondCopies.Header, "true")] : [];
             await _body.EndAsync(trailers, Exchange.Aborted).ConfigureAwait(false);
             Exchange.Count(_body.Sent);
         }
@@ -103,6 +112,7 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
         {
             byte[] end = !isArray ? [] : _objects.Length == 0 ? [.. "null\n"u8] : [.. "]\n"u8];
             if (!isArray) Exchange.ResponseHeaders["X-Chunked-Output"] = "1";
+            if (ReportsSingleCopy) Exchange.ResponseHeaders[SecondCopies.Header] = "true";
             Exchange.SetJsonHeaders();
             Exchange.ResponseHeaders.ContentLength = _objects.Length + end.Length;
             Exchange.Count(_objects.Length + end.Length);

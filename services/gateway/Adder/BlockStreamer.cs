@@ -20,6 +20,9 @@ internal sealed record UploadRoute(ByteString LocalPeer, PinsetMark? Pinset, IRe
 {
     /// <summary>The ID by which the sender asks for the progress; empty if it does not.</summary>
     public string ProgressId { get; init; } = "";
+
+    /// <inheritdoc cref="CopyGoal.Candidates"/>
+    public IReadOnlyList<ByteString>? Candidates { get; init; }
 }
 
 /// <summary>
@@ -49,7 +52,7 @@ internal sealed class BlockStreamer : IAsyncDisposable
     {
         (_client, _localPeer, _pinset, _uploadId, _destinations, _logger) = (client, route.LocalPeer, route.Pinset, uploadId, destinations, logger);
         Peers = [.. route.Peers.Distinct()];
-        Pacer = new UploadPacer(destinations, route.Required, client.RunningUploads, client.Time);
+        Pacer = new UploadPacer(destinations, route, client.RunningUploads, client.Time);
         if (route.ProgressId.Length > 0) client.RunningUploads.Add(Pacer, CurrentCaller.Owner, route.ProgressId);
     }
 

@@ -30,6 +30,9 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
     /// <summary>Peers that currently receive the blocks, for the response.</summary>
     public IReadOnlyList<PeerId> AllocatedPeers { get; private set; } = [];
 
+    /// <summary>Whether the finished add lacks the second copy that the factor -1 promises.</summary>
+    public bool HasSingleCopy { get; private set; }
+
     /// <summary>The same peers in binary form.</summary>
     protected IReadOnlyList<ByteString> Allocations { get; private set; } = [];
 
@@ -102,11 +105,14 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
         return await OpenAsync(destinations, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Opens a stream to the local IPFS daemon only or, during a drain or a collection, to the last allocated peers.</summary>
+    /// <summary>
+    /// Opens a stream to the local IPFS daemon only or, during a drain or a collection and for a second copy, to the last allocated peers.
+    /// </summary>
     protected async ValueTask<BlockStreamer> OpenLocalAsync(CancellationToken cancellationToken)
     {
         await GetLocalPeerIdAsync(cancellationToken).ConfigureAwait(false);
-        List<ByteString> destinations = CollectionDetour.Choose(_isDraining ? [.. Allocations] : [_localPeer], _allocation, required: 1);
+        bool needsOthers = _isDraining || CreateGoal(IsLocal, isWhole: false).Candidates is not null;
+        List<ByteString> destinations = CollectionDetour.Choose(needsOthers ? [.. Allocations] : [_localPeer], _allocation, required: 1);
         return await OpenAsync(destinations, cancellationToken).ConfigureAwait(false);
     }
 
@@ -123,9 +129,14 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
         new() { Cid = cid.ToByteString(), Type = type, MaxDepth = depth, Reference = reference.ToByteString(), Options = options.ToMessage(), Allocations = { allocations } };
 
     /// <summary>Commits the pins of a finished upload, and waits for their copies.</summary>
-    protected Task CommitAsync(BlockStreamer upload, IReadOnlyList<Pin> pins, bool isLocal, bool isWhole, CancellationToken cancellationToken) =>
-        new UploadCommitter(peer, upload, CreateGoal(isLocal, isWhole), GetSizes()) { Sources = HasBase && isWhole ? new() : null }
-            .CommitAsync(pins, cancellationToken);
+    protected Task CommitAsync(BlockStreamer upload, IReadOnlyList<Pin> pins, bool isLocal, bool isWhole, CancellationToken cancellationToken)
+    {
+        var committer = new UploadCommitter(peer, upload, CreateGoal(isLocal, isWhole), GetSizes())
+        {
+            Sources = HasBase && isWhole ? new() : null,
+        };
+        return CommitAsync(committer, pins, cancellationToken);
+    }
 
     /// <summary>Commits the pin of an upload that has a base or pieces, and waits for its copies.</summary>
     /// <param name="upload">The finished upload.</param>
@@ -150,7 +161,7 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
             Sources = sources,
             Write = write,
         };
-        return committer.CommitAsync([pin], cancellationToken);
+        return CommitAsync(committer, [pin], cancellationToken);
     }
 
     /// <summary>Makes a root that has its copies the newest version of the caller's folder, if it is a directory with that name.</summary>
@@ -160,7 +171,14 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
                 .RecordAddAsync(new() { Name = parameters.Options.Name, Root = root.ToByteString() }, cancellationToken)
             : Task.CompletedTask;
 
-    private CopyGoal CreateGoal(bool isLocal, bool isWhole) => CopyGoal.Create(_minCopies, isLocal, isWhole, peer.AddRequiresMinimum);
+    private async Task CommitAsync(UploadCommitter committer, IReadOnlyList<Pin> pins, CancellationToken cancellationToken)
+    {
+        await committer.CommitAsync(pins, cancellationToken).ConfigureAwait(false);
+        HasSingleCopy |= committer.HasSingleCopy;
+    }
+
+    private CopyGoal CreateGoal(bool isLocal, bool isWhole) =>
+        CopyGoal.Create(_minCopies, isLocal, isWhole, peer.AddRequiresMinimum, _allocation.SecondCopy);
 
     private Dictionary<Cid, long> GetSizes() =>
         Meter is { } meter ? Roots.Index().DistinctBy(root => root.Item).ToDictionary(root => root.Item, root => meter.GetSize(root.Index)) : [];
@@ -168,8 +186,12 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
     private ValueTask<BlockStreamer> OpenAsync(List<ByteString> peers, CancellationToken cancellationToken)
     {
         // Without a pin, no peer would fetch what it has missed.
-        int required = parameters.NoPin ? peers.Count : CreateGoal(IsLocal, isWhole: true).Required;
-        var route = new UploadRoute(_localPeer, _pinset, peers, required) { ProgressId = parameters.ProgressId };
+        CopyGoal goal = parameters.NoPin ? new(peers.Count, CanWait: false) : CreateGoal(IsLocal, isWhole: true);
+        var route = new UploadRoute(_localPeer, _pinset, peers, goal.Required)
+        {
+            ProgressId = parameters.ProgressId,
+            Candidates = goal.Candidates,
+        };
         return BlockStreamer.OpenAsync(peer, route, logger, cancellationToken);
     }
 

@@ -1,3 +1,5 @@
+using Cluster.Contracts.V1;
+using Google.Protobuf;
 using Ipld;
 
 namespace Cluster.Gateway.Adder;
@@ -22,7 +24,7 @@ public enum AddStep
 }
 
 /// <summary>Decides whether an add is worth committing, and how long it waits for its copies. Does no I/O.</summary>
-/// <param name="Required">Number of copies that an acknowledgement promises.</param>
+/// <param name="Required">Number of copies without which the add fails.</param>
 /// <param name="CanWait">Whether peers can pin the root after the commit. They cannot if the upload is a part of a DAG.</param>
 public sealed record CopyGoal(int Required, bool CanWait)
 {
@@ -38,13 +40,25 @@ public sealed record CopyGoal(int Required, bool CanWait)
     /// <summary>Whether the upload has all blocks below its roots.</summary>
     public bool IsWhole { get; init; }
 
+    /// <summary>The peers of which two get a copy if they can, whatever <see cref="Required"/> is; null without that promise.</summary>
+    public IReadOnlyList<ByteString>? Candidates { get; init; }
+
     /// <summary>Returns the goal of an add that pins.</summary>
     /// <param name="minimum">The minimum replication factor.</param>
     /// <param name="isLocal">Whether only the contacted peer receives the blocks.</param>
     /// <param name="isWhole">Whether the upload has all blocks below its roots.</param>
     /// <param name="requiresMinimum">The setting <c>add_requires_minimum</c>.</param>
-    public static CopyGoal Create(int minimum, bool isLocal, bool isWhole, bool requiresMinimum) =>
-        new(requiresMinimum && !isLocal ? Math.Max(minimum, 1) : 1, isWhole && requiresMinimum) { IsLocal = isLocal, IsWhole = isWhole };
+    /// <param name="second">The promise that came with the allocation, if any.</param>
+    public static CopyGoal Create(int minimum, bool isLocal, bool isWhole, bool requiresMinimum, SecondCopy? second = null)
+    {
+        var needsOne = isLocal || !requiresMinimum;
+        return new(needsOne ? 1 : Math.Max(minimum, 1), isWhole && requiresMinimum)
+        {
+            IsLocal = isLocal,
+            IsWhole = isWhole,
+            Candidates = needsOne ? null : second?.Candidates,
+        };
+    }
 
     /// <summary>Decides before the commit, from the number of destinations that have the blocks.</summary>
     public AddStep DecideAfterUpload(int receivers)

@@ -24,8 +24,8 @@ internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyLi
     private static readonly TimeSpan ExpediteDelay = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Waits until a root has its copies.</summary>
-    /// <exception cref="AddException">Too few peers make progress.</exception>
-    public async Task WaitAsync(Cid root, AcknowledgementTerms terms, CancellationToken cancellationToken)
+    /// <returns>The error if too few peers make progress; otherwise null.</returns>
+    public async Task<AddException?> WaitAsync(Cid root, AcknowledgementTerms terms, CancellationToken cancellationToken)
     {
         TimeSpan idle = TimeSpan.Zero;
         var firstAttempts = new Dictionary<ByteString, int>();
@@ -56,12 +56,12 @@ internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyLi
             int unchosen = terms.FollowsMove ? Math.Max(0, goal.Required - allocations.Count) : 0;
             AddStep step = goal.DecideAfterStatus(copies, allocations.Count + unchosen - copies - failed, idle);
             if (step == AddStep.Acknowledge)
-                return;
+                return null;
             if (step == AddStep.Fail)
             {
                 string reasons = string.Concat(missing.Select(Describe))
                     + string.Concat(terms.Draining.Select(static drained => $"; {drained.ToPeerId()}: is being drained"));
-                throw new AddException($"{goal.Describe(copies, root)}, which stays in the pinset{reasons}")
+                return new AddException($"{goal.Describe(copies, root)}, which stays in the pinset{reasons}")
                 {
                     Cause = ErrorCause.TooFewCopies,
                 };

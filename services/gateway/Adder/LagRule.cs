@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Libp2p.Transfers;
 
@@ -7,7 +8,7 @@ namespace Cluster.Gateway.Adder;
 /// Decides which destinations an upload stops waiting for. A dropped peer stays allocated, keeps the blocks that it has, and fetches the
 /// rest by itself. Does no I/O.
 /// </summary>
-/// <param name="Required">The copies that the acknowledgement promises.</param>
+/// <param name="Required">The copies without which the upload fails.</param>
 /// <param name="SourceTime">The time in which the upload has not waited for any destination.</param>
 /// <param name="PinningTime">The time for which a destination may stand still because it pins what it has received.</param>
 public sealed record LagRule(int Required, TimeSpan SourceTime, TimeSpan PinningTime)
@@ -21,16 +22,28 @@ public sealed record LagRule(int Required, TimeSpan SourceTime, TimeSpan Pinning
     /// <summary>A destination that has stood still for longer may be about to fail, so no other is given up in its favour.</summary>
     private static readonly TimeSpan MaxReliableStandstill = TimeSpan.FromSeconds(2);
 
+    /// <summary>
+    /// Returns whether a destination has stood still for so long that it cannot take a second copy, as during a garbage collection.
+    /// </summary>
+    public bool IsStuck(DestinationProgress progress) =>
+        !progress.Ended && TimeSpan.FromMilliseconds(progress.StandstillMillis) >= CopyGoal.IdleTimeout + PinningTime;
+
     /// <summary>Returns the destinations to drop.</summary>
     /// <param name="destinations">The progress of those that have not failed.</param>
     /// <param name="wasDropped">Returns whether a peer was dropped from another upload recently.</param>
-    public IReadOnlyList<T> FindLaggards<T>(IReadOnlyDictionary<T, DestinationProgress> destinations, Func<T, bool> wasDropped)
+    /// <param name="candidates">Those of <see cref="CopyGoal.Candidates"/> that are neither failed, dropped nor stuck.</param>
+    public IReadOnlyList<T> FindLaggards<T>(
+        IReadOnlyDictionary<T, DestinationProgress> destinations, Func<T, bool> wasDropped, IReadOnlyCollection<T>? candidates = null)
     {
+        var needsCandidates = candidates?.Count >= SecondCopies.Promised;
+        var wanted = needsCandidates ? SecondCopies.Promised : Required;
+
         // An untrusted peer that throws the blocks away would be the fastest of all.
         var needed = destinations
+            .Where(each => !needsCandidates || candidates!.Contains(each.Key))
             .Where(static each => !each.Value.Untrusted && each.Value.StandstillMillis < MaxReliableStandstill.TotalMilliseconds)
-            .OrderBy(static each => each.Value.BusyMillis).Take(Required).ToList();
-        if (needed.Count < Required)
+            .OrderBy(static each => each.Value.BusyMillis).Take(wanted).ToList();
+        if (needed.Count < wanted)
             return [];
 
         // The source and the destinations work at the same time, so the slowest of them would set the speed.

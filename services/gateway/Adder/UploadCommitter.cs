@@ -27,6 +27,9 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
     /// <summary>The key and the base of an upload that may share stored blocks, which its holders must hash; otherwise null.</summary>
     public ConfirmUploadRequest? Sources { get; init; }
 
+    /// <summary>Whether a committed pin lacks the second copy of <see cref="CopyGoal.Candidates"/>.</summary>
+    public bool HasSingleCopy { get; private set; }
+
     /// <summary>Commits pins, with substitutes among their allocations if too many destinations have failed.</summary>
     /// <exception cref="AddException">There are too few copies.</exception>
     public async Task CommitAsync(IReadOnlyList<Pin> pins, CancellationToken cancellationToken)
@@ -77,24 +80,48 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
         ByteString[] stored = [.. upload.Peers.Except(upload.PinnedPeers).Except(upload.Failures.Select(static failure => failure.Peer))];
         var sent = new SentRoot(pin, goal, upload.PinnedPeers, stored)
         {
+            Dropped = [.. upload.Failures.Where(IsOnlySlow).Select(static failure => failure.Peer)],
             IsDelta = IsAnchored,
             SharesBlocks = Sources is not null,
             PromisesRecordedMinimum = IsRestore && peer.AddRequiresMinimum,
         };
         Pin? recorded = records.Pins.FirstOrDefault(record => record.Cid == pin.Cid);
         AcknowledgementTerms terms = AcknowledgementRule.Decide(sent, recorded, records.Draining);
-        if (terms.AwaitsPins)
-        {
-            upload.Pacer.CopyWait = new(pin.Cid, [.. terms.Holders.Except(terms.Counted)], AwaitsHashes: false);
-            await new CopyWaiter(peer, goal with { Required = terms.Required }, terms.Counted, batch)
-                .WaitAsync(pin.Cid.ToCid(), terms, cancellationToken);
-        }
+        if (terms.AwaitsPins && await WaitForPinsAsync(pin, terms, batch, cancellationToken) is { } error)
+            throw error;
 
-        if (terms.AwaitsHashes)
-            await ConfirmAsync(pin.Cid, terms, cancellationToken);
+        // The sender is told of a single copy anyway, so its further roots need not each wait for a peer that has failed.
+        if (HasSingleCopy)
+            terms = terms with { Candidates = [] };
+        bool hasSecondCopy = terms.AwaitsHashes
+            ? (await ConfirmAsync(pin.Cid, terms, cancellationToken)).HasSecondCopy
+            : await WaitForSecondPinAsync(pin, terms, batch, cancellationToken);
+        HasSingleCopy = goal.Candidates is not null && !hasSecondCopy;
     }
 
-    private async Task ConfirmAsync(ByteString root, AcknowledgementTerms terms, CancellationToken cancellationToken)
+    private bool IsOnlySlow((ByteString Peer, DestinationError Error) failure) =>
+        failure.Error == DestinationError.Dropped && !upload.Pacer.WasStuck(failure.Peer);
+
+    /// <returns>Whether two candidates have pinned the root.</returns>
+    private async Task<bool> WaitForSecondPinAsync(
+        Pin pin, AcknowledgementTerms terms, IReadOnlyList<Pin> batch, CancellationToken cancellationToken)
+    {
+        if (terms.Candidates.Count < SecondCopies.Promised)
+            return false;
+        ByteString[] counted = [.. terms.Candidates.Intersect(terms.Counted)];
+        var second = new AcknowledgementTerms(SecondCopies.Promised, terms.Candidates, counted, AwaitsPins: true, AwaitsHashes: false);
+        return counted.Length >= second.Required || await WaitForPinsAsync(pin, second, batch, cancellationToken) is null;
+    }
+
+    private Task<AddException?> WaitForPinsAsync(
+        Pin pin, AcknowledgementTerms terms, IReadOnlyList<Pin> batch, CancellationToken cancellationToken)
+    {
+        upload.Pacer.CopyWait = new(pin.Cid, [.. terms.Holders.Except(terms.Counted)], AwaitsHashes: false);
+        return new CopyWaiter(peer, goal with { Required = terms.Required }, terms.Counted, batch)
+            .WaitAsync(pin.Cid.ToCid(), terms, cancellationToken);
+    }
+
+    private async Task<ConfirmUploadResponse> ConfirmAsync(ByteString root, AcknowledgementTerms terms, CancellationToken cancellationToken)
     {
         upload.Pacer.CopyWait = new(root, terms.Holders, AwaitsHashes: true);
         var request = new ConfirmUploadRequest(Sources ?? new())
@@ -103,11 +130,12 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
             MinCopies = terms.Required,
             Receivers = { IsAnchored ? upload.PinnedPeers : terms.Counted },
             HasAllBlocks = !IsAnchored,
+            Candidates = { terms.Candidates },
         };
         try
         {
             // Consensus ends the call when the holders make no progress.
-            await peer.WhileConsensusAnswersAsync(
+            return await peer.WhileConsensusAnswersAsync(
                 "ConfirmUpload", options => _deltas.ConfirmUploadAsync(request, options), cancellationToken);
         }
         catch (RpcException error) when (error.GetCause() is ErrorCause.CopyNotHealed or ErrorCause.TooFewCopies)

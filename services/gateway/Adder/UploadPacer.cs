@@ -33,7 +33,8 @@ internal sealed class UploadPacer : IAsyncDisposable
     private readonly Lock _lock = new();
     private readonly Queue<Sample> _samples = new();
     private readonly IReadOnlyList<BlockDestination> _destinations;
-    private readonly int _required;
+    private readonly HashSet<ByteString> _stuck = [];
+    private readonly UploadRoute _route;
     private readonly RunningUploads _uploads;
     private readonly TimeProvider _timeProvider;
     private readonly ITimer _timer;
@@ -41,9 +42,9 @@ internal sealed class UploadPacer : IAsyncDisposable
     private long _blocks;
     private int? _roots;
 
-    public UploadPacer(IReadOnlyList<BlockDestination> destinations, int required, RunningUploads uploads, TimeProvider timeProvider)
+    public UploadPacer(IReadOnlyList<BlockDestination> destinations, UploadRoute route, RunningUploads uploads, TimeProvider timeProvider)
     {
-        (_destinations, _required, _uploads, _timeProvider) = (destinations, required, uploads, timeProvider);
+        (_destinations, _route, _uploads, _timeProvider) = (destinations, route, uploads, timeProvider);
         Source = new(timeProvider);
         _timer = timeProvider.CreateTimer(static self => ((UploadPacer)self!).Check(), this, CheckInterval, CheckInterval);
     }
@@ -56,6 +57,13 @@ internal sealed class UploadPacer : IAsyncDisposable
 
     /// <summary>The wait for the holders after the commit; null before that.</summary>
     public CopyWait? CopyWait { get; set; }
+
+    /// <summary>Returns whether a peer was dropped as <see cref="LagRule.IsStuck"/>, so that it is not worth waiting for later.</summary>
+    public bool WasStuck(ByteString peer)
+    {
+        lock (_lock)
+            return _stuck.Contains(peer);
+    }
 
     public void CountBlock(int bytes)
     {
@@ -111,9 +119,14 @@ internal sealed class UploadPacer : IAsyncDisposable
             if (_samples.Count > MaxSamples)
                 _samples.Dequeue();
             var pinningTime = KuboClient.GetPinningTime(Bytes, Interlocked.Read(ref _blocks), _roots ?? 0);
-            var rule = new LagRule(_required, TimeSpan.FromMilliseconds(Source.Read().BusyMillis), pinningTime);
-            foreach (var peer in rule.FindLaggards(peers, _uploads.WasDropped))
+            var rule = new LagRule(_route.Required, TimeSpan.FromMilliseconds(Source.Read().BusyMillis), pinningTime);
+            var stuck = peers.Where(each => rule.IsStuck(each.Value)).Select(static each => each.Key).ToList();
+            var failed = _destinations.SelectMany(static destination => destination.Failures).Select(static failure => failure.Peer);
+            var candidates = _route.Candidates?.Intersect(_route.Peers).Except(failed).Except(stuck).ToList();
+            foreach (var peer in rule.FindLaggards(peers, _uploads.WasDropped, candidates))
             {
+                if (stuck.Contains(peer))
+                    _stuck.Add(peer);
                 _uploads.NoteDropped(peer);
                 _destinations.Single(destination => destination.Peers.Contains(peer)).Drop(peer);
             }

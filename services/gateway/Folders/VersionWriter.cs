@@ -72,11 +72,14 @@ internal sealed partial class VersionWriter(ServiceClients peer, ILogger logger)
                 return null;
             version.Root = (await draft.Editor.FinishAsync(cancellationToken)).ToByteString();
             Describe(version, start, draft);
-            await UploadAsync(start, version, draft, cancellationToken);
+            var hasSingleCopy = await UploadAsync(start, version, draft, cancellationToken);
             cancellationToken.ThrowIfCancellationRequested();
             mayBeCommitted = true;
             var response = await _calls.CommitAsync(version, CancellationToken.None);
             response.Version ??= version.Root == version.Base ? start.Head : null;
+            response.SingleCopy = hasSingleCopy;
+            if (hasSingleCopy)
+                response.Warnings.Add(SecondCopies.Warning);
             return response;
         }
         catch (RpcException error) when (IsRefusal(error))
@@ -99,13 +102,14 @@ internal sealed partial class VersionWriter(ServiceClients peer, ILogger logger)
         }
     }
 
-    private async Task UploadAsync(FolderBase start, NewVersion version, FolderDraft draft, CancellationToken cancellationToken)
+    /// <returns>The value of <see cref="ClusterDagService.HasSingleCopy"/>.</returns>
+    private async Task<bool> UploadAsync(FolderBase start, NewVersion version, FolderDraft draft, CancellationToken cancellationToken)
     {
         // A file that is put again unchanged heals its damaged copy.
         var root = version.Root.ToCid();
         var isSame = version.Root == version.Base;
         if (isSame && (draft.Paths.Count == 0 || !await _calls.IsDamagedAsync(root, cancellationToken)))
-            return;
+            return false;
         var blocks = isSame ? draft.Blocks.ListAllNew() : draft.Blocks.ListNew(root);
         if (blocks.Count == 0)
             blocks.Add(new(root, await draft.Blocks.Fetch([root], cancellationToken)[0], 0));
@@ -122,6 +126,7 @@ internal sealed partial class VersionWriter(ServiceClients peer, ILogger logger)
         foreach (var block in blocks)
             await upload.WriteAsync(block, cancellationToken);
         await upload.FinishAsync(cancellationToken);
+        return upload.HasSingleCopy;
     }
 
     private async Task EndAsync(NewVersion version)

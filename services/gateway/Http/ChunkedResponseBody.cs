@@ -59,7 +59,7 @@ public sealed class ChunkedResponseBody : IDisposable
     {
         ArgumentNullException.ThrowIfNull(trailers);
         string error = string.Join("; ", trailers.Where(static t => t is { Key: "X-Stream-Error", Value.Length: > 0 }).Select(static t => t.Value));
-        if (error.Length > 0 && Relays.IsRelayed(context))
+        if (error.Length > 0 && Relays.MayMissTrailers(context))
         {
             await Relays.FailAsync(context, this, error).ConfigureAwait(false);
             return;

@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http;
 namespace Cluster.Gateway.Http;
 
 /// <summary>
-/// Rules for clients that get no trailers, and no response while they upload: browsers, and those behind a reverse proxy.
+/// Rules for clients that may not read trailers: those behind a reverse proxy, and all that are not known to, such as curl and browsers.
 /// </summary>
 internal static class Relays
 {
@@ -19,10 +19,10 @@ internal static class Relays
         "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP", "Forwarded", "Via", "Sec-Fetch-Site", "X-Expects-Trailers",
     ];
 
-    // These clients close their connections too, and read trailers without announcing it.
+    // These clients read trailers without announcing it.
     private static readonly string[] TrailerReaders = ["go-", "ipfs-cluster-ctl/"];
 
-    public static bool IsRelayed(RequestContext context)
+    public static bool MayMissTrailers(RequestContext context)
     {
         IHeaderDictionary headers = context.RequestHeaders;
         if (context.Protocol == "HTTP/1.0")
@@ -31,7 +31,8 @@ internal static class Relays
             return false;
 
         // v1.1.6 has no keys, so no client with one relies on its trailers.
-        return CurrentCaller.Value is { Role: not Contracts.V1.Role.Unspecified } || Signs.Any(headers.ContainsKey) || MayBeNginx(headers);
+        return CurrentCaller.Value is { Role: not Contracts.V1.Role.Unspecified }
+            || Signs.Any(headers.ContainsKey) || IsUnknownAgent(headers);
     }
 
     /// <summary>
@@ -60,8 +61,7 @@ internal static class Relays
         context.Abort();
     }
 
-    /// <summary>Returns whether a request has "Connection: close", the only header that nginx adds without being told to.</summary>
-    private static bool MayBeNginx(IHeaderDictionary headers) =>
-        string.Equals(headers.Connection, "close", StringComparison.OrdinalIgnoreCase) && headers.UserAgent is [{ } agent]
+    /// <summary>A request without the header may come from the tracker of an upper cluster, which reads trailers.</summary>
+    private static bool IsUnknownAgent(IHeaderDictionary headers) => headers.UserAgent is [{ Length: > 0 } agent, ..]
         && !TrailerReaders.Any(reader => agent.StartsWith(reader, StringComparison.OrdinalIgnoreCase));
 }

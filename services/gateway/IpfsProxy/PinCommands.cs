@@ -27,7 +27,9 @@ internal sealed class PinCommands(ServiceClients peer)
         if (length > MaxNameBytes) throw new ProxyException(500, $"pin name is {length} bytes (max {MaxNameBytes} bytes)");
         bool recursive = exchange.Query.GetFlag("recursive", "r") ?? true;
         Model.PinMode mode = !recursive || exchange.Query.Get("type") == "direct" ? Model.PinMode.Direct : Model.PinMode.Recursive;
-        await ProxyResponses.SendPinsAsync(exchange, await ForEachAsync(paths, PinOneAsync).ConfigureAwait(false)).ConfigureAwait(false);
+        using var wait = new FirstCopyWait(peer, exchange);
+        IEnumerable<ByteString> pinned = await ForEachAsync(paths, PinOneAsync).ConfigureAwait(false);
+        await wait.RespondAsync(pinned, () => Task.FromResult(pinned)).ConfigureAwait(false);
 
         async Task<ByteString> PinOneAsync(ContentPath path)
         {
@@ -66,7 +68,7 @@ internal sealed class PinCommands(ServiceClients peer)
         await ProxyResponses.SendPinsAsync(exchange, await ForEachAsync(paths, path => UnpinAsync(path, force, exchange.Aborted)).ConfigureAwait(false)).ConfigureAwait(false);
     }
 
-    /// <summary>Pins the second argument with the options of the first, and unpins that.</summary>
+    /// <summary>Pins the second argument with the options of the first, and unpins that when the second has a copy.</summary>
     public async ValueTask UpdateAsync(RequestContext exchange)
     {
         string[] arguments = [.. exchange.Query.Pairs.Where(static pair => pair.Key == "arg").Select(static pair => pair.Value)];
@@ -76,25 +78,29 @@ internal sealed class PinCommands(ServiceClients peer)
         if (!CommandArguments.TryParsePath(arguments[1], out ContentPath toPath, out error)) throw new ProxyException(500, $"error parsing \"to-path\" argument: {error}");
         bool unpins = exchange.Query.GetFlag("unpin") ?? true;
         bool force = exchange.Query.GetFlag("force") ?? false;
+        using var wait = new FirstCopyWait(peer, exchange);
 
         Cid from = await ResolveAsync(fromPath, exchange.Aborted).ConfigureAwait(false);
         ByteString to = await PinAsync(toPath, Model.PinOptions.Default with { PinUpdate = from }, exchange.Aborted).ConfigureAwait(false);
         ByteString old = from.ToByteString();
         // An update to itself has nothing to unpin.
-        if (unpins && to != old)
+        unpins &= to != old;
+        // Holders keep an old version until the new one is whole, but they do not know that of its shards.
+        if (unpins && await FindAsync(from, exchange.Aborted).ConfigureAwait(false) is { Type: PinType.Meta }
+            && await FindAsync(to.ToCid(), exchange.Aborted).ConfigureAwait(false) is not { Type: PinType.Meta })
         {
-            // Holders keep an old version until the new one is whole, but they do not know that of its shards.
-            if (await FindAsync(from, exchange.Aborted).ConfigureAwait(false) is { Type: PinType.Meta }
-                && await FindAsync(to.ToCid(), exchange.Aborted).ConfigureAwait(false) is not { Type: PinType.Meta })
-            {
-                throw new ProxyException(
-                    500, $"{to.ToCid()} is being pinned and may need the shards of {from}. Unpin that when the new version has its copies");
-            }
-
-            await peer.CallAsync(new Call { Unpin = new() { Cid = old, Force = force } }, exchange.Aborted).ConfigureAwait(false);
+            throw new ProxyException(
+                500, $"{to.ToCid()} is being pinned and may need the shards of {from}. Unpin that when the new version has its copies");
         }
 
-        await ProxyResponses.SendPinsAsync(exchange, [old, to]).ConfigureAwait(false);
+        await wait.RespondAsync([to], FinishAsync).ConfigureAwait(false);
+
+        async Task<IEnumerable<ByteString>> FinishAsync()
+        {
+            if (unpins)
+                await peer.CallAsync(new Call { Unpin = new() { Cid = old, Force = force } }, exchange.Aborted).ConfigureAwait(false);
+            return [old, to];
+        }
     }
 
     /// <summary>Returns the CID that a path leads to.</summary>

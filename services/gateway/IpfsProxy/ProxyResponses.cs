@@ -33,7 +33,14 @@ internal static class ProxyResponses
     public static ValueTask SendPinsAsync(RequestContext exchange, IEnumerable<ByteString> cids)
     {
         PooledBufferWriter buffer = exchange.Scratch;
-        var json = new GoJsonWriter(buffer);
+        WritePins(buffer, cids);
+        return exchange.SendAsync(200, Json, buffer);
+    }
+
+    /// <summary>Writes <c>{"Pins":[…]}</c>.</summary>
+    public static void WritePins(IBufferWriter<byte> output, IEnumerable<ByteString> cids)
+    {
+        var json = new GoJsonWriter(output);
         json.Raw("{\"Pins\":["u8);
         bool first = true;
         foreach (ByteString cid in cids)
@@ -45,6 +52,5 @@ internal static class ProxyResponses
 
         json.Raw("]}"u8);
         json.Flush();
-        return exchange.SendAsync(200, Json, buffer);
     }
 }

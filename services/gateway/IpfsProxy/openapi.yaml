@@ -16,7 +16,7 @@ paths:
   /api/v0/pin/add:
     post:
       operationId: Pin
-      description: Adds pins to the pinset.
+      description: Adds pins to the pinset, and waits until each has a copy.
       parameters:
         - {name: arg, in: query, schema: &texts {type: array, items: *text}, description: 'CIDs or paths.'}
         - {name: recursive, in: query, schema: &flag {type: boolean}, description: 'If false, pins the root only.'}
@@ -69,7 +69,7 @@ paths:
         - {name: progress, in: query, schema: *flag, description: 'Also reports the bytes that were read.'}
       responses:
         200:
-          description: One document a line, the root last. A later error is in the trailer X-Stream-Error.
+          description: One document a line, the root last. Only for a client that is known to read trailers is an error in X-Stream-Error.
           content: {application/json: {schema: {type: object, properties: {Name: *text, Hash: *text, Bytes: *integer, Size: *text}}}}
   /api/v0/block/put:
     post:

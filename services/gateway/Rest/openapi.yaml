@@ -295,12 +295,13 @@ paths:
         - {name: shard, in: query, schema: {type: boolean}, description: 'Splits the content among peers.'}
         - {name: local, in: query, schema: {type: boolean}, description: 'Sends the blocks to the local IPFS daemon only.'}
         - {name: no-pin, in: query, schema: {type: boolean}, description: 'Stores the blocks without a pin.'}
+        - {name: whole, in: query, schema: {type: boolean}, description: 'Refuses a CAR file that lacks blocks.'}
         - {name: progress, in: query, schema: {type: boolean}, description: 'Also reports the bytes that were read.'}
         - {name: progress-id, in: query, schema: {type: string}, description: 'A random ID for GetUploadProgress.'}
         - {name: stream-channels, in: query, schema: {type: boolean}, description: 'If false, responds with one array at the end.'}
       responses:
         200:
-          description: One document a line, the root last. A later error is in the trailer X-Stream-Error.
+          description: One document a line, the root last. Only for a client that is known to read trailers is an error in X-Stream-Error.
           content:
             application/json:
               schema: {oneOf: [{$ref: '#/components/schemas/RestAdded'}, {type: array, items: {$ref: '#/components/schemas/RestAdded'}}]}

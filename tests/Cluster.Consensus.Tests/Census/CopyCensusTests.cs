@@ -71,6 +71,7 @@ public sealed class CopyCensusTests : IAsyncLifetime
         var summary = await Census.TakeAsync(new(), null, default);
 
         Assert.Equal((2, last, atMinimum), (summary.Pins[PinHealth.Healthy], summary.DownToOneCopy, summary.DownToOneCopyAtMinimum));
+        Assert.Equal(isDrained ? 0 : 1, summary.LackingSecondCopy);
     }
 
     [Fact]

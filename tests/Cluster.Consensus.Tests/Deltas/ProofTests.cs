@@ -81,6 +81,28 @@ public sealed class ProofTests
             ProofVerdict.Acknowledge,
             new ProofRule(2, HasAllBlocks: true, _ => true).Decide(new Dictionary<PeerId, CopyProof>(), ProofRule.ErrorDelay));
 
+    [Theory]
+    [InlineData("Proven Proven Working", false, 0, true, false)]
+    [InlineData("Proven Working Failed", false, 119, false, true)]
+    [InlineData("Proven Waiting Failed", false, 120, false, false)]
+    [InlineData("Proven Failed Damaged", false, 9, false, true)]
+    [InlineData("Proven Failed Damaged", false, 10, false, false)]
+    [InlineData("Proven", false, 0, false, false)]
+    [InlineData("Working Proven", true, 0, true, false)]
+    [InlineData("Damaged Proven", true, 10, false, false)]
+    public void An_upload_waits_for_a_second_copy_while_a_candidate_can_make_one(
+        string stages, bool hasAllBlocks, int idleSeconds, bool has, bool waits)
+    {
+        var rule = new ProofRule(1, hasAllBlocks, _ => true)
+        {
+            Receivers = [TestPeer.Id(0)],
+            Candidates = [TestPeer.Id(0), TestPeer.Id(1), TestPeer.Id(2)],
+        };
+
+        Assert.Equal(has, rule.HasSecondCopy(Parse(stages)));
+        Assert.Equal(waits, rule.AwaitsSecondCopy(Parse(stages), TimeSpan.FromSeconds(idleSeconds)));
+    }
+
     [Fact]
     public void The_word_of_an_untrusted_holder_is_not_enough()
     {

@@ -52,6 +52,29 @@ public sealed class AddedCopiesTests(ThreePeerFixture peers) : IClassFixture<Thr
         }
     }
 
+    [KuboFact, Trait("Category", "Long")]
+    public async Task The_default_factor_gives_two_copies_and_warns_when_only_one_peer_can_take_one()
+    {
+        await using var cluster = await ClusterBuilder.Peers(2).WithCopies(-1, -1).StartAsync();
+        var (first, second) = (cluster.Members[0], cluster.Members[1]);
+        var (cid, isSingle) = await AddAsCurlAsync(_file);
+        Assert.Equal((2, false), (await new[] { first.Ipfs, second.Ipfs }.CountCopiesAsync(cid, _file), isSingle));
+
+        await second.Peer.StopDaemonAsync();
+
+        Assert.True((await AddAsCurlAsync([1, 2, 3])).IsSingle);
+
+        async Task<(string Cid, bool IsSingle)> AddAsCurlAsync(byte[] file)
+        {
+            using var body = new MultipartFormDataContent { { new ByteArrayContent(file), "file", "file" } };
+            using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(first.Peer.Rest, "add")) { Content = body };
+            request.Headers.UserAgent.ParseAdd("curl/8");
+            using var response = (await first.Peer.Http.SendAsync(request)).EnsureSuccessStatusCode();
+            var added = JsonNode.Parse(await response.Content.ReadAsStringAsync())!;
+            return ((string)added["cid"]!, response.Headers.Contains("X-Single-Copy"));
+        }
+    }
+
     [KuboFact]
     public async Task A_second_add_has_its_copy_on_its_own_allocations()
     {

@@ -87,7 +87,10 @@ public sealed class ReleaseTests : IAsyncLifetime
         await Source.Peer.UnpinAsync(rest.Old);
         var proxy = await CreateVersionsAsync("pin/update");
         await Source.Peer.PinAsync(proxy.Old, On(Source));
-        await PostAsync(new Uri(Source.Peer.Proxy, $"api/v0/pin/update?arg={proxy.Old}&arg={proxy.New}"), null);
+        var update = new Uri(Source.Peer.Proxy, $"api/v0/pin/update?arg={proxy.Old}&arg={proxy.New}&timeout=1s");
+        using var unfinished = await Source.Peer.Http.PostAsync(update, null);
+        Assert.Contains("stays in the pinset", await unfinished.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        await Source.Peer.UnpinAsync(proxy.Old);
         var service = await CreateVersionsAsync("replace");
         var request = await PostAsync(new Uri(Source.Peer.PinningService, "pins"), JsonContent.Create(new { cid = service.Old }));
         await PostAsync(new Uri(Source.Peer.PinningService, $"pins/{request["requestid"]}"), JsonContent.Create(new { cid = service.New }));

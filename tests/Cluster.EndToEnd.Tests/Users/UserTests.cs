@@ -72,7 +72,7 @@ public sealed partial class UserTests(UsersFixture fixture) : IClassFixture<User
         var header = car[0] + 1;
         Assert.True(Ipld.Varint.TryRead(car.AsSpan(header), out var rootBlock, out var prefix, out _));
         await File.WriteAllBytesAsync(file, car[..(header + prefix + (int)rootBlock)]);
-        Assert.Contains("whole DAG", await First.RunAsAsync(key, $"add --format car {file}", fails: true));
+        Assert.Contains("whole DAG", await First.RunAsAsync(key, $"add --format car --partial {file}", fails: true));
         Assert.Matches("^403.*in shards", await SendFileAsync(key, "shard=true"));
         Assert.Matches("carol +pin +1 of 2 +600 kB of 1.0 MB +1", await First.RunAsAsync(Root, "users ls"));
 

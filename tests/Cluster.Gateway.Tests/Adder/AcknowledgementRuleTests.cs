@@ -59,6 +59,25 @@ public sealed class AcknowledgementRuleTests
         Assert.Equal(Parse("b"), terms.Holders);
     }
 
+    [Theory]
+    [InlineData("ab", "", true, "ab", false)]
+    [InlineData("ab", "c", true, "abc", false)]
+    [InlineData("a", "", true, "a", false)]
+    [InlineData("ad", "", true, "a", false)]
+    [InlineData("a", "c", true, "ac", true)]
+    [InlineData("a", "c", false, "a", false)]
+    public void A_dropped_peer_makes_the_second_copy_if_no_receiver_does(
+        string pinned, string dropped, bool isWhole, string candidates, bool awaitsHashes)
+    {
+        var goal = CopyGoal.Create(-1, isLocal: false, isWhole, requiresMinimum: true, new() { Candidates = { Parse("abc") } });
+        var sent = new SentRoot(Record("abcd", -1), goal, Parse(pinned), []) { Dropped = Parse(dropped) };
+
+        var terms = AcknowledgementRule.Decide(sent, Record("", -1), draining: []);
+
+        Assert.Equal(Parse(candidates), terms.Candidates);
+        Assert.Equal((1, false, awaitsHashes), (terms.Required, terms.AwaitsPins, terms.AwaitsHashes));
+    }
+
     private static ByteString[] Parse(string peers) => [.. peers.Select(letter => ByteString.CopyFrom((byte)letter))];
 
     private static Pin Record(string holders, int minimum = 2) =>

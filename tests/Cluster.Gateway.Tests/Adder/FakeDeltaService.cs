@@ -11,5 +11,6 @@ internal sealed class FakeDeltaService : DeltaService.DeltaServiceBase
 
     public override Task<Empty> ExpeditePins(ExpeditePinsRequest request, ServerCallContext context) => Task.FromResult(new Empty());
 
-    public override Task<Empty> ConfirmUpload(ConfirmUploadRequest request, ServerCallContext context) => Task.FromResult(new Empty());
+    public override Task<ConfirmUploadResponse> ConfirmUpload(ConfirmUploadRequest request, ServerCallContext context) =>
+        Task.FromResult(new ConfirmUploadResponse { HasSecondCopy = request.Candidates.Count > 1 });
 }

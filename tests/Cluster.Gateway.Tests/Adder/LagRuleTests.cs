@@ -21,6 +21,25 @@ public sealed class LagRuleTests
     }
 
     [Theory]
+    [InlineData("2 100 100", "012", "")]
+    [InlineData("2 3 100", "012", "2")]
+    [InlineData("2 3 100", "02", "")]
+    [InlineData("2 100", "0", "1")]
+    public void The_two_fastest_candidates_for_a_second_copy_are_never_dropped(string busySeconds, string candidates, string dropped)
+    {
+        var peers = busySeconds.Split(' ').Index().ToDictionary(each => each.Index, each => Busy(int.Parse(each.Item)));
+        var rule = new LagRule(1, TimeSpan.Zero, TimeSpan.Zero);
+
+        Assert.Equal(dropped, string.Join(' ', rule.FindLaggards(peers, _ => false, [.. candidates.Select(digit => digit - '0')])));
+    }
+
+    [Theory]
+    [InlineData(119, false)]
+    [InlineData(120, true)]
+    public void A_peer_that_stands_still_for_two_minutes_cannot_take_a_second_copy(int seconds, bool isStuck) =>
+        Assert.Equal(isStuck, new LagRule(1, TimeSpan.Zero, TimeSpan.Zero).IsStuck(new() { StandstillMillis = seconds * 1000 }));
+
+    [Theory]
     [InlineData(9, 0, false)]
     [InlineData(10, 0, true)]
     [InlineData(10, 5, false)]

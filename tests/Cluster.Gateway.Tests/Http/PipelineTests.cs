@@ -136,7 +136,7 @@ public sealed class PipelineTests : IAsyncLifetime, IDisposable
         var pins = _peer.Cluster.Batched.Where(call => call.Pin is not null).ToList();
         Assert.Equal(20, pins.Count);
         Assert.All(pins, call => Assert.Equal(call.Pin.Options.Name, call.Caller.User));
-        Assert.Equal(("Cluster/Calls", null), Assert.Single(_peer.Callers));
+        Assert.Equal(("Cluster/Calls", null), Assert.Single(_peer.Callers, call => call.Method != "PinService/BatchGetPinStatuses"));
     }
 
     [Fact]

@@ -48,7 +48,11 @@ public sealed class RelayTests
     [InlineData(409, "Sec-Fetch-Site: same-origin")]
     [InlineData(409, "Connection: close\r\nUser-Agent: curl/8")]
     [InlineData(200, "Connection: close\r\nUser-Agent: go-ipfs-cmds/http")]
-    [InlineData(200, "User-Agent: curl/8")]
+    [InlineData(409, "User-Agent: curl/8")]
+    [InlineData(409, "User-Agent: python-requests/2.32")]
+    [InlineData(200, "User-Agent: curl/8\r\nTE: trailers")]
+    [InlineData(200, "User-Agent: Go-http-client/1.1")]
+    [InlineData(200, "Accept: */*")]
     [InlineData(200, "Via: 1.1 proxy\r\nTE: trailers")]
     public async Task A_failed_add_has_an_error_status_where_trailers_are_dropped(int status, string headers)
     {
@@ -56,6 +60,18 @@ public sealed class RelayTests
         RawAnswer response = peer.Request("POST", "/add?replication=2", Upload, Multipart, headers);
         Assert.Equal(status, response.Status);
         Assert.Contains("not enough peers", status == 200 ? response.Trailers[0].Value : response.Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Curl_gets_no_CID_for_an_add_that_fails_after_its_last_byte()
+    {
+        await using var peer = await FakePeer.StartAsync();
+        peer.Connector.IsDown = true;
+
+        var response = peer.Request("POST", "/add", Upload, Multipart, "User-Agent: curl/8");
+
+        Assert.Equal(500, response.Status);
+        Assert.DoesNotContain("\"cid\"", response.Body, StringComparison.Ordinal);
     }
 
     [Theory]

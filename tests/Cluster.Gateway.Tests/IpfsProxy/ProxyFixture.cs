@@ -41,6 +41,7 @@ internal sealed class ProxyFixture : IAsyncDisposable
     {
         var ipfs = new FakeIpfsDaemon(request => respond?.Invoke(request) ?? RespondAsKubo(request));
         FakePeer peer = await FakePeer.StartAsync();
+        peer.PublicPins.CountCopies = static () => 1;
         var section = new IpfsProxySection { NodeAddress = Multiaddr.Parse($"/ip4/127.0.0.1/tcp/{ipfs.Port}") };
         var api = new IpfsProxyApi(peer.Client, configure?.Invoke(section) ?? section, NullLoggerFactory.Instance)
         {

@@ -13,6 +13,9 @@ internal sealed class FakePinService : PinService.PinServiceBase
     /// <summary>Returns the good copies of any pin. Without it, statuses are not implemented.</summary>
     public Func<int>? CountCopies { get; set; }
 
+    /// <summary>Returns the state of the one holder of any pin.</summary>
+    public Func<PinCopy> GetCopy { get; set; } = static () => new();
+
     public override Task<Pin> GetPin(GetPinRequest request, ServerCallContext context) => throw ApiStatus.InvalidArgument("cid", "wrong");
 
     public override Task<BatchPinsResponse> BatchCreatePins(BatchCreatePinsRequest request, ServerCallContext context)
@@ -26,7 +29,8 @@ internal sealed class FakePinService : PinService.PinServiceBase
     {
         if (CountCopies?.Invoke() is not { } good)
             return base.BatchGetPinStatuses(request, context);
-        var statuses = request.Cids.Select(cid => new PinStatus { Cid = cid, Found = true, NeededCopies = 1, GoodCopies = good });
+        var statuses = request.Cids.Select(cid =>
+            new PinStatus { Cid = cid, Found = true, NeededCopies = 1, GoodCopies = good, Copies = { GetCopy() } });
         return Task.FromResult(new BatchGetPinStatusesResponse { Statuses = { statuses } });
     }
 }

@@ -225,6 +225,9 @@ internal sealed class FakeCluster : Cluster.Contracts.V1.Cluster.ClusterBase
     /// <summary>The default of the minimum replication factor.</summary>
     public int MinCopies { get; set; } = -1;
 
+    /// <summary>The promise of a second copy that comes with an allocation.</summary>
+    public SecondCopy? SecondCopy { get; set; }
+
     /// <summary>The allocator's choice after destinations have failed.</summary>
     public IReadOnlyList<ByteString> Substitutes { get; set; } = [];
 
@@ -240,7 +243,8 @@ internal sealed class FakeCluster : Cluster.Contracts.V1.Cluster.ClusterBase
     private BlockAllocateResponse Allocate(BlockAllocateRequest request)
     {
         AllocatedBytes += request.Size;
-        return new() { Peers = { request.Excluded.Count > 0 ? Substitutes : BlockPeers }, ReplicationFactorMin = MinCopies };
+        var peers = request.Excluded.Count > 0 ? Substitutes : BlockPeers;
+        return new() { Peers = { peers }, ReplicationFactorMin = MinCopies, SecondCopy = SecondCopy };
     }
 
     private CallResult Answer(Call call)

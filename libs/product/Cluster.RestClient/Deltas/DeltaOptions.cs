@@ -54,4 +54,7 @@ public sealed record DeltaOptions
 
     /// <summary>Receives sentences for the user about repeated requests, and about the reason why more is sent.</summary>
     public required Func<string, Task> NoteAsync { get; init; }
+
+    /// <inheritdoc cref="MultipartUpload.OnSingleCopy"/>
+    public Action? OnSingleCopy { get; init; }
 }

@@ -112,6 +112,10 @@ internal sealed class DeltaSink(KnownBlockSet known, Task listing, DeltaRequests
     {
         UploadPart[] parts = [new("blocks.car", MultipartUpload.FileType, token => SpooledCar.OpenAsync(root, spools, token))];
         long reported = 0;
-        return new(parts.ToAsyncEnumerable()) { Progress = sent => Advance(sent - Interlocked.Exchange(ref reported, sent)) };
+        return new(parts.ToAsyncEnumerable())
+        {
+            Progress = sent => Advance(sent - Interlocked.Exchange(ref reported, sent)),
+            OnSingleCopy = options.OnSingleCopy,
+        };
     }
 }

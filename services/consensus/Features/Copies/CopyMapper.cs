@@ -28,6 +28,7 @@ internal static class CopyMapper
         Health = (Contracts.Api.V1.PinHealth)pin.Health,
         Good = pin.Good,
         Needed = pin.Needed,
+        LacksSecondCopy = pin.LacksSecondCopy,
         Copies = { pin.Holders.Select(ToMessage) },
     };
 

@@ -35,6 +35,7 @@ public sealed class CopyQueries(
         var count = CopyMapper.ToMessage(ToMessage(summary));
         (count.Pins.BreakingRule, count.Pins.LimitedByRule) = (summary.BreakingRule, summary.LimitedByRule);
         (count.Pins.LastCopy, count.Pins.LastCopyAtMinimum) = (summary.DownToOneCopy, summary.DownToOneCopyAtMinimum);
+        count.Pins.LackingSecondCopy = summary.LackingSecondCopy;
         if (summary.Peers.Count(peer => metrics.IsVolunteer(peer.Peer)) is > 0 and var volunteers)
             count.Volunteers = new(summary.Coverage) { Peers = volunteers };
         return count;
@@ -221,7 +222,7 @@ public sealed class CopyQueries(
         {
             Leaving = peers,
             Refresh = true,
-            Filter = peers.Length > 0 ? null : static count => count.Health != PinHealth.Healthy,
+            Filter = peers.Length > 0 ? null : static count => count.Health != PinHealth.Healthy || count.LacksSecondCopy,
         };
     }
 
@@ -253,6 +254,7 @@ public sealed class CopyQueries(
         Health = pin.Count.Health,
         Good = pin.Count.Good,
         Needed = pin.Count.Needed,
+        LacksSecondCopy = pin.Count.LacksSecondCopy,
         Holders = { pin.Copies.Select(ToMessage) },
     };
 

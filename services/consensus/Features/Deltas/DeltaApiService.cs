@@ -106,11 +106,8 @@ internal sealed class DeltaApiService(
         return new();
     }
 
-    public override async Task<V1.Empty> ConfirmUpload(V1.ConfirmUploadRequest request, ServerCallContext context)
-    {
-        await confirmer.ConfirmAsync(context.GetScope(), request, context.CancellationToken);
-        return new();
-    }
+    public override Task<V1.ConfirmUploadResponse> ConfirmUpload(V1.ConfirmUploadRequest request, ServerCallContext context) =>
+        confirmer.ConfirmAsync(context.GetScope(), request, context.CancellationToken);
 
     /// <summary>Passes on the list of one holder. Returns null if it was complete.</summary>
     private async Task<PeerError?> ListAsync(

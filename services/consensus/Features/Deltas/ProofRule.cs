@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Libp2p;
 
 namespace Cluster.Consensus.Deltas;
@@ -30,6 +31,28 @@ internal sealed record ProofRule(int Required, bool HasAllBlocks, Func<PeerId, b
     /// <summary>The recorded holders that have stored the sent blocks.</summary>
     public IReadOnlyList<PeerId> Receivers { get; init; } = [];
 
+    /// <summary>The holders of which two should have a copy. Unlike with <see cref="Required"/>, fewer fail no upload.</summary>
+    public IReadOnlyList<PeerId> Candidates { get; init; } = [];
+
+    /// <summary>Returns whether two of the candidates have a copy.</summary>
+    public bool HasSecondCopy(IReadOnlyDictionary<PeerId, CopyProof> proofs) =>
+        Candidates.Count - ListMissing(proofs).Count() >= SecondCopies.Promised;
+
+    /// <summary>Returns whether a candidate without a copy is working on one, or has it in its queue.</summary>
+    public bool IsCandidateBusy(IReadOnlyDictionary<PeerId, CopyProof> proofs) =>
+        ListMissing(proofs).Any(static proof => proof is { IsQueued: true } or { Stage: ProofStage.Working or ProofStage.Healing });
+
+    /// <summary>Returns whether an upload that has its required copies waits for its second one.</summary>
+    /// <param name="proofs">The progress of each holder.</param>
+    /// <param name="idle">The time since the commit in which <see cref="IsCandidateBusy"/> did not hold.</param>
+    public bool AwaitsSecondCopy(IReadOnlyDictionary<PeerId, CopyProof> proofs, TimeSpan idle) =>
+        !HasSecondCopy(proofs) && Candidates.Count - ListMissing(proofs).Count(proof => proof switch
+        {
+            null or { CannotHash: true } => true,
+            { Stage: ProofStage.Failed or ProofStage.Damaged } => idle >= ErrorDelay,
+            _ => idle >= IdleTimeout,
+        }) >= SecondCopies.Promised;
+
     /// <summary>Returns whether time that passes now counts as idle, because no holder works or has the pin in its queue.</summary>
     public bool IsIdle(IReadOnlyDictionary<PeerId, CopyProof> proofs)
     {
@@ -60,6 +83,19 @@ internal sealed record ProofRule(int Required, bool HasAllBlocks, Func<PeerId, b
 
         bool AreEnough(Func<ProofStage, bool> counts) => proofs.Values.Count(proof => counts(proof.Stage)) >= Required
             && proofs.Any(proof => counts(proof.Value.Stage) && (HasAllBlocks || IsBelieved(proof.Key)));
+    }
+
+    /// <summary>Lists the progress of each candidate whose copy does not count yet; null for one that is no holder.</summary>
+    private IEnumerable<CopyProof?> ListMissing(IReadOnlyDictionary<PeerId, CopyProof> proofs)
+    {
+        foreach (var peer in Candidates)
+        {
+            var proof = proofs.GetValueOrDefault(peer);
+            var isStored = HasAllBlocks && proof is not { Stage: ProofStage.Damaged or ProofStage.Healing }
+                && (Receivers.Contains(peer) || proof is { CannotHash: true });
+            if (!isStored && proof is not { Stage: ProofStage.Proven })
+                yield return proof;
+        }
     }
 
     private bool IsStored(IReadOnlyDictionary<PeerId, CopyProof> proofs)

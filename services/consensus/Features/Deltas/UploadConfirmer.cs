@@ -11,7 +11,8 @@ internal sealed class UploadConfirmer(
     IConsensus consensus, UploadStore uploads, ICopyCensus census, ICopyProver prover, ClusterOptions options, TimeProvider timeProvider)
 {
     /// <exception cref="ClusterException">Too few holders have a sound copy.</exception>
-    public async Task ConfirmAsync(PinScope scope, V1.ConfirmUploadRequest request, CancellationToken cancellationToken)
+    public async Task<V1.ConfirmUploadResponse> ConfirmAsync(
+        PinScope scope, V1.ConfirmUploadRequest request, CancellationToken cancellationToken)
     {
         await consensus.SynchronizeAsync(cancellationToken);
         var root = request.Root.ToCid();
@@ -19,6 +20,7 @@ internal sealed class UploadConfirmer(
         var rule = new ProofRule(Math.Max(1, request.MinCopies), request.HasAllBlocks, new TrustPolicy(consensus, options).CountsCopiesOf)
         {
             Receivers = [.. request.Receivers.Select(IdentifierMapper.ToPeerId).Except(draining)],
+            Candidates = [.. request.Candidates.Select(IdentifierMapper.ToPeerId).Except(draining)],
         };
         var pieces = uploads.Find(scope, request.Upload, root).ContentPieces.Select(static piece => piece.Cid.ToByteString());
         var hashed = request.Run is null ? null : new V1.RunSources { Run = request.Run, Base = request.Base, Pieces = { pieces } };
@@ -32,7 +34,7 @@ internal sealed class UploadConfirmer(
             await uploads.NoteAsync(scope, head, ResumableNotes.WriteRoot(root), cancellationToken);
         await uploads.RemoveAsync(scope, upload with { Pieces = error is null ? [.. upload.ContentPieces] : [] }, cancellationToken);
         if (error is null)
-            return;
+            return new() { HasSecondCopy = proof.HasSecondCopy };
         var sources = upload.ContentPieces.Select(static piece => piece.Cid).Append(request.Base.ToOptionalCid());
         await StartChecksAsync(sources.Where(source => source.IsDefined && source != root), cancellationToken);
         throw error;

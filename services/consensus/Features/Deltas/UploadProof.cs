@@ -26,23 +26,29 @@ internal sealed class UploadProof(Cid root, ProofRule rule, ICopyCensus census, 
     /// <summary>The peers that are being drained. Their copies never count, so the upload waits for the peers that replace them.</summary>
     public IReadOnlyList<PeerId> Draining { get; init; } = [];
 
-    /// <summary>Waits for the required copies, and a little longer for the other receivers.</summary>
+    /// <summary>Whether two of the rule's candidates had a copy at the end of the wait.</summary>
+    public bool HasSecondCopy => rule.HasSecondCopy(_proofs);
+
+    /// <summary>Waits for the required copies and a possible second one, and a little longer for the other receivers.</summary>
     /// <returns>The error for the sender; null if the upload is acknowledged.</returns>
     public async Task<ClusterException?> WaitAsync(CancellationToken cancellationToken)
     {
         var (idle, polledAt) = (TimeSpan.Zero, timeProvider.GetTimestamp());
+        var candidatesIdle = TimeSpan.Zero;
         long? reachedAt = null;
         for (var interval = Polls.First; ; interval = Polls.Next(interval))
         {
             await PollAsync(cancellationToken);
             if (rule.IsIdle(_proofs))
                 idle += timeProvider.GetElapsedTime(polledAt);
+            if (!rule.IsCandidateBusy(_proofs))
+                candidatesIdle += timeProvider.GetElapsedTime(polledAt);
             polledAt = timeProvider.GetTimestamp();
 
             var verdict = rule.Decide(_proofs, idle);
             if (verdict is ProofVerdict.Damaged or ProofVerdict.TooFewCopies)
                 return CreateError(verdict);
-            if (verdict == ProofVerdict.Acknowledge
+            if (verdict == ProofVerdict.Acknowledge && !rule.AwaitsSecondCopy(_proofs, candidatesIdle)
                 && (!rule.Receivers.Any(IsLagging) || timeProvider.GetElapsedTime(reachedAt ??= polledAt) >= LagTimeout))
             {
                 return null;
@@ -73,7 +79,8 @@ internal sealed class UploadProof(Cid root, ProofRule rule, ICopyCensus census, 
 
         // A peer that hangs would delay every round, so it is asked again only if the others are too few.
         var unreachable = summary.Peers.Where(static peer => peer.Presence == PeerPresence.Unreachable).Select(static peer => peer.Peer);
-        _silent = proofs.Count(static proof => proof.Stage != ProofStage.Failed) >= rule.Required ? [.. unreachable] : [];
+        var wanted = Math.Max(rule.Required, Math.Min(rule.Candidates.Count, SecondCopies.Promised));
+        _silent = proofs.Count(static proof => proof.Stage != ProofStage.Failed) >= wanted ? [.. unreachable] : [];
 
         // The census reports a direct pin in the IPFS daemon as waiting if the record is recursive.
         ValueTask<bool> Visit(PinCensus counted)

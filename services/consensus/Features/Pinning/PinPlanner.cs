@@ -212,8 +212,8 @@ public sealed partial class PinPlanner(
         return pin.Options.Replication.Minimum < 0 ? everybody() : allocator.Allocate(pin, existing, excluded ?? NoPeers, size);
     }
 
-    /// <summary>Returns the minimum replication factor that a requested pin gets.</summary>
-    public int GetMinCopies(Pin requested) => WithDefaults(requested).Options.Replication.Minimum;
+    /// <summary>Returns the replication factors that a requested pin gets.</summary>
+    public ReplicationFactors GetFactors(Pin requested) => WithDefaults(requested).Options.Replication;
 
     /// <summary>Returns the options that a new pin would get.</summary>
     /// <exception cref="ClusterException">They are invalid, or this peer follows only.</exception>

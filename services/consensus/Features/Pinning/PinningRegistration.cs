@@ -40,6 +40,7 @@ internal static class PinningRegistration
             };
         });
         services.AddSingleton<PinPlanner>();
+        services.AddSingleton<SecondCopyPlanner>();
         services.AddSingleton<ShardPlanner>();
         services.AddSingleton<ShardListRepairer>();
         services.AddSingleton<LeftoverShardRemover>();

@@ -9,10 +9,12 @@ namespace Cluster.Consensus.Services;
 
 /// <summary>Chooses the peers that receive the blocks of an upload.</summary>
 internal sealed class BlockAllocator(
-    IConsensus consensus, PinOperations operations, PinPlanner planner, PeersetService membership, Libp2p.PeerId local)
+    IConsensus consensus, PinOperations operations, PinPlanner planner, SecondCopyPlanner secondCopies, PeersetService membership,
+    Libp2p.PeerId local)
 {
     /// <summary>Answers <c>BlockAllocate</c>.</summary>
-    public V1.BlockAllocateResponse Allocate(PinScope scope, V1.BlockAllocateRequest request)
+    public async ValueTask<V1.BlockAllocateResponse> AllocateAsync(
+        PinScope scope, V1.BlockAllocateRequest request, CancellationToken cancellationToken)
     {
         var pin = Model.Pin.WithOptions(request.Cid.ToOptionalCid(), request.Options.ToModel());
         long? remainingBytes = null;
@@ -24,7 +26,8 @@ internal sealed class BlockAllocator(
         var draining = operations.GetDraining();
         var isLocal = request.Local && !draining.Contains(local);
         var ruled = planner.CheckUpload(pin, isLocal ? local : null, request.Sharded);
-        var response = new V1.BlockAllocateResponse { ReplicationFactorMin = planner.GetMinCopies(ruled) };
+        var factors = planner.GetFactors(ruled);
+        var response = new V1.BlockAllocateResponse { ReplicationFactorMin = factors.Minimum };
         response.Draining = draining.Contains(local);
         response.BaseRule = planner.FindBaseRule(pin.Options)?.ToMessage();
         response.IsNameUsed = pin.Options is { Name.Length: > 0, HasDefaultName: false } && operations.IsNameUsed(scope, pin.Options.Name);
@@ -52,6 +55,7 @@ internal sealed class BlockAllocator(
         response.Collecting.Add(peers.Union([local]).Where(membership.IsCollecting).Select(static peer => peer.ToByteString()));
         if (response.Collecting.Count > 0)
             response.Ready.Add(peers.Where(membership.IsReady).Select(static peer => peer.ToByteString()));
+        response.SecondCopy = await secondCopies.PlanAsync(factors, scope.Owner is not null, peers, cancellationToken);
         return response;
     }
 }

@@ -77,7 +77,11 @@ internal sealed class ClusterCallHandler(
                         break;
                     case V1.Call.CallOneofCase.BlockAllocate:
                         using (Tracing.Continue("cluster/BlockAllocate", call.TraceParent))
-                            results.Add(new V1.CallResult { Id = call.Id, BlockAllocate = blocks.Allocate(scope, call.BlockAllocate) });
+                        {
+                            var allocation = await blocks.AllocateAsync(scope, call.BlockAllocate, cancellationToken);
+                            results.Add(new V1.CallResult { Id = call.Id, BlockAllocate = allocation });
+                        }
+
                         break;
                     default:
                         throw new ClusterException(ClusterErrorKind.InvalidArgument, "the call is empty");

@@ -24,6 +24,7 @@ public class ClusterService(
     PinOperations operations,
     AllocationReader allocations,
     PinPlanner planner,
+    SecondCopyPlanner secondCopies,
     PinEditor editor,
     GlobalStatus statuses,
     GlobalStatusListing listing,
@@ -38,7 +39,7 @@ public class ClusterService(
     : V1.Cluster.ClusterBase
 {
     private readonly ILogger _logger = loggers.CreateLogger("cluster");
-    private readonly BlockAllocator _blocks = new(consensus, operations, planner, membership, self.Id);
+    private readonly BlockAllocator _blocks = new(consensus, operations, planner, secondCopies, membership, self.Id);
 
     /// <summary>See the contract.</summary>
     public override Task<V1.PeerInfo> Id(V1.IdRequest request, ServerCallContext context) =>
@@ -247,7 +248,7 @@ public class ClusterService(
 
     /// <summary>See the contract.</summary>
     public override Task<V1.BlockAllocateResponse> BlockAllocate(V1.BlockAllocateRequest request, ServerCallContext context) =>
-        Task.FromResult(_blocks.Allocate(context.GetScope(), request));
+        _blocks.AllocateAsync(context.GetScope(), request, context.CancellationToken).AsTask();
 
     private async Task StatusOfAsync(
         PinScope scope, V1.StatusAllRequest request, IServerStreamWriter<RawMessage> responseStream, CancellationToken cancellationToken)

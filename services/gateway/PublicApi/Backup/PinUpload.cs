@@ -138,10 +138,13 @@ internal sealed class PinUpload(
 
     private async Task<BlockStreamer> OpenAsync(CancellationToken cancellationToken)
     {
-        var goal = CopyGoal.Create(_plan!.Pin.Options.ReplicationFactorMin, isLocal: false, isWhole: true, peer.AddRequiresMinimum);
-        var route = new UploadRoute(await peer.GetLocalPeerIdAsync(cancellationToken), _pinset, _plan.Peers, goal.Required);
-        return await BlockStreamer.OpenAsync(peer, route, logger, cancellationToken);
+        var goal = CreateGoal(isWhole: true);
+        var route = new UploadRoute(await peer.GetLocalPeerIdAsync(cancellationToken), _pinset, _plan!.Peers, goal.Required);
+        return await BlockStreamer.OpenAsync(peer, route with { Candidates = goal.Candidates }, logger, cancellationToken);
     }
+
+    private CopyGoal CreateGoal(bool isWhole) =>
+        CopyGoal.Create(_plan!.Pin.Options.ReplicationFactorMin, isLocal: false, isWhole, peer.AddRequiresMinimum, _plan.SecondCopy);
 
     private async Task CommitAsync(CancellationToken cancellationToken)
     {
@@ -159,7 +162,7 @@ internal sealed class PinUpload(
         var isVersion = isRecursive && _sources is not null;
         await _destinations.FinishAsync(roots, isWhole ? UploadPinning.Roots : UploadPinning.Blocks, cancellationToken);
         pin.Allocations.Add(_plan.Peers);
-        var goal = CopyGoal.Create(pin.Options.ReplicationFactorMin, isLocal: false, isWhole || isVersion, peer.AddRequiresMinimum);
+        var goal = CreateGoal(isWhole || isVersion);
         Api.RestoreResult? committed = null;
         var committer = new UploadCommitter(peer, _destinations, goal with { CanWait = goal.CanWait || (isVersion && !isWhole) }, [])
         {
@@ -169,7 +172,7 @@ internal sealed class PinUpload(
             Sources = isVersion ? _sources : null,
         };
         await committer.CommitAsync([pin], cancellationToken);
-        _result = new(committed) { Completed = isVersion };
+        _result = new(committed) { Completed = isVersion, SingleCopy = committer.HasSingleCopy };
 
         async Task WriteAsync(Pin placed, CancellationToken token)
         {

@@ -183,6 +183,7 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
             Cid = cid.ToString(),
             SizeBytes = (long)entry.Size,
             Existed = existing.Contains(cid),
+            SingleCopy = session.HasSingleCopy,
         };
     }
 

@@ -26,6 +26,9 @@ internal sealed class ResumableFile(ServiceClients peer, FolderApi folders, stri
 
     private readonly V1.DeltaService.DeltaServiceClient _deltas = new(peer.Consensus);
 
+    /// <summary>The outcome of <see cref="PinAsync"/>; null if an earlier request has pinned the root.</summary>
+    private bool? _hasSingleCopy;
+
     /// <summary>Refuses now what would fail after the last byte, and stores the head.</summary>
     public async Task BeginAsync(string tusMetadata, CancellationToken cancellationToken)
     {
@@ -77,6 +80,7 @@ internal sealed class ResumableFile(ServiceClients peer, FolderApi folders, stri
         var leaves = new StoredPieces(peer, spans).ListLeavesAsync(cancellationToken);
         var root = await ImportAsync(parameters, leaves, session, cancellationToken);
         await session.FinishAsync(cancellationToken);
+        _hasSingleCopy = session.HasSingleCopy;
         GatewayLog.Added(logger, root);
         return root;
     }
@@ -91,7 +95,13 @@ internal sealed class ResumableFile(ServiceClients peer, FolderApi folders, stri
             var link = new LinkStep { Path = file.Path, Source = $"{root}/{id}", UnpinSource = true };
             var change = new ChangeFolderRequest { Folder = file.Folder, Message = file.Message, Format = file.Format };
             change.Steps.Add(new FolderStep { Link = link });
-            result.Folder = Cid.Parse((await folders.ChangeAsync(change, cancellationToken)).Cid).ToByteString();
+            var changed = await folders.ChangeAsync(change, cancellationToken);
+            result.Folder = Cid.Parse(changed.Cid).ToByteString();
+            result.SingleCopy = changed.SingleCopy;
+        }
+        else
+        {
+            result.SingleCopy = _hasSingleCopy ?? await LacksSecondCopyAsync(root, cancellationToken);
         }
 
         await ContentApi.WaitForCopiesAsync(peer, [$"{root}"], request.Options.Wait, cancellationToken);
@@ -164,6 +174,14 @@ internal sealed class ResumableFile(ServiceClients peer, FolderApi folders, stri
                 + "or unfinished uploads, or ask an administrator for more";
             throw new Status(StatusCode.PermissionDenied, text).ToException(ErrorCause.QuotaExceeded);
         }
+    }
+
+    private async Task<bool> LacksSecondCopyAsync(Cid root, CancellationToken cancellationToken)
+    {
+        var query = new V1.BlockAllocateRequest { Cid = root.ToByteString(), Options = CreateParameters().Options.ToMessage() };
+        var status = await new Waits.PinStatusReader(peer).ReadAsync($"{root}", wait: null, cancellationToken);
+        return peer.AddRequiresMinimum && status is { Found: true, GoodCopies: < SecondCopies.Promised }
+            && (await peer.AllocateBlocksAsync(query, cancellationToken)).SecondCopy is not null;
     }
 
     private async Task<FolderUpload?> PlanFolderAsync(CancellationToken cancellationToken) => request.File is { } file

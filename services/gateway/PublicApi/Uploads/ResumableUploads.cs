@@ -98,6 +98,7 @@ internal sealed class ResumableUploads(ServiceClients peer, FolderApi folders, I
         ExpireTime = state.Expires.ToDateTimeOffset().ToTimestamp(),
         Cid = state.Result is null ? "" : ApiFields.FormatCid(state.Result.Cid),
         FolderCid = state.Result is null ? "" : ApiFields.FormatCid(state.Result.Folder),
+        SingleCopy = state.Result is { SingleCopy: true },
     };
 
     /// <summary>Stores a body that has at least one byte, and brings the state up to date.</summary>

@@ -28,6 +28,7 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
     private readonly FolderChanger _folders;
     private readonly ResumableUploads _resumables;
     private bool _isCommitOpen;
+    private SecondCopy? _secondCopy;
 
     public SimGateway(PeerProcess process, Caller? caller)
     {
@@ -54,6 +55,9 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
     /// <summary>The base on whose blocks the committed delta relies; null if there is none.</summary>
     public Content? UsedBase { get; private set; }
 
+    /// <summary>Whether the last add was promised a second copy, and was acknowledged without a warning.</summary>
+    public bool HasSecondCopy { get; private set; }
+
     /// <summary>Sends blocks as a file, a piece or a delta, and returns when the gateway acknowledges them.</summary>
     public Task AddAsync(AddParameters parameters, Content content, IEnumerable<SimBlock> blocks) => RunAsync(async cancellationToken =>
     {
@@ -78,6 +82,7 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
         if (BeforeFinish is not null)
             await BeforeFinish();
         await session.FinishAsync(cancellationToken);
+        HasSecondCopy = _secondCopy is not null && _clients.AddRequiresMinimum && !parameters.Local && !session.HasSingleCopy;
         return true;
     });
 
@@ -130,11 +135,18 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
         var (client, options) = (_clients.Cluster, new CallOptions(cancellationToken: cancellationToken));
         return call.CallCase switch
         {
-            Call.CallOneofCase.BlockAllocate => new() { BlockAllocate = await client.BlockAllocateAsync(call.BlockAllocate, options) },
+            Call.CallOneofCase.BlockAllocate =>
+                new() { BlockAllocate = Note(await client.BlockAllocateAsync(call.BlockAllocate, options)) },
             Call.CallOneofCase.Pin => new() { Pin = await client.PinAsync(call.Pin, options) },
             Call.CallOneofCase.Status => new() { Status = await client.StatusAsync(call.Status, options) },
             _ => throw new NotSupportedException($"the simulated gateway does not send {call.CallCase}"),
         };
+
+        BlockAllocateResponse Note(BlockAllocateResponse allocation)
+        {
+            _secondCopy = allocation.SecondCopy;
+            return allocation;
+        }
     }
 
     public override AsyncUnaryCall<TOut> AsyncUnaryCall<TIn, TOut>(

@@ -143,7 +143,7 @@ internal sealed partial class Users
 
             // An overlapping call may have removed the content or lowered its factor by now.
             if (!call.IsOverlapped)
-                cluster.Uploads.CheckAcknowledged(call.Peer, content, GetMinCopies(options));
+                cluster.Uploads.CheckAcknowledged(call.Peer, content, gateway.HasSecondCopy ? 2 : GetMinCopies(options));
             else if (wish!.State == WishState.Standing)
                 cluster.Uploads.CheckOverlapped(call.Peer, content);
         }

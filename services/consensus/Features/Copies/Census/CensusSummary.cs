@@ -39,6 +39,9 @@ public sealed record CensusSummary(IReadOnlyDictionary<PinHealth, long> Pins, lo
     /// <summary>Those of <see cref="DownToOneCopy"/> that are not degraded.</summary>
     public long DownToOneCopyAtMinimum { get; init; }
 
+    /// <summary>The number of pins with <see cref="CopyCount.LacksSecondCopy"/>.</summary>
+    public long LackingSecondCopy { get; init; }
+
     /// <summary>
     /// The peers that may have a copy and have not said which: known members, allocated and draining peers without a complete report.
     /// It is empty after a count that has ended with the holders (<see cref="CensusQuery.StartsWithHolders"/>).

@@ -18,6 +18,9 @@ public readonly record struct CopyCount(PinHealth Health, int Good, int Needed, 
     /// <summary>Whether a leaving peer that is not allocated may retain a copy, because its report is missing or incomplete.</summary>
     public bool MayBeRetained { get; init; }
 
+    /// <summary>Whether a pin on all peers has all copies of the members that are left, but not two on trusted ones.</summary>
+    public bool LacksSecondCopy { get; init; }
+
     /// <summary>Whether a holder is known to break the placement rule of the pin.</summary>
     public bool BreaksRule { get; init; }
 

@@ -32,6 +32,7 @@ public sealed class CopyCounter
     private long _limitedByRule;
     private long _downToOneCopy;
     private long _downToOneCopyAtMinimum;
+    private long _lackingSecondCopy;
 
     /// <param name="reports">One for each member, allocated peer and leaving peer, after its first page.</param>
     public CopyCounter(IReadOnlyList<PeerReport> reports)
@@ -115,12 +116,15 @@ public sealed class CopyCounter
             _downToOneCopyAtMinimum += good >= needed ? 1 : 0;
         }
 
+        var lacksSecondCopy = MissesMember && pin.Replication.IsAllPeers && good >= needed && CountTrustedCopies() < SecondCopies.Promised;
+        _lackingSecondCopy += lacksSecondCopy ? 1 : 0;
         _breakingRule += breaksRule ? 1 : 0;
         _limitedByRule += health != PinHealth.Healthy && rule?.Possible.Count < needed ? 1 : 0;
         return new CopyCount(health, good, needed, reliable, isOnLeaving, hasFault)
         {
             LosesLastCopy = losesLastCopy,
             MayBeRetained = mayBeRetained,
+            LacksSecondCopy = lacksSecondCopy,
             BreaksRule = breaksRule,
             AwaitsReplacement = pin.HasReplacedPeers
                 && _involved.Exists(static holder => holder is { IsAllocated: true, State: not CopyState.Good }),
@@ -186,6 +190,7 @@ public sealed class CopyCounter
             LimitedByRule = _limitedByRule,
             DownToOneCopy = _downToOneCopy,
             DownToOneCopyAtMinimum = _downToOneCopyAtMinimum,
+            LackingSecondCopy = _lackingSecondCopy,
             Coverage = _coverage,
             Unsized = _unsized,
         };
@@ -297,6 +302,9 @@ public sealed class CopyCounter
     }
 
     private int CountDaemons(Predicate<Holder> isSelected) => CountDaemons(CollectionsMarshal.AsSpan(_involved), isSelected);
+
+    private int CountTrustedCopies() =>
+        CountDaemons(static holder => holder.State.IsReportedWhole() && holder is { IsChosen: false, Report.IsTrusted: true });
 
     /// <summary>Counts the IPFS daemons that could have a reliable copy. A dead holder counts until it is replaced or drained.</summary>
     private int CountPossibleDaemons() => CountDaemons(_holders, static holder => (holder.IsAllocated || holder.Report.IsMember)

@@ -1,0 +1,48 @@
+using System.Text;
+using Cluster.Testing.FakeIpfs;
+
+namespace Cluster.EndToEnd.Tests;
+
+/// <summary>
+/// Stands in front of a real IPFS daemon, and pretends to pin every CID. The recordings lack the content that they pin, for which the proxy
+/// would wait.
+/// </summary>
+internal sealed class AnyContentKubo : IAsyncDisposable
+{
+    private readonly HttpClient _http = new();
+    private readonly ScriptedIpfsDaemon _pins = new();
+    private readonly FakeIpfsDaemon _front;
+    private string _realPort = string.Empty;
+
+    public AnyContentKubo() => _front = new(Respond);
+
+    /// <summary>Takes the multiaddress of the real IPFS daemon, and returns the one to use in its place.</summary>
+    public string Cover(string real)
+    {
+        _realPort = real.Split('/')[^1];
+        return $"/ip4/127.0.0.1/tcp/{_front.Port}";
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _front.DisposeAsync();
+        await _pins.DisposeAsync();
+        _http.Dispose();
+    }
+
+    private IEnumerable<Step> Respond(ReceivedRequest request)
+    {
+        var port = request.Command.StartsWith("pin/", StringComparison.Ordinal) ? $"{_pins.Daemon.Port}" : _realPort;
+        using var message = new HttpRequestMessage(HttpMethod.Post, $"http://127.0.0.1:{port}{request.Target}");
+        message.Content = new ByteArrayContent(request.Body);
+        if (request.Header("Content-Type") is { } type)
+            message.Content.Headers.TryAddWithoutValidation("Content-Type", type);
+        using var response = _http.Send(message);
+        using var body = new MemoryStream();
+        response.Content.ReadAsStream().CopyTo(body);
+        var trailers = string.Concat(response.TrailingHeaders.Select(static each => $"{each.Key}: {string.Concat(each.Value)}\r\n"));
+        byte[] chunk = body.Length == 0 ? [] : [.. Encoding.ASCII.GetBytes($"{body.Length:x}\r\n"), .. body.ToArray(), .. "\r\n"u8];
+        var head = $"HTTP/1.1 {(int)response.StatusCode} Status\r\nContent-Type: {response.Content.Headers.ContentType}\r\n";
+        return [Step.Text($"{head}Transfer-Encoding: chunked\r\n\r\n"), new Step.Send(chunk), Step.Text($"0\r\n{trailers}\r\n")];
+    }
+}
