@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using Cluster.Testing.FakeIpfs;
 
 namespace Cluster.EndToEnd.Tests;
@@ -40,9 +41,21 @@ internal sealed class AnyContentKubo : IAsyncDisposable
         using var response = _http.Send(message);
         using var body = new MemoryStream();
         response.Content.ReadAsStream().CopyTo(body);
+        if (request.Command.StartsWith("dag/import", StringComparison.Ordinal))
+            NoteImportedPins(Encoding.UTF8.GetString(body.ToArray()));
         var trailers = string.Concat(response.TrailingHeaders.Select(static each => $"{each.Key}: {string.Concat(each.Value)}\r\n"));
         byte[] chunk = body.Length == 0 ? [] : [.. Encoding.ASCII.GetBytes($"{body.Length:x}\r\n"), .. body.ToArray(), .. "\r\n"u8];
         var head = $"HTTP/1.1 {(int)response.StatusCode} Status\r\nContent-Type: {response.Content.Headers.ContentType}\r\n";
         return [Step.Text($"{head}Transfer-Encoding: chunked\r\n\r\n"), new Step.Send(chunk), Step.Text($"0\r\n{trailers}\r\n")];
+    }
+
+    /// <summary>An import pins its roots in the real IPFS daemon, and the tracker would otherwise take those pins for lost.</summary>
+    private void NoteImportedPins(string response)
+    {
+        foreach (var line in response.Split('\n', StringSplitOptions.RemoveEmptyEntries))
+        {
+            if ((string?)JsonNode.Parse(line)!["Root"]?["Cid"]?["/"] is { } root)
+                _pins.Pin(root);
+        }
     }
 }
