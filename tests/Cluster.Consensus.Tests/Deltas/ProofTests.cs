@@ -46,9 +46,9 @@ public sealed class ProofTests
 
     [Theory]
     [InlineData(PeerFailure.Unsupported, true, "Acknowledge")]
-    [InlineData(PeerFailure.Unsupported, false, "TooFewCopies")]
+    [InlineData(PeerFailure.Unsupported, false, "Acknowledge")]
     [InlineData(PeerFailure.Unreachable, true, "TooFewCopies")]
-    public async Task A_holder_that_is_too_old_to_hash_counts_for_a_whole_upload(PeerFailure failure, bool hasAllBlocks, string verdict)
+    public async Task A_holder_that_is_too_old_to_hash_counts_beside_a_proof(PeerFailure failure, bool hasAllBlocks, string verdict)
     {
         var rule = new ProofRule(2, hasAllBlocks, _ => true) { Receivers = [TestPeer.Id(0)] };
         var proofs = Parse("Proven");
@@ -58,6 +58,17 @@ public sealed class ProofTests
         proofs[TestPeer.Id(1)] = _proof!;
 
         Assert.Equal(Enum.Parse<ProofVerdict>(verdict), rule.Decide(proofs, ProofRule.ErrorDelay));
+    }
+
+    [Fact]
+    public async Task A_delta_whose_holders_are_all_too_old_to_hash_fails_at_once_and_says_why()
+    {
+        _holder.Error = PeerError.Unsupported;
+        await CheckAsync(CopyState.Good, hashedAfterSeconds: -2);
+        var proofs = new Dictionary<PeerId, CopyProof> { [TestPeer.Id(1)] = _proof! };
+
+        Assert.Equal(ProofVerdict.TooFewCopies, new ProofRule(1, HasAllBlocks: false, _ => true).Decide(proofs, TimeSpan.Zero));
+        Assert.Contains("v1.1.6, which cannot hash", _proof!.Reason);
     }
 
     [Theory]

@@ -12,6 +12,8 @@ internal sealed class FakePeersetConsensus(IConsensus inner, PeerId self) : ICon
 
     public HashSet<PeerId> Trusted { get; } = [self];
 
+    public IReadOnlyList<PeerId> OlderPeers { get; set; } = [];
+
     /// <summary>Whether only members count, as in Raft mode.</summary>
     public bool HasExplicitPeerset { get; init; }
 

@@ -27,6 +27,13 @@ public sealed class BalancePlannerTests
     }
 
     [Fact]
+    public void No_move_leaves_a_pin_on_older_peers_alone()
+    {
+        var move = CreatePlanner(30, 20, 20, 10).PlanRegions(Count(1, 2), View with { OlderPeers = [Id(2), Id(4)] });
+        Assert.Equal([Id(2), Id(3)], move!.Write.Result.GetStayingPeers());
+    }
+
+    [Fact]
     public void Equal_peers_end_with_shares_within_the_tolerance()
     {
         var planner = CreatePlanner(60, 0, 60, 0);

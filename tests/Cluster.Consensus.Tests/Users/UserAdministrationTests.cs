@@ -1,6 +1,7 @@
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Tests.CrdtReplication;
 using Cluster.Consensus.Users;
+using Cluster.Contracts;
 using Cluster.Pinset.SystemRecords;
 using Microsoft.Extensions.Logging.Abstractions;
 using static Cluster.Consensus.Tests.Users.UserActions;
@@ -39,6 +40,21 @@ public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
     public async Task DisposeAsync() => await _peer.DisposeAsync();
 
     public void Dispose() => _users.Dispose();
+
+    [Fact]
+    public async Task Health_names_a_trusted_peer_that_ignores_the_keys()
+    {
+        _peerset.Trusted.Add(TestPeer.Id(1));
+        V1.PeerFigures[] peers = [Report(0, V1.PeerPresence.Present), Report(1, V1.PeerPresence.Legacy), Report(2, V1.PeerPresence.Legacy)];
+        Assert.Empty(Figures.IgnoredKeys.FindProblems(peers, _peerset));
+
+        await _users.CreateKeyAsync(_caller, new() { User = "root" }, default);
+
+        Assert.StartsWith("peer1 runs IPFS Cluster v1.1.6", Assert.Single(Figures.IgnoredKeys.FindProblems(peers, _peerset)).Message);
+
+        static V1.PeerFigures Report(int peer, V1.PeerPresence presence) =>
+            new() { Peer = new() { Id = TestPeer.Id(peer).ToByteString(), Name = $"peer{peer}" }, Presence = presence };
+    }
 
     [Fact]
     public async Task The_first_key_is_a_lasting_one_of_an_administrator_and_names_open_peers()

@@ -31,6 +31,7 @@ public sealed class ClusterSimulationTests
         "unpins of needed bases", "versions that share their charge", "restores of sharded backups", "small uploads",
         "marks of the saboteur", "faults of hours", "faults of days", "lost pin lists", "collections beside a lost pin",
         "overlapping calls", "wishes after an uncertain call", "uploads swept", "unpins of old versions", "lost announcements",
+        "unpins by v1.1.6", "updates through v1.1.6", "repins by v1.1.6",
         "machines with rates", "destinations dropped beside others",
         "new identities", "quick restarts", "offers of old blocks", "permissions to collect", "lone survivors", "unpinnable copies",
         "awaited pins given up", "leftover pins removed", "collections beside a last copy without a pin",
@@ -95,6 +96,7 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.IgnoresGrace, "check 13")]
     [InlineData(BrokenFeature.IgnoresRetention, "check 13")]
     [InlineData(BrokenFeature.IgnoresUpdates, "check 30")]
+    [InlineData(BrokenFeature.DropsOlderHolders, "check 40")]
     [InlineData(BrokenFeature.TakesSlowForDead, "check of slowness")]
     public async Task A_broken_feature_fails_within_the_usual_seeds(BrokenFeature feature, string check)
     {

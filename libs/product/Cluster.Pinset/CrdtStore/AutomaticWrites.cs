@@ -1,6 +1,5 @@
 using System.Text;
 using Cluster.Model;
-using Cluster.Model.PinningService;
 using Cluster.Pinset.Claims;
 using Cluster.Pinset.Journal;
 using Cluster.Pinset.Records;
@@ -23,8 +22,6 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
 
     /// <summary>Earlier additions that one write removes at most, so that it fits into a node.</summary>
     private const int MaxReplaced = 256;
-
-    private static readonly byte[] MarkKey = Encoding.UTF8.GetBytes(RequestedContent.Key);
 
     private readonly AdditionReader _additions = new(set);
 
@@ -86,7 +83,7 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
         foreach (var key in output.Outranked.Distinct())
         {
             // Below a winner that is no claim itself, the new addition may be the administrator's claim.
-            if (MerkleCrdt.Get(set, key) is { } winner && (MayBeHidden(winner) || MayBeMarked(winner)))
+            if (MerkleCrdt.Get(set, key) is { } winner && (MayBeHidden(winner) || CopiedMarks.MayBeMarked(winner)))
                 output.Changes.Add(CreateChange(key));
         }
 
@@ -195,8 +192,6 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
 
     /// <summary>Returns whether a value is a hold or an automatic write.</summary>
     internal static bool MayBeHidden(ReadOnlySpan<byte> winner) => HoldCodec.IsHold(winner) || BasedOnCodec.Read(winner) is not null;
-
-    private static bool MayBeMarked(ReadOnlySpan<byte> value) => value.IndexOf(MarkKey) >= 0;
 
     private static Pin? ReadOwn(string key, ReadOnlySpan<byte> value) =>
         CrdtPinEntry.TryRead(key, value, out _, out var pin, out _) ? ClaimRule.ReadOwn(pin!) : null;

@@ -41,6 +41,7 @@ public static class CrdtPinEntry
             return false;
         if (pin!.Cid != cid)
             pin = pin with { Cid = cid };
+        pin = CopiedMarks.Remove(pin, value);
         return true;
     }
 }

@@ -49,7 +49,7 @@ public sealed class CrdtReplacement : IDisposable
     /// <summary>Adds a pin; of several with one CID the last stays.</summary>
     public void Add(Pin pin)
     {
-        var value = PinProtobuf.ToBytes(pin);
+        var value = CopiedMarks.Vouch(PinProtobuf.ToBytes(pin));
         _writer.Put(CrdtPinEntry.FromCid(pin.Cid), value);
         _waiting += value.Length;
         if (_waiting > Delta.MaxSize)

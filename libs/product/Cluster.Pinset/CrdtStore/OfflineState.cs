@@ -57,7 +57,7 @@ public static class OfflineState
             var key = CrdtPinEntry.FromCid(Cid.FromBytes(pins.Key));
             if (key.Length > CrdtPinEntry.MaxCidBytes)
                 throw new FormatException($"{key}: the key is not that of a CID");
-            writer.Put(key, pins.Value.ToArray());
+            writer.Put(key, CopiedMarks.Vouch(pins.Value.ToArray()));
             output.Changes.Clear();
         }
 

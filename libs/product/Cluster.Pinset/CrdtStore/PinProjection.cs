@@ -118,6 +118,10 @@ public sealed class PinProjection
             : outcome.Existed && transaction.Find(pin.Cid) is { } shown ? ClaimRule.GetOwn(shown)
             : null;
 
+        // An automatic write can clear the source of an update. Computing the pin from the claim must not bring that back.
+        if (own is { Options.PinUpdate.IsDefined: true } && !pin.Options.PinUpdate.IsDefined)
+            own = own with { Options = own.Options with { PinUpdate = default } };
+
         // What survived a removal may be what was there anyway.
         if (!outcome.IsNews)
             return transaction.PutIfChanged(pin, own);

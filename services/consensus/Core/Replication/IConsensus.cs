@@ -100,6 +100,12 @@ public interface IConsensus : IAsyncDisposable
     /// <summary>Whether operations of a peer are accepted.</summary>
     bool IsTrusted(PeerId peer);
 
+    /// <summary>The trusted peers that ran v1.1.6 when they were last seen, also before a restart. Raft mode has none.</summary>
+    IReadOnlyList<PeerId> OlderPeers => [];
+
+    /// <summary>Returns whether a peer may run v1.1.6, as any may that this process has not seen.</summary>
+    bool MayBeOlder(PeerId peer) => OlderPeers.Contains(peer);
+
     /// <summary>Accepts operations of a peer from now on.</summary>
     void Trust(PeerId peer);
 

@@ -11,6 +11,7 @@ namespace Cluster.Consensus.Deltas;
 internal sealed class CopyProver(IPeerCalls calls) : ICopyProver
 {
     private const string Hashing = "it is hashing its copy";
+    private const string TooOld = "it runs IPFS Cluster v1.1.6, which cannot hash its copy; upgrade it, or add an upgraded holder";
 
     private static readonly long MaxUnixMillis = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
@@ -28,6 +29,8 @@ internal sealed class CopyProver(IPeerCalls calls) : ICopyProver
         var request = new V1.ScrubRequest { Cid = root.ToByteString(), Start = starts, Sources = sources, ForUpload = true };
         var result = await calls.CallAsync(copy.Peer, ScrubHandler.Method, request, cancellationToken);
         proof = proof with { CannotHash = result.Error?.Kind == PeerFailure.Unsupported };
+        if (proof.CannotHash)
+            return proof with { Stage = ProofStage.Failed, Reason = TooOld };
         if (result.Value is not { Error.Length: 0 } scrub)
             return proof with { Stage = ProofStage.Failed, Reason = result.Error?.Message ?? result.Value!.Error };
         if (starts)

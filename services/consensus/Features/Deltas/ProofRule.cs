@@ -75,13 +75,16 @@ internal sealed record ProofRule(int Required, bool HasAllBlocks, Func<PeerId, b
         var isPossible = AreEnough(stage => stage != ProofStage.Failed && !IsLost(stage));
         var hasDamage = proofs.Values.Any(proof => IsLost(proof.Stage));
         var isStored = IsStored(proofs);
+        if (proofs.Count > 0 && proofs.Values.All(static proof => proof.CannotHash))
+            return isStored ? ProofVerdict.Acknowledge : ProofVerdict.TooFewCopies;
         if (idle < (isPossible && !isStored ? IdleTimeout : ErrorDelay) && (isPossible || !hasDamage))
             return ProofVerdict.Wait;
         return hasDamage ? ProofVerdict.Damaged : isStored ? ProofVerdict.Acknowledge : ProofVerdict.TooFewCopies;
 
         bool IsLost(ProofStage stage) => stage == ProofStage.Damaged || (stage == ProofStage.Healing && !canHeal);
 
-        bool AreEnough(Func<ProofStage, bool> counts) => proofs.Values.Count(proof => counts(proof.Stage)) >= Required
+        // A holder that is too old to hash counts with its pin, but only beside one that has hashed.
+        bool AreEnough(Func<ProofStage, bool> counts) => proofs.Values.Count(proof => counts(proof.Stage) || proof.CannotHash) >= Required
             && proofs.Any(proof => counts(proof.Value.Stage) && (HasAllBlocks || IsBelieved(proof.Key)));
     }
 

@@ -47,7 +47,7 @@ public sealed class PinOperations
     public OwnedPinPlanner Owned { get; }
 
     /// <summary>Begins a batch of users' writes that share one commit.</summary>
-    public UserWriteBatch BeginBatch() => new(_consensus, _quotas, _placement);
+    public UserWriteBatch BeginBatch() => new(_consensus, _quotas, _placement, _pins);
 
     /// <summary>Commits the operations of one user's request about a content.</summary>
     public async ValueTask WriteAsync(PinScope scope, Cid content, StateOperation[] operations, CancellationToken cancellationToken)

@@ -13,7 +13,7 @@ namespace Cluster.Consensus.Pinning;
 
 /// <summary>Plans pins: defaults, merge with the existing pin, validation, allocation. Does not change the state; the caller commits the result.</summary>
 public sealed partial class PinPlanner(
-    PinStore state, IPinAllocator allocator, ClusterOptions settings, TimeProvider clock, ILogger logger)
+    PinStore state, IPinAllocator allocator, ClusterOptions settings, TimeProvider clock, ILogger logger, HolderKeeper? keeper = null)
 {
     private static readonly IReadOnlyCollection<PeerId> NoPeers = [];
 
@@ -99,6 +99,9 @@ public sealed partial class PinPlanner(
         pin = pin with { Allocations = [], LeavingPeers = [] };
         return allocator.TryAllocate(pin, existing) is { } allocations ? WithAllocations(pin, existing, allocations) : null;
     }
+
+    /// <inheritdoc cref="HolderKeeper.Keep"/>
+    internal Pin KeepHolders(Pin planned) => keeper?.Keep(planned) ?? planned;
 
     /// <summary>Returns whether a planned pin drops holders of the existing one, which <see cref="LoweringPlanner"/> must then choose.</summary>
     internal static bool HasFewerHolders(Pin planned, Pin existing) =>
@@ -234,13 +237,17 @@ public sealed partial class PinPlanner(
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, PinValidation.FollowerMode);
     }
 
+    /// <summary>Returns the version from which a pin was made. Beside v1.1.6 only its ancestry goes on naming that.</summary>
+    private static Cid GetUpdateSource(Pin pin) =>
+        pin.Options.PinUpdate.IsDefined ? pin.Options.PinUpdate : pin.Ancestry?.Parent ?? default;
+
     /// <summary>Returns a copy of the administrator's claim for the source with another CID, or else one of the pin that is shown.</summary>
     private Pin PlanUpdate(Pin requested, Pin? target, RequestTally requests)
     {
         var options = requested.Options;
         // An update that was made already can be repeated after its source has left the pinset.
-        var shown = state.Find(options.PinUpdate) ?? (target?.Options.PinUpdate == options.PinUpdate ? target : null)
-            ?? throw ClusterException.NotPinned();
+        var isRepeated = target is not null && GetUpdateSource(target) == options.PinUpdate;
+        var shown = state.Find(options.PinUpdate) ?? (isRepeated ? target : null) ?? throw ClusterException.NotPinned();
         if (shown.Type != PinType.Data)
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, "this pin type cannot be updated");
         var source = ClaimRule.GetOwn(shown) ?? shown with { Basis = null };

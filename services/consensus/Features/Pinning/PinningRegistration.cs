@@ -39,6 +39,7 @@ internal static class PinningRegistration
                 HasFailedSample = provider.GetRequiredService<Copies.SampleMisses>().IsFailing,
             };
         });
+        services.AddSingleton<HolderKeeper>();
         services.AddSingleton<PinPlanner>();
         services.AddSingleton<SecondCopyPlanner>();
         services.AddSingleton<ShardPlanner>();

@@ -19,10 +19,20 @@ public sealed class Reallocator(IConsensus consensus, RemovalGate gate)
         if (reallocations.Count == 0)
             return [];
 
+        if (consensus.OlderPeers is { Count: > 0 } older)
+            reallocations = [.. reallocations.Select(each => KeepOlderHolders(each, older))];
         var current = await consensus.SupportsAsync(StateOperationKind.Reallocate, cancellationToken)
             ? await CommitChangesAsync(reallocations, cancellationToken)
             : await CommitPinsAsync(reallocations, cancellationToken);
         return current.FindAll(each => IsStored(each.Result));
+    }
+
+    /// <summary>A holder that runs v1.1.6 goes only by the second write of a move, for which the others have hashed their copies.</summary>
+    private static Reallocation KeepOlderHolders(Reallocation write, IReadOnlyList<Libp2p.PeerId> older)
+    {
+        var staying = (write.Stored.Allocations ?? []).Except(write.Stored.LeavingPeers);
+        var kept = HolderKeeper.KeepAsLeaving(write.Result, staying.Intersect(older));
+        return write with { Allocations = kept.Allocations!, LeavingPeers = kept.LeavingPeers };
     }
 
     private async Task<List<Reallocation>> CommitChangesAsync(IEnumerable<Reallocation> reallocations, CancellationToken cancellationToken)

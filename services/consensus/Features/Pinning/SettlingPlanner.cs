@@ -18,7 +18,7 @@ public sealed class SettlingPlanner(PinPlanner planner, LoweringPlanner lowering
             return StateOperation.Recompute(AllocationChange.Create(shown, shown));
 
         // A holder that is down stays allocated, which can keep the pin above its maximum. All peers would repeat that write endlessly.
-        var placed = await PlaceAsync(wanted, shown, cancellationToken);
+        var placed = await PlaceAsync(wanted, shown, cancellationToken) is { } chosen ? planner.KeepHolders(chosen) : null;
         return placed is null || IsStored(ClaimRule.WithPlacement(wanted, placed), shown)
             ? null
             : StateOperation.Recompute(AllocationChange.Create(shown, placed));

@@ -20,13 +20,14 @@ public sealed class UserWriteBatch
     private readonly List<StateOperation> _operations = [];
     private readonly QuotaGuard _quotas;
     private readonly IUploadPlacement _placement;
+    private readonly PinPlanner _planner;
     private List<(Cid Content, IReadOnlyList<PeerId> Receivers)>? _uploads;
     private List<QuotaCharge>? _charges;
     private List<Func<CancellationToken, Task>>? _laterSteps;
     private bool _hasHolds;
 
-    internal UserWriteBatch(IConsensus consensus, QuotaGuard quotas, IUploadPlacement placement) =>
-        (_consensus, _quotas, _placement) = (consensus, quotas, placement);
+    internal UserWriteBatch(IConsensus consensus, QuotaGuard quotas, IUploadPlacement placement, PinPlanner planner) =>
+        (_consensus, _quotas, _placement, _planner) = (consensus, quotas, placement, planner);
 
     /// <summary>Adds a planned pin or unpin. If it is charged to a quota, the batch must then be committed.</summary>
     /// <param name="scope">The caller, who becomes the author.</param>
@@ -152,7 +153,10 @@ public sealed class UserWriteBatch
         {
             _hasHolds |= operation.Kind == StateOperationKind.Hold;
             var name = author ?? string.Empty;
-            _operations.Add(operation.Pin is not { } pin
+
+            // A hold drops no holder.
+            var pin = operation.Kind == StateOperationKind.Pin ? _planner.KeepHolders(operation.Pin!) : operation.Pin;
+            _operations.Add(pin is null
                 ? operation with { Remover = author, KeyId = keyId }
                 : operation with { Pin = pin.Author == name ? pin : pin with { Author = name }, KeyId = keyId });
         }

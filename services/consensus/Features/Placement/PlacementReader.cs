@@ -44,6 +44,7 @@ public sealed class PlacementReader(
         IsEligible = GetLivePeers().Where(peer => allocator.IsEligible(peer) && metrics.IsServing(peer)).ToHashSet().Contains,
         IsReliable = new TrustPolicy(consensus, options).CountsCopiesOf,
         IsRemoved = peer => !consensus.IsMember(peer),
+        OlderPeers = consensus.OlderPeers,
         GetRoom = GetRoom,
         HoldsVersion = HoldsVersion,
         PeersMakeRoom = options.GcInterval > TimeSpan.Zero,

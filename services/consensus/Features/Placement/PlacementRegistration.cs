@@ -30,6 +30,7 @@ internal static class PlacementRegistration
         services.AddPeerHandler(RankHandler.Method, static provider => provider.GetRequiredService<RankHandler>().HandleAsync);
         services.AddWorker<MoveStartWorker>();
         services.AddWorker<MoveFinishWorker>();
+        services.AddWorker<UpdateClearingWorker>();
         services.AddSingleton<JobRequests>();
         services.AddGrpcService<JobApiService>();
     }

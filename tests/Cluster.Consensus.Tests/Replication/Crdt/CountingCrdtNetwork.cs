@@ -25,6 +25,8 @@ internal sealed class CountingCrdtNetwork(CrdtNetwork network) : ICrdtNetwork
     /// <summary>The number of the ancestor that it waited for last.</summary>
     public int WaitsFor => Volatile.Read(ref _waitsFor);
 
+    public Cluster.Consensus.Replication.PeerCapabilities Capabilities => network.Capabilities;
+
     public void Announce(ReadOnlyMemory<byte> message) => network.Announce(message);
 
     public Task<IReadOnlyList<byte[]>?> RequestHeadsAsync(CancellationToken cancellationToken) =>

@@ -56,12 +56,15 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
     public int Side { get; set; }
 
     /// <summary>Whether the peer announces and answers none of the calls that v1.1.6 lacks. It replicates as before.</summary>
-    public bool LacksProtocols { get; set; }
+    public bool LacksProtocols { get => field || IsOlder; set; }
+
+    /// <summary>Whether it runs an <see cref="OlderPeer"/>.</summary>
+    public bool IsOlder => number == cluster.Settings.Peers - 1 && cluster.Has(RunFeature.OlderPeer);
 
     public bool IsFollower => number >= cluster.Settings.Peers;
 
     /// <summary>Whether it gives up a copy without asking the new holders, as a follower usually does.</summary>
-    public bool ReleasesAtOnce => IsFollower && !cluster.Settings.Cluster.PinOnlyOnUntrustedPeers;
+    public bool ReleasesAtOnce => IsOlder || (IsFollower && !cluster.Settings.Cluster.PinOnlyOnUntrustedPeers);
 
     /// <summary>Whether it keeps only root blocks, and calls its copies whole nevertheless.</summary>
     public bool IsLying { get; set; }

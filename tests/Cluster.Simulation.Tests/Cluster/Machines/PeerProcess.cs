@@ -91,6 +91,9 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
 
     public SimMonitor Monitor { get; }
 
+    /// <summary>What runs in place of the tracker and the features on a machine with v1.1.6; otherwise null.</summary>
+    public OlderPeer? Older => field ??= Machine.IsOlder ? new(this) : null;
+
     public CrdtConsensus Consensus { get; }
 
     public CancellationToken Killed => _killed.Token;
@@ -136,9 +139,9 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         var replication = new SimReplication(this);
         Consensus.Start(replication);
         Consensus.StartHistory(replication, replication);
-        Watch(_tracker.RunAsync(Killed));
-        Watch(RunServicesAsync());
-        Watch(Connector.RunAsync());
+        Written += () => _cluster.OlderPeers.Observe(Machine);
+        Task[] loops = Older is null ? [_tracker.RunAsync(Killed), RunServicesAsync(), Connector.RunAsync()] : [Older.RunAsync()];
+        Array.ForEach(loops, Watch);
         Watch(Monitor.RunAsync());
         _cluster.Network.Greet(Machine);
     }
@@ -168,7 +171,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
             ScheduleWrite = write => Clock.CreateTimer(
                 _ => Write(write), null, _cluster.Random.Seconds(0.001, 0.005) + GetLocalLatency(), Timeout.InfiniteTimeSpan),
             CreateWriterId = _cluster.Random.NextGuid,
-            IsFollower = Machine.IsFollower,
+            IsFollower = Machine.IsFollower || Machine.IsOlder,
             TrustAll = _cluster.Settings.Followers == 0,
             TrustedPeers = _cluster.Settings.Followers == 0 ? [] : _cluster.TrustedPeers,
         };
@@ -232,7 +235,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
     }
 
     /// <summary>Fails the run if a loop ends with an exception, as that would end the real process.</summary>
-    private void Watch(Task loop) => loop.ContinueWith(
+    public void Watch(Task loop) => loop.ContinueWith(
         failed =>
         {
             if (IsAlive)

@@ -57,6 +57,9 @@ internal enum RunFeature
     /// <summary>At the end, all peers but one go for good, with or without a drain. Not together with followers.</summary>
     LoneSurvivor,
 
+    /// <summary>The last peer runs v1.1.6. Only together with the features that the simulation of that peer covers.</summary>
+    OlderPeer,
+
     /// <summary>The peers run their own IPFS daemons, and so delete the files of blocks themselves.</summary>
     OwnKubo,
 
@@ -82,13 +85,22 @@ internal static class RunFeatures
     public static HashSet<RunFeature> Draw(int seed)
     {
         var drawn = Enum.GetValues<RunFeature>().Where(feature => StepRandom.Derive(seed, $"{feature}").OneIn(GetRarity(feature)));
+        if (drawn.Intersect(OfUpgradedClusters).Any())
+            drawn = drawn.Except([RunFeature.OlderPeer]);
         return [.. drawn.Contains(RunFeature.OnlySlowness) ? drawn.Intersect([RunFeature.OnlySlowness, RunFeature.Queues]) : drawn];
     }
+
+    private static RunFeature[] OfUpgradedClusters =>
+    [
+        RunFeature.Limits, RunFeature.Site, RunFeature.Versions, RunFeature.Followers, RunFeature.Shards, RunFeature.SmallDisks,
+        RunFeature.Volunteers, RunFeature.ReturningDisk, RunFeature.NewIdentity, RunFeature.LoneSurvivor, RunFeature.OnlyRot,
+    ];
 
     /// <summary>Returns the number of seeds among which one has a feature.</summary>
     private static int GetRarity(RunFeature feature) => feature switch
     {
         RunFeature.OnlySlowness => 25,
+        RunFeature.OlderPeer => 2,
         RunFeature.OnlyPartitions or RunFeature.OnlyRot => 20,
         RunFeature.Followers or RunFeature.Retention => 15,
         RunFeature.Limits or RunFeature.ReturningDisk or RunFeature.Volunteers or RunFeature.Queues => 10,

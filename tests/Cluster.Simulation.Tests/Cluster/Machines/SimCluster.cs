@@ -72,6 +72,7 @@ internal sealed class SimCluster : IDisposable
         Rules = new RuleOracle(this);
         Slowness = new Slowness(this);
         Volunteers = new VolunteerOracle(this);
+        OlderPeers = new OlderPeerOracle(this);
     }
 
     public int Seed { get; }
@@ -161,6 +162,8 @@ internal sealed class SimCluster : IDisposable
 
     public VolunteerOracle Volunteers { get; }
 
+    public OlderPeerOracle OlderPeers { get; }
+
     /// <summary>How often each kind of event has happened.</summary>
     public Dictionary<string, int> Tally { get; } = [];
 
@@ -220,7 +223,7 @@ internal sealed class SimCluster : IDisposable
     }
 
     /// <summary>Returns the peer through which a user or an operator makes a call, or null if all are down.</summary>
-    public PeerProcess? PickPeer() => Choices.PickOrNull(Members, machine => machine.Process is not null)?.Process;
+    public PeerProcess? PickPeer() => Choices.PickOrNull(Members, machine => machine is { Process: not null, IsOlder: false })?.Process;
 
     /// <summary>Lets time pass at once. Each timer that falls due fires once, so a day costs no more than a few seconds do.</summary>
     /// <param name="time">The length of the leap.</param>

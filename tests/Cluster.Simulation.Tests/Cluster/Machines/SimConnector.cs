@@ -126,7 +126,7 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
         new() { Error = new() { Code = (int)code, Message = message } };
 
     /// <summary>Returns whether bitswap finds a block. A receiver discards a rotten one.</summary>
-    private bool IsOffered(Content content, SimBlock block) => (content.IsPublished && (_machine.Side == 0 || !_cluster.HasLimits))
+    public bool IsOffered(Content content, SimBlock block) => (content.IsPublished && (_machine.Side == 0 || !_cluster.HasLimits))
         || _cluster.Machines.Any(other => other.IsIpfsUp && other.Side == _machine.Side && other.Repo.HasWhole(block));
 
     /// <summary>Like the real connector, it does not see damage in the blocks that the tracker calls sound.</summary>

@@ -39,7 +39,10 @@ internal sealed class SimMonitor(PeerProcess process, ILogger logger)
                 _pings.Remove(ping.Peer);
                 process.Metrics.Update([], [ping]);
                 var now = process.Clock.GetUtcNow();
-                process.Get<AlertHandler>().Handle(new() { Metric = ping.ToMessage(), TriggeredAt = now.ToMessage() });
+                if (process.Older is { } older)
+                    process.Watch(older.RepinAsync(ping.Peer));
+                else
+                    process.Get<AlertHandler>().Handle(new() { Metric = ping.ToMessage(), TriggeredAt = now.ToMessage() });
             }
         }
         while (await timer.WaitForNextTickAsync(process.Killed));

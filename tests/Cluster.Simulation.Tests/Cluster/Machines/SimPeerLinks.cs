@@ -66,7 +66,9 @@ internal sealed class SimPeerLinks(PeerProcess process) : IPeerTransport, IRemot
         }
     }
 
-    public IPinTracker TrackerOf(PeerId peer) => new SimTrackerClient(CreateChannel(peer));
+    public IPinTracker TrackerOf(PeerId peer) => process.Machine.Cluster.OlderPeers.Ids.Contains(peer)
+        ? new OlderTrackerClient(process.Machine.Cluster, this, peer)
+        : new SimTrackerClient(CreateChannel(peer));
 
     public IIpfsConnector DaemonOf(PeerId peer) => new IpfsConnectorClient(CreateChannel(peer));
 

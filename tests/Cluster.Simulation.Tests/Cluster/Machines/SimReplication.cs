@@ -8,7 +8,7 @@ using Libp2p;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
-/// <summary>Carries the heads, nodes and states of the CRDT over the simulated network. All peers are of the present version.</summary>
+/// <summary>Carries the heads, nodes and states of the CRDT over the simulated network.</summary>
 internal sealed class SimReplication(PeerProcess process) : ICrdtNetwork, IStateExchange, ILegacyPeers
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
@@ -20,9 +20,9 @@ internal sealed class SimReplication(PeerProcess process) : ICrdtNetwork, IState
 
     public bool IsServingTrustedPeer => false;
 
-    public bool AreAllCurrent => true;
+    public bool AreAllCurrent => Remembered.Count == 0;
 
-    public IReadOnlyList<PeerId> Remembered => [];
+    public IReadOnlyList<PeerId> Remembered => _cluster.OlderPeers.Ids;
 
     public void Announce(ReadOnlyMemory<byte> message)
     {
@@ -70,7 +70,7 @@ internal sealed class SimReplication(PeerProcess process) : ICrdtNetwork, IState
     }
 
     public PeerId[] GetSources() =>
-        [.. _network.GetNeighbors(process).Select(other => other.Machine.Id).Where(process.Consensus.IsTrusted)];
+        [.. _network.GetNeighbors(process).Select(other => other.Machine.Id).Except(Remembered).Where(process.Consensus.IsTrusted)];
 
     public async Task<BlockAvailability[]?> ProbeAsync(PeerId peer, MissingLink[] links, CancellationToken cancellationToken) =>
         await TryReachAsync(peer, cancellationToken) is { } other
@@ -99,7 +99,7 @@ internal sealed class SimReplication(PeerProcess process) : ICrdtNetwork, IState
         return verifier.Pages;
     }
 
-    public Task<PeerId[]> FindBlockersAsync(CancellationToken cancellationToken) => Task.FromResult<PeerId[]>([]);
+    public Task<PeerId[]> FindBlockersAsync(CancellationToken cancellationToken) => Task.FromResult(Remembered.ToArray());
 
     public void AlertIfShutOut()
     {

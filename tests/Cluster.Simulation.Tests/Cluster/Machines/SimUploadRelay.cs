@@ -65,9 +65,12 @@ internal sealed class SimUploadRelay(PeerProcess process, SimPeerLinks links) : 
                 await process.Machine.Cluster.Slowness.SendAsync(process, peer, part, cancellationToken);
             }
 
-            await links.CallAsync(peer, server => server.Connector.ReceiveAsync(sent, getEnd()!, cancellationToken), cancellationToken);
+            await links.CallAsync(
+                peer,
+                server => server.Older?.ReceiveAsync(sent, getEnd()!) ?? server.Connector.ReceiveAsync(sent, getEnd()!, cancellationToken),
+                cancellationToken);
             written(sent.Count);
-            return true;
+            return !process.Machine.Cluster.OlderPeers.Ids.Contains(peer);
         }
 
         public ValueTask<IpfsId> IdAsync(CancellationToken cancellationToken) => throw new NotSupportedException();

@@ -124,8 +124,9 @@ internal sealed class ClaimOracle(SimCluster cluster)
             && machine.Replica!.State.Owners.GetCharge(payer, content.Root.Cid).Bytes == 0);
 
         // A follower accepts no pins, so it keeps no accounts. A peer takes no size from one that has failed its sample.
-        return free is not null && !machine.IsFollower
-            && cluster.Machines.Exists(holder => holder.Repo.Keeps(content) && !IsRightlyDoubted(holder))
+        // v1.1.6 neither keeps accounts nor reports sizes.
+        return free is not null && machine is { IsFollower: false, IsOlder: false }
+            && cluster.Machines.Exists(holder => !holder.IsOlder && holder.Repo.Keeps(content) && !IsRightlyDoubted(holder))
             ? $"check 8: {machine} does not charge {free.Payer} for {content}"
             : null;
 

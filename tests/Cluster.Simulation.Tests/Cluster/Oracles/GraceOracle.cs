@@ -58,7 +58,7 @@ internal sealed class GraceOracle(SimCluster cluster)
     /// <summary>Notes which contents a machine holds for the pinset, and whether giving up the removed ones would help it now.</summary>
     public void Observe(Machine machine)
     {
-        if (Grace + Retention <= TimeSpan.Zero || machine.Replica is null)
+        if (Grace + Retention <= TimeSpan.Zero || machine.Replica is null || machine.IsOlder)
             return;
         var facts = GetFacts(machine);
         foreach (var content in machine.Repo.Pins.Except(machine.Repo.Uploads))

@@ -32,6 +32,9 @@ internal sealed class Oracle(SimCluster cluster)
 
     public bool HasHadCopy(Content content) => _facts[content].HasHadCopy;
 
+    /// <summary>Notes that a content has lost its last copy on a peer that cannot report that.</summary>
+    public void ForgetCopies(Content content) => _facts[content].HasHadCopy = false;
+
     /// <summary>Returns whether any machine has ever pinned a content, even with damaged blocks.</summary>
     public bool WasPinned(Content content) => _facts[content].WasPinned;
 
@@ -230,8 +233,11 @@ internal sealed class Oracle(SimCluster cluster)
         {
             var copies = ledger.IsWantedAsRoot ? CountRoots(content) : ledger.IsWantedWhole ? CountCopies(content) : 0;
             var wanted = ledger.IsWanted ? cluster.Rules.LimitCopies(content, ledger.MinCopies) : 0;
-            if (ledger.IsWanted && CountPossibleCopies(wanted) is var needed && copies > 0 && copies < needed)
+            if (ledger.IsWanted && CountPossibleCopies(wanted) is var needed && copies > 0 && copies < needed
+                && !cluster.OlderPeers.PreventsHealing(content))
+            {
                 return (content, $"{content} has {copies} of {needed} copies");
+            }
 
             if (ledger.IsUnwanted && cluster.Machines.Find(machine => HasYetToUnpin(machine, content)) is { } holder)
                 return (content, $"{holder} still pins {content}, which no party wants");

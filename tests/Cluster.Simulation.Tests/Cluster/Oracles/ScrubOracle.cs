@@ -47,6 +47,6 @@ internal sealed class ScrubOracle(SimCluster cluster)
 
     private static bool IsMarked((Machine Machine, Content Content) copy) => copy.Machine.Process!.FindRow(copy.Content)?.Spare is not null;
 
-    private static bool IsHeld((Machine Machine, Content Content) copy) => copy.Machine.Repo.Keeps(copy.Content)
+    private static bool IsHeld((Machine Machine, Content Content) copy) => !copy.Machine.IsOlder && copy.Machine.Repo.Keeps(copy.Content)
         && copy.Machine.Replica!.State.Find(copy.Content.Root.Cid) is { MaxDepth: not 0 } pin && !pin.IsRemoteFor(copy.Machine.Id);
 }

@@ -71,7 +71,7 @@ internal sealed class SpaceOracle(SimCluster cluster)
             var (problem, wait) = (default((string Text, Content Content)?), 0L);
             foreach (var machine in cluster.Machines.ToList())
             {
-                if (FindSurplus(machine, []) is null || AwaitsFirstPin(machine))
+                if (machine.IsOlder || FindSurplus(machine, []) is null || AwaitsFirstPin(machine))
                     continue;
                 var list = await ReadListAsync(machine);
                 var groups = list.Groups.Where(group => endsWaits || HoldText.StopsCollections(group)).Append(list.Garbage);

@@ -157,6 +157,9 @@ public enum BrokenFeature
     /// <summary>Clause 6: a check ignores an unfinished update.</summary>
     IgnoresUpdates,
 
+    /// <summary>A user's write drops a holder that runs v1.1.6 and is down.</summary>
+    DropsOlderHolders,
+
     /// <summary>An upload gives up a peer that takes longer than 15 seconds.</summary>
     TakesSlowForDead,
 }
@@ -193,6 +196,7 @@ internal static class BrokenFeatureRegistration
             BrokenFeature.CountsSkippedCopies =>
                 services.Wrap<ICopyReportSource>(inner => new BrokenPlacement.ExceptionsOnlyReports(inner)),
             BrokenFeature.ImaginesPublisher => services.RemoveAll<PublisherApiService>().AddSingleton<BrokenPlacement.ImaginedPublisher>(),
+            BrokenFeature.DropsOlderHolders => services.ChangeConsensusOf<HolderKeeper>(DenyOlderPeers),
             BrokenFeature.BelievesFollowers => services.AddTransient<SampleMisses>(),
             _ => services,
         };
@@ -232,6 +236,9 @@ internal static class BrokenFeatureRegistration
 
         return method.Invoke(inner, arguments);
     }
+
+    private static object? DenyOlderPeers(IConsensus inner, MethodInfo method, object?[]? arguments) =>
+        method.Name == nameof(IConsensus.MayBeOlder) ? false : method.Invoke(inner, arguments);
 
     private static object? ClaimExplicitPeerset(IConsensus inner, MethodInfo method, object?[]? arguments) =>
         method.Name == $"get_{nameof(IConsensus.HasExplicitPeerset)}" ? true : method.Invoke(inner, arguments);

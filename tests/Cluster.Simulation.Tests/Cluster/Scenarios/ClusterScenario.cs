@@ -181,6 +181,12 @@ internal sealed class ClusterScenario
             Plan([_coincidences.RotAndLowerFactorAsync], 30, CallsBegin, FaultsEnd);
         if (_cluster.Has(RunFeature.Restarts) && !_cluster.HasOnlyPartitions && !_cluster.HasOnlyRot)
             _steps.Add((FaultsBegin, _faults.RestartOftenAsync));
+        if (_cluster.Has(RunFeature.OlderPeer) && !_cluster.HasOnlyPartitions)
+        {
+            Plan([_users.UpdateThereAndBackAsync], 200, _scheduler.Now, FaultsEnd);
+            Plan([() => _users.PinDuringRebootOfOlderAsync(_faults.RebootAsync)], 200, CallsBegin + _random.Seconds(0, 30), FaultsEnd);
+        }
+
         await RunStepsAsync();
         while (_cluster.Machines.Exists(machine => machine.IsClaimed))
             await _scheduler.DelayAsync(Tick);

@@ -1,6 +1,6 @@
 namespace Cluster.Simulation.Tests.Clusters;
 
-// The faults that take blocks away.
+// The faults that take blocks away. They spare a peer of v1.1.6, for whose disk nothing is promised.
 internal sealed partial class Faults
 {
     /// <summary>Replaces the disk of an IPFS daemon by a blank one, and at times that of the peer too.</summary>
@@ -15,7 +15,7 @@ internal sealed partial class Faults
 
     public async Task UnmountDiskAsync(Machine machine, bool isOperatorsKubo, Func<Task> absence)
     {
-        if (machine.IsClaimed)
+        if (machine.IsClaimed || machine.IsOlder)
             return;
         machine.IsClaimed = true;
 
@@ -96,6 +96,8 @@ internal sealed partial class Faults
     public async Task LosePinListAsync()
     {
         var (machine, isWhole) = (PickMachine(), _random.OneIn(2));
+        if (machine.IsOlder)
+            return;
         await StopAsync(machine, "lost pin lists", isWhole ? "loses everything but its blocks" : "loses its list of pins", () =>
         {
             cluster.Deletions.OnLosingPinList(machine);
@@ -173,6 +175,8 @@ internal sealed partial class Faults
 
     private Task LoseDiskAsync(Machine machine)
     {
+        if (machine.IsOlder)
+            return Task.CompletedTask;
         var isWhole = _random.OneIn(2);
         return StopAsync(machine, "lost disks", isWhole ? "loses all its disks" : "loses the disk of its IPFS daemon", () =>
         {
@@ -188,6 +192,7 @@ internal sealed partial class Faults
 
     public void Rot(SimBlock leaf, List<Machine> victims)
     {
+        victims = victims.FindAll(victim => !victim.IsOlder);
         foreach (var victim in victims.Where(victim => victim.Repo.Has(leaf)))
         {
             cluster.Uploads.OnFailing(victim, leaf);

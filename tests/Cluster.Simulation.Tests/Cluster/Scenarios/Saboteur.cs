@@ -25,5 +25,5 @@ internal sealed class Saboteur(SimCluster cluster)
     }
 
     private List<Machine> GetHolders(Content content) =>
-        cluster.Machines.FindAll(machine => machine.Process is not null && machine.Repo.KeepsRoot(content));
+        cluster.Machines.FindAll(machine => machine is { Process: not null, IsOlder: false } && machine.Repo.KeepsRoot(content));
 }

@@ -53,9 +53,9 @@ internal sealed partial class Users
         var content = _random.PickOrNull(cluster.Contents, each => _oracle.CountCopies(each) > 0
             && !cluster.Machines.Exists(machine => machine.Side == side && machine.Repo.Keeps(each))) ?? PickContent(isUnused: false);
         var keeper = PickKeeper(content);
-        var through = _random.PickOrNull(cluster.Members, machine => machine.Side == side)?.Process;
+        var through = _random.PickOrNull(cluster.Members, machine => machine.Side == side && !machine.IsOlder)?.Process;
         await (_random.OneIn(3) ? WishAsync(content, through) : PinAsync(content, _random.Pick(Owners), OneCopy, through));
-        await UnpinAsync(content, keeper, _random.PickOrNull(cluster.Members, machine => machine.Side != side)?.Process);
+        await UnpinAsync(content, keeper, _random.PickOrNull(cluster.Members, each => each.Side != side && !each.IsOlder)?.Process);
         await LeaveAloneAsync(content, partition);
     }
 

@@ -20,6 +20,7 @@ public sealed class ScriptTests
     [InlineData(Script.VolunteerHasLastCopies, BrokenFeature.BelievesPings, "check 28", "which no trusted peer has")]
     [InlineData(Script.PinOutgrowsBudget, BrokenFeature.MakesRoomInVain, "check 28", "fits beside it")]
     [InlineData(Script.CrowdHasShortBacklog, BrokenFeature.KeepsNoReserve, "check 36", "beside the crowd")]
+    [InlineData(Script.OlderHolderReboots, BrokenFeature.DropsOlderHolders, "the script has not ended", "unpinned the last copy")]
     [InlineData(Script.DeltaHasRuledBase, BrokenFeature.DeltasDropRules, "check 25", "the rule of its base")]
     [InlineData(Script.RestoreSpreadsRuledPin, BrokenFeature.RestoresSkipRules, "check 25", "which its rule forbids")]
     [InlineData(Script.UserUnpinsNeededBase, BrokenFeature.DeltasForgetBase, "check 16", "still needs")]

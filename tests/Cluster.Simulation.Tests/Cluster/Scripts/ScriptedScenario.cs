@@ -51,6 +51,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             or Script.VolunteerMissesUpdates => [RunFeature.Volunteers],
         Script.DeltaHasRuledBase or Script.RestoreSpreadsRuledPin => [RunFeature.Rules],
         Script.QuotaHoldsWhileMemberIsOff => [RunFeature.Limits],
+        >= Script.OlderHolderReboots and <= Script.OlderPeerMeetsMoves => [RunFeature.OlderPeer],
         Script.FetchOutlastsRestarts => [RunFeature.OwnKubo, RunFeature.Versions],
         _ => [],
     };
@@ -113,6 +114,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.PeersRestartAfterSuspension => RestartAfterSuspensionAsync(),
             Script.OlderMemberImportsOlderExport => ImportOlderExportAsync(),
             Script.OlderMemberMeetsSuspension => SuspendBesideOlderMemberAsync(),
+            _ when cluster.Has(RunFeature.OlderPeer) => PlayBesideOlderPeerAsync(script),
             Script.RestoreOutlastsWeakerPin => RestoreWhileUnpinningAsync(PinType.Data, PinDepth.Recursive),
             Script.RestoreOutlastsWeakerShard => RestoreWhileUnpinningAsync(PinType.Shard, depth: 1),
             Script.AddIsOutranked => AddBelowHigherWriteAsync(),

@@ -84,6 +84,7 @@ internal sealed class OverviewBuilder(
 
         overview.Problems.Add(TagProblems.Find([.. figures.Peers.Select(peer => describer.Describe(peer.Peer.Id.ToPeerId()))], peers));
         overview.Problems.Add(GatewayAccessRule.FindProblems(figures.Peers));
+        overview.Problems.Add(IgnoredKeys.FindProblems(figures.Peers, consensus));
         overview.Problems.Add(ProblemFinder.FindChangedMachines(figures.Peers));
         overview.Notes.Add(ProblemFinder.FindSlowHealing(figures.Peers));
         overview.Problems.Add(ProblemFinder.FindWaitingCollections(figures.Peers));

@@ -78,6 +78,8 @@ public sealed class PlacementCommands(
                 throw Reject($"{peer} takes no copies: it is unknown, down, full, draining, in maintenance or excluded by the settings");
         }
 
+        if (view.AreAllOlder(targets))
+            throw Reject("the pin would be only on peers of IPFS Cluster v1.1.6, which could lose it; name an upgraded peer too");
         view.GetRule(pin).ThrowIfNotAdmitted(targets);
         var write = ReplicaPlanner.PlanMove(pin, targets) with { HasUserAllocations = true };
         if ((await reallocator.CommitAsync([write], cancellationToken)).Count == 0

@@ -72,7 +72,7 @@ public sealed class BalancePlanner
             foreach (var target in targets.Where(target => addsRegion || Evens(source, target, size)))
             {
                 PeerId[] after = [.. holders.Where(peer => peer != source.Peer), target.Peer];
-                if (view.Metrics.CountRegions(after) < minRegions || !rule.Admits(target.Peer, after))
+                if (view.Metrics.CountRegions(after) < minRegions || !rule.Admits(target.Peer, after) || view.AreAllOlder(after))
                     continue;
                 _usage[source.Peer] = source with { Used = source.Used - size };
                 _usage[target.Peer] = target with { Used = target.Used + size, Free = target.Free - size };

@@ -167,6 +167,10 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
             return Block($"no other peer has free capacity for its {census.GetSize()} bytes; {Advice}", MoveObstacle.NoRoom);
         }
 
+        PeerId[] others = [.. view.Metrics.Peers.Except(census.Pin.GetAllocatedPeers()).Where(view.CanReceive)];
+        if (others.Length > 0 && view.AreAllOlder(others.Concat(census.Pin.GetStayingPeers().Except(view.Draining))))
+            return Block("it would be only on peers of IPFS Cluster v1.1.6, which could lose it; upgrade one of them", MoveObstacle.NoPeer);
+
         const string RuleAdvice = "add such a peer, change the rule or lower the replication factor";
         return view.GetRule(census.Pin) is { IsNone: false } rule
             ? Block($"no other peer can take a copy under the rule \"{rule}\"; {RuleAdvice}", MoveObstacle.Rule)

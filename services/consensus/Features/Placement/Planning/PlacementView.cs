@@ -23,6 +23,9 @@ public sealed record PlacementView(PeerMetrics Metrics)
     /// <summary>The peers that may be away.</summary>
     public IReadOnlyCollection<PeerId> InMaintenance { get; init; } = [];
 
+    /// <inheritdoc cref="IConsensus.OlderPeers"/>
+    public IReadOnlyCollection<PeerId> OlderPeers { get; init; } = [];
+
     /// <summary>Returns whether a peer is up and the settings permit allocations to it.</summary>
     public Func<PeerId, bool> IsEligible { get; init; } = static _ => true;
 
@@ -54,6 +57,12 @@ public sealed record PlacementView(PeerMetrics Metrics)
     /// <summary>Returns whether a peer may get new copies.</summary>
     public bool CanReceive(PeerId peer) =>
         Metrics.Has(peer) && IsEligible(peer) && !Draining.Contains(peer) && !InMaintenance.Contains(peer);
+
+    /// <summary>
+    /// Returns whether all these holders run v1.1.6. Only a repair may move a pin to them alone, because they cannot hash their copies,
+    /// and would delete them if a concurrent write brought the former allocations back.
+    /// </summary>
+    public bool AreAllOlder(IEnumerable<PeerId> holders) => holders.All(OlderPeers.Contains);
 
     /// <summary>Returns whether some member has a good copy of a pin, from which new holders can fetch.</summary>
     public bool HasGoodCopy(PinCensus pin) => pin.Copies.Any(copy => copy.IsGood() && !IsRemoved(copy.Peer));

@@ -126,7 +126,7 @@ public static class ReplicaPlanner
 
         bool IsCandidate(PeerId peer) => !pin.IsAllocatedTo(peer) && view.CanReceive(peer) && IsUseful(peer);
 
-        bool IsUseful(PeerId peer) => reason == MoveReason.Repair || view.IsReliable(peer);
+        bool IsUseful(PeerId peer) => reason == MoveReason.Repair || (view.IsReliable(peer) && !view.AreAllOlder([peer, .. holders]));
     }
 
     /// <summary>Returns the chosen holders, and former ones in the places for which no new holder was found.</summary>

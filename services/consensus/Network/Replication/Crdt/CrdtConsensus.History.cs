@@ -29,6 +29,7 @@ public sealed partial class CrdtConsensus
     {
         var protocol = new StateProtocol(host, State, IsTrusted, _logger);
         protocol.Serve();
+        host.Handle(Replication.UpdateClearing.Protocol, static (_, _) => Task.CompletedTask, maxInboundPerPeer: 1);
         LegacyPeers = new LegacyPeerWatcher(host, State, IsTrusted, _getMembers, _logger);
         var observing = host.Observe(LegacyPeers);
         StartHistory(protocol, LegacyPeers);

@@ -229,7 +229,7 @@ public sealed partial class CrdtConsensus : IConsensus, ICrdtReplica
             throw new ClusterException(ClusterErrorKind.InvalidArgument, "bad pin object");
         var value = operation.Kind switch
         {
-            StateOperationKind.Pin => KeyAttribution.AddToValue(PinProtobuf.ToBytes(operation.Pin!), operation.KeyId),
+            StateOperationKind.Pin => KeyAttribution.AddToValue(CopiedMarks.Vouch(PinProtobuf.ToBytes(operation.Pin!)), operation.KeyId),
             StateOperationKind.Unpin or StateOperationKind.Settle or StateOperationKind.Reallocate or StateOperationKind.Hold
                 or StateOperationKind.Recompute or StateOperationKind.FailRequest or StateOperationKind.Expire => [],
             _ => throw OperationKinds.CreateUnknownError(operation.Kind),
