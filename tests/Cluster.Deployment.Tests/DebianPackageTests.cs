@@ -94,7 +94,7 @@ public sealed class DebianPackageTests(Containers containers) : IAsyncLifetime
             ipfs_cluster_connection_manager_high_water: 550
             ipfs_cluster_crdt_max_batch_size: 10
             ipfs_cluster_informer_tags_tags: {group: x, region: eu}
-            ipfs_cluster_disable_repinning: false
+            ipfs_cluster_replicas_scrub_interval: 240h
             """);
         const string playbook = "HOME=/root ansible-playbook -i /packages/inventory -e @/packages/variables.yml /ansible/ipfs-cluster.yml";
         await RunAsync(playbook);
@@ -104,10 +104,15 @@ public sealed class DebianPackageTests(Containers containers) : IAsyncLifetime
             {
                 "CLUSTER_RESTAPI_CORSALLOWEDORIGINS=\"https://a.example,https://b.example\"", "CLUSTER_CONNECTIONMANAGER_HIGHWATER=\"550\"",
                 "CLUSTER_CRDT_BATCHING_MAXBATCHSIZE=\"10\"", "CLUSTER_TAGS_TAGS=\"group:x,region:eu\"", "CLUSTER_DISABLEREPINNING=\"false\"",
+                "CLUSTER_REPLICAS_UNPINGRACE=\"24h\"", "CLUSTER_REPLICAS_SCRUBINTERVAL=\"240h\"",
             },
             settings.ToHashSet());
         Assert.Contains("| installed |", await RunAsync("ipfs-cluster-ctl --force-http --basic-auth me:secret id"), StringComparison.Ordinal);
         Assert.Contains("changed=0", await RunAsync(playbook), StringComparison.Ordinal);
+
+        // The role does not shorten a grace that the operator has chosen.
+        await RunAsync($"sed -i '/unpin_grace/s/24h0m0s/168h/' /var/lib/ipfs-cluster/service.json && {playbook}");
+        Assert.DoesNotContain("UNPINGRACE", await RunAsync("cat /etc/default/ipfs-cluster"), StringComparison.Ordinal);
     }
 
     [ContainerFact]

@@ -58,6 +58,23 @@ public sealed class AlertTests
         ]);
     }
 
+    [Theory, Trait("Category", "Long")]
+    [InlineData("ClusterPinsUnavailable", "ipfscluster_pins_by_health{state='unavailable',", "7", "0")]
+    [InlineData("ClusterPinsUnderReplicated", "ipfscluster_pins_by_health{state='degraded',", "7", "0")]
+    [InlineData("ClusterPlacementRuleBroken", "ipfscluster_pins_by_rule_problem{state='breaking',", "7", "0")]
+    [InlineData("ClusterPinsOnLastCopy", "ipfscluster_pins_last_copy{", "7", "0")]
+    [InlineData("ClusterBackupOverdue", "ipfscluster_backup_age_seconds{", "900000", "100")]
+    public Task Pods_with_labels_of_their_own_are_one_cluster(string alert, string metric, string bad, string good)
+    {
+        (string, string)[] Create(params string[] values) =>
+        [
+            .. values.Select((value, n) =>
+                ($"{metric}job='pods',namespace='ipfs',instance='{n}',pod='{n}',node='{n}',any_pod_label='{n}'}}", $"{value}+0x90")),
+        ];
+        return TestRulesAsync(
+            [CreateCase(alert, fires: true, Create(bad, bad, bad)), CreateCase(alert, fires: false, Create(good, good, bad))]);
+    }
+
     [Fact, Trait("Category", "Long")]
     public Task A_backup_without_an_age_fires_only_for_its_own_cluster() => TestRulesAsync(
     [
