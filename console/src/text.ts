@@ -1203,7 +1203,7 @@ export const text = {
     dropsVersions: (count?: number) =>
       `Saving removes ${count === undefined ? 'the oldest versions' : count === 1 ? 'the oldest version' : `the ${count} oldest versions`}. ` +
       'You cannot roll back to a removed version, and its content is unpinned.',
-    assetFallback: 'Serve the scripts and images of replaced versions for a day',
+    assetFallback: 'Serve the scripts and styles of replaced versions for a day',
     wantsIpns: 'Give the site an IPNS name',
     ipnsName: 'IPNS name',
     notSigned: 'Not signed yet',

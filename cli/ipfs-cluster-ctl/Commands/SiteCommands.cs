@@ -17,7 +17,7 @@ internal static class SiteCommands
         Option.Boolean("Give the site an IPNS name; --ipns=false ends that", "ipns"),
         Option.Text("Take the versions from a name, such as /ipns/k51... or /ipns/example.org", "follow"),
         Option.Text("web serves it as static hosts do, and ipfs as IPFS gateways do; a new site has web", "style"),
-        Option.Boolean("Serve the assets of replaced versions for a day; on unless --asset-fallback=false", "asset-fallback"),
+        Option.Boolean("Serve the scripts and styles of replaced versions for a day; on unless --asset-fallback=false", "asset-fallback"),
     ];
 
     public static Command Group { get; } = new("sites", "Host web sites with versions on the content gateways")

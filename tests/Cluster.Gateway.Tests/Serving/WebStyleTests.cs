@@ -137,6 +137,19 @@ public sealed class WebStyleTests
         Assert.NotEqual("200 old", await content.ReadAsync(path, Host, "Sec-Fetch-Dest: document"));
     }
 
+    [Theory]
+    [InlineData("a.mjs a.CSS a.woff2 a.ttf a.wasm", "200 old")]
+    [InlineData("salaries.csv contract.pdf dump.sql credentials.json a.js.map photo.png a.svg .hidden.js", "404 ")]
+    public async Task Only_scripts_styles_fonts_and_WebAssembly_outlive_their_version(string names, string expected)
+    {
+        await using var content = await StartAsync([.. names.Split(' ').Select(static name => $"{name}=old")]);
+        content.Serving.EarlierRoots.Add(content.Serving.Sites["docs"]);
+        content.AddSite("index.html=front");
+
+        foreach (var name in names.Split(' '))
+            Assert.StartsWith(expected, await content.ReadAsync($"/{name}", Host));
+    }
+
     [Fact]
     public async Task A_file_with_its_own_encoding_is_sent_as_it_is_and_an_error_page_without_it()
     {

@@ -29,7 +29,7 @@ internal sealed class EarlierAssets(HolderFinder holders, RouteResolver routes, 
             try
             {
                 var route = await routes.ResolveAsync(version, request with { Root = location.Root.ToCid() }, isPage: true);
-                if (route is FileRoute { Status: 200 } file && !IsPage(file))
+                if (route is FileRoute { Status: 200 } file && IsAsset($"/{file.File.Name}") && !IsPage(file))
                 {
                     await takedowns.RequireAllowedAsync(version, file.Blocks, file.File.Path);
                     return (version, file);
@@ -48,8 +48,10 @@ internal sealed class EarlierAssets(HolderFinder holders, RouteResolver routes, 
         return null;
     }
 
-    // No open tab needs robots.txt, .well-known or a stray .env, and a user who removes them wants that to take effect at once.
-    private static bool IsAsset(string path) => !IsPage(path) && path != "/robots.txt" && !path.Contains("/.", StringComparison.Ordinal);
+    // An open tab breaks only without these. Any other file, or a hidden one, may have been removed because it must not be public.
+    private static bool IsAsset(string path) => !path.Contains("/.", StringComparison.Ordinal)
+        && Path.GetExtension(path).ToLowerInvariant()
+            is ".js" or ".mjs" or ".cjs" or ".css" or ".wasm" or ".woff" or ".woff2" or ".ttf" or ".otf" or ".ttc" or ".eot";
 
     private static bool IsPage(string name) => !Path.HasExtension(name) || IsHtml(ExtensionTypes.Find(name));
 
