@@ -122,6 +122,30 @@ public sealed class UploadAdmissionTests
     }
 
     [Fact]
+    public async Task An_ordered_collection_names_the_upload_that_holds_it_up_and_makes_it_pause_when_it_stalls()
+    {
+        using var upload = await CreateAdmission(makesRoom: false).BeginAsync(default);
+        _timeProvider.Advance(60 * Second);
+        Assert.Empty(_uploads.ListAwaitedUploads());
+
+        var batch = _uploads.RunOrderedAsync(() => _uploads.TryBeginBatchAsync(System.Threading.Timeout.InfiniteTimeSpan, default));
+        Assert.Equal([60 * Second], _uploads.ListAwaitedUploads());
+
+        // An upload that sends anything in between has not stalled.
+        Assert.False(await upload.MustPauseWhileIdleAsync(default));
+        _timeProvider.Advance(5 * Second);
+        Assert.False(await upload.MustPauseAsync(isLast: false, default));
+        Assert.False(await upload.MustPauseWhileIdleAsync(default));
+
+        _timeProvider.Advance(5 * Second);
+        Assert.True(await upload.MustPauseWhileIdleAsync(default));
+        var pausing = upload.PauseAsync(default);
+        (await batch.WaitAsync(Timeout)).Collection!.Dispose();
+        await pausing.WaitAsync(Timeout);
+        Assert.False(await upload.MustPauseWhileIdleAsync(default));
+    }
+
+    [Fact]
     public async Task An_idle_upload_yields_its_memory_without_waiting_for_a_collection()
     {
         var slots = new ImportSlots(new(0), _ => Task.FromResult("{}"), _timeProvider, NullLogger.Instance);

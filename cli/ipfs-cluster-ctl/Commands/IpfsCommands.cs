@@ -74,7 +74,8 @@ internal static class IpfsCommands
     {
         var width = session.GetTableWidth(invocation);
         var before = width is null ? null : await session.CallIfSupportedAsync<ListPeersResponse>(new ListPeersRequest(), cancel);
-        var collected = await session.Client.CollectGarbageAsync(invocation.Boolean("local"), cancel);
+        var collection = session.Client.CollectGarbageAsync(invocation.Boolean("local"), cancel);
+        var collected = await CollectionWatch.AwaitAsync(collection, invocation.Error, session, cancel);
         if (session.Json)
         {
             await JsonOutput.WriteAsync(invocation.Output, collected, ApiJsonWriter.Write);

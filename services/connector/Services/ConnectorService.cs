@@ -228,7 +228,7 @@ public sealed partial class ConnectorService(
     }
 
     /// <inheritdoc/>
-    public override Task RepoGc(Empty request, IServerStreamWriter<RepoGcResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
+    public override Task RepoGc(Empty request, IServerStreamWriter<RepoGcResponse> responseStream, ServerCallContext context) => CallAsync(context, cancelled => uploads.RunOrderedAsync(async () =>
     {
         if (await TryCollectFilesAsync(automatic: null, responseStream, cancelled))
             return EmptyResponse;
@@ -236,7 +236,15 @@ public sealed partial class ConnectorService(
         using var collection = await pins.PrepareCollectionAsync(isOrdered: true, cancelled);
         using var withoutUploads = await uploads.BeginCollectionAsync(cancelled);
         return await CollectAsync(collection, responseStream, cancelled);
-    });
+    }));
+
+    /// <inheritdoc/>
+    public override Task<AwaitedUploads> ListAwaitedUploads(Empty request, ServerCallContext context)
+    {
+        var ages = uploads.ListAwaitedUploads();
+        var oldest = ages.Count > 0 ? ages[0] : TimeSpan.Zero;
+        return Task.FromResult(new AwaitedUploads { Count = ages.Count, OldestSeconds = (long)oldest.TotalSeconds });
+    }
 
     /// <inheritdoc/>
     public override Task Collect(CollectRequest request, IServerStreamWriter<RepoGcResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>

@@ -22,6 +22,9 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
     /// <summary>The sender may give up a peer that pauses for long, so an upload that still has room seldom yields.</summary>
     private static readonly TimeSpan MinYieldInterval = TimeSpan.FromMinutes(5);
 
+    /// <summary>An upload that has sent nothing for this time loses little by a pause, and might otherwise never end.</summary>
+    private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(5);
+
     private readonly long _created = timeProvider.GetTimestamp();
     private int _waiting;
     private int _rejections;
@@ -91,6 +94,9 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
         return holdsUpCollection && !isLast && !hasJustPaused;
     }
 
+    private bool MustYieldToOrder(long? idleSince) =>
+        uploads.IsOrderedBatchWaiting && idleSince is { } since && timeProvider.GetElapsedTime(since) >= StallTime;
+
     private long GetTimestamp() => timeProvider.GetTimestamp();
 
     private async Task<UploadTracker.Upload> ResumeAsync(CancellationToken cancellationToken)
@@ -132,6 +138,7 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
         private UploadTracker.Upload _open;
         private ImportSlots.Slot? _slot;
         private long? _pausedAt;
+        private long? _idleSince;
         private bool _onlyYieldsSlot;
 
         internal Upload(UploadAdmission admission, UploadTracker.Upload open) => (_admission, _open) = (admission, open);
@@ -176,9 +183,10 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
         private async ValueTask<bool> IsPauseDueAsync(bool isLast, bool isIdle, CancellationToken cancellationToken)
         {
             IsPaced = true;
-            var pausesForRoom = await _admission.MustPauseAsync(isLast, _pausedAt, cancellationToken);
-            _onlyYieldsSlot = !pausesForRoom && !isLast && _slot?.MustYield(isIdle) == true;
-            return pausesForRoom || _onlyYieldsSlot;
+            _idleSince = isIdle ? _idleSince ?? _admission.GetTimestamp() : null;
+            var pauses = await _admission.MustPauseAsync(isLast, _pausedAt, cancellationToken) || _admission.MustYieldToOrder(_idleSince);
+            _onlyYieldsSlot = !pauses && !isLast && _slot?.MustYield(isIdle) == true;
+            return pauses || _onlyYieldsSlot;
         }
     }
 }

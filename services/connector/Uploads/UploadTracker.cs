@@ -48,9 +48,39 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _collections;
     private int _waitingCollections;
+    private int _waitingBatches;
+    private int _orders;
 
     /// <summary>Whether a garbage collection waits for uploads.</summary>
     public bool IsCollectionWaiting => Volatile.Read(ref _waitingCollections) > 0;
+
+    /// <summary>Whether an operator waits for the peer's own collection, which needs only a moment without uploads.</summary>
+    public bool IsOrderedBatchWaiting => Volatile.Read(ref _orders) > 0 && Volatile.Read(ref _waitingBatches) > 0;
+
+    /// <summary>Runs a collection for which an operator waits.</summary>
+    public async Task<T> RunOrderedAsync<T>(Func<Task<T>> collectAsync)
+    {
+        Interlocked.Increment(ref _orders);
+        try
+        {
+            return await collectAsync();
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _orders);
+        }
+    }
+
+    /// <summary>Returns the ages of the long uploads that hold up such a collection, the oldest first.</summary>
+    public IReadOnlyList<TimeSpan> ListAwaitedUploads()
+    {
+        lock (_lock)
+        {
+            return Volatile.Read(ref _orders) > 0 && _waitingCollections > 0
+                ? [.. _openSince.Select(since => time.GetElapsedTime(since)).Where(static age => age >= DrainTimeout)]
+                : [];
+        }
+    }
 
     /// <summary>Registers an upload, after a running garbage collection.</summary>
     public async Task<Upload> BeginAsync(CancellationToken cancellationToken)
@@ -92,15 +122,21 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
 
     private async Task<IDisposable> BeginCollectionAsync(bool isBatch, CancellationToken cancellationToken)
     {
-        Change(() => _waitingCollections++);
+        CountWaiting(1);
         try
         {
             return await WaitForGapAsync(isBatch, cancellationToken);
         }
         finally
         {
-            Change(() => _waitingCollections--);
+            CountWaiting(-1);
         }
+
+        void CountWaiting(int change) => Change(() =>
+        {
+            _waitingCollections += change;
+            _waitingBatches += isBatch ? change : 0;
+        });
     }
 
     private async Task<(IDisposable? Collection, TimeSpan Waited)> TryBeginCollectionAsync(

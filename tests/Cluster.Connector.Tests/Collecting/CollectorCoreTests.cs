@@ -105,6 +105,41 @@ public sealed class CollectorCoreTests : IDisposable
     }
 
     [Fact]
+    public Task The_trash_also_works_where_a_rename_takes_no_flags() =>
+        RenameFilter.RunAsync(A_file_returns_from_the_trash_but_never_over_a_new_one);
+
+    [Fact]
+    public void Each_deleted_file_is_counted_before_the_next_one_goes()
+    {
+        var folder = CreateBlockFolder();
+        var trash = new BlockTrash(folder);
+        trash.Create();
+        List<long> counted = [];
+
+        trash.Delete(Enumerable.Range(0, 3).Select(number =>
+        {
+            // This is what the next start would find after a crash.
+            counted.Add(new BlockTrash(folder).ReadDeletedBytes());
+            var hash = CidPrefix.V1.Sum(Multicodec.Raw, [(byte)number]).Multihash;
+            Directory.CreateDirectory(Path.GetDirectoryName(folder.GetPath(hash))!);
+            File.WriteAllBytes(folder.GetPath(hash), new byte[100]);
+            trash.TryMove(hash);
+            return hash;
+        }));
+
+        Assert.Equal([0, 100, 200, 300], counted.Append(trash.ReadDeletedBytes()));
+    }
+
+    [Theory]
+    [InlineData("/dev/fuse /mnt/any fuse rw,nosuid,nodev,relatime,user_id=0,group_id=0 0 0", "/mnt/any")]
+    [InlineData("mfs /mnt/any fuse.rawBridge rw 0 0", "/mnt/any")]
+    [InlineData("ipfs /ipfs zfs rw 0 0", null)]
+    [InlineData("/dev/fuse /mnt/other fuse.sshfs rw 0 0", null)]
+    [InlineData("fusectl /sys/fs/fuse/connections fusectl rw 0 0", null)]
+    public void A_mount_of_Kubo_is_found_at_any_path(string line, string? path) =>
+        Assert.Equal(path, KuboMounts.Find(["/dev/vda / ext4 rw 0 0", line, ""]));
+
+    [Fact]
     public void A_collection_is_full_at_first_after_a_failure_and_once_in_its_interval()
     {
         var notes = new GarbageNotes(TimeSpan.FromDays(30), _time);

@@ -86,6 +86,21 @@ public sealed class OverviewTests
         Assert.Contains(command, Assert.Single(overview.Problems).Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void An_ordered_collection_that_waits_names_the_peer_and_its_uploads()
+    {
+        var figures = new Contracts.V1.PeerFigures
+        {
+            Peer = new() { Id = Google.Protobuf.ByteString.CopyFrom(0, 0), Name = "two" },
+            Counts = new() { AwaitedUploads = new() { Count = 2, OldestSeconds = 90 } },
+        };
+
+        var problem = Assert.Single(ProblemFinder.FindWaitingCollections([figures]));
+
+        Assert.Equal((ProblemType.CollectionWaits, 2), (problem.Type, problem.Count));
+        Assert.Contains("waits on two for 2 uploads, of which the first began 90 s ago", problem.Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(0, 0, false)]
     [InlineData(3, 2, false)]

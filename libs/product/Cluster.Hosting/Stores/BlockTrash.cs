@@ -15,15 +15,17 @@ namespace Cluster.Hosting.Stores;
 /// <see cref="UnauthorizedAccessException"/>. Thread-safe.
 /// </summary>
 /// <remarks>
-/// No rename is synced. It is atomic, so after a power cut each file is in one of its two places, and
+/// No rename is synced. After a power cut each file is in at least one of its two places, and
 /// <see cref="RestoreAll"/> runs before Kubo starts.
 /// </remarks>
 public sealed partial class BlockTrash(BlockFolder folder)
 {
     private const int CountLength = 20;
     private const int MinSyncedBytes = 1 << 20;
+    private const int MaxUnsyncedBytes = 64 << 20;
     private const int NoSuchFile = 2;
     private const int FileExists = 17;
+    private const int InvalidArgument = 22;
 
     private readonly Lock _lock = new();
     private readonly string _root = Path.Join(folder.Root, ".trash");
@@ -74,23 +76,23 @@ public sealed partial class BlockTrash(BlockFolder folder)
     /// <summary>Deletes files from the trash, and returns those that were there.</summary>
     public List<Multihash> Delete(IEnumerable<Multihash> hashes)
     {
-        var (deleted, bytes) = (new List<Multihash>(), 0L);
-        try
+        var deleted = new List<Multihash>();
+        var unsynced = 0L;
+        foreach (var hash in hashes)
         {
-            foreach (var hash in hashes)
-            {
-                if (new FileInfo(GetPath(hash)) is not { Exists: true, Length: var length } file)
-                    continue;
-                file.Delete();
-                deleted.Add(hash);
-                bytes += length;
-            }
-        }
-        finally
-        {
-            AddDeletedBytes(bytes);
+            if (new FileInfo(GetPath(hash)) is not { Exists: true, Length: var length } file)
+                continue;
+            file.Delete();
+            deleted.Add(hash);
+
+            // Each file is counted at once, because nothing could tell its size after a crash.
+            unsynced += length;
+            AddDeletedBytes(length, syncs: unsynced >= MaxUnsyncedBytes);
+            unsynced = unsynced >= MaxUnsyncedBytes ? 0 : unsynced;
         }
 
+        if (unsynced >= MinSyncedBytes)
+            AddDeletedBytes(0, syncs: true);
         return deleted;
     }
 
@@ -145,13 +147,27 @@ public sealed partial class BlockTrash(BlockFolder folder)
         const uint NoReplace = 1;
         try
         {
-            return RenameAt(WorkingDirectory, from, WorkingDirectory, to, NoReplace) == 0 ? 0 : Marshal.GetLastPInvokeError();
+            var error = RenameAt(WorkingDirectory, from, WorkingDirectory, to, NoReplace) == 0 ? 0 : Marshal.GetLastPInvokeError();
+            return error == InvalidArgument ? RenameByLink(from, to) : error;
         }
         catch (EntryPointNotFoundException error)
         {
             throw new IOException("the C library of this system lacks renameat2", error);
         }
     }
+
+    /// <summary>Does the same where a rename takes no flags, as on NFS and on ZFS before 2.2. A crash can leave both names.</summary>
+    private static int RenameByLink(string from, string to)
+    {
+        if (Link(from, to) != 0)
+            return Marshal.GetLastPInvokeError();
+        File.Delete(from);
+        return 0;
+    }
+
+    [LibraryImport("libc", EntryPoint = "link", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int Link(string from, string to);
 
     [LibraryImport("libc", EntryPoint = "renameat2", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
@@ -160,10 +176,8 @@ public sealed partial class BlockTrash(BlockFolder folder)
     private string GetPath(Multihash hash) => Path.Join(_root, BlockFolder.GetFileName(hash));
 
     /// <summary>The count is overwritten in place, so that it needs no space on a full disk.</summary>
-    private void AddDeletedBytes(long bytes)
+    private void AddDeletedBytes(long bytes, bool syncs)
     {
-        if (bytes == 0)
-            return;
         lock (_lock)
         {
             // The supervisor may take the file away at any moment. Writing a new one from an earlier reading would count its bytes twice.
@@ -172,7 +186,7 @@ public sealed partial class BlockTrash(BlockFolder folder)
             _ = long.TryParse(text[..RandomAccess.Read(file, text, 0)], NumberStyles.None, CultureInfo.InvariantCulture, out var before);
             (before + bytes).TryFormat(text, out _, "D20", CultureInfo.InvariantCulture);
             RandomAccess.Write(file, text, 0);
-            if (bytes >= MinSyncedBytes)
+            if (syncs)
                 RandomAccess.FlushToDisk(file);
         }
     }

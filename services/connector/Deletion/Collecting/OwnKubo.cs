@@ -29,9 +29,8 @@ internal sealed class OwnKubo(KuboClient client, BlockFolder folder, BlockTrash 
             return "Kubo has a filestore, whose entries only Kubo can remove";
 
         // Writes through a mount do not appear in the log of requests.
-        var mounts = JsonNode.Parse(await client.ConfigKeyAsync("Mounts", cancellationToken)) as JsonObject ?? [];
-        if (mounts.Any(static mount => mount.Value?.ToString() is ['/', ..] path && IsFuseMount(path)))
-            return "Kubo has FUSE mounts";
+        if (KuboMounts.Find(await File.ReadAllLinesAsync("/proc/self/mounts", cancellationToken)) is { } mount)
+            return $"Kubo may have the FUSE mount {mount}";
         return await ProbeAsync(cancellationToken);
     }
 
@@ -82,9 +81,6 @@ internal sealed class OwnKubo(KuboClient client, BlockFolder folder, BlockTrash 
     public void RestoreAll() => trash.RestoreAll();
 
     public IReadOnlyList<Multihash> DeleteFromTrash(IReadOnlyCollection<Multihash> hashes) => trash.Delete(hashes);
-
-    private static bool IsFuseMount(string path) =>
-        Directory.Exists(path) && new DriveInfo(path).DriveFormat.StartsWith("fuse", StringComparison.Ordinal);
 
     /// <summary>
     /// With its cache of keys on, Kubo acknowledges a block whose file is gone. Its configuration proves nothing, because it is read only

@@ -36,6 +36,9 @@ public sealed class TrackerCountsHandler(
     {
         var queue = await tracker.QueueSizeAsync(new V1.Empty(), cancellationToken: cancellationToken);
         var obstacle = queue.Holds.FirstOrDefault(static hold => hold.NeedsOperator && HoldText.StopsCollections(hold));
+        var healingNote = TryReadAsync(options => healing.DescribeHealingAsync(new(), options), cancellationToken);
+        var awaited = TryReadAsync(options => connector.ListAwaitedUploadsAsync(new(), options), cancellationToken);
+        await Task.WhenAll(healingNote, awaited);
         return new()
         {
             Queue = queue,
@@ -43,7 +46,8 @@ public sealed class TrackerCountsHandler(
             CollectionObstacle = obstacle is null ? "" : HoldText.Advise(obstacle),
             ClockJump = Format(notices.ClockJump),
             IpfsReplacement = Format(notices.IpfsReplacement),
-            HealingNote = await ReadHealingNoteAsync(cancellationToken),
+            HealingNote = (await healingNote)?.Note ?? "",
+            AwaitedUploads = await awaited is { Count: > 0 } uploads ? uploads : null,
             Detours = { network.Detours.Take(DetourNotes.MaxPerPeer).Select(ToMessage) },
             GatewayAccess = request.WithGatewayAccess ? (int)options.GatewayAccess : 0,
             StoreError = request.WithStoreError
@@ -57,17 +61,18 @@ public sealed class TrackerCountsHandler(
 
     private static string Format(V1.Finding? finding) => finding is { IsNote: false } ? $"{finding.Description} {finding.Cure}" : "";
 
-    private async Task<string> ReadHealingNoteAsync(CancellationToken cancellationToken)
+    private async Task<T?> TryReadAsync<T>(Func<CallOptions, AsyncUnaryCall<T>> call, CancellationToken cancellationToken)
+        where T : class
     {
         using var deadline = new Deadline(NoteTimeout, timeProvider, cancellationToken);
         try
         {
-            return (await healing.DescribeHealingAsync(new(), cancellationToken: deadline.Token)).Note;
+            return await call(new(cancellationToken: deadline.Token));
         }
         catch (Exception error) when (error is RpcException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
             // A connector that does not respond is reported as an IPFS daemon that is down.
-            return "";
+            return null;
         }
     }
 }

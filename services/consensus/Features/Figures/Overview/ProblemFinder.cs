@@ -78,14 +78,23 @@ internal static class ProblemFinder
         }
     }
 
-    /// <summary>Returns a problem for each peer whose automatic garbage collection is held up.</summary>
+    /// <summary>Returns a problem for each peer whose garbage collection is held up.</summary>
     public static IEnumerable<Problem> FindWaitingCollections(IEnumerable<Contracts.V1.PeerFigures> peers)
     {
-        foreach (var figures in peers.Where(static figures => figures.Counts is { CollectionObstacle.Length: > 0 }))
+        foreach (var figures in peers.Where(static figures => figures.Counts is not null))
         {
             var peer = new Peer { Id = ApiFields.FormatPeer(figures.Peer.Id), Name = figures.Peer.Name };
-            var obstacle = figures.Counts.CollectionObstacle;
-            yield return Create(ProblemType.CollectionWaits, peer, 0, $"{GetName(peer)} cannot collect garbage, because {obstacle}.");
+            if (figures.Counts.AwaitedUploads is { Count: > 0, OldestSeconds: var age } uploads)
+            {
+                var awaited = uploads.Count == 1 ? "an upload that began" : $"{uploads.Count} uploads, of which the first began";
+                yield return Create(
+                    ProblemType.CollectionWaits, peer, uploads.Count,
+                    $"\"ipfs gc\" waits on {GetName(peer)} for {awaited} {age} s ago. It goes on when no upload to that peer is open.");
+            }
+            else if (figures.Counts.CollectionObstacle is { Length: > 0 } obstacle)
+            {
+                yield return Create(ProblemType.CollectionWaits, peer, 0, $"{GetName(peer)} cannot collect garbage, because {obstacle}.");
+            }
         }
     }
 
