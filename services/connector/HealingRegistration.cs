@@ -65,6 +65,11 @@ internal static class HealingRegistration
         service.MapGrpc<HashingApiService>();
         service.MapGrpc<HealingApiService>();
         service.Services.AddSingleton<StoreInspector>();
+        service.Services.AddSingleton(parts => new ExportInspector(
+            parts.GetRequiredService<BlockIndex>(),
+            parts.GetRequiredService<TimeProvider>(),
+            logger,
+            parts.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping));
         service.Services.AddSingleton(_ => new ClusterBlockClient(consensus, TimeProvider.System));
         service.Services.AddSingleton(new DownloadTurns(Math.Max(4, 2 * Environment.ProcessorCount), TimeProvider.System));
         service.Services.AddSingleton(parts => ActivatorUtilities.CreateInstance<HashedBlockSource>(parts, logger));

@@ -26,8 +26,8 @@ public sealed class DenylistTests
 
         Assert.Null(await client.ReadLocalBlockAsync(pinned));
         Assert.Equal(KuboPinStatus.Recursive, await client.CheckPinAsync(pinned, direct: false));
-        Assert.NotNull(await client.TryVerifyBlockedAsync(pinned, direct: false, _ => Task.CompletedTask));
-        Assert.Null(await client.TryVerifyBlockedAsync(absent, direct: true, _ => Task.CompletedTask));
+        Assert.NotNull(await client.TryVerifyBlockedAsync(pinned, _ => Task.CompletedTask));
+        Assert.Null(await client.TryVerifyBlockedAsync(absent, _ => Task.CompletedTask));
         Assert.False(await client.TryRemovePinAsync(absent));
         Assert.Contains($"!/ipfs/{pinned}", (await Assert.ThrowsAnyAsync<KuboException>(() => client.UnpinAsync(pinned))).Message);
 
@@ -38,6 +38,6 @@ public sealed class DenylistTests
         await File.AppendAllTextAsync(list, $"/ipfs/{pinned}\n");
         await Eventually.HoldsAsync(() => client.IsBlockedAsync(pinned));
         Assert.Contains(await client.RepoGcAsync().ToListAsync(), item => item.Key?.Multihash == pinned.Multihash);
-        Assert.Null(await client.TryVerifyBlockedAsync(pinned, direct: true, _ => Task.CompletedTask));
+        Assert.Null(await client.TryVerifyBlockedAsync(pinned, _ => Task.CompletedTask));
     }
 }

@@ -19,5 +19,6 @@ public interface IBlockHasher
     Task<HashedBlock> HashBlockAsync(Cid cid, CancellationToken cancellationToken);
 
     /// <inheritdoc cref="KuboClient.HashBelowAsync"/>
-    Task HashBelowAsync(Cid root, Func<Cid, HashedBlock, Task<bool>> onBlock, CancellationToken cancellationToken) => Task.CompletedTask;
+    Task HashBelowAsync(Cid root, int maxBlocks, Func<Cid, HashedBlock, Task<bool>> onBlock, CancellationToken cancellationToken) =>
+        Task.CompletedTask;
 }

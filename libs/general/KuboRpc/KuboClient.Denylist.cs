@@ -27,15 +27,6 @@ public sealed partial class KuboClient
         }
     }
 
-    /// <summary>Does what <see cref="TryExportAsync"/> does for a CID that is on Kubo's denylist. The root is hashed too.</summary>
-    /// <param name="cid">The root.</param>
-    /// <param name="direct">Whether only the root block is read.</param>
-    /// <param name="onBlock">Receives each block, which is valid until its task completes.</param>
-    /// <param name="cancellationToken">Stops the work of the IPFS daemon.</param>
-    public Task<long?> TryVerifyBlockedAsync(
-        Cid cid, bool direct, Func<KuboBlock, Task> onBlock, CancellationToken cancellationToken = default) =>
-        TryExportAsync(CreateParent(direct ? Cid.CreateV1(Multicodec.Raw, cid.Multihash) : cid), onBlock, cancellationToken);
-
     /// <summary>Returns a directory with one entry. Its CID contains its bytes, so nothing has to be stored.</summary>
     private static Cid CreateParent(Cid cid)
     {

@@ -37,36 +37,6 @@ public sealed partial class KuboClient
         }
     }
 
-    /// <summary>
-    /// Hashes the blocks below a root in one request, and passes on those that are whole, until the callback returns false. It ends
-    /// silently at a damaged block. Kubo's time for each block grows with its depth, so the caller must limit the number of blocks.
-    /// </summary>
-    public async Task HashBelowAsync(Cid root, Func<Cid, HashedBlock, Task<bool>> onBlock, CancellationToken cancellationToken)
-    {
-        using var export = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        try
-        {
-            await TryExportAsync(root, OnExportedAsync, export.Token);
-        }
-        catch (OperationCanceledException) when (export.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
-        {
-            // The caller has had enough.
-        }
-
-        async Task OnExportedAsync(KuboBlock block)
-        {
-            if (block.Cid == root || block.Cid.Multihash.Code == MultihashCode.Identity)
-                return;
-            if (Matches(block.Cid, block.Data.Span) != true || Decode(block.Cid, block.Data.Span) is not { Links: not null } hashed
-                || !await onBlock(block.Cid, hashed))
-            {
-                await export.CancelAsync();
-            }
-
-            export.Token.ThrowIfCancellationRequested();
-        }
-    }
-
     private static bool? Matches(Cid cid, ReadOnlySpan<byte> data)
     {
         try
@@ -106,7 +76,7 @@ public sealed partial class KuboClient
             return state;
 
         // Only Kubo can hash a block that is on its denylist, or whose hash function we lack. It does so for an export.
-        if (await TryVerifyBlockedAsync(cid, direct: true, KeepAsync, cancellationToken) is not null)
+        if (await TryVerifyBlockedAsync(cid, KeepAsync, cancellationToken) is not null)
             return LocalBlockState.Read;
         return state == LocalBlockState.Read ? LocalBlockState.Corrupt : state;
 

@@ -17,10 +17,6 @@ public sealed partial class KuboClient
         return ReadPartsAsync(target + limit, onRead, cancellationToken);
     }
 
-    /// <summary>Passes on the parts of a DAG as a CAR, each valid until its task completes.</summary>
-    public Task ReadCarAsync(Cid root, bool fetches, Func<ReadOnlyMemory<byte>, Task> onRead, CancellationToken cancellationToken) =>
-        ReadPartsAsync($"dag/export?arg={root}&progress=false{StayOffline(!fetches)}", onRead, cancellationToken);
-
     /// <summary>Passes on the parts of a stored file or directory as a tar archive, each valid until its task completes.</summary>
     public Task ReadTarAsync(Cid root, string path, Func<ReadOnlyMemory<byte>, Task> onRead, CancellationToken cancellationToken) =>
         ReadPartsAsync($"get?arg={EscapePath(root, path)}&archive=true&offline=true", onRead, cancellationToken);
@@ -61,14 +57,6 @@ public sealed partial class KuboClient
 
             timeout.Restart();
         }
-    }
-
-    /// <summary>Passes on the stored blocks of a DAG, hashed, each valid until its task completes. Kubo applies no denylist.</summary>
-    public async Task ExportBlocksAsync(Cid root, Func<KuboBlock, Task> onBlock, CancellationToken cancellationToken)
-    {
-        using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
-        using var response = await _transport.PostAsync($"dag/export?arg={root}&offline=true&progress=false", timeout);
-        await response.ReadCarAsync(hashes: true, onBlock);
     }
 
     /// <summary>Throws Kubo's refusal if a path is on its denylist. The blocks need not be stored.</summary>

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Ipld;
+using KuboRpc.Http;
 using KuboRpc.Json;
 
 namespace KuboRpc;
@@ -34,18 +35,27 @@ public sealed partial class KuboClient
 
     /// <summary>Lists the distinct blocks below some roots. The IPFS daemon reads all of them, and fetches none.</summary>
     /// <exception cref="KuboException">A block is missing or cannot be decoded.</exception>
-    public async IAsyncEnumerable<Cid> ListReferencesAsync(
-        IEnumerable<Cid> roots, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public IAsyncEnumerable<Cid> ListReferencesAsync(IEnumerable<Cid> roots, CancellationToken cancellationToken = default) =>
+        ReadReferencesAsync(_transport, $"&offline=true{string.Concat(roots.Select(static root => $"&arg={root}"))}", cancellationToken);
+
+    /// <summary>Has the IPFS daemon fetch a DAG without pinning it, and lists the distinct blocks below its root.</summary>
+    /// <exception cref="KuboException">A block has not arrived in time, or cannot be decoded.</exception>
+    public IAsyncEnumerable<Cid> FetchDagAsync(Cid root, CancellationToken cancellationToken) =>
+        ReadReferencesAsync(_readerTransport, $"&arg={root}", cancellationToken);
+
+    private async IAsyncEnumerable<Cid> ReadReferencesAsync(
+        KuboTransport transport, string options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
-        var arguments = string.Concat(roots.Select(static root => $"&arg={root}"));
-        using var response = await _transport.PostAsync($"refs?recursive=true&unique=true&offline=true{arguments}", timeout);
+        using var timeout = transport.Limit(_options.RequestTimeout, cancellationToken);
+        using var response = await transport.PostAsync($"refs?recursive=true&unique=true{options}", timeout);
         await foreach (var value in response.ReadValuesAsync())
         {
+            timeout.Pause();
             using var line = JsonFields.Parse(value);
             yield return Cid.TryParse(JsonFields.Text(line.RootElement, "Ref"), out var cid, out _)
                 ? cid
                 : throw new InvalidKuboResponseException($"could not list the blocks: {JsonFields.Text(line.RootElement, "Err")}");
+            timeout.Restart();
         }
     }
 }

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Net;
-using System.Text.Json;
 using Ipld;
 using KuboRpc.Http;
 using KuboRpc.Json;
@@ -50,47 +49,12 @@ public sealed partial class KuboClient
         }
     }
 
-    /// <summary>Reads a DAG without fetching any block. The IPFS daemon hashes every block except the root.</summary>
-    /// <param name="cid">The root.</param>
-    /// <param name="onBlock">Receives each block, which is valid until its task completes.</param>
-    /// <param name="cancellationToken">Stops the work of the IPFS daemon.</param>
-    /// <returns>The size of the blocks, or null if the IPFS daemon reports an error, as for a missing or corrupt block.</returns>
-    public async Task<long?> TryExportAsync(Cid cid, Func<KuboBlock, Task> onBlock, CancellationToken cancellationToken = default)
-    {
-        using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
-        try
-        {
-            using var response = await _transport.PostAsync($"dag/export?arg={cid}&offline=true&progress=false", timeout);
-            return await response.TryMeasureCarAsync(onBlock);
-        }
-        catch (KuboResponseException error) when (IsContentError(error))
-        {
-            return null;
-        }
-    }
-
     /// <summary>Returns the links of a stored block in any codec of the IPFS daemon. <c>refs</c> would fail at a damaged child.</summary>
     public async Task<IReadOnlyList<Cid>> GetLinksAsync(Cid cid, CancellationToken cancellationToken = default)
     {
         using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
         using var response = await _transport.PostAsync($"dag/get?arg={cid}&output-codec=dag-json&offline=true", timeout);
-        using var document = await response.ReadDocumentAsync();
-        var links = new List<Cid>();
-        var queued = new Queue<JsonElement>([document.RootElement]);
-        while (queued.TryDequeue(out var value))
-        {
-            var members = value.ValueKind == JsonValueKind.Object ? value.EnumerateObject().ToList() : [];
-            if (members is [{ Value.ValueKind: JsonValueKind.String } only] && only.NameEquals("/")
-                && Cid.TryParse(JsonFields.Text(only.Value), out var link, out _))
-            {
-                links.Add(link);
-            }
-
-            foreach (var child in value.ValueKind == JsonValueKind.Array ? value.EnumerateArray() : members.Select(member => member.Value))
-                queued.Enqueue(child);
-        }
-
-        return links;
+        return DagJsonLinks.Read(await response.ReadBytesAsync(KuboResponse.MaxDocument));
     }
 
     private static bool IsContentError(KuboResponseException error) =>

@@ -123,8 +123,8 @@ public sealed partial class HashCheck
                 return;
         }
 
-        var (startedAt, reads, wasted) = (_table.ReadClock(), 0, 0);
-        await _index.Store.HashBelowAsync(node, OnBlockAsync, cancellationToken);
+        var (startedAt, wasted) = (_table.ReadClock(), 0);
+        await _index.Store.HashBelowAsync(node, links.Count + MaxExportedBlocks, OnBlockAsync, cancellationToken);
 
         async Task<bool> OnBlockAsync(Cid cid, HashedBlock block)
         {
@@ -133,7 +133,7 @@ public sealed partial class HashCheck
             else
                 Record(cid, block, startedAt);
             await CountAsync(block);
-            return _isStored && wasted < MaxWastedReads && ++reads < links.Count + MaxExportedBlocks;
+            return _isStored && wasted < MaxWastedReads;
         }
 
         async ValueTask<bool> HasHashAsync(Cid cid) =>

@@ -115,8 +115,12 @@ public sealed class ContentVerifier(
             return false;
         if (!await repository.TryFetchAsync(damage!.Value.Block, cancellationToken))
             throw NotDelivered(damage.Value.Block);
-        if (!direct)
-            await client.ReadCarAsync(root, fetches: true, part => countAsync(part.Length), cancellationToken);
+        if (direct)
+            return true;
+
+        // The bytes stay in the lower cluster, so each block costs only the minimum of the throttle.
+        await foreach (var _ in client.FetchDagAsync(root, cancellationToken))
+            await countAsync(0);
         return true;
     }
 }

@@ -15,16 +15,16 @@ internal static class BlockExport
 
     /// <summary>
     /// Stores a node that links the blocks, and passes on the hashed blocks of its export. The node goes with the next garbage collection.
-    /// The export ends at the first block that is missing or corrupt, so the caller has to read the rest in another way.
+    /// The export ends at the first block that is missing or corrupt, and omits those that Kubo cannot export. So the caller has to read
+    /// the rest in another way.
     /// </summary>
     public static async Task RunAsync(
         KuboClient kubo, IEnumerable<Cid> cids, Func<KuboBlock, Task> onBlock, ILogger logger, CancellationToken cancellationToken)
     {
-        var parent = LinkDirectory.Create(cids.Select(ToRaw));
+        var parent = LinkDirectory.Create(cids.Where(ExportRule.Allows).Select(ToRaw));
         try
         {
-            await kubo.PutBlockAsync(parent, cancellationToken);
-            await kubo.ExportBlocksAsync(parent.Cid, onBlock, cancellationToken);
+            await kubo.ExportBlocksAsync(parent, onBlock, cancellationToken);
         }
         catch (KuboException error)
         {

@@ -37,10 +37,8 @@ public sealed class FileApiService(
             var isCrowded = Interlocked.Increment(ref _downloads) > MaxStreams;
             try
             {
-                await (isCrowded || await MustHashAsync(request.Sharded, ended) ? hashed.ReadAsync(request, SendAsync, ended)
-                    : request.Car ? kubo.ReadCarAsync(request.Cid.ToCid(), fetches: false, SendAsync, ended)
-                    : request.Tar ? kubo.ReadTarAsync(request.Cid.ToCid(), request.Path, SendAsync, ended)
-                    : kubo.ReadFileAsync(request.Cid.ToCid(), request.Path, request.Offset, request.Length, SendAsync, ended));
+                if (isCrowded || await MustHashAsync(request.Sharded, ended) || !await TryStreamAsync(request, SendAsync, ended))
+                    await hashed.ReadAsync(request, SendAsync, ended);
             }
             finally
             {
@@ -109,6 +107,19 @@ public sealed class FileApiService(
         KuboErrorCause.NotUnixFs => FileErrors.NotUnixFs(),
         _ => null,
     };
+
+    /// <summary>Leaves a read to the IPFS daemon. Returns false if that might crash it.</summary>
+    private async Task<bool> TryStreamAsync(
+        ReadFileRequest request, Func<ReadOnlyMemory<byte>, Task> sendAsync, CancellationToken cancellationToken)
+    {
+        var root = request.Cid.ToCid();
+        if (request.Car)
+            return await kubo.TryReadCarAsync(root, sendAsync, cancellationToken);
+        await (request.Tar
+            ? kubo.ReadTarAsync(root, request.Path, sendAsync, cancellationToken)
+            : kubo.ReadFileAsync(root, request.Path, request.Offset, request.Length, sendAsync, cancellationToken));
+        return true;
+    }
 
     /// <summary>Returns false if the read can be left to the IPFS daemon, because that has the content and hashes it.</summary>
     private async Task<bool> MustHashAsync(bool mayLackBlocks, CancellationToken cancellationToken) =>

@@ -2,14 +2,15 @@ using Cluster.Connector.Reading;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Grpc.Core;
+using Ipld;
 using KuboRpc;
 
 namespace Cluster.Connector.Services;
 
 /// <summary>The contract <c>StoredBlockService</c>.</summary>
 public sealed class StoredBlockApiService(
-    StoredBlockReader reader, PathReader paths, StoreInspector store, KuboClient kubo, TimeProvider timeProvider,
-    IHostApplicationLifetime application)
+    StoredBlockReader reader, PathReader paths, StoreInspector store, ExportInspector exports, KuboClient kubo,
+    TimeProvider timeProvider, IHostApplicationLifetime application)
     : StoredBlockService.StoredBlockServiceBase
 {
     /// <inheritdoc/>
@@ -32,5 +33,16 @@ public sealed class StoredBlockApiService(
 
     /// <inheritdoc/>
     public override Task<DescribeStoreResponse> DescribeStore(DescribeStoreRequest request, ServerCallContext context) =>
-        GrpcErrors.MapAsync(context, application, ended => store.DescribeAsync(ended).AsTask());
+        GrpcErrors.MapAsync(context, application, async ended =>
+        {
+            var description = await store.DescribeAsync(ended);
+            return request.HasExportRoot
+                ? new(description) { ExportSafety = await InspectExportAsync(request.ExportRoot.ToOptionalCid(), ended) }
+                : description;
+        });
+
+    private async Task<ExportSafety> InspectExportAsync(Cid root, CancellationToken cancellationToken) =>
+        await kubo.ExportsSafelyAsync(cancellationToken) ? ExportSafety.Safe
+        : root.IsDefined ? await exports.InspectAsync(root, cancellationToken)
+        : ExportSafety.Unknown;
 }

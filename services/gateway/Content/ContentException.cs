@@ -10,5 +10,8 @@ internal sealed class ContentException(int status, string message) : Exception(m
     /// <summary>Whether a holder has failed with <see cref="Holders.HolderFault.Indirect"/>.</summary>
     public bool HasIndirectHolder { get; init; }
 
+    /// <summary>Whether a holder has the content, but may not be asked for its CAR.</summary>
+    public bool HasHolderWithoutCar { get; init; }
+
     public static ContentException CreateDenied() => new(410, ErrorRoute.DeniedMessage);
 }

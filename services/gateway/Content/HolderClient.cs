@@ -64,18 +64,15 @@ internal sealed class HolderClient(HolderFinder holders, HolderConnections conne
             if (holder is not null && value is not null)
             {
                 var takesOver = download.InterruptedHolder is { } interrupted && interrupted.Peer != holder.Peer;
-                if (takesOver || relevant.Exists(static failure => failure.Fault != HolderFault.Incomplete && !failure.Holder.Offline))
+                if (takesOver || relevant.Exists(static failure => !IsPassing(failure) && !failure.Holder.Offline))
                     ContentMetrics.Failovers.Add(1);
                 download.InterruptedHolder = null;
                 download.WasRelayed |= !holder.Local;
                 return (holder, value);
             }
 
-            if (!relevant.Exists(static failure => failure.Fault == HolderFault.Incomplete)
-                || timeProvider.GetElapsedTime(started) >= FirstCopyTimeout)
-            {
+            if (!relevant.Exists(IsPassing) || timeProvider.GetElapsedTime(started) >= FirstCopyTimeout)
                 throw CreateError(download, relevant);
-            }
         }
     }
 
@@ -114,6 +111,12 @@ internal sealed class HolderClient(HolderFinder holders, HolderConnections conne
         ContentHolder holder, Download download, CancellationToken cancellationToken) =>
         holders.CheckAsync(holder, download.Location.Root, connections.HasUrl(holder), cancellationToken);
 
+    /// <summary>Does the same before a request for a CAR.</summary>
+    /// <exception cref="HolderException">Also if that request might crash the holder's IPFS daemon.</exception>
+    public ValueTask<DescribeStoreResponse?> RequireCarAsync(
+        ContentHolder holder, Download download, CancellationToken cancellationToken) =>
+        holders.CheckForCarAsync(holder, download.Location.Root, connections.HasUrl(holder), cancellationToken);
+
     /// <summary>Sends a request to one holder, whatever the state of its copy.</summary>
     /// <exception cref="HolderException">Its IPFS daemon cannot be reached, or is overloaded.</exception>
     public async Task<HttpResponseMessage> SendAsync(ContentHolder holder, HttpRequestMessage request, CancellationToken cancellationToken)
@@ -146,6 +149,8 @@ internal sealed class HolderClient(HolderFinder holders, HolderConnections conne
         return new(holder, HolderFault.Damaged, "cannot read a block of its copy");
     }
 
+    private static bool IsPassing(HolderException failure) => failure.Fault is HolderFault.Incomplete or HolderFault.NoCarYet;
+
     private static ContentException CreateError(Download download, List<HolderException> failures)
     {
         // A holder that lacks a block also answers 404, so the path counts as absent only if all of them agree.
@@ -155,6 +160,7 @@ internal sealed class HolderClient(HolderFinder holders, HolderConnections conne
         return new(503, $"no peer can deliver a whole copy of {download.Root} at the moment: try again later{reasons}")
         {
             HasIndirectHolder = failures.Exists(static failure => failure.Fault == HolderFault.Indirect),
+            HasHolderWithoutCar = failures.Exists(static failure => failure.Fault is HolderFault.NoCar or HolderFault.NoCarYet),
         };
     }
 }

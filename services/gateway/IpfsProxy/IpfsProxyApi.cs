@@ -18,6 +18,7 @@ internal sealed class IpfsProxyApi : IAsyncDisposable
 
     private readonly IpfsRpcClient daemon;
     private readonly IpfsForwarder forwarder;
+    private readonly ExportGuard exports;
     private readonly IpfsHeaderExtractor headers;
 
     /// <exception cref="FormatException"><c>node_multiaddress</c> is not the address of an IPFS daemon.</exception>
@@ -26,12 +27,13 @@ internal sealed class IpfsProxyApi : IAsyncDisposable
         ILogger logger = loggers.CreateLogger("ipfsproxy");
         daemon = new IpfsRpcClient(section);
         forwarder = new IpfsForwarder(peer, daemon, logger);
+        exports = new ExportGuard(peer, daemon);
         headers = new IpfsHeaderExtractor(daemon, section, peer.Time, logger);
         var pins = new PinCommands(peer);
         var list = new PinListCommand(peer, pins);
         var add = new AddCommand(peer, new AddEndpoint(peer, loggers.CreateLogger("adder")), new ImportSettingsReader(peer, daemon, logger));
         var repo = new RepoCommands(peer, logger);
-        var stored = new StoredBlockAdder(peer, daemon, loggers.CreateLogger("adder"));
+        var stored = new StoredBlockAdder(peer, daemon, exports, loggers.CreateLogger("adder"));
         var put = new PutCommands(daemon, stored);
         var import = new DagImportCommand(daemon, stored, pins);
         Routes =
@@ -61,10 +63,11 @@ internal sealed class IpfsProxyApi : IAsyncDisposable
     public bool ForwardsOnlyReads { get; init; }
 
     /// <summary>Forwards any other request.</summary>
-    public ValueTask ForwardAsync(RequestContext exchange)
+    public async ValueTask ForwardAsync(RequestContext exchange)
     {
         if (ForwardsOnlyReads) ReadingCommands.ThrowIfOther(exchange);
-        return forwarder.ForwardAsync(exchange);
+        await exports.RequireSafeAsync(exchange).ConfigureAwait(false);
+        await forwarder.ForwardAsync(exchange).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>

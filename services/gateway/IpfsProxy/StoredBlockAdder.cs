@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Gateway.IpfsProxy;
 
 /// <summary>Adds blocks that the IPFS daemon has encoded and stored to the cluster, so that they get the copies of any other add.</summary>
-internal sealed class StoredBlockAdder(ServiceClients peer, IpfsRpcClient daemon, ILogger logger)
+internal sealed class StoredBlockAdder(ServiceClients peer, IpfsRpcClient daemon, ExportGuard exports, ILogger logger)
 {
     private static readonly AddParameters Parameters = new() { Options = Model.PinOptions.Default, Car = true };
 
@@ -37,6 +37,8 @@ internal sealed class StoredBlockAdder(ServiceClients peer, IpfsRpcClient daemon
     /// <exception cref="AddException">The IPFS daemon lacks a block, or there are too few copies.</exception>
     public async Task AddDagAsync(RequestContext exchange, Cid root, Model.PinOptions options)
     {
+        if (await exports.FindObstacleAsync(exchange, root) is { } obstacle)
+            throw new AddException(obstacle);
         using var deadline = new Deadline(ServiceClients.CollectionDeadline, peer.Time, exchange.Aborted);
         await using var session = new SingleDagService(peer, new AddParameters { Options = options }, logger) { Roots = [root] };
         using HttpRequestMessage request = daemon.CreateCommand(exchange, $"dag/export?arg={root}&offline=true");

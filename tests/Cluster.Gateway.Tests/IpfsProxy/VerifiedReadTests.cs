@@ -183,6 +183,7 @@ public sealed class VerifiedReadTests
     {
         await using var proxy = await ProxyFixture.StartAsync(request =>
             request.Header("X-Forwarded-For") is not null ? answer
+            : request.Command.StartsWith("refs?", StringComparison.Ordinal) ? Step.Streamed([])
             : _blocks.TryGetValue(Cid.Parse(request.Command.Split('=')[1]), out var block) ? Send(block)
             : Step.Answer(500, """{"Message":"it is gone"}"""));
         return proxy.Post(command);

@@ -76,6 +76,42 @@ public sealed class ContentSourceTests
         Assert.Equal(0, content.Scrubs.Count);
     }
 
+    [Theory, InlineData(ExportSafety.Unsafe), InlineData(ExportSafety.Unknown)]
+    public async Task A_holder_whose_Kubo_might_crash_is_asked_for_no_CAR(ExportSafety safety)
+    {
+        await using var content = await ContentFixture.StartAsync();
+        content.First.Store = content.Second.Store = new() { ExportSafety = safety };
+
+        Assert.Equal(FakeHolder.File, await content.DownloadAsync());
+        Assert.StartsWith("200 ", await content.ReadAsync("/ipfs/ROOT?format=tar"));
+        if (safety == ExportSafety.Unsafe)
+        {
+            Assert.StartsWith("200 ", await content.ReadAsync("/ipfs/ROOT?format=car"));
+            Assert.Matches("^503 (?s:.*)crash", await content.ReadAsync("/ipfs/ROOT?format=car&entity-bytes=0:9"));
+        }
+
+        Assert.DoesNotContain(content.First.Requests.Concat(content.Second.Requests), static request => request.Contains("=car"));
+    }
+
+    [Fact]
+    public async Task A_request_for_a_part_of_a_CAR_waits_a_little_for_the_verdict_of_a_holder()
+    {
+        var time = new FakeTimeProvider();
+        await using var content = await ContentFixture.StartAsync(time);
+        content.First.Store = content.Second.Store = new() { ExportSafety = ExportSafety.Unknown };
+
+        var reading = content.ReadAsync("/ipfs/ROOT?format=car&entity-bytes=0:9");
+        await Eventually.HoldsAsync(() =>
+        {
+            time.Advance(TimeSpan.FromMilliseconds(100));
+            return Task.FromResult(reading.IsCompleted);
+        });
+        Assert.Matches("^503 (?s:.*)still checking", await reading);
+
+        content.First.Store = content.Second.Store = new() { ExportSafety = ExportSafety.Safe };
+        Assert.StartsWith("200 ", await content.ReadAsync("/ipfs/ROOT?format=car&entity-bytes=0:9"));
+    }
+
     [Fact]
     public async Task A_deep_path_takes_one_call_that_begins_below_the_cached_directories()
     {

@@ -12,7 +12,7 @@ internal sealed class KuboResponse(
     HttpResponseMessage response, string target, RequestTimeout limit, KuboTransport transport, KuboExchange exchange, IDisposable? connection) : IDisposable
 {
     /// <summary>A document that is read as a whole, a configuration for example, may have this many bytes.</summary>
-    private const int MaxDocument = 16 * 1024 * 1024;
+    public const int MaxDocument = 16 * 1024 * 1024;
 
     /// <summary>One JSON value of a stream may have this many bytes.</summary>
     private const int MaxStreamedValue = 1024 * 1024;

@@ -11,6 +11,8 @@ public static class KuboFaults
 
     internal static KuboFault SearchCrash => All.Single(static fault => fault.Name == "search-crash");
 
+    internal static KuboFault ExportCrash => All.Single(static fault => fault.Name == "export-crash");
+
     private static KuboFault[] Load()
     {
         using var reader = new StreamReader(typeof(KuboFaults).Assembly.GetManifestResourceStream("faults.txt")!);

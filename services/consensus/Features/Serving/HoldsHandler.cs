@@ -43,7 +43,11 @@ internal sealed class HoldsHandler(
         {
             var response = new V1.CheckHolderResponse { State = await CheckAsync(request.Cid.ToCid(), cancellationToken) };
             if (request.DescribeStore && response.State == V1.HolderState.Whole)
-                response.Store = await blocks.DescribeStoreAsync(new(), cancellationToken: cancellationToken);
+            {
+                V1.DescribeStoreRequest wanted = request.WantsCar ? new() { ExportRoot = request.Cid } : new();
+                response.Store = await blocks.DescribeStoreAsync(wanted, cancellationToken: cancellationToken);
+            }
+
             return response;
         }
         catch (RpcException error) when (!cancellationToken.IsCancellationRequested)

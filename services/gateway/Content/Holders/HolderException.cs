@@ -20,6 +20,12 @@ internal enum HolderFault
 
     /// <summary>The peer lacks the protocol, as v1.1.6 does.</summary>
     Unsupported,
+
+    /// <summary>A CAR of the content would crash the peer's IPFS daemon.</summary>
+    NoCar,
+
+    /// <summary>The peer is still finding out whether it would.</summary>
+    NoCarYet,
 }
 
 /// <summary>The failure of one peer. The message continues a sentence that begins with the peer's name.</summary>

@@ -22,7 +22,7 @@ internal sealed class HolderFinder
 
     private readonly ServingService.ServingServiceClient _serving;
     private readonly ClusterScrubService.ClusterScrubServiceClient _scrubs;
-    private readonly ExpiringCache<(ByteString Peer, ByteString Root), CheckHolderResponse> _wholeCopies;
+    private readonly ExpiringCache<(ByteString Peer, ByteString Root), (CheckHolderResponse Response, bool CoversCar)> _wholeCopies;
     private readonly ExpiringCache<(ByteString Peer, ByteString Root), bool> _scrubbed;
     private readonly TimeProvider _timeProvider;
     private readonly ILogger _logger;
@@ -94,15 +94,37 @@ internal sealed class HolderFinder
     /// <returns>The description of its IPFS daemon; null for an older peer.</returns>
     /// <exception cref="HolderException">It is not, or the peer cannot tell.</exception>
     public async ValueTask<DescribeStoreResponse?> CheckAsync(
-        ContentHolder holder, ByteString root, bool acceptsStatus, CancellationToken cancellationToken)
+        ContentHolder holder, ByteString root, bool acceptsStatus, CancellationToken cancellationToken) =>
+        await AskHolderAsync(holder, root, acceptsStatus, wantsCar: false, cancellationToken);
+
+    /// <summary>Does what <see cref="CheckAsync"/> does, and also makes sure that a CAR cannot crash the peer's IPFS daemon.</summary>
+    /// <exception cref="HolderException">The peer must not be asked for a CAR.</exception>
+    public async ValueTask<DescribeStoreResponse?> CheckForCarAsync(
+        ContentHolder holder, ByteString root, bool acceptsStatus, CancellationToken cancellationToken) =>
+        await AskHolderAsync(holder, root, acceptsStatus, wantsCar: true, cancellationToken) switch
+        {
+            { ExportSafety: ExportSafety.Unsafe } => throw new HolderException(
+                holder, HolderFault.NoCar, "has a Kubo before 0.43, which a CAR of this content would crash; request ?format=raw"),
+            { ExportSafety: ExportSafety.Unknown } => throw new HolderException(
+                holder, HolderFault.NoCarYet, "is still checking that a CAR of this content cannot crash its Kubo"),
+            var store => store,
+        };
+
+    private async ValueTask<DescribeStoreResponse?> AskHolderAsync(
+        ContentHolder holder, ByteString root, bool acceptsStatus, bool wantsCar, CancellationToken cancellationToken)
     {
-        if (_wholeCopies.TryGet((holder.Peer, root), out var known) && (acceptsStatus || known.State == HolderState.Whole))
-            return known.Store;
+        if (_wholeCopies.TryGet((holder.Peer, root), out var known) && (acceptsStatus || known.Response.State == HolderState.Whole)
+            && (known.CoversCar || !wantsCar))
+        {
+            return known.Response.Store;
+        }
+
         var started = _timeProvider.GetTimestamp();
         CheckHolderResponse response;
         try
         {
             var request = new CheckHolderRequest { Peer = holder.Peer, Cid = root, AcceptStatus = acceptsStatus, DescribeStore = true };
+            request.WantsCar = wantsCar;
             response = await _serving.CheckHolderAsync(request, null, DateTime.UtcNow + CheckTimeout, cancellationToken);
         }
         catch (RpcException error)
@@ -112,7 +134,8 @@ internal sealed class HolderFinder
 
         if (response.State is HolderState.Whole or HolderState.ReportsPinned)
         {
-            _wholeCopies.Set((holder.Peer, root), response, started);
+            var coversCar = wantsCar && response.Store is not { ExportSafety: ExportSafety.Unknown };
+            _wholeCopies.Set((holder.Peer, root), (response, coversCar), started);
             return response.Store;
         }
 

@@ -1,3 +1,4 @@
+using Cluster.Contracts.V1;
 using Cluster.Gateway.Content.Holders;
 using Ipld;
 using Microsoft.Extensions.Logging;
@@ -103,12 +104,15 @@ internal sealed class DagWalks(HolderFinder holders, HolderClient client, BlockR
     private async Task<CarBody?> OpenAsync(Download download, Cid top, string scope, CancellationToken cancellationToken)
     {
         var query = $"?format=car&car-order=dfs&car-dups=y&dag-scope={scope}";
-        var (holder, response, _) = await holders.Race.RunAsync(
-            download.Location.Holders,
-            (next, token) => client.OpenAtAsync(next, download, HolderClient.CreateRequest(HttpMethod.Get, top, query), false, token),
-            cancellationToken);
+        var (holder, response, _) = await holders.Race.RunAsync(download.Location.Holders, OpenAtAsync, cancellationToken);
         download.WasRelayed |= holder is { Local: false };
         return response is null ? null : new(response, timeProvider);
+
+        async Task<HttpResponseMessage> OpenAtAsync(ContentHolder next, CancellationToken token)
+        {
+            await client.RequireCarAsync(next, download, token);
+            return await client.OpenAtAsync(next, download, HolderClient.CreateRequest(HttpMethod.Get, top, query), false, token);
+        }
     }
 
     /// <summary>Reads up to a block. Others before it are skipped, such as empty chunks, which the walk does not need.</summary>

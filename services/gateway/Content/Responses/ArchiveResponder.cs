@@ -136,32 +136,38 @@ internal sealed class ArchiveResponder(
         return fits;
     }
 
+    private static bool WantsWholeCar(Download download) => download.Request.Path is "" or "/"
+        && download.Context.GetParameter("dag-scope") is "" or "all" && download.Context.GetParameter("entity-bytes").Length == 0;
+
     /// <summary>Returns the CAR of a holder's Kubo; null if the content has no such holder.</summary>
     private async Task<HttpResponseMessage?> OpenCarAsync(Download download, bool mayBeAbsent)
     {
         if (!download.HasHolders)
             return null;
         var createRequest = HolderClient.Forward(download.Context, download.Root, download.Request.Path);
-
-        // The Kubo behind another cluster's proxy may have only the first blocks, and would end its CAR there without an error.
-        var (_, response) = await client.AskAsync(
-            download,
-            async (holder, token) => await client.RequireWholeAsync(holder, download, token) is { IsCluster: true }
-                ? throw HolderException.CreateIndirect(holder)
-                : await client.OpenAtAsync(holder, download, createRequest(), mayBeAbsent, token),
-            download.Context.Aborted);
-        return response;
+        try
+        {
+            // The Kubo behind another cluster's proxy may have only the first blocks, and would end its CAR there without an error.
+            var (_, response) = await client.AskAsync(
+                download,
+                async (holder, token) => await client.RequireCarAsync(holder, download, token) is { IsCluster: true }
+                    ? throw HolderException.CreateIndirect(holder)
+                    : await client.OpenAtAsync(holder, download, createRequest(), mayBeAbsent, token),
+                download.Context.Aborted);
+            return response;
+        }
+        catch (ContentException error) when (error.HasHolderWithoutCar && WantsWholeCar(download))
+        {
+            return null;
+        }
     }
 
-    /// <summary>Builds the CAR of a root that no Kubo has whole.</summary>
+    /// <summary>Builds the CAR of a root that no Kubo can export.</summary>
     private async Task BuildCarAsync(Download download, string roots)
     {
         var (context, root) = (download.Context, download.Root);
-        if (download.Request.Path is not ("" or "/") || context.GetParameter("dag-scope") is not ("" or "all")
-            || context.GetParameter("entity-bytes").Length > 0)
-        {
+        if (!WantsWholeCar(download))
             throw new ContentException(501, $"no trusted peer has all of {root}, so only its whole CAR is served: omit path and scope");
-        }
 
         var (type, tag) = ($"{ResponseFormats.CarType}; version=1; order=dfs; dups=n", $"W/\"{root}.car\"");
         ResponseHead.Begin(download, Preconditions.Evaluate(context.RequestHeaders, tag), type, tag, roots);

@@ -30,6 +30,14 @@ public static class KuboResponseTarget
             }
             _ = JsonFields.ErrorMessage(Encoding.Latin1.GetBytes(value));
         }
+        try
+        {
+            Check.That(DagJsonLinks.Read(input).TrueForAll(static link => link.IsDefined), "a link without a CID");
+        }
+        catch (InvalidKuboResponseException)
+        {
+            // No JSON.
+        }
     }
 
     private static List<string> Read(Stream stream)
