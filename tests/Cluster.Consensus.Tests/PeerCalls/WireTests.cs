@@ -280,6 +280,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
             new V1.BeginCheckResponse { Unsettled = { new V1.BeginCheckResponse.Types.Upload { Sender = ByteString.CopyFromUtf8("id") } } },
             new V1.ScrubResponse { Copies = 7 },
             new V1.DescribeHealingResponse(),
+            new V1.AwaitedUploads(),
             new V1.GetHashedBytesResponse { Bytes = 7 },
             new V1.AllowCollectionsResponse { Offering = true },
             new V1.GetLocalCopyResponse { Pinned = true },
