@@ -9,7 +9,7 @@ x-service: &service
     configuration: {condition: service_completed_successfully}
   restart: always
   stop_grace_period: 1m
-  environment:
+  environment: &environment
     # Passed on if they are set, to join a cluster.
     CLUSTER_SECRET:
     CLUSTER_PEERADDRESSES:
@@ -41,18 +41,21 @@ services:
   ipfs:
     image: ${IPFS_IMAGE:-docker.io/ipfs/kubo:v0.43.2}
     restart: unless-stopped
-    ports: ["${GATEWAY_LISTEN:-127.0.0.1:8080}:8080"]
+    depends_on:
+      configuration: {condition: service_completed_successfully}
     environment:
       IPFS_PROFILE: server
       IPFS_TELEMETRY: "off"
       # Read by kubo-settings.sh. Name the network of the other members if they are on other machines with private addresses.
       IPFS_MEMBER_NETWORK: ${IPFS_MEMBER_NETWORK:-}
+      IPFS_NETWORK_FILE: /data/shared/ipfs-network
       IPFS_STORAGE_MAX: ${IPFS_STORAGE_MAX:-}
     volumes:
       - ipfs:/data/ipfs
+      - shared:/data/shared:ro
       - ./kubernetes/kubo-settings.sh:/container-init.d/50-cluster.sh:ro,z
 
-  # Builds the image for all services. Writes configuration, identity, secret, token and certificate at the first start, then ends.
+  # Builds the image for all services. Writes the IPFS network, the configuration and the credentials at the first start, then ends.
   configuration:
     <<: *service
     build:
@@ -62,6 +65,11 @@ services:
     depends_on: {}
     restart: "no"
     command: [secure-services]
+    environment:
+      <<: *environment
+      IPFS_NETWORK:
+      IPFS_NETWORK_FILE: /data/shared/ipfs-network
+    volumes: [peer:/data/ipfs-cluster, shared:/data/shared]
 
   consensus:
     <<: *service
@@ -89,3 +97,4 @@ services:
 volumes:
   ipfs:
   peer:
+  shared:

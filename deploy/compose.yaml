@@ -4,11 +4,14 @@
 x-ipfs: &ipfs
   image: ${IPFS_IMAGE:-docker.io/ipfs/kubo:v0.43.2}
   restart: unless-stopped
+  depends_on:
+    secret: {condition: service_completed_successfully}
   environment:
     IPFS_PROFILE: server
     IPFS_TELEMETRY: "off"
     # Read by kubo-settings.sh. The three IPFS daemons share one disk.
     IPFS_DISK_SHARES: "3"
+    IPFS_NETWORK_FILE: /data/shared/ipfs-network
     IPFS_STORAGE_MAX: ${IPFS_STORAGE_MAX:-}
 
 x-ipfs-settings: &ipfs-settings ./kubernetes/kubo-settings.sh:/container-init.d/50-cluster.sh:ro,z
@@ -37,7 +40,8 @@ x-cluster: &cluster
   stop_grace_period: 1m
 
 services:
-  # Builds the image for all peers, writes their secret and ends. It reads the volume of the first peer, which may have a secret already.
+  # Builds the image for all peers, writes their secret and their IPFS network, and ends. It reads the volume of the first peer, which may
+  # have both already.
   secret:
     <<: *cluster
     build:
@@ -46,19 +50,18 @@ services:
       args: [SDK_IMAGE, NODE_IMAGE, PROGRAMS]
     restart: "no"
     command: [share-secret, /data/shared/secret]
-    environment: [CLUSTER_SECRET]
+    environment: [CLUSTER_SECRET, IPFS_NETWORK, IPFS_NETWORK_FILE=/data/shared/ipfs-network]
     volumes: [cluster0:/data/ipfs-cluster, shared:/data/shared]
 
   ipfs0:
     <<: *ipfs
-    ports: ["${GATEWAY_LISTEN:-127.0.0.1:8080}:8080"]
-    volumes: [ipfs0:/data/ipfs, *ipfs-settings]
+    volumes: [ipfs0:/data/ipfs, shared:/data/shared:ro, *ipfs-settings]
   ipfs1:
     <<: *ipfs
-    volumes: [ipfs1:/data/ipfs, *ipfs-settings]
+    volumes: [ipfs1:/data/ipfs, shared:/data/shared:ro, *ipfs-settings]
   ipfs2:
     <<: *ipfs
-    volumes: [ipfs2:/data/ipfs, *ipfs-settings]
+    volumes: [ipfs2:/data/ipfs, shared:/data/shared:ro, *ipfs-settings]
 
   cluster0:
     <<: *cluster

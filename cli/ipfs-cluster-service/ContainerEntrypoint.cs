@@ -35,6 +35,17 @@ public static partial class ContainerEntrypoint
             }
         }
 
+        try
+        {
+            if (Environment.GetEnvironmentVariable(SharedNetwork.FileVariable) is { Length: > 0 } networkFile)
+                SharedNetwork.Write(networkFile, folder, StandardStreams.FromConsole().Environment);
+        }
+        catch (StartupException error)
+        {
+            await Console.Error.WriteLineAsync(error.Message);
+            return 1;
+        }
+
         if (args is ["share-secret", var path])
             return await SharedSecret.WriteAsync(path, folder, CancellationToken.None);
 

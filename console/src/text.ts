@@ -412,7 +412,7 @@ export const text = {
   },
 
   causes: {
-    stalled: 'No node on the IPFS network sent this content in time. It will be retried.',
+    stalled: 'No node on the IPFS network sent this content in time. A private network has only its members. It will be retried.',
     format: 'The IPFS daemon cannot read this format.',
     unreachable: 'The peer cannot be reached.',
     diskFull: 'The disk is full.',

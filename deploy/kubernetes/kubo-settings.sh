@@ -4,6 +4,7 @@
 #   IPFS_STORAGE_MAX     Datastore.StorageMax. If it is not set, Kubo's default of 10GB is replaced by a share of the disk.
 #   IPFS_DISK_SHARES     the number of IPFS daemons on that disk; 1 by default
 #   IPFS_MEMBER_NETWORK  the network of the other members, such as 10.244.0.0/16; by default the subnet of the container
+#   IPFS_NETWORK_FILE    a file with the network of a new repository: a swarm key of 64 hexadecimal digits, or the word "public"
 set -eu
 : "${IPFS_PATH:?}"
 
@@ -11,9 +12,31 @@ set -eu
 read -r version <"$IPFS_PATH/version"
 [ "$version" -ge "$(ipfs version --repo)" ] || ipfs repo migrate
 
+# Only the first start chooses the network. Until it has, Kubo must not run.
+enter_network() {
+  key=
+  [ ! -e "$IPFS_NETWORK_FILE" ] || read -r key <"$IPFS_NETWORK_FILE" || true
+  case ${#key}:$key in
+    6:public) return ;;
+    64:*[!0-9a-fA-F]*) ;;
+    64:*)
+      (umask 077; printf '/key/swarm/psk/1.0.0/\n/base16/\n%s\n' "$key" >"$IPFS_PATH/swarm.key")
+      # Nothing may name a public node, and only plain TCP works with a swarm key.
+      for setting in 'AutoConf.Enabled false' 'AutoTLS.Enabled false' 'Bootstrap []' 'DNS.Resolvers {}' 'Ipns.DelegatedPublishers []' \
+        'Routing.DelegatedRouters []' 'Routing.Type "dht"' 'Internal.Bitswap.BroadcastControl.Enable false' \
+        'Swarm.Transports.Network.Websocket false' 'Addresses.Swarm ["/ip4/0.0.0.0/tcp/4001","/ip6/::/tcp/4001"]'; do
+        ipfs config --json "${setting% *}" "${setting#* }"
+      done
+      return ;;
+  esac
+  echo "$IPFS_NETWORK_FILE must name the IPFS network: 64 hexadecimal digits for a private one, or the word public" >&2
+  exit 1
+}
+
 # The filters of Kubo's server profile, one a line. Those in effect are made from this file at each start, as the network may change.
 filters=$IPFS_PATH/address-filters
 if [ ! -e "$filters" ]; then
+  [ -z "${IPFS_NETWORK_FILE-}" ] || enter_network
   # A block must be on the disk before Kubo acknowledges it.
   spec=$(ipfs config Datastore.Spec) unsynced='"sync": false'
   case $spec in

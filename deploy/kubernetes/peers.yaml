@@ -46,6 +46,7 @@ spec:
               exec ipfs daemon
           env:
             - {name: IPFS_TELEMETRY, value: "off"}
+            - {name: IPFS_NETWORK_FILE, value: /secret/ipfs-network}
             # The peer takes new content until this limit is reached. Keep it below the size of the volume.
             - {name: IPFS_STORAGE_MAX, value: 95GB}
             # Kubo dials no private address outside this network. Name the network of your pods if it is larger than a /16.
@@ -65,6 +66,7 @@ spec:
           volumeMounts:
             - {name: ipfs, mountPath: /data/ipfs}
             - {name: settings, mountPath: /settings, readOnly: true}
+            - {name: network, mountPath: /secret, readOnly: true}
       containers:
         - name: cluster
           image: localhost/cluster-micro
@@ -74,11 +76,10 @@ spec:
             - name: CLUSTER_PEERNAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - {name: CLUSTER_SECRET_FILE, value: /secret/secret}
-            # Optional, because the secret of a cluster that was set up without passwords lacks the key.
             - name: CLUSTER_RESTAPI_BASICAUTHCREDENTIALS
-              valueFrom: {secretKeyRef: {name: ipfs-cluster, key: credentials, optional: true}}
+              valueFrom: {secretKeyRef: {name: ipfs-cluster, key: credentials}}
             - name: CLUSTER_PINSVCAPI_BASICAUTHCREDENTIALS
-              valueFrom: {secretKeyRef: {name: ipfs-cluster, key: credentials, optional: true}}
+              valueFrom: {secretKeyRef: {name: ipfs-cluster, key: credentials}}
             - {name: CLUSTER_DISABLEREPINNING, value: "false"}
             - {name: CLUSTER_REPLICAS_GCINTERVAL, value: 24h}
             - {name: CLUSTER_REPLICAS_UNPINGRACE, value: 24h}
@@ -116,6 +117,9 @@ spec:
       volumes:
         - name: settings
           configMap: {name: kubo-settings}
+        # Only a new repository needs the key, and does not start without it.
+        - name: network
+          secret: {secretName: ipfs-cluster, optional: true, items: [{key: ipfs-network, path: ipfs-network}]}
         - name: secret
           secret: {secretName: ipfs-cluster, optional: false}
   volumeClaimTemplates:

@@ -103,6 +103,9 @@ public sealed record TrackerOptions
     /// <summary>Tells whether a jump of the clock is in doubt. No grace ends by itself meanwhile.</summary>
     public Func<bool> ClockMayBeAhead { get; init; } = static () => false;
 
+    /// <summary>Tells whether the IPFS daemon is known to stay outside the public network.</summary>
+    public Func<bool> IsNetworkPrivate { get; init; } = static () => false;
+
     /// <summary>Minimum age of a copy that this peer confirms.</summary>
     public TimeSpan ReleaseDelay
     {

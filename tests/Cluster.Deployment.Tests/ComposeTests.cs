@@ -89,7 +89,7 @@ public sealed class ComposeTests(Containers containers, ComposeFixture compose) 
         var services = defaults["services"]!.AsObject().Select(service => service.Value!).ToArray();
         var ports = services.SelectMany(service => service["ports"]?.AsArray() ?? []).Where(port => (int)port!["target"]! != 9096);
         Assert.Equal(
-            ["127.0.0.1:8080", "127.0.0.1:9094", "127.0.0.1:9095", "127.0.0.1:9097", "127.0.0.1:9098"],
+            ["127.0.0.1:9094", "127.0.0.1:9095", "127.0.0.1:9097", "127.0.0.1:9098"],
             ports.Select(port => $"{port!["host_ip"]}:{port["published"]}").Order());
         Assert.All(services, service => Assert.Matches(@"^(localhost/cluster-micro|[\w.]+/ipfs/kubo:v[\d.]+)$", (string?)service["image"]));
         Assert.All(
@@ -107,7 +107,8 @@ public sealed class ComposeTests(Containers containers, ComposeFixture compose) 
         using var added = await http.PostAsync(await UrlAsync(peer, 9094, $"add?replication={copies}"), form);
         var cid = (string)JsonNode.Parse(await added.EnsureSuccessStatusCode().Content.ReadAsStringAsync())!["cid"]!;
 
-        Assert.Equal(_project, await http.GetStringAsync(await UrlAsync(ipfs, 8080, "ipfs/" + cid)));
+        Assert.Equal(_project, (await containers.PodmanAsync("exec", Container(ipfs), "ipfs", "cat", "--offline", cid)).Trim());
+        await containers.PodmanAsync("exec", Container(ipfs), "sh", "-c", "test -s $IPFS_PATH/swarm.key");
         Assert.Equal(_project, await http.GetStringAsync(await UrlAsync(peer, 9098, "ipfs/" + cid)));
         using var forwarded = await http.PostAsync(await UrlAsync(peer, 9095, "api/v0/cat?arg=" + cid), null);
         Assert.Equal(_project, await forwarded.Content.ReadAsStringAsync());

@@ -41,14 +41,20 @@ public sealed class KubernetesTests(KubernetesCluster kubernetes) : IClassFixtur
     }
 
     [ContainerFact]
-    public async Task A_peer_starts_with_a_secret_without_credentials_and_keeps_its_password()
+    public async Task A_peer_does_not_start_while_its_secret_lacks_the_credentials()
     {
         await kubernetes.UntilReadyAsync();
+        var credentials = await kubernetes.KubectlAsync("get", "secret", "ipfs-cluster", "-o", "jsonpath={.data.credentials}");
         await kubernetes.KubectlAsync("patch", "secret", "ipfs-cluster", "-p", """{"data": {"credentials": null}}""");
         await kubernetes.KubectlAsync("delete", "pod", "ipfs-cluster-2");
-        await kubernetes.UntilReadyAsync();
+        await Eventually.HoldsAsync(TimeSpan.FromMinutes(3), async () =>
+        {
+            var (_, pod, _) = await kubernetes.RunAsync("kubectl", "-n", "ipfs-cluster", "get", "pod", "ipfs-cluster-2", "-o", "json");
+            return pod.Contains("CreateContainerConfigError", StringComparison.Ordinal) ? null : pod;
+        });
 
-        // The first start has saved the password, so the other tests do not need the key either.
+        await kubernetes.KubectlAsync("patch", "secret", "ipfs-cluster", "-p", $$$"""{"data": {"credentials": "{{{credentials}}}"}}""");
+        await kubernetes.UntilReadyAsync();
         var (_, output, error) = await kubernetes.RunAsync("kubectl", "-n", "ipfs-cluster", "exec", "ipfs-cluster-2", "-c", "cluster", "--", "ipfs-cluster-ctl", "id");
         Assert.Contains("401", output + error, StringComparison.Ordinal);
     }

@@ -69,7 +69,7 @@ internal static class RunCommand
         CancellationToken cancellationToken)
     {
         using var held = ExecutionLock.Acquire(follower.Folder.Root);
-        var options = new KuboSetupOptions(Init: true, StorageMax: volunteer.Budget);
+        var options = new KuboSetupOptions(Init: true, StorageMax: volunteer.Budget) { IsVolunteer = true };
         var setup = new KuboSetup(follower.LoadDefaults(), options, invocation.Channels.Environment, invocation.Error.WriteLine);
         var ipfs = await setup.PrepareAsync([], cancellationToken);
         return await peer.RunWithIpfsAsync(ipfs, () => FollowAsync(invocation, follower, volunteer, peer, loggers, cancellationToken), loggers);

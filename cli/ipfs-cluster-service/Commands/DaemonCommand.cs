@@ -20,7 +20,7 @@ internal static class DaemonCommand
             Runs a peer beside an IPFS daemon. With --init and --with-ipfs it needs
             nothing but Kubo's program "ipfs", from the PATH or else from the package:
 
-              ipfs-cluster-service daemon --init --with-ipfs --ipfs-network private
+              ipfs-cluster-service daemon --init --with-ipfs
             """,
         Arguments = " ",
         MaxArguments = 0,
@@ -131,7 +131,7 @@ internal static class DaemonCommand
                 {
                     wasReady = true;
                     if (invocation.Channels.IsTerminal)
-                        invocation.Error.Write(StartReport.DescribeSuccess(configuration, environment));
+                        invocation.Error.Write(StartReport.DescribeSuccess(configuration, environment, record.Read().IsClosed));
                 },
             },
             invocation.Channels.Environment,

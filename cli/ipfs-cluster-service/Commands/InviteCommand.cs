@@ -3,6 +3,7 @@ using Cluster.CommandLine;
 using Cluster.Contracts.V1;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
+using Cluster.Model.Configuration;
 using Cluster.Service.Setup;
 using Cluster.Supervision;
 using Google.Protobuf;
@@ -19,6 +20,8 @@ internal static class InviteCommand
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(15);
 
+    public static Option AddressOption => Option.Texts("public name or `ADDRESS` of this machine, with :PORT if that differs", "address");
+
     public static Command Create() => new("invite", "print the secret command that joins another machine")
     {
         Description = """
@@ -32,13 +35,14 @@ internal static class InviteCommand
 
               ipfs-cluster-service invite --address one.example.org
             """,
-        Options = [Option.Texts("public name or `ADDRESS` of this machine, with :PORT if that differs", "address")],
+        Options = [AddressOption],
         Action = CommandContext.WithErrorHandling(RunAsync),
     };
 
-    private static async Task<int> RunAsync(Invocation invocation, CommandContext context, CancellationToken cancellationToken)
+    /// <summary>Returns the invite of a running peer, and the configuration of that peer.</summary>
+    public static async Task<(Invite Invite, ClusterConfiguration Configuration)> DraftAsync(
+        Invocation invocation, CommandContext context, RunningPeer peer, CancellationToken cancellationToken)
     {
-        using var peer = await RunningPeer.FindAsync(invocation, context, Operation, cancellationToken);
         var (configuration, _) = await ConfigurationFile.LoadAsync(
             context.Folder.Root, invocation.Channels.Environment, checkTlsFiles: false, static _ => { }, cancellationToken);
         var invite = await RequestAsync(peer, configuration.Cluster.Secret, cancellationToken);
@@ -47,6 +51,13 @@ internal static class InviteCommand
             throw new StartupException(Operation, "the peer announces no address: give one with --address");
         if (new KuboRepository(configuration) is { Exists: true } repository)
             (invite.IpfsNetwork, invite.SwarmKey) = (repository.ReadNetwork(), ByteString.CopyFrom(repository.ReadSwarmKey()));
+        return (invite, configuration);
+    }
+
+    private static async Task<int> RunAsync(Invocation invocation, CommandContext context, CancellationToken cancellationToken)
+    {
+        using var peer = await RunningPeer.FindAsync(invocation, context, Operation, cancellationToken);
+        var (invite, configuration) = await DraftAsync(invocation, context, peer, cancellationToken);
         foreach (var line in Describe(invite, Findings.GetApis(configuration).Any(static api => api.HasPasswords)))
             await invocation.Error.PrintAsync(line + "\n");
 

@@ -25,6 +25,8 @@ internal static class ServiceProgram
             InitCommand.Create(),
             DaemonCommand.Create(),
             InviteCommand.Create(),
+            FollowerConfigCommand.Create(),
+            MakePublicCommand.Create(),
             DoctorCommand.Create(),
             StateCommands.Create(),
             StoresCommands.Create(),

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Cluster.CommandLine;
 using Cluster.Hosting;
+using Cluster.Hosting.Configuration;
 using Cluster.Model;
 using Cluster.Model.Configuration;
 using Cluster.Supervision;
@@ -16,21 +17,26 @@ internal static class StartReport
     /// <summary>Describes a peer that is ready, and the next step.</summary>
     /// <param name="configuration">Its configuration.</param>
     /// <param name="variables">The variables that the start has added for the services.</param>
-    public static string DescribeSuccess(ClusterConfiguration configuration, IReadOnlyDictionary<string, string> variables)
+    /// <param name="isClosed">Whether the cluster has keys.</param>
+    public static string DescribeSuccess(
+        ClusterConfiguration configuration, IReadOnlyDictionary<string, string> variables, bool isClosed = false)
     {
+        var network = variables.GetValueOrDefault(ServiceOptions.IpfsNetworkVariable);
+        var needsKey = configuration.ContentNeedsKey
+            || (isClosed && ContentAccess.FollowsKeys(configuration, IpfsNetworkProbe.FromOwnNetwork(network) ?? IpfsReach.Public));
         var rest = configuration.RestApi;
         var api = configuration.RunsRestApi ? rest.HttpListenAddresses.Select(ToLocal).FirstOrDefault() : null;
         var scheme = rest.SslCertFile.Length > 0 ? "https" : "http";
         var gateway = configuration.GetLinkGateways(Environment.MachineName) is [var first, ..]
             ? first
-            : variables.GetValueOrDefault("CLUSTER_RESTAPI_CONSOLE_GATEWAYS");
+            : isClosed ? null : variables.GetValueOrDefault("CLUSTER_RESTAPI_CONSOLE_GATEWAYS");
         var host = api is null || api.ToString() == DefaultApi ? "" : $" --host {api}";
         var console = rest.Console.Enabled && api is not null && api.TryGetTcpEndPoint(out var at) ? $"{scheme}://{at}/console" : null;
         (string Label, string? Value)[] rows =
         [
-            ("IPFS network", DescribeNetwork(variables.GetValueOrDefault(ServiceOptions.IpfsNetworkVariable), configuration)),
+            ("IPFS network", DescribeNetwork(network, configuration)),
             ("Web console", console),
-            ("Links", configuration.ContentNeedsKey ? "ipfs-cluster-ctl link CID"
+            ("Links", needsKey ? "ipfs-cluster-ctl link CID"
                 : gateway is null ? "none; set api.restapi.console.gateways" : $"{gateway}/ipfs/CID"),
             ("Add a file", api is null ? null : $"ipfs-cluster-ctl{host}{(scheme == "https" ? " --https" : "")} add FILE"),
             ("Add a machine", "ipfs-cluster-service invite"),

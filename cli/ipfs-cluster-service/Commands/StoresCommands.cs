@@ -80,7 +80,7 @@ internal static class StoresCommands
     private static async Task<int> OpenAsync(Invocation invocation, CommandContext context, CancellationToken cancellationToken)
     {
         PeerOwner.Assume(context.Folder, invocation.Error.WriteLine);
-        Change(new(context.Folder.Root), "opening the APIs", static record => record with { IsClosed = false });
+        Change(new(context.Folder.Root), "opening the APIs", static record => record with { IsClosed = false, AwaitsCluster = false });
         await invocation.Output.PrintAsync("From its next start, this peer requires keys only if its pinset or its cluster has some.\n");
         return 0;
     }

@@ -77,7 +77,11 @@ internal sealed class PeerSetup(
     public void CompleteJoin() => File.Delete(JoiningPath);
 
     /// <summary>Gives up a join that has never succeeded, because a Raft peer would go on with it in place of an imported pinset.</summary>
-    public static void CancelJoin(ConfigurationFolder folder) => File.Delete(GetJoiningPath(folder));
+    public static void CancelJoin(ConfigurationFolder folder)
+    {
+        File.Delete(GetJoiningPath(folder));
+        new StoreRecordFile(folder.Root).Update(static record => record with { AwaitsCluster = false });
+    }
 
     private static string GetJoiningPath(ConfigurationFolder folder) => Path.Combine(folder.Root, "joining");
 
@@ -160,6 +164,11 @@ internal sealed class PeerSetup(
     {
         if (_invite is not { } invite)
             return;
+
+        // An invite cannot say whether the cluster has keys, because it may be older than they are.
+        var record = new StoreRecordFile(folder.Root);
+        if (!KuboSetup.HasRun(configuration))
+            InitCommand.Try("saving the invite", record.Location, () => record.Update(static old => old with { AwaitsCluster = true }));
         Write(JoiningPath, FormatAddresses(invite, ','));
         if (!File.Exists(configuration.Cluster.PeerstorePath))
             Write(configuration.Cluster.PeerstorePath, FormatAddresses(invite, '\n') + "\n");

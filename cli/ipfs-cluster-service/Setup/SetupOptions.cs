@@ -22,7 +22,7 @@ internal sealed record SetupOptions(bool Init, bool WithIpfs, string Network, st
     [
         Option.Boolean("create what is missing; a new configuration has automatic repair on", "init"),
         Option.Boolean("run Kubo as this peer's IPFS daemon", "with-ipfs"),
-        Option.Text("`NETWORK` of a new Kubo: public (default), private (members only) or local (loopback)", "ipfs-network"),
+        Option.Text("`NETWORK` of a new Kubo: private (default; members only), public or local (loopback)", "ipfs-network"),
         Option.Text("with --init: join the cluster of this `INVITE`", "invite") with { Environment = InviteVariable },
         Option.Text("with --init: read the invite from `FILE`", "invite-file") with { Environment = InviteVariable + "_FILE" },
     ];

@@ -32,6 +32,9 @@ public sealed class ServiceOptions
     /// <summary>Set by a supervisor that runs the IPFS daemon: the network of that.</summary>
     public const string IpfsNetworkVariable = "CLUSTER_SUPERVISED_IPFS";
 
+    /// <summary>Set by a supervisor whose links lead to Kubo's gateway: the URL, which works only until the cluster has a key.</summary>
+    public const string IpfsGatewayVariable = "CLUSTER_SUPERVISED_GATEWAY";
+
     /// <summary>Set by a supervisor that runs the IPFS daemon: the directory of its blocks if that is a flatfs, and otherwise empty.</summary>
     public const string BlockFolderVariable = "CLUSTER_SUPERVISED_BLOCKS";
 

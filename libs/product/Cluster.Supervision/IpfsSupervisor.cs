@@ -15,7 +15,7 @@ internal sealed class IpfsSupervisor(IpfsStartInfo start, TimeProvider timeProvi
     private const string Launcher = """
         exec 3<&0
         { read -r _ <&3; kill 0; } >/dev/null 2>&1 &
-        exec "$0" daemon --migrate=false </dev/null 3<&-
+        exec "$0" daemon --migrate=false "$@" </dev/null 3<&-
         """;
 
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(50);
@@ -66,7 +66,8 @@ internal sealed class IpfsSupervisor(IpfsStartInfo start, TimeProvider timeProvi
     {
         try
         {
-            var process = ServiceProcess.Start("setsid", ["sh", "-c", Launcher, start.Binary], start.Environment, readsErrors: true);
+            string[] arguments = ["sh", "-c", Launcher, start.Binary, .. start.Arguments];
+            var process = ServiceProcess.Start("setsid", arguments, start.Environment, readsErrors: true);
             _relaying = RelayErrorsAsync(process.Errors);
             SupervisorLog.IpfsStarted(logger, process.Id);
             return _process = process;

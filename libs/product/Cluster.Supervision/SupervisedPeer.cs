@@ -105,6 +105,14 @@ public sealed class SupervisedPeer : IDisposable
         var token = ServiceToken.Load(start.Folder, environment.GetValueOrDefault, start.Configuration.Cluster.Secret.Span);
         using var consul = ConsulAgent.FromEnvironment(environment.GetValueOrDefault, start.Configuration.Cluster.PeerName);
         using var channels = new ServiceChannels(endpoints, token, ServiceTls.FromEnvironment(environment.GetValueOrDefault), consul: consul);
+        await using var ports = new KuboPortRelay(TimeProvider.System, loggers.CreateLogger("service"));
+        if (start.Ipfs is { } ipfs)
+        {
+            foreach (var port in ipfs.Ports)
+                ports.Listen(port);
+            ports.Follow(channels.For(ServiceName.Consensus));
+        }
+
         var systemd = new SystemdNotifier(environment.GetValueOrDefault, loggers.CreateLogger("service"));
         _supervisor = new Supervisor(variables, new ReadinessCheck(channels), new LivenessCheck(channels, TimeProvider.System), systemd, loggers, TimeProvider.System)
         {

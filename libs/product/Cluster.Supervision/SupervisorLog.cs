@@ -47,4 +47,13 @@ internal static partial class SupervisorLog
 
     [LoggerMessage(EventId = 8034, Level = LogLevel.Warning, Message = "the IPFS daemon (pid {Pid}) did not stop in time: killing it")]
     public static partial void IpfsKilling(ILogger service, int pid);
+
+    [LoggerMessage(8035, LogLevel.Information, "the APIs require credentials, so Kubo's API and gateway answer only the peer's user")]
+    public static partial void IpfsPortsClosed(ILogger service);
+
+    [LoggerMessage(8036, LogLevel.Debug, "a connection to a port of Kubo has ended: {Reason}")]
+    public static partial void IpfsConnectionEnded(ILogger service, string reason);
+
+    [LoggerMessage(8037, LogLevel.Debug, "could not learn whether the cluster has keys: {Reason}")]
+    public static partial void KeysUnknown(ILogger service, string reason);
 }

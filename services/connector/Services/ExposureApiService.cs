@@ -19,7 +19,7 @@ public sealed class ExposureApiService(KuboClient kubo, ServiceContext service, 
     /// <inheritdoc/>
     public override Task<ReadExposureResponse> ReadExposure(ReadExposureRequest request, ServerCallContext context) =>
         GrpcErrors.MapAsync(context, application, async ended => request.SearchCid.IsEmpty
-            ? new ReadExposureResponse { Exposure = await DescribeAsync(ended) }
+            ? new ReadExposureResponse { Exposure = await DescribeAsync(request, ended) }
             : new ReadExposureResponse { Search = await SearchAsync(request, ended) });
 
     private async Task<ProviderSearch> SearchAsync(ReadExposureRequest request, CancellationToken cancellationToken)
@@ -30,12 +30,14 @@ public sealed class ExposureApiService(KuboClient kubo, ServiceContext service, 
         return new() { Providers = { providers.Keys }, IsTruncated = providers.Count == MaxProviders };
     }
 
-    private async Task<Exposure> DescribeAsync(CancellationToken cancellationToken)
+    private async Task<Exposure> DescribeAsync(ReadExposureRequest request, CancellationToken cancellationToken)
     {
         var id = await kubo.IdAsync(cancellationToken);
         var settings = await kubo.ReadNetworkSettingsAsync(cancellationToken);
         var exposure = new Exposure { IpfsId = id.Id.ToString(), Network = GetNetwork(settings) };
-        if (exposure.Network != ExposedNetwork.Public)
+        if (request.NetworkOnly)
+            exposure.IsLoopbackOnly = id.Addresses.All(static text => Libp2p.Multiaddr.Parse(text).IsLoopback);
+        if (request.NetworkOnly || exposure.Network != ExposedNetwork.Public)
             return exposure;
 
         var agent = kubo.GetAgentAsync(cancellationToken);

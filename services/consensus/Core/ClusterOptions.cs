@@ -27,6 +27,9 @@ public sealed record ClusterOptions
     /// <summary>The readers to whom the peer's content gateway serves pins.</summary>
     public Contracts.Api.V1.GatewayAccess GatewayAccess { get; init; }
 
+    /// <summary>Whether every peer that has the secret may change the pinset.</summary>
+    public bool TrustsAllPeers { get; init; }
+
     /// <summary>The section <c>replicas</c>, which has the values and the defaults of the properties of the same names.</summary>
     public ReplicasSection Replicas { get; init; } = new();
 

@@ -84,7 +84,8 @@ internal static class ConsensusRegistration
         parts.AddHostedService<PeerRpcHostedService>();
         parts.AddHostedService<Libp2pPeerListener>();
         parts.AddSingleton(p => ActivatorUtilities.CreateInstance<LocalIpfsGateway>(p, configuration));
-        parts.AddSingleton<OpenGatewayDiagnosis>();
+        parts.AddSingleton(p => new ContentAccess(
+            configuration, IpfsNetworkProbe.Create(service.Context, p.GetRequiredService<TimeProvider>())));
         parts.AddHostedService<ContentProtocol>();
         parts.AddSingleton<TunnelListener>();
         parts.AddHostedService<PeeringHostedService>();
@@ -142,6 +143,8 @@ internal static class ConsensusRegistration
         {
             WasClosed = p.GetRequiredService<PinsetRecorder>().WasClosed,
             Remember = p.GetRequiredService<PinsetRecorder>().RecordClosure,
+            OnFirstContact = p.GetRequiredService<PinsetRecorder>().RecordContact,
+            AwaitsCluster = p.GetRequiredService<PinsetRecorder>().AwaitsCluster,
         });
         parts.AddSingleton<IClosureWatcher>(p => p.GetRequiredService<ClosureWatcher>());
     }
@@ -200,6 +203,7 @@ internal static class ConsensusRegistration
             DisableRepinning = cluster.DisableRepinning,
             NamesSecretPath = configuration.ContentApi.NamesSecretPath,
             GatewayAccess = ContentProtection.GetAccess(configuration),
+            TrustsAllPeers = configuration.Consensus != "crdt" || configuration.Crdt.TrustAll,
             Replicas = configuration.Replicas,
             LeaveOnShutdown = cluster.LeaveOnShutdown,
             PinOnlyOnTrustedPeers = cluster.PinOnlyOnTrustedPeers,

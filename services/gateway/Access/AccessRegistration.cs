@@ -1,5 +1,6 @@
 using Cluster.Gateway.Clients;
 using Cluster.Hosting;
+using Cluster.Hosting.Configuration;
 using Cluster.Model.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -11,6 +12,10 @@ internal static class AccessRegistration
     public static void Add(ServiceBuilder service)
     {
         service.Services.AddSingleton<KeyRing>();
+        service.Services.AddSingleton(provider => new ReaderAccess(
+            service.Configuration,
+            new(service.Configuration, IpfsNetworkProbe.Create(service.Context, provider.GetRequiredService<TimeProvider>())),
+            provider.GetRequiredService<KeyRing>()));
         service.Services.AddHostedService(provider =>
             new KeyWatcher(provider.GetRequiredService<ServiceClients>(), provider.GetRequiredService<KeyRing>(), service.Logger("restapi"))
             {

@@ -33,6 +33,9 @@ internal sealed class ContentGateway : IDisposable
 
     public required ReaderGate Readers { get; init; }
 
+    /// <summary>Tells whether pins are served only for keys and signed links. That can change with the keys of the cluster.</summary>
+    public required Func<CancellationToken, ValueTask<bool>> NeedsKey { get; init; }
+
     /// <summary>Handles <c>/routing/v1/</c> and requests for the IPNS record of a name, if blocks are served.</summary>
     public RequestHandler? Routing { get; init; }
 
@@ -118,7 +121,7 @@ internal sealed class ContentGateway : IDisposable
     {
         if (context.Method == "OPTIONS")
         {
-            if (_section.NeedsKey)
+            if (await NeedsKey(context.Aborted))
                 context.ResponseHeaders.Append("Access-Control-Allow-Headers", "Authorization");
             context.SendEmpty(200, json: false);
             return null;
@@ -142,20 +145,27 @@ internal sealed class ContentGateway : IDisposable
         if (host.Kind == HostKind.Ipns && DnsLabels.FindCanonicalKey(host.Label) is { } key)
             Redirect(context, 301, $"{GetScheme(context)}://{key}.ipns.{_section.Domain}{host.Port}{path}{UrlPath.FormatQuery(query)}");
         else if (host.Kind is HostKind.Ipfs or HostKind.Ipns || await IsSiteAsync(host, context.Aborted))
-            return Protect(ContentRequest.FromHost(host, path));
+            return await ProtectAsync(context, ContentRequest.FromHost(host, path));
         else if (path.StartsWith(ReaderGate.LinksPath, StringComparison.Ordinal))
             return await Readers.AdmitLinkAsync(context, path);
         else if (ContentRedirects.RemoveDoubledPrefix(path) is { } single)
             Redirect(context, 301, single + UrlPath.FormatQuery(query));
         else if (ContentRequest.FromPath(path) is { } request)
-            return await AdmitPathAsync(context, host, request = Protect(request)) ? request : null;
+            return await AdmitPathAsync(context, host, request = await ProtectAsync(context, request)) ? request : null;
         else
             await RouteOwnPathAsync(context, path);
         return null;
     }
 
-    private ContentRequest Protect(ContentRequest request) =>
-        _section.NeedsKey && !request.IsSite ? request with { IsPrivate = true } : request;
+    private async ValueTask<ContentRequest> ProtectAsync(RequestContext context, ContentRequest request) =>
+        !request.IsSite && await NeedsKey(context.Aborted) ? request with { IsPrivate = true } : request;
+
+    /// <summary>Returns what a request may get. Content beyond the pins belongs to no user, so no key opens it.</summary>
+    private ServedContent GetServe(ContentRequest request) =>
+        request.IsPrivate && _serve > ServedContent.Pins ? ServedContent.Pins : _serve;
+
+    private async ValueTask<bool> OffersRoutingAsync(RequestContext context) =>
+        _serve >= ServedContent.Blocks && Routing is not null && !await NeedsKey(context.Aborted);
 
     /// <summary>Returns whether a link by path is served as content. Otherwise it has been answered.</summary>
     private async ValueTask<bool> AdmitPathAsync(RequestContext context, ContentHost host, ContentRequest request)
@@ -195,9 +205,8 @@ internal sealed class ContentGateway : IDisposable
             case "/ipfs/" or "/ipns/" when context.Query.Has("uri"):
                 Redirect(context, 301, ContentRedirects.FromUri(context.Query.Get("uri")));
                 break;
-            case var _ when path.StartsWith("/routing/v1/", StringComparison.Ordinal)
-                && _serve >= ServedContent.Blocks && Routing is not null:
-                await Routing(context);
+            case var _ when path.StartsWith("/routing/v1/", StringComparison.Ordinal) && await OffersRoutingAsync(context):
+                await Routing!(context);
                 break;
             case var _ when path.StartsWith("/routing/v1/", StringComparison.Ordinal):
                 throw new ContentException(404, "this gateway does no routing: its operator must set api.content.serve to blocks");
@@ -208,7 +217,7 @@ internal sealed class ContentGateway : IDisposable
 
     /// <summary>Returns whether a request is one for routing. Under the host of a site or a CID, every path belongs to that.</summary>
     private async ValueTask<bool> IsRoutingAsync(RequestContext context) =>
-        _serve >= ServedContent.Blocks && Routing is not null && context.Path.StartsWith("/routing/v1/", StringComparison.Ordinal)
+        context.Path.StartsWith("/routing/v1/", StringComparison.Ordinal) && await OffersRoutingAsync(context)
         && ContentHost.Parse(context.RequestHeaders.Host.ToString(), _section.Domain) is { Kind: not (HostKind.Ipfs or HostKind.Ipns) } host
         && !await IsSiteAsync(host, context.Aborted);
 
@@ -243,7 +252,8 @@ internal sealed class ContentGateway : IDisposable
             throw new ContentException(404, "this gateway serves only sites");
 
         // A search finds the blocks of a new pin also before this peer knows of the pin.
-        var isSearched = _serve >= ServedContent.Blocks && request.IsRoot && ResponseFormats.Read(context).Format == ResponseFormat.Raw;
+        var isSearched = GetServe(request) >= ServedContent.Blocks && request.IsRoot
+            && ResponseFormats.Read(context).Format == ResponseFormat.Raw;
         return await _holders.LocateAsync(request.ToLookup(catchUp: !isSearched), context.Aborted);
     }
 
@@ -254,9 +264,9 @@ internal sealed class ContentGateway : IDisposable
         if (request.Link is not null && context.GetParameter("format") == "zip")
             format = ResponseFormat.Zip;
         var isUnpinned = verdict == ServingVerdict.Unknown && !request.IsSite;
-        var servesBlock = request.IsRoot && (request.IsProbe || (isUnpinned && _serve >= ServedContent.Blocks));
+        var servesBlock = request.IsRoot && (request.IsProbe || (isUnpinned && GetServe(request) >= ServedContent.Blocks));
         var isAdmitted = verdict is ServingVerdict.Pinned or ServingVerdict.Sharded
-            || (_serve == ServedContent.Stored && (isUnpinned || verdict == ServingVerdict.Direct))
+            || (GetServe(request) == ServedContent.Stored && (isUnpinned || verdict == ServingVerdict.Direct))
             || (format == ResponseFormat.Raw && (servesBlock || (request.IsRoot && verdict == ServingVerdict.Direct)));
         ResponseHead.Describe(download);
         if (acceptedName is not null && format != ResponseFormat.Page && !context.Query.Has("format"))

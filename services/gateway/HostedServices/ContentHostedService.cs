@@ -10,7 +10,8 @@ using Microsoft.Extensions.Hosting;
 namespace Cluster.Gateway.HostedServices;
 
 /// <summary>Starts and stops the content gateway. Its clients and caches are created at the first request.</summary>
-internal sealed class ContentHostedService(ServiceContext context, ServiceClients peer, KeyRing keys, TimeProvider timeProvider)
+internal sealed class ContentHostedService(
+    ServiceContext context, ServiceClients peer, KeyRing keys, ReaderAccess access, TimeProvider timeProvider)
     : IHostedService, IAsyncDisposable
 {
     private const string Operation = "creating the content gateway";
@@ -63,6 +64,7 @@ internal sealed class ContentHostedService(ServiceContext context, ServiceClient
         var serve = section.GetServe(context.Options.Variable(ServiceOptions.IpfsNetworkVariable));
         return new(section, serve, peer.Holders, timeProvider, context.Logger("content"))
         {
+            NeedsKey = access.NeedsKeyAsync,
             Readers = new(peer.Consensus, keys, timeProvider),
             Routing = new RoutingHandler(peer, section.PublicUrl, timeProvider).HandleAsync,
         };

@@ -29,12 +29,14 @@ internal static class PublicApiRegistration
         var peer = provider.GetRequiredService<ServiceClients>();
         var configuration = provider.GetRequiredService<ServiceContext>().Configuration;
         var pinningService = provider.GetServices<IHostedService>().OfType<HostedServices.PinningServiceHostedService>().FirstOrDefault();
+        var readers = provider.GetRequiredService<ReaderAccess>();
+        var kuboGateway = provider.GetRequiredService<ServiceContext>().Options.Variable(ServiceOptions.IpfsGatewayVariable);
         var relay = new MethodRelay(
             peer,
             new ContentRefreshHook(peer),
             new SiteUrlHook(configuration.RunsContentApi ? configuration.ContentApi : null),
-            new LinkUrlHook(peer, configuration.RunsContentApi ? configuration.ContentApi : null),
-            new OverviewUrlHook(configuration, () => pinningService?.Url),
+            new LinkUrlHook(peer, configuration.RunsContentApi ? configuration.ContentApi : null, readers),
+            new OverviewUrlHook(configuration, readers, () => pinningService?.Url) { KuboGatewayUrl = kuboGateway },
             new Waits.PinWaitHook(peer),
             new KeyRefreshHook(peer, provider.GetRequiredService<KeyRing>()));
         var adderLog = provider.GetRequiredService<ServiceContext>().Logger("adder");

@@ -27,6 +27,9 @@ internal sealed class ConnectorSession : IRequestSink
     // Operations have small ids; checks use those above.
     private const ulong FirstCheckId = 1UL << 63;
 
+    private const string PrivateNetworkNote = ". This peer is outside the public IPFS network, so it can fetch only from the members. "
+        + "Add the content itself, or see \"ipfs-cluster-service make-public --help\"";
+
     private readonly PinTracker _tracker;
     private readonly BatchStream<ConnectorCall, ConnectorCallBatch, ConnectorCallResult, ConnectorCallResultBatch> _stream;
 
@@ -37,6 +40,9 @@ internal sealed class ConnectorSession : IRequestSink
     public ConnectorSession(PinTracker tracker)
     {
         _tracker = tracker;
+
+        // The answer arrives in the background, so this has it ready for the first pin that fails.
+        _ = tracker.Settings.IsNetworkPrivate();
         _stream = new(BatchAdapters.Connector, ReportCompleted);
     }
 
@@ -119,12 +125,13 @@ internal sealed class ConnectorSession : IRequestSink
     }
 
     // "context canceled" is all that v1.1.6 says when pin_timeout ends a fetch. It stays in the text, because scripts search for it.
-    private static string Explain(PinFailure cause, string error) =>
+    private string Explain(PinFailure cause, string error) =>
         cause == PinFailure.ContentNotFound
             ? "the content was not found: no IPFS peer sent any of the missing blocks within pin_timeout (context canceled)"
+                + (_tracker.Settings.IsNetworkPrivate() ? PrivateNetworkNote : "")
             : error;
 
-    private static RequestResult CreateResult(ulong id, StatusCode code, string error, PinFailure cause = PinFailure.Unspecified) =>
+    private RequestResult CreateResult(ulong id, StatusCode code, string error, PinFailure cause = PinFailure.Unspecified) =>
         new(id, Explain(cause, error), GetKind(code, cause));
 
     private static RequestFailureKind GetKind(StatusCode code, PinFailure cause) => code switch
@@ -153,7 +160,7 @@ internal sealed class ConnectorSession : IRequestSink
         {
             EndSpan(result.Error?.Message);
             session._completed.Add(result.Error is { } error
-                ? CreateResult(id, (StatusCode)error.Code, error.Message, result.PinFailure)
+                ? session.CreateResult(id, (StatusCode)error.Code, error.Message, result.PinFailure)
                 : new RequestResult(id, null, default, (IpfsPinStatus)(int)(result.Status?.Pin ?? DaemonPin.Unpinned)));
         }
 
@@ -164,7 +171,7 @@ internal sealed class ConnectorSession : IRequestSink
             EndSpan(error.Status.Detail);
             // Otherwise the stream was lost, and the tracker sends its running operations again on the next one.
             if (error.StatusCode is StatusCode.Cancelled or StatusCode.ResourceExhausted)
-                session._tracker.Report([CreateResult(id, error.StatusCode, error.Status.Detail)]);
+                session._tracker.Report([session.CreateResult(id, error.StatusCode, error.Status.Detail)]);
         }
 
         private void EndSpan(string? error)

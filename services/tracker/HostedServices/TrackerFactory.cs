@@ -20,8 +20,10 @@ public static class TrackerFactory
         var clock = new ClockGuard(time, new ClockFile(context.Folder, context.Logger("pintracker")).Read());
         var file = new StoreRecordFile(context.Folder);
         var stores = file.Read();
+        var network = IpfsNetworkProbe.Create(context, time);
         var settings = CreateOptions(configuration) with
         {
+            IsNetworkPrivate = () => network.Peek() == IpfsReach.Private,
             ClockMayBeAhead = () => clock.MayBeAhead,
             StoreMarks = stores.GetRepositoryMarks(),
             BlockMarks = stores.GetBlockMarks(),

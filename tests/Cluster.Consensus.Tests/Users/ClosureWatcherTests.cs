@@ -55,6 +55,30 @@ public sealed class ClosureWatcherTests
         Assert.Equal([true, false], recorded);
     }
 
+    [Fact]
+    public async Task An_invited_peer_is_closed_until_it_has_met_a_member_that_is_not_new_itself()
+    {
+        await using var peer = new TestPeer();
+        await using Libp2pHost founder = CreateHost(), first = CreateHost(), second = CreateHost();
+        var contacts = 0;
+        using ClosureWatcher member = new(founder, peer.State.Access, _ => true, "ours"),
+            invited = new(first, peer.State.Access, _ => true, "ours") { AwaitsCluster = true, OnFirstContact = () => contacts++ },
+            other = new(second, peer.State.Access, _ => true, "ours") { AwaitsCluster = true };
+        await Task.WhenAll(founder.StartAsync(default), first.StartAsync(default));
+
+        await second.DialAsync(first.Id, first.ListenAddresses, default);
+        await Task.WhenAll(invited.WhenContacted, other.WhenContacted).WaitAsync(Limit);
+        await invited.StepAsync(default);
+        Assert.Equal((true, true, 0), (invited.LacksKeys, other.LacksKeys, contacts));
+
+        var otherChanged = other.WhenChanged;
+        await first.DialAsync(founder.Id, founder.ListenAddresses, default);
+        await invited.WaitAsync(default).WaitAsync(Limit);
+        await invited.StepAsync(default);
+        await otherChanged.WaitAsync(Limit);
+        Assert.Equal((false, false, false, 1), (member.LacksKeys, invited.LacksKeys, other.LacksKeys, contacts));
+    }
+
     private static Libp2pHost CreateHost() =>
         new(new HostOptions { Key = PrivateKey.GenerateEd25519(), Listen = [Multiaddr.Parse("/ip4/127.0.0.1/tcp/0")] });
 }

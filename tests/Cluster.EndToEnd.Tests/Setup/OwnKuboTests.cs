@@ -43,6 +43,34 @@ public sealed partial class OwnKuboTests
         await one.ObserveAsync("ss -Hlnt", string.IsNullOrWhiteSpace);
     }
 
+    [MachineFact]
+    public async Task The_first_key_closes_Kubo_the_content_gateway_and_a_peer_that_was_invited_before()
+    {
+        const string Status = "curl -s -o /dev/null -w '%{http_code} '";
+        await using var network = await MachineFixture.CreateNetworkAsync("one", "two");
+        await using MachineFixture one = new(network, "one", PublishedPrograms.Out), two = new(network, "two", PublishedPrograms.Out);
+        await one.StartAsync(Daemon);
+        var invited = (await one.RunAsync("ipfs-cluster-service invite 2>/dev/null")).Trim();
+        var cid = (await one.RunAsync("echo kept >file; ipfs-cluster-ctl add -Q file | cat")).Trim();
+        var read = $"{Status} -X POST 127.0.0.1:5001/api/v0/cat?arg={cid}; for p in 8080 9098; do {Status} 127.0.0.1:$p/ipfs/{cid}; done";
+        Assert.StartsWith("200 200 200 ", await one.RunAsync(read));
+
+        await one.RunAsync("ipfs-cluster-ctl users add --role admin root; ipfs-cluster-ctl keys create root >key");
+
+        await one.ObserveAsync(read, static statuses => statuses.Trim() == "403 403 401");
+        Assert.Single(KuboProcess().Matches(one.Log));
+        Assert.Contains("to share it:", await one.RunAsync("CLUSTER_API_KEY=$(cat key) ipfs-cluster-ctl add file"));
+        Assert.Equal(0, await one.SignalAsync("TERM"));
+        Assert.Contains("the cluster has users", await one.RunAsync("echo y | ipfs-cluster-service make-public", exitCode: 1));
+
+        await two.StartAsync(invited);
+        Assert.StartsWith("401 403 ", await two.RunAsync($"{Status} 127.0.0.1:9094/pins; {Status} -X POST 127.0.0.1:5001/api/v0/id"));
+        await one.StartAsync(Daemon);
+        Assert.StartsWith("403 403 401 ", await one.RunAsync(read));
+        Assert.Equal("kept", (await one.RunAsync($"{Ipfs} cat {cid} | cat")).Trim());
+        Assert.Equal("kept", (await one.RunAsync($"curl -s -H \"Authorization: Bearer $(cat key)\" 127.0.0.1:9098/ipfs/{cid}")).Trim());
+    }
+
     [MachineTheory]
     [InlineData("stop it")]
     [InlineData("use it")]
@@ -89,13 +117,18 @@ public sealed partial class OwnKuboTests
 
     [MachineFact]
     [Trait("Category", "Long")]
-    public async Task The_default_network_is_public_and_its_link_works_without_the_internet()
+    public async Task A_private_peer_says_why_it_finds_no_content_and_keeps_its_links_when_it_is_made_public()
     {
         await using var network = await MachineFixture.CreateNetworkAsync("one");
         await using var one = new MachineFixture(network, "one", PublishedPrograms.Out);
-        await one.StartAsync(Daemon);
-
+        await one.StartAsync($"CLUSTER_IPFSHTTP_PINTIMEOUT=1s {Daemon} --ipfs-network private");
         var link = Link().Match(await one.RunAsync("echo kept >file; ipfs-cluster-ctl add file")).Value;
+        await one.RunAsync($"ipfs-cluster-ctl pin add --no-status $(echo missing | {Ipfs} add -Qn)");
+        await one.ObserveAsync("sleep 1; ipfs-cluster-ctl status | cat", static text => text.Contains("outside the public IPFS network"));
+        Assert.Equal(0, await one.SignalAsync("TERM"));
+
+        await one.RunAsync("echo y | ipfs-cluster-service make-public");
+        await one.StartAsync(Daemon);
 
         Assert.Equal("kept", (await one.RunAsync("curl -s " + link)).Trim());
         Assert.Contains("IPFS network: public", await one.RunAsync("ipfs-cluster-service invite"));
@@ -120,6 +153,30 @@ public sealed partial class OwnKuboTests
         Assert.Equal("kept", (await one.RunAsync("curl -s " + link)).Trim());
         Assert.Equal(0, await one.SignalAsync("TERM"));
         Assert.Empty((await one.RunAsync("ss -Hlnt")).Trim());
+    }
+
+    [MachineFact]
+    [Trait("Category", "Long")]
+    public async Task The_run_script_uses_a_running_Kubo_only_when_told_and_starts_again_with_keys()
+    {
+        await using var network = await MachineFixture.CreateNetworkAsync("one");
+        await using MachineFixture other = new(network, "one", PublishedPrograms.Out), one = new(network, "one", PublishedPrograms.Out);
+        await other.StartAsync("ipfs daemon --init --offline", "Daemon is ready");
+        var run = $"CLUSTER_OUT='{PublishedPrograms.Out}' RUN_FOLDER=$HOME '{RepositoryPaths.Root}/run'";
+        Assert.Contains("IPFS_API=127.0.0.1:5001", await one.RunAsync(run + " --ipfs-ports 5001", exitCode: 1));
+
+        await one.StartAsync(run + " --peers 2", "Ctrl-C stops");
+        var cid = (await one.RunAsync("echo kept >file; ipfs-cluster-ctl add -Q file | cat")).Trim();
+        Assert.DoesNotContain(cid, await other.RunAsync("ipfs pin ls"));
+        await one.RunAsync("ipfs-cluster-ctl users add --role admin root; ipfs-cluster-ctl keys create root");
+        Assert.Equal(0, await one.SignalAsync("INT"));
+        await one.StartAsync(run + " --peers 2", "Ctrl-C stops");
+        Assert.Equal(0, await one.SignalAsync("INT"));
+
+        await one.StartAsync("IPFS_API=127.0.0.1:5001 " + run, "Ctrl-C stops");
+        await one.RunAsync("ipfs-cluster-ctl add file");
+        Assert.Contains(cid, await other.RunAsync("ipfs pin ls"));
+        Assert.Equal(0, await one.SignalAsync("INT"));
     }
 
     [MachineFact]

@@ -1,5 +1,7 @@
 using Cluster.Contracts.Api.V1;
+using Cluster.Gateway.Access;
 using Cluster.Gateway.Clients;
+using Cluster.Gateway.PublicApi;
 using Cluster.Gateway.PublicApi.Relay;
 using Cluster.Gateway.PublicApi.Waits;
 using Cluster.Gateway.Tests.Rest;
@@ -83,7 +85,11 @@ public sealed class RelayTests : IAsyncLifetime
         var overview = new Overview();
         CurrentCaller.Value = new() { User = "anna", Role = role };
 
-        await new OverviewUrlHook(configuration, () => "https://pins.example").AfterAsync(new GetOverviewRequest(), overview, null!);
+        using var keys = new KeyRing(TimeProvider.System);
+        var readers = new ReaderAccess(configuration, new(configuration, new("private", null!, TimeProvider.System)), keys);
+
+        await new OverviewUrlHook(configuration, readers, () => "https://pins.example")
+            .AfterAsync(new GetOverviewRequest(), overview, new ApiCallContext(null!, null!, default, null!) { Cancellation = default });
 
         Assert.Equal(new Overview { Gateways = { variables.Values }, PinningServiceUrl = url }, overview);
     }

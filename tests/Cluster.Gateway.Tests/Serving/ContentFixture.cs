@@ -70,7 +70,6 @@ internal sealed class ContentFixture : IAsyncDisposable
         var section = new ContentApiSection
         {
             Domain = "example.net",
-            NeedsKey = needsKey,
             CacheBytes = cacheBytes,
             PeerGateways = fixture.Serving.Holders.ToDictionary(holder => holder.Description.Peer.ToPeerId(), holder => holder.Url),
         };
@@ -78,6 +77,7 @@ internal sealed class ContentFixture : IAsyncDisposable
         fixture.Budgets = new(new(long.MaxValue)) { Downloads = new(maxDownloads, "concurrent downloads") };
         fixture._gateway = new(section, serve, fixture.Holders, time, NullLogger.Instance)
         {
+            NeedsKey = _ => new(needsKey),
             Readers = new(channel.Intercept(fixture.Readers), fixture.Keys, time),
         };
         fixture.Server = await TestApiServer.StartAsync(

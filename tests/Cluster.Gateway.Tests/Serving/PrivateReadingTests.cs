@@ -5,11 +5,15 @@ using Cluster.Contracts.V1;
 using Cluster.Gateway.Budgets;
 using Cluster.Gateway.Content.Responses;
 using Cluster.Gateway.Http;
+using Cluster.Model.Configuration;
 using Ipld;
 
 namespace Cluster.Gateway.Tests.Serving;
 
-/// <summary>A gateway with <c>access: keys</c>. The pin belongs to alice, who has made links to a folder and to a file in it.</summary>
+/// <summary>
+/// A gateway that keys have closed, although it would serve all that is stored. The pin belongs to alice, who has made links to a folder
+/// and to a file in it.
+/// </summary>
 public sealed class PrivateReadingTests : IAsyncLifetime
 {
     private readonly FakeTimeProvider _timeProvider = new();
@@ -18,7 +22,7 @@ public sealed class PrivateReadingTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _content = await ContentFixture.StartAsync(_timeProvider, cacheBytes: 1 << 20, needsKey: true);
+        _content = await ContentFixture.StartAsync(_timeProvider, ServedContent.Stored, cacheBytes: 1 << 20, needsKey: true);
         _pin = _content.AddSite("salaries.txt=secret", "out/a.html=page", "out/out=namesake", "out/_redirects=/up /../salaries.txt 200");
         _content.Readers.Owners.Add(("alice", _pin));
         SetKeys("alice", "bob", "read", "revoked");

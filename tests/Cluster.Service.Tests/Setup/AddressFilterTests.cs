@@ -31,7 +31,15 @@ public sealed class AddressFilterTests
         var script = Path.Combine(RepositoryPaths.Root, "deploy", "kubernetes", "kubo-settings.sh");
         try
         {
-            var first = await RunAsync($"ipfs init --profile=server,autoconf-off; IPFS_MEMBER_NETWORK=172.18.0.5/16 '{script}'");
+            var first = await RunAsync($"""
+                ipfs init --profile=server
+                export IPFS_NETWORK_FILE=$IPFS_PATH/network
+                if '{script}'; then exit 1; fi
+                printf %064d 7 >$IPFS_NETWORK_FILE
+                IPFS_MEMBER_NETWORK=172.18.0.5/16 '{script}'
+                """);
+            Assert.EndsWith("07\n", await File.ReadAllTextAsync(Path.Combine(folder, "swarm.key")));
+            Assert.DoesNotContain("\"auto\"", first.ToJsonString());
             Assert.False(new KuboConfiguration(first).HasUnsyncedBlocks);
             Assert.True((bool)first["Gateway"]!["NoFetch"]! && (bool)first["Datastore"]!["HashOnRead"]!);
             Assert.Equal(KuboSetting.ImportBatchBytes, (long)first["Import"]!["BatchMaxSize"]!);

@@ -173,6 +173,84 @@ public sealed class SetupTests : IDisposable
         Assert.Contains($"is {network}, not {other}", await RejectAsync(Options() with { Network = other }));
     }
 
+    [KuboFact]
+    public async Task A_new_repository_is_private_until_its_operator_makes_it_public()
+    {
+        var repository = await PrepareAsync(Options());
+        var id = repository.ReadConfiguration().PeerId;
+        Assert.Equal("private", repository.ReadNetwork());
+        Assert.Contains("make-public", await RejectAsync(Options() with { Network = "public" }));
+        Assert.Contains("cannot be undone", await FailAsync("make-public"));
+
+        await File.WriteAllTextAsync(Path.Combine(_folder.Root, "peerstore"), InviteTests.Address + "\n");
+        Assert.Contains("has other members", await FailAsync("make-public"));
+        Assert.Equal("private", repository.ReadNetwork());
+        await RunAsync(0, "make-public", "--force");
+
+        Assert.Equal("public", (await PrepareAsync(Options())).ReadNetwork());
+        var kubo = JsonNode.Parse(repository.ReadConfiguration().ToString())!;
+        Assert.Equal(id, repository.ReadConfiguration().PeerId);
+        Assert.True(KuboRpc.KuboTraits.HasPublicBootstrap(kubo["Bootstrap"]!.ToJsonString()));
+        Assert.NotEmpty(kubo["Swarm"]!["AddrFilters"]!.AsArray());
+        Assert.Contains($"/udp/{_ports.First + 9}/quic-v1", kubo["Addresses"]!["Swarm"]!.ToJsonString());
+    }
+
+    [KuboTheory]
+    [InlineData(ServiceOptions.BootstrapVariable)]
+    [InlineData("CLUSTER_PEERADDRESSES")]
+    public async Task A_peer_that_joins_without_an_invite_must_name_its_network(string variable)
+    {
+        (variable == ServiceOptions.BootstrapVariable ? _services : _environment)[variable] = InviteTests.Address;
+
+        Assert.Contains("Add --ipfs-network public", await RejectAsync(Options()));
+        Assert.Equal("public", (await PrepareAsync(Options() with { Network = "public" })).ReadNetwork());
+    }
+
+    [KuboFact]
+    public async Task The_repository_of_a_volunteer_is_public()
+    {
+        _environment["CLUSTER_KUBO_BINARY"] = KuboCommand.Executable;
+        var configuration = Initialize(Options()).Configuration;
+
+        await new KuboSetup(configuration, new(Init: true) { IsVolunteer = true }, _environment, static _ => { }).PrepareAsync([], default);
+
+        Assert.Equal("public", new KuboRepository(configuration).ReadNetwork());
+    }
+
+    [KuboFact]
+    public async Task Kubo_listens_on_sockets_and_the_ports_of_its_gateway_are_remembered()
+    {
+        _environment.Remove("CLUSTER_KUBO_GATEWAYMULTIADDRESS");
+        _environment["CLUSTER_KUBO_BINARY"] = KuboCommand.Executable;
+        var configuration = Initialize(Options() with { WithIpfs = true }).Configuration;
+        var repository = new KuboRepository(configuration);
+        await repository.CreateAsync(KuboCommand.Executable, "local", [], default);
+        var path = Path.Combine(repository.Root, "config");
+        await File.WriteAllTextAsync(path, (await File.ReadAllTextAsync(path)).Replace("/tcp/8080", $"/tcp/{_ports.First + 1}"));
+        var setup = new KuboSetup(configuration, Options().Kubo, _environment, static _ => { });
+
+        await setup.PrepareAsync([], default);
+        var written = File.GetLastWriteTimeUtc(path);
+        var start = await setup.PrepareAsync(_services, default);
+
+        Assert.Equal([_ports.First, _ports.First + 1], start.Ports.Select(static port => port.EndPoint.Port));
+        Assert.Equal("/unix" + start.Ports[0].SocketPath, _services["CLUSTER_IPFSHTTP_NODEMULTIADDRESS"]);
+        Assert.Equal("/unix" + start.Ports[1].SocketPath, Assert.Single(repository.ReadConfiguration().GetAddresses("Gateway")).ToString());
+        Assert.Equal(written, File.GetLastWriteTimeUtc(path));
+    }
+
+    [Fact]
+    public async Task An_invited_peer_awaits_its_cluster_until_its_operator_opens_it()
+    {
+        var record = new StoreRecordFile(_folder.Root);
+        Initialize(Options(InviteTests.Create(1)));
+        Assert.True(record.Read().AwaitsCluster);
+
+        await RunAsync(0, "open-apis");
+
+        Assert.False(record.Read().AwaitsCluster);
+    }
+
     [KuboTheory]
     [InlineData("private", false)]
     [InlineData("private", true)]
@@ -486,16 +564,11 @@ public sealed class SetupTests : IDisposable
         Assert.Contains("--config /var/lib/ipfs-cluster", await FailAsync("doctor"));
 
     [Fact]
-    public void Doctor_names_a_gateway_that_is_open_to_others_and_one_that_lacks_keys()
+    public void Doctor_names_a_gateway_that_lacks_keys()
     {
-        _environment[ContentApiSection.ListenVariable] = "/ip4/127.0.0.1/tcp/9000";
-        Assert.Null(Findings.FindOpenGateway(Initialize(Options()).Configuration));
         _environment[ContentApiSection.ListenVariable] = "/ip4/0.0.0.0/tcp/9000";
-        Assert.NotNull(Findings.FindOpenGateway(Initialize(Options()).Configuration));
-
         _environment["CLUSTER_CONTENT_ACCESS"] = "keys";
         var closed = Initialize(Options()).Configuration;
-        Assert.Null(Findings.FindOpenGateway(closed));
         Assert.Contains(Findings.FromConfiguration(closed, false), finding => finding.Description.Contains("has no keys"));
     }
 

@@ -120,6 +120,15 @@ public class TrackerServiceTests
     }
 
     [Fact]
+    public async Task A_pin_that_a_private_network_lacks_says_why()
+    {
+        await using var house = await TrackerFixture.OpenInStillTimeAsync(new() { IsNetworkPrivate = static () => true });
+        house.Connector.Failing[C(1)] = "context canceled";
+        house.State.Put(FakeState.PinOf(C(1)));
+        Assert.Matches("context canceled.*outside the public IPFS network", (await house.UntilAsync(C(1), TrackerStatus.PinError)).Error);
+    }
+
+    [Fact]
     public async Task A_failed_pin_is_listed_under_its_filters_and_recovered_by_hand()
     {
         await using var house = await TrackerFixture.OpenInStillTimeAsync();

@@ -68,17 +68,6 @@ public static class Findings
         }
     }
 
-    /// <summary>Returns the note for a private network with keys, if its gateway serves every pin to other machines; else null.</summary>
-    public static Finding? FindOpenGateway(ClusterConfiguration configuration) =>
-        ContentProtection.GetAccess(configuration) == Contracts.Api.V1.GatewayAccess.OpenByDefault
-        && !configuration.Cluster.FollowerMode && IsExposed(configuration.ContentApi)
-            ? Create(
-                "access",
-                "the IPFS network is private and the APIs need keys, but the content gateway serves every pin to anyone who knows its CID",
-                "set api.content.access to keys, or to open if all pins are meant to be public",
-                isNote: true)
-            : null;
-
     /// <summary>Returns the APIs that run, with their listen addresses.</summary>
     public static IEnumerable<(string Name, IReadOnlyList<Multiaddr> Addresses, bool HasPasswords)> GetApis(
         ClusterConfiguration configuration)
@@ -95,7 +84,7 @@ public static class Findings
             yield return ("api.ipfsproxy", proxy.ListenAddresses, proxy.BasicAuthCredentials is not null);
     }
 
-    private static bool IsExposed(ContentApiSection content) => content.PublicUrl.Length > 0 || !content.ListenAddresses.All(IsLocal);
+    internal static bool IsExposed(ContentApiSection content) => content.PublicUrl.Length > 0 || !content.ListenAddresses.All(IsLocal);
 
     private static bool IsLocal(Multiaddr address) =>
         address.IsLoopback || address.ToString().Split('/') is ["", "unix", ..] or ["", _, "localhost", ..];

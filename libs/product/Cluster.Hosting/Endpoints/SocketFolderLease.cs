@@ -16,6 +16,9 @@ public sealed class SocketFolderLease : IDisposable
 
     private SocketFolderLease(params string[] folders) => _folders = folders;
 
+    /// <summary>The directory that holds the sockets.</summary>
+    public string Folder => _folders[^1];
+
     /// <summary>Creates the directory. The caller holds the lock of the configuration directory.</summary>
     /// <exception cref="StartupException">The temporary directory cannot hold sockets either.</exception>
     public static SocketFolderLease Acquire(string configurationFolder) => Acquire(configurationFolder, FindObstacle);

@@ -35,6 +35,9 @@ public sealed partial record StoreRecord(int Version, IReadOnlyDictionary<string
     /// <summary>Whether the APIs require credentials, even if the pinset does not say so.</summary>
     public bool IsClosed { get; init; }
 
+    /// <summary>Whether an invited peer has yet to learn from a member whether its cluster has keys. It is closed until then.</summary>
+    public bool AwaitsCluster { get; init; }
+
     /// <summary>Whether <c>daemon --init</c> of an earlier release has turned garbage collection on. Only the upgrade reads it.</summary>
     public bool CollectsByDefault { get; init; }
 

@@ -14,6 +14,17 @@ public sealed partial class KuboConfiguration(JsonNode? root)
     // Kubo replaces this value by nodes of the public network.
     private const string AutoPlaceholder = "auto";
 
+    // Kubo ignores this key, and keeps it when it rewrites the file.
+    private const string GatewayPortsKey = "ClusterMicro.GatewayAddresses";
+
+    // The settings in which a repository of the public network differs from the others.
+    private static readonly string[] NetworkKeys =
+    [
+        "Addresses.Swarm", "Addresses.NoAnnounce", "AutoConf", "AutoNAT", "AutoTLS", "Bootstrap", "Discovery", "DNS.Resolvers",
+        "Internal.Bitswap.BroadcastControl", "Ipns.DelegatedPublishers", "Routing", "Swarm.AddrFilters", "Swarm.DisableNatPortMap",
+        "Swarm.Transports",
+    ];
+
     private readonly JsonObject _root = root as JsonObject ?? throw new JsonException("it is no JSON object");
 
     public string? PeerId => Get("Identity.PeerID")?.ToString();
@@ -89,17 +100,39 @@ public sealed partial class KuboConfiguration(JsonNode? root)
             resolvers.Remove(domain);
     }
 
+    /// <summary>Takes the settings of the network from another configuration. A fixed swarm port and all else stay.</summary>
+    public void CopyNetwork(KuboConfiguration source)
+    {
+        var port = GetAddresses("Swarm").Select(static address => address.TryGetTcpEndPoint(out var at) ? at.Port : 0).FirstOrDefault();
+        foreach (var key in NetworkKeys)
+        {
+            if ((source.Get(key) ?? Get(key)) is not null)
+                Set(key, source.Get(key)?.DeepClone());
+        }
+
+        SetSwarmPort(port);
+    }
+
+    /// <summary>Has the gateway listen only on a socket, and remembers its addresses for <see cref="Apply"/>.</summary>
+    public void MoveGatewayToSocket(string address)
+    {
+        SetTexts(GatewayPortsKey, GetTexts("Addresses.Gateway"));
+        Set("Addresses.Gateway", address);
+    }
+
     /// <summary>Applies the peer's settings, and keeps a local repository from asking routers.</summary>
     public void Apply(ClusterConfiguration configuration)
     {
+        var byOrigin = GetTexts("Addresses.Gateway").ToLookup(static text => Path.GetFileName(text) == KuboSockets.GatewayName);
+        if (byOrigin.Contains(true))
+            SetTexts("Addresses.Gateway", byOrigin.Contains(false) ? byOrigin[false] : GetTexts(GatewayPortsKey));
         if (IsLocal && Get("Routing.Type") is null)
             Set("Routing.Type", "none");
         if (!GetAddresses("API").Contains(configuration.IpfsHttp.NodeAddress))
             Set("Addresses.API", configuration.IpfsHttp.NodeAddress.ToString());
         if (configuration.Kubo.GatewayAddress is { } gateway)
             Set("Addresses.Gateway", gateway.ToString());
-        if (configuration.Kubo.SwarmPort is > 0 and var port)
-            SetTexts("Addresses.Swarm", GetTexts("Addresses.Swarm").Select(text => Port().Replace(text, Invariant($"{port}"))));
+        SetSwarmPort(configuration.Kubo.SwarmPort);
         foreach (var setting in KuboSetting.All.Where(each => each.Applies(Get(each.Key) is not null, configuration.RunsContentApi)))
             Set(setting.Key, JsonNode.Parse(setting.Json)!);
     }
@@ -122,6 +155,12 @@ public sealed partial class KuboConfiguration(JsonNode? root)
     [GeneratedRegex("(?<=/(?:tcp|udp)/)[0-9]+")]
     private static partial Regex Port();
 
+    private void SetSwarmPort(int port)
+    {
+        if (port > 0)
+            SetTexts("Addresses.Swarm", GetTexts("Addresses.Swarm").Select(text => Port().Replace(text, Invariant($"{port}"))));
+    }
+
     private JsonNode? Get(string path) => path.Split('.').Aggregate((JsonNode?)_root, static (node, key) => (node as JsonObject)?[key]);
 
     private IEnumerable<string> GetTexts(string path) => Get(path) switch
@@ -134,7 +173,7 @@ public sealed partial class KuboConfiguration(JsonNode? root)
     private void SetTexts(string path, IEnumerable<string> texts) =>
         Set(path, new JsonArray(texts.Select(static text => (JsonNode?)text).ToArray()));
 
-    private void Set(string path, JsonNode value)
+    private void Set(string path, JsonNode? value)
     {
         var keys = path.Split('.');
         JsonNode node = _root;

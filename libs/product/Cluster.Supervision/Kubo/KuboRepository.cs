@@ -79,6 +79,21 @@ public sealed class KuboRepository(ClusterConfiguration peer)
         DirectorySync.Flush(Root);
     }
 
+    /// <summary>Moves the repository to the public network. Its key goes last, so an interruption leaves it private.</summary>
+    public async Task MakePublicAsync(string binary, CancellationToken cancellationToken)
+    {
+        var draft = DeleteDraft();
+        await RunAsync("preparing the public network", binary, ["--repo-dir", draft, "init", "--profile=server"], cancellationToken);
+        var configuration = ReadConfiguration();
+        configuration.CopyNetwork(Read(Path.Combine(draft, "config"), static text => new KuboConfiguration(JsonNode.Parse(text))));
+        configuration.AdmitMembers(AddressFilters.FromMachine());
+        DeleteDraft();
+        Write(configuration);
+        if (File.Exists(KeyPath))
+            File.Move(KeyPath, KeyPath + ".former", overwrite: true);
+        DirectorySync.Flush(Root);
+    }
+
     /// <summary>
     /// Converts the repository if Kubo is newer than it, and undoes what that adds to a repository outside the public network. Kubo could
     /// convert it at its start, but would then run with the result at once.
@@ -192,9 +207,7 @@ public sealed class KuboRepository(ClusterConfiguration peer)
     private async Task InitializeAsync(string binary, string profile, string sharding, CancellationToken cancellationToken)
     {
         const string Operation = "creating the IPFS repository";
-        var draft = Path.Combine(Root, "draft");
-        if (Directory.Exists(draft))
-            Directory.Delete(draft, recursive: true);
+        var draft = DeleteDraft();
         if (sharding == FlatSharding.Default)
         {
             await RunAsync(Operation, binary, ["init", $"--profile={profile}"], cancellationToken);
@@ -208,6 +221,15 @@ public sealed class KuboRepository(ClusterConfiguration peer)
         ConfigurationFolder.WriteSecret(path, configuration.ToString());
         await RunAsync(Operation, binary, ["init", path], cancellationToken);
         Directory.Delete(draft, recursive: true);
+    }
+
+    /// <returns>The directory for a repository that only supplies a configuration.</returns>
+    private string DeleteDraft()
+    {
+        var draft = Path.Combine(Root, "draft");
+        if (Directory.Exists(draft))
+            Directory.Delete(draft, recursive: true);
+        return draft;
     }
 
     private DatastoreSpec? ReadSpec() => File.Exists(SpecPath) ? new(Read(SpecPath, static text => JsonNode.Parse(text))) : null;

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
@@ -14,7 +15,11 @@ namespace Cluster.Supervision;
 /// <param name="Network">One of <see cref="IpfsNetworks"/>; empty for that of the settings.</param>
 /// <param name="SwarmKey">The key of a private network that the peer joins.</param>
 /// <param name="StorageMax">The bytes that the repository may take; null to keep its setting.</param>
-public sealed record KuboSetupOptions(bool Init, string Network = "", byte[]? SwarmKey = null, long? StorageMax = null);
+public sealed record KuboSetupOptions(bool Init, string Network = "", byte[]? SwarmKey = null, long? StorageMax = null)
+{
+    /// <summary>Whether Kubo helps with a public collection. The keys of that cluster are not its owner's, so they close nothing.</summary>
+    public bool IsVolunteer { get; init; }
+}
 
 /// <summary>Prepares the Kubo of <c>daemon --with-ipfs</c> or of a volunteer.</summary>
 public sealed class KuboSetup(
@@ -58,7 +63,8 @@ public sealed class KuboSetup(
     {
         try
         {
-            var (binary, api) = (FindBinary(configuration, environment), GetApiEndPoint());
+            var binary = FindBinary(configuration, environment);
+            var api = GetApiEndPoint();
             RequireStores();
             var network = await OpenAsync(binary, serviceEnvironment.ContainsKey(ServiceOptions.BootstrapVariable), cancellationToken);
             _repository.FollowSharding();
@@ -73,11 +79,17 @@ public sealed class KuboSetup(
             if (PortProbe.Check(kubo).FirstOrDefault() is { } port)
             {
                 // The other IPFS daemon is probably public, and would publish the content.
-                var hasChoice = network == IpfsNetworks.Public && options.StorageMax is null;
+                var hasChoice = network == IpfsNetworks.Public && !options.IsVolunteer;
                 var advice = hasChoice ? ". Beside a running IPFS daemon, omit --with-ipfs" : "";
                 throw new StartupException(Operation, $"{port.Description}; {port.Cure}{advice}");
             }
 
+            if (configuration.GetLinkGateways(Environment.MachineName).Count == 0 && FindGatewayUrl(kubo) is { } gateway)
+                serviceEnvironment["CLUSTER_RESTAPI_CONSOLE_GATEWAYS"] = serviceEnvironment[ServiceOptions.IpfsGatewayVariable] = gateway;
+            var sockets = options.IsVolunteer ? null : new KuboSockets(_repository);
+            IpfsStartInfo start = new(binary, CreateEnvironment(network), api);
+            if (sockets is not null)
+                start = UseSockets(start, sockets, kubo, serviceEnvironment);
             _repository.Write(kubo);
             SettleCollections();
             await _repository.UpgradeAsync(binary, notify, cancellationToken);
@@ -86,18 +98,21 @@ public sealed class KuboSetup(
             notify($"Kubo runs in the {network} network, with its repository in {_repository.Root}");
             serviceEnvironment[ServiceOptions.IpfsNetworkVariable] = network;
             serviceEnvironment[ServiceOptions.BlockFolderVariable] = _repository.FlatBlocksPath ?? "";
-            serviceEnvironment["CLUSTER_IPFSPROXY_NODEMULTIADDRESS"] = configuration.IpfsHttp.NodeAddress.ToString();
-            if (configuration.GetLinkGateways(Environment.MachineName).Count == 0 && FindGatewayUrl(kubo) is { } gateway)
-                serviceEnvironment["CLUSTER_RESTAPI_CONSOLE_GATEWAYS"] = gateway;
-            return new(binary, CreateEnvironment(network), api)
+            sockets?.Clear();
+            return start with
             {
                 BeforeRestart = token =>
                 {
                     RequireStores();
                     SettleCollections();
+                    sockets?.Clear();
                     return _repository.UpgradeAsync(binary, notify, token);
                 },
-                AfterStop = SettleCollections,
+                AfterStop = () =>
+                {
+                    SettleCollections();
+                    sockets?.Release();
+                },
             };
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or Win32Exception)
@@ -115,6 +130,19 @@ public sealed class KuboSetup(
         }
 
         return null;
+    }
+
+    /// <summary>Has Kubo listen only on sockets, and the services call it there.</summary>
+    private IpfsStartInfo UseSockets(IpfsStartInfo start, KuboSockets sockets, KuboConfiguration kubo, Dictionary<string, string> variables)
+    {
+        var api = KuboSockets.ToAddress(sockets.Api);
+        var gateway = KuboSockets.ToAddress(sockets.Gateway);
+        variables["CLUSTER_IPFSHTTP_NODEMULTIADDRESS"] = variables["CLUSTER_IPFSPROXY_NODEMULTIADDRESS"] = api;
+        if (configuration.ContentApi.IpfsGatewayAddress is not null)
+            variables["CLUSTER_CONTENT_IPFSGATEWAYMULTIADDRESS"] = gateway;
+        KuboPort[] ports = [.. sockets.ListPorts(kubo)];
+        kubo.MoveGatewayToSocket(gateway);
+        return start with { Api = new UnixDomainSocketEndPoint(sockets.Api), Arguments = ["--api", api], Ports = ports };
     }
 
     /// <summary>Returns the files that an interrupted collection has left in the trash, and tells Kubo what was deleted.</summary>
@@ -158,8 +186,8 @@ public sealed class KuboSetup(
 
             // The settings may not name the network of a replaced repository, and a public successor would publish private content.
             var former = configuration.Kubo.Network.Length > 0 ? configuration.Kubo.Network : _stores.LastNetwork;
-            var chosen = wanted.Length > 0 ? wanted : former ?? IpfsNetworks.Public;
-            if (key is null && former == IpfsNetworks.Private)
+            var chosen = wanted.Length > 0 ? wanted : former ?? ChooseNetwork(joins);
+            if (key is null && (former == IpfsNetworks.Private || (chosen == IpfsNetworks.Private && joins)))
                 RequireKeyOfMembers(joins);
             await _repository.CreateAsync(binary, chosen, key ?? RandomNumberGenerator.GetBytes(32), cancellationToken);
             _stores.Remember(isCreated: true);
@@ -169,8 +197,11 @@ public sealed class KuboSetup(
         var network = _repository.ReadNetwork();
         if (wanted.Length > 0 && wanted != network)
         {
+            var advice = wanted == IpfsNetworks.Public
+                ? "To publish its content, run \"ipfs-cluster-service make-public\""
+                : "To keep it, remove --ipfs-network, kubo.network or the invite that names the other";
             throw new StartupException(
-                Operation, $"the repository in {_repository.Root} is {network}, not {wanted}. For a new peer, use --config DIR");
+                Operation, $"the repository in {_repository.Root} is {network}, not {wanted}. {advice}. For a new peer, use --config DIR");
         }
 
         return key is null || key.AsSpan().SequenceEqual(_repository.ReadSwarmKey())
@@ -178,16 +209,29 @@ public sealed class KuboSetup(
             : throw new StartupException(Operation, $"{_repository.Root}/swarm.key is not the key of the invite: copy that of a member");
     }
 
+    /// <summary>Returns the network of a new repository for which nobody has named one.</summary>
+    private string ChooseNetwork(bool joins)
+    {
+        if (options.IsVolunteer)
+            return IpfsNetworks.Public;
+        var hasMembers = joins || HasPeerstore() || configuration.Cluster.PeerAddresses.Count > 0;
+        return !hasMembers ? IpfsNetworks.Private : throw new StartupException(
+            Operation,
+            "this peer joins a cluster, and no invite names the IPFS network of its members. Add --ipfs-network public, or copy a "
+            + $"member's swarm.key to {_repository.Root} and add --ipfs-network private. CLUSTER_KUBO_NETWORK does the same");
+    }
+
+    private bool HasPeerstore() => new FileInfo(configuration.Cluster.PeerstorePath) is { Exists: true, Length: > 0 };
+
     /// <summary>Rejects a new swarm key for a member of a cluster: its Kubo could exchange no content with the others.</summary>
     private void RequireKeyOfMembers(bool joins)
     {
-        var peerstore = new FileInfo(configuration.Cluster.PeerstorePath);
-        if ((joins || peerstore is { Exists: true, Length: > 0 }) && _repository.ReadSwarmKey().Length == 0)
+        if ((joins || HasPeerstore()) && _repository.ReadSwarmKey().Length == 0)
         {
             throw new StartupException(
                 Operation,
                 $"the key of the private network is missing: start with an invite, or copy a member's swarm.key to {_repository.Root}. "
-                + $"If no member is left, delete {peerstore.FullName}");
+                + $"If no member is left, delete {Path.GetFullPath(configuration.Cluster.PeerstorePath)}");
         }
     }
 

@@ -95,7 +95,7 @@ public sealed class PeerFiguresReader(
     private async Task FillAsync(PeerId peer, V1.PeerFigures figures, CancellationToken cancellationToken)
     {
         var daemon = figures.Local ? ipfs : remote.DaemonOf(peer);
-        var request = new V1.TrackerCountsRequest { WithGatewayAccess = true };
+        var request = new V1.TrackerCountsRequest { WithGatewayAccess = true, WithTrust = true };
         var counting = slowPeers.CallAsync(peer, ended => RequestCountsAsync(peer, request, ended), cancellationToken);
         var measuring = slowPeers.WaitAsync(peer, async ended => await daemon.RepoStatAsync(ended), cancellationToken);
         var errors = await Task.WhenAll(

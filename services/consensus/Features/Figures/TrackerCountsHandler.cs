@@ -1,7 +1,9 @@
 using Cluster.Consensus.PeerCalls;
 using Cluster.Contracts;
+using Cluster.Hosting.Configuration;
 using Cluster.Hosting.Stores;
 using Cluster.Hosting.Workers;
+using Cluster.Pinset;
 using Grpc.Core;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
@@ -17,7 +19,9 @@ public sealed class TrackerCountsHandler(
     PeerNotices notices,
     INetworkView network,
     ClusterOptions options,
-    TimeProvider timeProvider)
+    PinStore state,
+    TimeProvider timeProvider,
+    ContentAccess? contentAccess = null)
 {
     /// <summary>A call waits for a connector that is restarting, which must not cost the counts.</summary>
     private static readonly TimeSpan NoteTimeout = TimeSpan.FromMilliseconds(300);
@@ -39,7 +43,7 @@ public sealed class TrackerCountsHandler(
         var healingNote = TryReadAsync(options => healing.DescribeHealingAsync(new(), options), cancellationToken);
         var awaited = TryReadAsync(options => connector.ListAwaitedUploadsAsync(new(), options), cancellationToken);
         await Task.WhenAll(healingNote, awaited);
-        return new()
+        var counts = new V1.TrackerCounts
         {
             Queue = queue,
             Scrub = await scrubs.ScrubAsync(new V1.ScrubRequest(), cancellationToken: cancellationToken),
@@ -49,17 +53,26 @@ public sealed class TrackerCountsHandler(
             HealingNote = (await healingNote)?.Note ?? "",
             AwaitedUploads = await awaited is { Count: > 0 } uploads ? uploads : null,
             Detours = { network.Detours.Take(DetourNotes.MaxPerPeer).Select(ToMessage) },
-            GatewayAccess = request.WithGatewayAccess ? (int)options.GatewayAccess : 0,
+            GatewayAccess = request.WithGatewayAccess ? (int)GetGatewayAccess() : 0,
             StoreError = request.WithStoreError
                 ? (await connector.RepoStatAsync(new V1.Empty(), cancellationToken: cancellationToken)).StoreError
                 : "",
         };
+        if (request.WithTrust)
+            counts.TrustsAllPeers = options.TrustsAllPeers;
+        return counts;
     }
 
     private static V1.Detour ToMessage((PeerId Peer, PeerId Relay) detour) =>
         new() { Peer = detour.Peer.ToByteString(), Relay = detour.Relay.ToByteString() };
 
     private static string Format(V1.Finding? finding) => finding is { IsNote: false } ? $"{finding.Description} {finding.Cure}" : "";
+
+    /// <summary>Returns the access that is in effect. A network that is not known yet must cause no warning about other peers.</summary>
+    private Contracts.Api.V1.GatewayAccess GetGatewayAccess() =>
+        state.Access.Current.IsClosed && contentAccess?.IsKnownToFollowKeys() == true
+            ? Contracts.Api.V1.GatewayAccess.Keys
+            : options.GatewayAccess;
 
     private async Task<T?> TryReadAsync<T>(Func<CallOptions, AsyncUnaryCall<T>> call, CancellationToken cancellationToken)
         where T : class

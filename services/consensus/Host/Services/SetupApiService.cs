@@ -18,7 +18,7 @@ namespace Cluster.Consensus.Services;
 internal sealed class SetupApiService(
     ServiceContext service, PeeringManager peering, IConsensus consensus, WorkerRunner workers, ExpiryDiagnosis expiry,
     PeerNotices notices, ClockGuard clock, Stores.PinsetRecorder recorder, IClosureWatcher closure,
-    Serving.LocalIpfsGateway gateway, Names.NameDiagnosis names, Serving.OpenGatewayDiagnosis openGateway, PeerFiguresReader figures,
+    Serving.LocalIpfsGateway gateway, Names.NameDiagnosis names, ContentAccess contentAccess, PeerFiguresReader figures,
     KnownMembers knownMembers) : SetupService.SetupServiceBase
 {
     private const int MaxLocalAddresses = 8;
@@ -42,8 +42,6 @@ internal sealed class SetupApiService(
             response.Findings.Add(waiting);
         if (await gateway.DiagnoseAsync(context.CancellationToken) is { } unserved)
             response.Findings.Add(unserved);
-        if (await openGateway.RunAsync(context.CancellationToken) is { } open)
-            response.Findings.Add(open);
         response.Findings.Add(GatewayAccessRule.Diagnose(await figures.ReadAsync(context.CancellationToken)));
         response.Findings.Add(await names.RunAsync(context.CancellationToken));
         return response;
@@ -66,13 +64,16 @@ internal sealed class SetupApiService(
         }
 
         var peers = await figures.ReadAsync(context.CancellationToken);
+
+        // The new peer shares this one's network, so it then follows the keys too, and needs no setting that would outlast them.
+        var followsKeys = consensus.State.Access.Current.IsClosed && await contentAccess.FollowsKeysAsync(context.CancellationToken);
         var invite = new Invite
         {
             Consensus = configuration.Consensus,
             ClusterName = configuration.Crdt.ClusterName,
             ReplicationFactorMin = configuration.Cluster.Replication.Minimum,
             ReplicationFactorMax = configuration.Cluster.Replication.Maximum,
-            Protections = ContentProtection.Export(configuration, GatewayAccessRule.AnyNeedsKey(peers)),
+            Protections = ContentProtection.Export(configuration, !followsKeys && GatewayAccessRule.AnyNeedsKey(peers)),
         };
         var host = peering.Network.Host;
         if (configuration is { Consensus: "crdt", Crdt.TrustAll: false })

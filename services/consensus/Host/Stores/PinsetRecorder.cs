@@ -25,6 +25,7 @@ internal sealed partial class PinsetRecorder
         (_hadData, _isCovered) = (Directory.Exists(_pinset.Folder), StoreCheck.CoversPinset(context.Configuration));
         var record = File.Read();
         WasClosed = _isCovered && record.IsClosed;
+        AwaitsCluster = record.AwaitsCluster;
 
         // A start that has failed early may have recorded the pinset. A clock without that entry shows that the record is lost.
         IsFirstStart = record is { IpfsDaemon: null, IpfsNetwork: null }
@@ -37,13 +38,16 @@ internal sealed partial class PinsetRecorder
 
     public bool WasClosed { get; }
 
+    /// <inheritdoc cref="StoreRecord.AwaitsCluster"/>
+    public bool AwaitsCluster { get; }
+
     /// <summary>Whether the peer has never used an IPFS daemon, so that it cannot have lost the records of one's blocks.</summary>
     public bool IsFirstStart { get; }
 
     /// <summary>Records the pinset after it has been opened, and before it takes a write.</summary>
     public void RecordOpened(PinStore state)
     {
-        if (Diagnose(lacksKeys: !state.Access.Current.IsClosed) is { } finding)
+        if (WasClosed && Diagnose(lacksKeys: !state.Access.Current.IsClosed) is { } finding)
             StaysClosed(_logger, finding.Description, finding.Cure);
         try
         {
@@ -58,10 +62,14 @@ internal sealed partial class PinsetRecorder
 
     public void RecordClosure(bool isClosed) => File.Update(record => record with { IsClosed = isClosed && _isCovered });
 
+    public void RecordContact() => File.Update(static record => record with { AwaitsCluster = false });
+
     /// <summary>Explains why a peer without keys is closed; null if it is not.</summary>
-    public Finding? Diagnose(bool lacksKeys) => !WasClosed || !lacksKeys ? null : Findings.Create(
+    public Finding? Diagnose(bool lacksKeys) => !(WasClosed || AwaitsCluster) || !lacksKeys ? null : Findings.Create(
         "access",
-        "this peer was closed and its pinset has no keys now, so its APIs accept only passwords until the keys are back",
+        WasClosed
+            ? "this peer was closed and its pinset has no keys now, so its APIs accept only passwords until the keys are back"
+            : "this peer has not yet learned from a member whether its cluster has keys, so its APIs accept only passwords",
         $"Let it join its cluster, or import an export. To open the APIs to everybody, stop it and run: {File.FormatCommand("open-apis")}");
 
     /// <summary>Records the pinset, unless that has succeeded already.</summary>

@@ -1,4 +1,5 @@
 using Cluster.Contracts.Api.V1;
+using Cluster.Gateway.Access;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Content.Links;
 using Cluster.Gateway.PublicApi.Content;
@@ -16,7 +17,8 @@ namespace Cluster.Gateway.PublicApi.Relay;
 /// </summary>
 /// <param name="peer">The clients of the services.</param>
 /// <param name="gateway">The settings of the local content gateway; null if it is off.</param>
-internal sealed class LinkUrlHook(ServiceClients peer, ContentApiSection? gateway) : IRelayHook
+/// <param name="readers">Tells whether the CID alone would do.</param>
+internal sealed class LinkUrlHook(ServiceClients peer, ContentApiSection? gateway, ReaderAccess readers) : IRelayHook
 {
     private readonly ContentReader _reader = new(peer);
 
@@ -41,7 +43,11 @@ internal sealed class LinkUrlHook(ServiceClients peer, ContentApiSection? gatewa
 
         link.Path += entry.Type == EntryType.File ? VerifiedLink.GetFilePath(link.Name) : "/";
         if (gateway?.GetLinkUrl(Environment.MachineName) is { } origin)
-            (link.Url, link.GatewayOpen) = (origin + link.Path, !gateway.NeedsKey);
+        {
+            link.Url = origin + link.Path;
+            link.GatewayOpen = !await readers.NeedsKeyAsync(context.CancellationToken);
+        }
+
         return link;
     }
 }

@@ -57,7 +57,7 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
     private static readonly Declaration<string> AccessKey = Table.Add(
         "access", Choice(Open, KeysOnly), "",
         "With `keys`, pins need [a key or a signed link](content-gateway.md#keys-and-signed-links), and `serve` cannot exceed `pins`.",
-        OmitWhen.WhenEmpty, "`open`");
+        OmitWhen.WhenEmpty, "`keys` once a cluster in a private network has a key, and otherwise `open`");
 
     /// <summary>Whether <c>access</c> is <c>keys</c>, so that pins are served only for keys and signed links. Sites stay public.</summary>
     public bool NeedsKey

@@ -33,7 +33,7 @@ public sealed record KuboSection : ISection<KuboSection>
     private static readonly Declaration<string> NetworkKey = Table.Add(
         "network", Choice(IpfsNetworks.Public, IpfsNetworks.Private, IpfsNetworks.Local), "",
         "The same as [`--ipfs-network`](peer.md#networks).",
-        OmitWhen.WhenEmpty, "that of the repository; `public` for a new one");
+        OmitWhen.WhenEmpty, "that of the repository; `private` for a new one");
 
     /// <summary>One of <see cref="IpfsNetworks"/>; empty for that of the repository.</summary>
     public string Network { get => Values.Get(NetworkKey); init => Values = Values.With(NetworkKey, value); }
@@ -47,8 +47,7 @@ public sealed record KuboSection : ISection<KuboSection>
 
     private static readonly Declaration<Multiaddr?> GatewayAddressKey = Table.Add(
         "gateway_multiaddress", Address, null,
-        "The address of Kubo's gateway, through which the [content gateway](content-gateway.md) reads. The peer writes it into the "
-        + "repository if you set it.",
+        "The address of Kubo's gateway [until the cluster has a key](peer.md#who-can-reach-kubo).",
         OmitWhen.WhenEmpty, "`/ip4/127.0.0.1/tcp/8080`");
 
     /// <summary>Null keeps the address that the repository has.</summary>
