@@ -64,7 +64,7 @@ public sealed class TrackerComponents : IDisposable
         _finder = new CopyFinder(Tracker, _link, state, peer, time, logger);
         _watcher.Handled += _finder.Signal;
         var daemon = new PinStatusVerifier(Tracker, _link, comparison, time);
-        Reports = new CopyReportApiService(Tracker, _link, daemon, comparison, _finder, time);
+        Reports = new CopyReportApiService(Tracker, _link, daemon, comparison, _finder, _lostPins, time);
         _recovery = new RecoveryScheduler(Tracker, _link, comparison, daemon, _watcher, time, logger);
         var statuses = new PinInfoFactory(Tracker, _link, peer, time);
         _verifier = new CopyVerifier(Tracker, connector, time, logger);

@@ -22,17 +22,37 @@ public sealed class LostPinRestorer(PinTracker tracker, CallInvoker connector, T
 
     private static readonly TimeSpan MinRest = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MinRetryDelay = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan ErrorDelay = TimeSpan.FromSeconds(5);
 
     private readonly Connector.ConnectorClient _connector = new(connector);
     private readonly ProbedLiveness _liveness = ServiceLiveness.Create(connector, timeProvider);
 
-    /// <summary>The rows that the last pass could not pin. The set is replaced and never changed.</summary>
-    private volatile HashSet<(Cid, DateTimeOffset)> _incomplete = [];
+    /// <summary>The rows that the last pass could not pin.</summary>
+    private HashSet<(Cid, DateTimeOffset)> _incomplete = [];
 
-    /// <summary>Returns whether the blocks of a row have lost their pin, and have yet to be pinned or found incomplete.</summary>
-    public bool IsPending(TrackedPin row) =>
-        row.IsKeptWithoutPin && _incomplete is { Count: < MaxIncomplete } known && !known.Contains((row.Cid, row.Since));
+    /// <summary>The timestamp at which a pass for newly lost pins began; 0 once it has succeeded.</summary>
+    private long _passBegan;
+
+    private bool IsInShortPass => Volatile.Read(ref _passBegan) is not 0 and var began && timeProvider.GetElapsedTime(began) < MaxWait;
+
+    /// <summary>Waits briefly for the pins that have just been lost, so that a report counts their copies.</summary>
+    /// <returns>Whether there was anything to wait for.</returns>
+    public async Task<bool> TryWaitAsync(CancellationToken cancellationToken)
+    {
+        var began = timeProvider.GetTimestamp();
+        var hasWaited = false;
+        while ((tracker.PinLost.WhenSet.IsCompleted && Volatile.Read(ref _passBegan) == 0) || IsInShortPass)
+        {
+            if (timeProvider.GetElapsedTime(began) >= MaxWait)
+                break;
+            hasWaited = true;
+            await Task.Delay(PollInterval, timeProvider, cancellationToken);
+        }
+
+        return hasWaited;
+    }
 
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -43,6 +63,8 @@ public sealed class LostPinRestorer(PinTracker tracker, CallInvoker connector, T
         {
             var began = timeProvider.GetTimestamp();
             var retries = timeProvider.GetElapsedTime(retriedAt) >= retryDelay;
+            if (tracker.PinLost.WhenSet.IsCompleted)
+                Volatile.Write(ref _passBegan, began);
             tracker.PinLost.Reset();
             try
             {
@@ -56,6 +78,7 @@ public sealed class LostPinRestorer(PinTracker tracker, CallInvoker connector, T
                 continue;
             }
 
+            Volatile.Write(ref _passBegan, 0);
             if (retries)
             {
                 retryDelay = MinRetryDelay + (timeProvider.GetElapsedTime(began) * RetryFactor);

@@ -11,7 +11,7 @@ namespace Cluster.Tracker.Services;
 /// <summary>The contract <c>CopyReportService</c>.</summary>
 public sealed class CopyReportApiService(
     PinTracker tracker, ConnectorConnection connector, PinStatusVerifier verifier, PinReconciler reconciler, CopyFinder finder,
-    TimeProvider timeProvider) : CopyReportService.CopyReportServiceBase
+    LostPinRestorer lostPins, TimeProvider timeProvider) : CopyReportService.CopyReportServiceBase
 {
     private const int MaxPageBytes = 64 << 10;
     private const string DiskFull = "the disk of its tracker is full";
@@ -43,7 +43,7 @@ public sealed class CopyReportApiService(
         request.ListGood |= tracker.IsVolunteer;
         page.Header.ListsGood = request.ListGood;
         if (presence == PeerPresence.Present && cids.Length == 0)
-            page.Header.MayRetainMore = !await finder.TryRefreshAsync(cancellationToken);
+            page.Header.MayRetainMore = !await TryFindRetainedAsync(cancellationToken);
         var isUnchecked = tracker.IsStoreUnchecked;
         page.Header.MayRetainMore |= isUnchecked && tracker.Count(TrackedPinState.Retained) > 0;
         var rows = presence != PeerPresence.Present ? [] : cids.Length > 0 ? Find(cids) : List(request, isUnchecked);
@@ -73,6 +73,10 @@ public sealed class CopyReportApiService(
         page.Complete = true;
         await responseStream.WriteAsync(page, cancellationToken);
     }
+
+    /// <summary>Returns whether the index has all copies of pins of other peers. A copy that is pinned again needs a new lookup.</summary>
+    private async Task<bool> TryFindRetainedAsync(CancellationToken cancellationToken) => await finder.TryRefreshAsync(cancellationToken)
+        && (!await lostPins.TryWaitAsync(cancellationToken) || await finder.TryRefreshAsync(cancellationToken));
 
     private void ApplyPauses(ReportCopiesRequest request)
     {
