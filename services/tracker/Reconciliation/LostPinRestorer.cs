@@ -29,13 +29,17 @@ public sealed class LostPinRestorer(PinTracker tracker, CallInvoker connector, T
     private readonly Connector.ConnectorClient _connector = new(connector);
     private readonly ProbedLiveness _liveness = ServiceLiveness.Create(connector, timeProvider);
 
-    /// <summary>The rows that the last pass could not pin.</summary>
-    private HashSet<(Cid, DateTimeOffset)> _incomplete = [];
+    /// <summary>The rows that the last pass could not pin. The set is replaced and never changed.</summary>
+    private volatile HashSet<(Cid, DateTimeOffset)> _incomplete = [];
 
     /// <summary>The timestamp at which a pass for newly lost pins began; 0 once it has succeeded.</summary>
     private long _passBegan;
 
     private bool IsInShortPass => Volatile.Read(ref _passBegan) is not 0 and var began && timeProvider.GetElapsedTime(began) < MaxWait;
+
+    /// <summary>Returns whether the blocks of a row have lost their pin, and have yet to be pinned or found incomplete.</summary>
+    public bool IsPending(TrackedPin row) =>
+        row.IsKeptWithoutPin && _incomplete is { Count: < MaxIncomplete } known && !known.Contains((row.Cid, row.Since));
 
     /// <summary>Waits briefly for the pins that have just been lost, so that a report counts their copies.</summary>
     /// <returns>Whether there was anything to wait for.</returns>

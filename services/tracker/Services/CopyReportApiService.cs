@@ -62,6 +62,7 @@ public sealed class CopyReportApiService(
                 copy.SearchSeconds = (uint)(searchTimes.TryGetValue(row.Cid, out var time) ? time : row.GetSearchTime(now)).TotalSeconds;
             if (isInherited && copy.State is CopyState.Good or CopyState.Retained)
                 (copy.State, copy.Error, copy.Verified) = (CopyState.Unknown, Inherited, false);
+            copy.Repinning = lostPins.IsPending(row);
             page.Copies.Add(copy);
             bytes += copy.CalculateSize();
             if (bytes < MaxPageBytes)

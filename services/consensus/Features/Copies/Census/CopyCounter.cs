@@ -125,6 +125,8 @@ public sealed class CopyCounter
             LosesLastCopy = losesLastCopy,
             MayBeRetained = mayBeRetained,
             LacksSecondCopy = lacksSecondCopy,
+            AwaitsSpareCopy = good == 0
+                && Array.Exists(_holders, static holder => holder.Report is { IsTrusted: true, Current.Repinning: true }),
             BreaksRule = breaksRule,
             AwaitsReplacement = pin.HasReplacedPeers
                 && _involved.Exists(static holder => holder is { IsAllocated: true, State: not CopyState.Good }),

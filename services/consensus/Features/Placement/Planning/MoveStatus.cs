@@ -72,7 +72,7 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
     public static MoveStatus FromMove(PinCensus census, PlacementView view)
     {
         if (census.Copies.Count > 0 && census.Copies.All(CopyFacts.IsFaulty))
-            return NoSource(census);
+            return census.Count.AwaitsSpareCopy ? new(MoveStage.Fetching) : NoSource(census);
         if (ReplicaPlanner.Plan(census, view) is { } move)
             return new(MoveStage.Queued, move);
         if (census.Standing != Standing.Majority && NeedsMajority(census, view))
