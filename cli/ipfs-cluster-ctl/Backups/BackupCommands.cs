@@ -107,6 +107,7 @@ internal static class BackupCommands
                     Option.Integer("Replace the minimum of copies of all pins; -1: all peers", "replication-min", "rmin"),
                     Option.Integer("Replace the maximum of copies of all pins; -1: all peers", "replication-max", "rmax"),
                     Option.Boolean("Restore the keys too, including those that were revoked since", "keys"),
+                    Option.Boolean("Give the pins of a saved user to another user of the same name", "adopt-pins"),
                     Option.Boolean("Create the webhooks again on the contacted peer, with new secrets", "webhooks"),
                     Option.Text("Write the saved secret of the IPNS names to this `FILE`", "names-secret"),
                     DryRun,

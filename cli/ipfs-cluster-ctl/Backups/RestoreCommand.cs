@@ -23,6 +23,8 @@ internal static class RestoreCommand
         if (session.Id is null)
             backup = BackupChoice.Choose(catalog, history.Cluster, isFull, session.Note);
         RestoreNamesSecret(session, backup, isFull, isDryRun);
+        if (!options.AdoptPins)
+            options.Namesakes.Add(await FindNamesakesAsync(session, backup, cancellationToken));
 
         var records = new RecordReport(session, options.Keys);
         var target = new ApiRestoreTarget(session.Ctl.Client, options, new CopyChecker(session));
@@ -59,6 +61,18 @@ internal static class RestoreCommand
             else if (!isDryRun)
                 await history.ContinueAsync(backup, cancellationToken);
         }
+    }
+
+    /// <summary>Returns the users of the cluster that the backup lacks. It may have pins of other persons under their names.</summary>
+    private static async Task<IEnumerable<string>> FindNamesakesAsync(
+        BackupSession session, StoredBackup backup, CancellationToken cancellationToken)
+    {
+        var users = (await session.Ctl.Client.CallAsync<ListUsersResponse>(new ListUsersRequest(), cancellationToken)).Users;
+        if (users.Count == 0)
+            return [];
+        var target = new ApiRestoreTarget(session.Ctl.Client, new(), new CopyChecker(session));
+        var saved = await BackupRestorer.FindPresentUsersAsync(session.Context, backup, target, cancellationToken);
+        return users.Select(static user => user.Name).Except(saved);
     }
 
     private static async Task RestoreDenialsAsync(
@@ -98,6 +112,7 @@ internal static class RestoreCommand
             MinCopies = invocation.Integer("replication-min"),
             MaxCopies = invocation.Integer("replication-max"),
             Keys = invocation.Boolean("keys"),
+            AdoptPins = invocation.Boolean("adopt-pins"),
         };
         var mistake = options switch
         {

@@ -24,6 +24,8 @@ internal static class UndoCommands
             'pin ls --removed' takes the same arguments and shows them beforehand.
             With --owner, only the removed pins of that user come back. With the role pin
             you restore what you have removed yourself, as far as your quota allows.
+            If a new user has the name of a removed one, the pins of the removed user come
+            back under a name such as kim+before-20270109T030000, which 'users ls' shows.
 
             The peers keep the content for replicas.unpin_grace. After that it lasts
             until their IPFS daemons collect garbage. If no peer shows a copy, the
@@ -41,6 +43,7 @@ internal static class UndoCommands
         [
             Option.Text("restore all that was unpinned within this time, such as 10m", "since"),
             Option.Text("restore only the pins of this `USER`", "owner"),
+            Option.Boolean("give the pins of a removed user to a new user of the same name", "adopt-pins"),
         ],
         Action = CtlContext.Command(RestoreAsync),
     };
@@ -97,12 +100,16 @@ internal static class UndoCommands
     private static async Task RestoreAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
         var owner = OwnerOption.Read(invocation);
+        var adopts = invocation.Boolean("adopt-pins");
         var results = await ParseSelectionAsync(invocation, cancellationToken) switch
         {
             ({ } cid, _) => AsyncEnumerable.Repeat(
-                await context.Client.CallAsync<RemovedPin>(new RestorePinRequest { Cid = cid, Owner = owner }, cancellationToken), 1),
+                await context.Client.CallAsync<RemovedPin>(
+                    new RestorePinRequest { Cid = cid, Owner = owner, AdoptPins = adopts }, cancellationToken),
+                1),
             (_, { } maxAge) => context.Client
-                .CallStreamAsync<RestorePinsResponse>(new RestorePinsRequest { MaxAge = maxAge, Owner = owner }, cancellationToken)
+                .CallStreamAsync<RestorePinsResponse>(
+                    new RestorePinsRequest { MaxAge = maxAge, Owner = owner, AdoptPins = adopts }, cancellationToken)
                 .SelectMany(page => page.RemovedPins),
             _ => throw new CommandException("parsing arguments", "give a CID, or --since with a time such as 10m"),
         };

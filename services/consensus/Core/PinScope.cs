@@ -24,6 +24,9 @@ public sealed record PinScope
     /// <summary>Whether the caller has confirmed that its unpin may remove content that a site serves.</summary>
     public bool IsForced { get; private init; }
 
+    /// <summary>Whether the caller has confirmed that its restore may give the pins of a removed user to a new one of that name.</summary>
+    public bool AdoptsPins { get; private init; }
+
     /// <summary>The user whose pins alone are reached: a caller with the role <c>pin</c>, or one that a caller has named.</summary>
     public string? Owner { get; private init; }
 
@@ -55,6 +58,12 @@ public sealed record PinScope
 
     /// <summary>Returns the scope of an unpin, which the caller may have forced.</summary>
     public PinScope WithForce(bool force) => force ? this with { IsForced = true } : this;
+
+    /// <summary>Returns the scope of a restore, with which the caller may have asked for <see cref="AdoptsPins"/>.</summary>
+    /// <exception cref="ClusterException">A caller with the role <c>pin</c> has asked for it.</exception>
+    public PinScope WithAdoption(bool adopts) => !adopts ? this
+        : !IsConfined ? this with { AdoptsPins = true }
+        : throw new ClusterException(ClusterErrorKind.Denied, $"{Contracts.Denials.Forbidden}only an administrator can have pins adopted");
 
     /// <summary>Returns the scope of a call that may name an owner, whose pins it then reaches alone. The author stays.</summary>
     /// <exception cref="ClusterException">A caller with the role <c>pin</c> has named another user.</exception>

@@ -35,6 +35,32 @@ public sealed class SavedPinTests : IAsyncLifetime
         await _new.DisposeAsync();
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(-1, false)]
+    [InlineData(1, true)]
+    public async Task What_a_saved_user_has_goes_to_a_namesake_only_if_that_is_asked_for(int hoursLater, bool isAdopted)
+    {
+        await PinAsAsync("anna", 1, TestPeer.Factors(1, 1) with { Name = "diary" });
+        var version = new FolderVersion(new("anna", "diary"), "abcdefgh", TestPeer.Cid(1), FolderVersionKind.Add);
+        var site = new Site(Guid.NewGuid(), "blog", _old.Clock.GetUtcNow()) { Owner = "anna" };
+        await _old.ForceAsync((version with { Created = site.Created }).ToPin(), site.ToPin());
+        var other = CreateUser("anna") with { Created = site.Created + (hoursLater * Hour) };
+        await _new.ForceAsync(other.ToPin());
+        var options = new RestoreOptions { User = "anna", AdoptPins = isAdopted, Namesakes = { "anna" } };
+        var saved = new SavedCluster(_old);
+
+        var records = await saved.RestoreRecordsAsync(_new, options);
+        await saved.RestorePinsAsync(_new, options);
+
+        var owner = isAdopted ? "anna" : Consensus.Undo.NamesakeRule.GetFormerName(other);
+        Assert.Equal(isAdopted ? Outcome.Present : Outcome.Skipped, records.Single(each => each is { Kind: "user", Name: "anna" }).Outcome);
+        Assert.Equal((isAdopted, "diary"), (FindOwned("anna", 1) is not null, FindOwned(owner, 1)?.Options.Name));
+        Assert.Equal(owner, _new.State.Sites.Current.FindByName("blog")?.Owner);
+        Assert.NotNull(_new.State.Folders.Current.Find(new(owner, "diary")));
+        Assert.Equal(Outcome.Present, Assert.Single(await saved.RestorePinsAsync(_new, options)).Outcome);
+    }
+
     [Fact]
     public async Task Claims_return_with_their_options_on_new_peers_and_a_second_run_writes_nothing()
     {

@@ -154,6 +154,31 @@ public sealed class OwnerRestoreTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("by time", false)]
+    [InlineData("by CID", false)]
+    [InlineData("with adoption", true)]
+    [InlineData("for an adopting user", true)]
+    public async Task The_pin_of_a_removed_user_goes_to_a_namesake_only_if_that_is_asked_for(string restore, bool isAdopted)
+    {
+        await Alice.PinAsync(_peer, 1);
+        await Alice.UnpinAsync(_peer, 1);
+        _peer.Clock.Advance(TimeSpan.FromSeconds(1));
+        var namesake = Alice with { Created = _peer.Clock.GetUtcNow(), AdoptsPins = restore == "for an adopting user" };
+        await _peer.ForceAsync(namesake.ToPin());
+        var scope = PinScope.All.WithAdoption(restore == "with adoption");
+
+        if (restore == "by CID")
+            await Restorer.RestoreAsync(scope, Cid(1), default);
+        else
+            await Restorer.RestoreAsync(scope, Hour, default).ToListAsync();
+
+        var former = Alice with { Name = NamesakeRule.GetFormerName(namesake) };
+        Assert.Equal(isAdopted ? (1, 0) : (0, 1), (CountPins(Alice), CountPins(former)));
+        Assert.Empty(List(PinScope.All));
+        Assert.Throws<ClusterException>(() => Alice.GetScope().WithAdoption(true));
+    }
+
+    [Theory]
     [InlineData(2, 0, 0, 2)]
     [InlineData(0, 150, 0, 1)]
     [InlineData(0, 0, 1, 0)]

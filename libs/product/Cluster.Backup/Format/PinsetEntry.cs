@@ -13,6 +13,9 @@ public sealed record PinsetEntry(byte[] Line, Cid Cid, PinType Type, int MaxDept
     /// <summary>Whether it is the record of a denied CID, which is told by the fixed start of the record's own CID.</summary>
     public bool IsDenial => IsRecord && Cid.Multihash.Digest.StartsWith("cluster-sited"u8);
 
+    /// <summary>Whether it is the record of a user, which is told in the same way.</summary>
+    public bool IsUser => IsRecord && Cid.Multihash.Digest.StartsWith("cluster-useru"u8);
+
     /// <summary>Whether it repeats the pin before it. An export does that to divide a great many records of one pin into groups.</summary>
     public bool IsRepeated { get; init; }
 

@@ -93,14 +93,26 @@ public sealed class BackupRestorer
     }
 
     /// <summary>Restores only the denials. A restore of some pins needs all of them, because a denied file can be in any pin.</summary>
-    public static async Task<List<ItemResult>> RestoreDenialsAsync(
-        BackupContext context, StoredBackup backup, IRestoreTarget target, bool isDryRun, CancellationToken cancellationToken)
+    public static Task<List<ItemResult>> RestoreDenialsAsync(
+        BackupContext context, StoredBackup backup, IRestoreTarget target, bool isDryRun, CancellationToken cancellationToken) =>
+        SendRecordsAsync(context, backup, target, static entry => entry.IsDenial, isDryRun, cancellationToken);
+
+    /// <summary>Returns the names of the saved users that the cluster has, and not merely users of the same names.</summary>
+    public static async Task<IEnumerable<string>> FindPresentUsersAsync(
+        BackupContext context, StoredBackup backup, IRestoreTarget target, CancellationToken cancellationToken) =>
+        from result in await SendRecordsAsync(context, backup, target, static entry => entry.IsUser, isDryRun: true, cancellationToken)
+        where result.Outcome == ItemOutcome.Present
+        select result.Name;
+
+    private static async Task<List<ItemResult>> SendRecordsAsync(
+        BackupContext context, StoredBackup backup, IRestoreTarget target, Predicate<PinsetEntry> isSent, bool isDryRun,
+        CancellationToken cancellationToken)
     {
-        var denials = RestoreBatches.ReadAsync(context.Store, backup.Manifest, null, cancellationToken)
+        var records = RestoreBatches.ReadAsync(context.Store, backup.Manifest, null, cancellationToken)
             .TakeWhile(static item => item.Entry.IsRecord)
-            .Where(static item => item.Entry.IsDenial);
+            .Where(item => isSent(item.Entry));
         var results = new List<ItemResult>();
-        await foreach (var batch in RestoreBatches.SplitAsync(denials, cancellationToken))
+        await foreach (var batch in RestoreBatches.SplitAsync(records, cancellationToken))
             results.AddRange(await target.RestoreRecordsAsync(Join(batch), isDryRun, cancellationToken));
         return results;
     }

@@ -98,7 +98,8 @@ internal sealed class ContentRestorer(
     {
         using var snapshot = consensus.State.CreateSnapshot();
         var now = GoTime.FromDateTimeOffset(clock.GetSafeTime());
-        var rule = new SavedPinRule(snapshot, consensus.State.Sites.Current, options, planner.DefaultReplication, now);
+        var owners = new SavedOwners(consensus.State.Access.Current, options);
+        var rule = new SavedPinRule(snapshot, consensus.State.Sites.Current, owners, options, planner.DefaultReplication, now);
         var claims = rule.Decide(RestoreInput.Parse(lines));
         if (!claims.IsWanted)
             return claims;

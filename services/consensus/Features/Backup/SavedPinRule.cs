@@ -14,11 +14,12 @@ namespace Cluster.Consensus.Backup;
 /// <summary>Decides which claims of a saved pin a restore writes. It adds what the pinset lacks, and replaces nothing.</summary>
 /// <param name="snapshot">The pinset.</param>
 /// <param name="sites">Its sites and denials.</param>
+/// <param name="owners">Its users.</param>
 /// <param name="options">The options of the restore.</param>
 /// <param name="defaults">The factors of a pin that has none.</param>
 /// <param name="now">The current time.</param>
 internal sealed class SavedPinRule(
-    StateSnapshot snapshot, SiteCatalog sites, Api.RestoreOptions options, ReplicationFactors defaults, GoTime now)
+    StateSnapshot snapshot, SiteCatalog sites, SavedOwners owners, Api.RestoreOptions options, ReplicationFactors defaults, GoTime now)
 {
     private const string LacksSite = "versions of sites that do not exist were left out";
 
@@ -30,7 +31,8 @@ internal sealed class SavedPinRule(
             throw Invalid("the saved lines do not begin with a pin");
         var saved = Prepare(first);
         var isForUser = options.User.Length > 0;
-        var requests = ReadRequests(lines, first).FindAll(request => !isForUser || request.Owner == options.User);
+        var owned = ReadRequests(lines, first).FindAll(request => !isForUser || request.Owner == options.User);
+        var requests = owned.ConvertAll(owners.Assign);
         if (isForUser && requests.Count == 0)
             return new(RestoreResults.NotSelected);
         if (sites.FindDenial(saved.Cid) is not null)
@@ -55,7 +57,9 @@ internal sealed class SavedPinRule(
         if (plan.Skipped is { } reason)
             return new(RestoreResults.Skipped(lacksSite ? "it is a version of a site that does not exist" : reason));
         var ids = plan.Requests.Select(static request => request.Id).ToHashSet();
-        return new(RestoreResults.Restored(lacksSite ? LacksSite : ""))
+        var former = plan.Requests.Select(static request => request.Owner).Except(owned.Select(static request => request.Owner));
+        var notes = former.Select(static name => $"it stays with the removed user {name}").Concat(lacksSite ? [LacksSite] : []);
+        return new(RestoreResults.Restored(string.Join("; ", notes)))
         {
             Pin = plan.Pin,
             IsClaim = plan.IsClaim,

@@ -17,6 +17,7 @@ internal sealed class SavedRecordRule(PinStore state, StateSnapshot snapshot, Ap
     private readonly AccessList _access = state.Access.Current;
     private readonly SiteCatalog _catalog = state.Sites.Current;
     private readonly Dictionary<string, User> _users = new(state.Access.Current.Users);
+    private readonly SavedOwners _owners = new(state.Access.Current, options);
     private readonly List<Site> _sites = [.. state.Sites.Current.Sites];
     private ImmutableDictionary<string, KeyRevocation> _revocations = state.Access.Current.Revocations;
 
@@ -29,7 +30,7 @@ internal sealed class SavedRecordRule(PinStore state, StateSnapshot snapshot, Ap
     /// <summary>Decides about the next record.</summary>
     public Api.RestoreResult Decide(Pin record)
     {
-        var (kind, name, result) = Classify(record);
+        var (kind, name, result) = Classify(_owners.Assign(record, now));
         (result.Kind, result.Name) = (kind, name);
         return result;
     }
@@ -94,7 +95,7 @@ internal sealed class SavedRecordRule(PinStore state, StateSnapshot snapshot, Ap
 
     /// <summary>Returns the result for a record that is another user's or exists already, and otherwise null.</summary>
     private Api.RestoreResult? Select(string owner, bool exists) =>
-        options.User.Length > 0 && owner != options.User ? RestoreResults.NotSelected : exists ? RestoreResults.Present : null;
+        !_owners.IsSelected(owner) ? RestoreResults.NotSelected : exists ? RestoreResults.Present : null;
 
     private Api.RestoreResult Write(Pin record)
     {
@@ -108,6 +109,8 @@ internal sealed class SavedRecordRule(PinStore state, StateSnapshot snapshot, Ap
 
     private Api.RestoreResult DecideUser(User user, Pin record)
     {
+        if (_owners.IsSelected(user.Name) && _owners.FindNamesake(user) is { } reason)
+            return RestoreResults.Skipped(reason);
         if (Select(user.Name, _users.ContainsKey(user.Name)) is { } result)
             return result;
         _users.Add(user.Name, user);

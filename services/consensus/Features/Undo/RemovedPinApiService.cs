@@ -53,14 +53,15 @@ internal sealed class RemovedPinApiService(UndoRequests undo, LocalPinReads read
     }
 
     public override async Task<RemovedPin> RestorePin(RestorePinRequest request, ServerCallContext context) =>
-        await RestoreAsync(context.GetScope().ForOwner(request.Owner), request.Cid, context.CancellationToken);
+        await RestoreAsync(
+            context.GetScope().ForOwner(request.Owner).WithAdoption(request.AdoptPins), request.Cid, context.CancellationToken);
 
     public override async Task<BatchPinsResponse> BatchRestorePins(BatchRestorePinsRequest request, ServerCallContext context)
     {
         ApiLimits.ThrowIfTooMany(request.Cids.Count, "cids");
         PinResult[] results = [.. request.Cids.Select(cid => new PinResult { Cid = cid })];
         var options = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentRestores, CancellationToken = context.CancellationToken };
-        var scope = context.GetScope().ForOwner(request.Owner);
+        var scope = context.GetScope().ForOwner(request.Owner).WithAdoption(request.AdoptPins);
         await Parallel.ForEachAsync(results, options, async (result, token) =>
         {
             try
@@ -87,7 +88,7 @@ internal sealed class RemovedPinApiService(UndoRequests undo, LocalPinReads read
     {
         var selection = new V1.RemovedSelection { SinceNanos = OperationFields.ParseNanoseconds(request.MaxAge, "max_age") };
         EndAt(selection, request.EndTime);
-        var scope = context.GetScope().ForOwner(request.Owner);
+        var scope = context.GetScope().ForOwner(request.Owner).WithAdoption(request.AdoptPins);
         await foreach (var page in undo.RestoreAsync(scope, selection, context.CancellationToken))
         {
             var removed = page.Items.Select(item => ToMessage(item, scope));

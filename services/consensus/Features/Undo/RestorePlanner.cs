@@ -37,14 +37,14 @@ public sealed class RestorePlanner(PinStore state, RemovedPinReader reader, Cloc
 
         // The removal that was meant is not known, and a repeated call must not bring back one user's pin after another.
         if (state.Contains(cid)
-            && ListOwners(FindMissing(null, cid, TimeSpan.MaxValue).Select(each => each.Request)) is [_, ..] owners)
+            && ListOwners(FindMissing(scope, cid, TimeSpan.MaxValue).Select(each => each.Request)) is [_, ..] owners)
         {
             throw new ClusterException(
                 ClusterErrorKind.NotFound, $"{cid} is in the pinset. To restore the pin of {string.Join(" or ", owners)}, give --owner")
                 .WithCause(ErrorCause.OwnerNeeded, ("users", string.Join(',', owners.Take(5))));
         }
 
-        return Plan(reader.Get(cid), maxAge: null);
+        return Plan(reader.Get(cid), maxAge: null, scope);
     }
 
     /// <summary>Lists the removals within a time, in the order of their times.</summary>
@@ -84,7 +84,7 @@ public sealed class RestorePlanner(PinStore state, RemovedPinReader reader, Cloc
     /// <summary>Plans, page by page, the restore of the pins that have left the pinset. An owner has only requests.</summary>
     internal IEnumerable<List<Restoration>> ListPins(PinScope scope, TimeSpan maxAge, Position? after = null, bool newestFirst = false) =>
         (scope.Owner is not null ? [] : newestFirst ? state.History.ListNewest(maxAge, after) : state.History.List(maxAge, after))
-            .Select(page => page.Select(removed => Plan(removed, maxAge)).ToList());
+            .Select(page => page.Select(removed => Plan(removed, maxAge, scope)).ToList());
 
     /// <summary>Plans, page by page, the restore of an owner's requests, or else of those whose content has stayed in the pinset.</summary>
     internal IEnumerable<List<Restoration>> ListRequests(PinScope scope, TimeSpan maxAge, Position? after = null, bool newestFirst = false)
@@ -100,11 +100,12 @@ public sealed class RestorePlanner(PinStore state, RemovedPinReader reader, Cloc
     /// <summary>Plans the restore of a removed pin.</summary>
     /// <param name="removed">The pin.</param>
     /// <param name="maxAge">The age up to which its removed requests come back; null if the administrator has named the CID.</param>
-    internal Restoration Plan(RemovedPin removed, TimeSpan? maxAge)
+    /// <param name="scope">The caller, which has named no owner.</param>
+    internal Restoration Plan(RemovedPin removed, TimeSpan? maxAge, PinScope? scope = null)
     {
         var cid = removed.Pin.Cid;
         var isRequested = state.Requests.GetTally(cid).Count > 0;
-        var requests = FindMissing(null, cid, maxAge ?? TimeSpan.MaxValue);
+        var requests = FindMissing(scope, cid, maxAge ?? TimeSpan.MaxValue);
         if (maxAge is null)
         {
             // Only the removal that has taken the pin along is undone. Other owners had given up their requests before.
@@ -162,6 +163,7 @@ public sealed class RestorePlanner(PinStore state, RemovedPinReader reader, Cloc
     private List<RemovedRequest> FindMissing(PinScope? scope, Cid content, TimeSpan maxAge)
     {
         var removed = state.History.Requests.Find(content, maxAge)
+            .Select(each => scope is { AdoptsPins: true } ? each : NamesakeRule.Assign(each, state.Access.Current))
             .Where(each => scope?.Owner is null || each.Request.Owner == scope.Owner).ToList();
         if (removed.Count == 0)
             return removed;

@@ -74,7 +74,8 @@ public sealed class UserAdministration(
             if (!request.AdoptPins)
                 await ClearNameAsync(scope, user.Name, unconfirmed, cancellationToken);
             var follows = !request.AdoptPins && consensus.State.History.Requests.MayHaveOwner(user.Name);
-            return await PutAsync(caller, "added", user with { FollowsNamesake = follows }, cancellationToken);
+            user = user with { FollowsNamesake = follows, AdoptsPins = request.AdoptPins };
+            return await PutAsync(caller, "added", user, cancellationToken);
         }
     }
 

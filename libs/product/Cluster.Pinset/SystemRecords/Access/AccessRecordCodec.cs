@@ -27,6 +27,7 @@ public static class AccessRecordCodec
             ("rate", user.MaxRequestsPerSecond),
             ("timeout", (long)user.FetchTimeout.TotalSeconds),
             .. Optional("namesake", user.FollowsNamesake ? "1" : string.Empty),
+            .. Optional("adopts", user.AdoptsPins ? "1" : string.Empty),
         ]);
 
     public static Pin ToPin(this ApiKey key) => Create(
@@ -74,6 +75,7 @@ public static class AccessRecordCodec
                 MaxRequestsPerSecond = (int)rate,
                 FetchTimeout = TimeSpan.FromSeconds(timeout),
                 FollowsNamesake = ReadText(pin, "namesake").Length > 0,
+                AdoptsPins = ReadText(pin, "adopts").Length > 0,
             }
             : null;
 

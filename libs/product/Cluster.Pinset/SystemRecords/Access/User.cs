@@ -28,6 +28,9 @@ public sealed record User(string Name, UserRole Role, DateTimeOffset Created)
     /// <summary>Whether another person with the same name may have removed pins shortly before this user was created.</summary>
     public bool FollowsNamesake { get; init; }
 
+    /// <summary>Whether the user was created with <c>--adopt-pins</c>, and so stands for the earlier users of that name.</summary>
+    public bool AdoptsPins { get; init; }
+
     /// <summary>The start of the user's <see cref="Suspension"/>, which is a record of its own; null without one.</summary>
     public DateTimeOffset? Suspended { get; init; }
 }
