@@ -42,6 +42,7 @@ internal static class ConsensusRegistration
         settings = settings with { IsFirstStart = recorder.IsFirstStart && string.IsNullOrEmpty(settings.SupervisedNetwork) };
         var workers = new WorkerRunner(Failures.IsExpected, AlignedTimeProvider.From(TimeProvider.System), logger);
         var network = new ClusterNetwork(peering, TimeProvider.System, service.Context.Loggers) { Workers = workers };
+        service.Services.AddSingleton(new MachineWatcher(network.Host, metrics, MachineWatcher.ReadBootId()));
         var mode = PinsetDatabase.WithRecoveryAdvice(configuration, () => configuration.Consensus == "raft"
             ? new RaftMode(service, network, peering)
             : new CrdtMode(service, network, peering, metrics));

@@ -29,6 +29,24 @@ public sealed class SpreadTests
         Assert.Equal([Id(1), Id(2)], Allocator.Keep([Id(1), Id(2), Id(4)], 2, Regions, peer => peer != Id(4)));
     }
 
+    [Theory]
+    [InlineData("eu", 3)]
+    [InlineData("us", 2)]
+    public void A_second_copy_goes_to_another_machine_unless_that_costs_a_region(string regionOfSecond, int expected)
+    {
+        // Peers 1 and 2 share a machine, and have far more space than peer 3.
+        var metrics = PeerMetrics.Create(
+            [Tag(1, "eu"), Tag(2, regionOfSecond), Tag(3, "eu"), Free(1, 900), Free(2, 800), Free(3, 10)],
+            ["tag:group", "freespace"],
+            GoTime.FromUnix(1),
+            getMachine: static peer => peer == Id(3) ? "small" : "large");
+
+        Assert.Equal([Id(1), Id(expected)], Allocator.Allocate(new(new(2, 2)), metrics, new Random(1)));
+        Assert.Equal([Id(expected)], Allocator.Choose(Cid(1), [Id(1)], 1, metrics));
+        Assert.Equal([Id(1), Id(expected)], Allocator.Keep([Id(1), Id(2), Id(3)], 2, metrics));
+        Assert.Equal(3, Allocator.Allocate(new(new(3, 3)), metrics, new Random(1)).Count);
+    }
+
     [Fact]
     public void A_closed_peer_keeps_its_copy_and_gets_no_new_one()
     {

@@ -75,6 +75,21 @@ public sealed class CopyCensusTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Copies_on_one_machine_are_healthy_and_get_a_note()
+    {
+        await _peer.ForceAsync(CreatePin(1, 2, 0, 1), CreatePin(2, 2, 0, 2), CreatePin(3, 1, 0), CreatePin(4, -1));
+        foreach (var (peer, machine) in new[] { "first", "first", "second" }.Index())
+            _peer.Metrics.SetMachine(TestPeer.Id(peer), machine);
+
+        var summary = await Census.TakeAsync(new(), null, default);
+
+        Assert.Equal((4, 1), (summary.Pins[PinHealth.Healthy], summary.OnOneMachine));
+        var peers = Enumerable.Range(0, 3).Select(peer => new Contracts.Api.V1.Peer { Id = $"{TestPeer.Id(peer)}", Name = $"p{peer}" });
+        var note = Assert.Single(Figures.MachineNotes.Find(summary.OnOneMachine, peers, _peer.Metrics.GetMachine));
+        Assert.StartsWith("All copies of 1 pin are on one machine (p0 and p1). ", note, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_coverage_by_volunteers_has_the_sizes_of_the_counting_peer()
     {
         await _peer.ForceAsync(CreatePin(1, -1), CreatePin(2, -1), CreatePin(3, -1), CreatePin(4, 1, 0));

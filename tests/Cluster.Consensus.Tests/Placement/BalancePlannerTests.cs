@@ -34,6 +34,19 @@ public sealed class BalancePlannerTests
     }
 
     [Fact]
+    public void A_pin_on_one_machine_gets_a_second_and_no_move_takes_that_away()
+    {
+        // The peers 1 and 3 share a machine, and so do 2 and 4.
+        var view = new PlacementView(PeerMetrics.Create(
+            Enumerable.Range(1, 4).SelectMany(CreateMetrics),
+            ["tag:group", "freespace"],
+            GoTime.FromUnix(1),
+            getMachine: static peer => peer == Id(1) || peer == Id(3) ? "odd" : "even"));
+        Assert.Equal([Id(3), Id(2)], CreatePlanner(30, 20, 20, 10).PlanRegions(Count(1, 3), view)!.Write.Result.GetStayingPeers());
+        Assert.Null(CreatePlanner(0, 60, 30, 30).PlanShares(Count(2, 3), view));
+    }
+
+    [Fact]
     public void Equal_peers_end_with_shares_within_the_tolerance()
     {
         var planner = CreatePlanner(60, 0, 60, 0);

@@ -73,15 +73,14 @@ public static class Allocator
         return holders[survivors.Count..];
     }
 
-    /// <summary>Returns the holders that stay, in their order. Good copies count first, then the number of regions.</summary>
+    /// <summary>Returns the holders that stay, in their order. Good copies count first, then regions, then machines.</summary>
     public static IReadOnlyList<PeerId> Keep(
         IReadOnlyList<PeerId> holders, int count, PeerMetrics metrics, Func<PeerId, bool>? hasGoodCopy = null)
     {
         List<PeerId> kept = [], rest = [.. holders.Distinct()];
         while (kept.Count < count && rest.Count > 0)
         {
-            var next = rest.MinBy(peer =>
-                (hasGoodCopy?.Invoke(peer) == false, kept.Count(other => metrics.GetRegion(other) == metrics.GetRegion(peer))));
+            var next = rest.MinBy(peer => (hasGoodCopy?.Invoke(peer) == false, metrics.CountNeighbors(peer, kept)));
             rest.Remove(next);
             kept.Add(next);
         }
@@ -91,7 +90,7 @@ public static class Allocator
 
     /// <summary>
     /// Returns the holders with further ones from each group in turn. A collection can last for days, so a collecting peer comes last in
-    /// its group. The holders stay for years, though, so that must cost neither a copy nor a region.
+    /// its group. The holders stay for years, though, so that must cost no copy, region or machine.
     /// </summary>
     private static List<PeerId> Extend(
         List<PeerId> holders, int count, List<PeerId>[] groups, AllocationRequest request, PeerMetrics metrics, ulong seed)
@@ -101,7 +100,9 @@ public static class Allocator
             return best;
         var idle = ChooseFrom(
             groups.SelectMany(group => new[] { group.FindAll(peer => !isCollecting(peer)), group.FindAll(peer => isCollecting(peer)) }));
-        return idle.Count >= best.Count && metrics.CountRegions(idle) >= metrics.CountRegions(best) ? idle : best;
+        var isAsSpread = metrics.CountRegions(idle) >= metrics.CountRegions(best)
+            && metrics.CountMachines(idle) >= metrics.CountMachines(best);
+        return idle.Count >= best.Count && isAsSpread ? idle : best;
 
         List<PeerId> ChooseFrom(IEnumerable<List<PeerId>> tiers)
         {
@@ -114,7 +115,7 @@ public static class Allocator
 
     private static void Fill(List<PeerId> holders, int count, List<PeerId> candidates, PeerMetrics metrics, ulong seed, PlacementRule rule)
     {
-        if (rule.IsNone)
+        if (rule.IsNone && !metrics.HasSharedMachines)
         {
             PartitionTree.Fill(holders, count, candidates, metrics, seed);
             return;
@@ -122,9 +123,13 @@ public static class Allocator
 
         // Each choice can rule further candidates out.
         while (holders.Count < count && candidates.FindAll(IsAdmitted) is [_, ..] admitted)
-            PartitionTree.Fill(holders, holders.Count + 1, admitted, metrics, seed);
+            PartitionTree.Fill(holders, holders.Count + 1, metrics.HasSharedMachines ? SelectFarthest(admitted) : admitted, metrics, seed);
 
         bool IsAdmitted(PeerId peer) => !holders.Contains(peer) && rule.Admits(peer, holders);
+
+        // Regions count first, because an operator has declared them.
+        List<PeerId> SelectFarthest(List<PeerId> peers) =>
+            [.. peers.GroupBy(peer => metrics.CountNeighbors(peer, holders)).MinBy(static each => each.Key)!];
     }
 
     private static bool IsAllowed(AllocationRequest request, PeerId peer) =>

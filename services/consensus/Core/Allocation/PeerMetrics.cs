@@ -10,12 +10,15 @@ namespace Cluster.Consensus.Allocation;
 public sealed class PeerMetrics
 {
     private readonly Dictionary<PeerId, Metric?[]> _metrics;
+    private readonly Dictionary<PeerId, string?> _machines;
     private readonly HashSet<PeerId> _complete;
     private readonly int _regionIndex;
 
-    private PeerMetrics(Dictionary<PeerId, Metric?[]> metrics, IReadOnlyList<string> allocateBy)
+    private PeerMetrics(Dictionary<PeerId, Metric?[]> metrics, IReadOnlyList<string> allocateBy, Func<PeerId, string?>? getMachine)
     {
         _metrics = metrics;
+        _machines = metrics.Keys.ToDictionary(static peer => peer, peer => getMachine?.Invoke(peer));
+        HasSharedMachines = CountMachines(metrics.Keys) is > 1 and var machines && machines < metrics.Count;
 
         // A name that is listed twice has its metric only at the first position, so that no peer is complete: as in v1.1.6.
         _complete = [.. metrics.Keys.Where(peer => Array.TrueForAll(metrics[peer], static metric => metric is not null))];
@@ -29,6 +32,9 @@ public sealed class PeerMetrics
     /// <summary>The tags that placement rules rely on. They are looked up on demand, so pins without a rule pay nothing.</summary>
     public TagLookup Tags { get; private init; } = static (_, _) => default;
 
+    /// <summary>Whether some of the peers share a machine and others do not, so that a choice of holders can matter for that.</summary>
+    public bool HasSharedMachines { get; }
+
     internal bool IsUsable { get; }
 
     /// <summary>Uses the latest metric of every peer and name: later ones in the list replace earlier ones. Invalid and expired ones are ignored.</summary>
@@ -36,7 +42,10 @@ public sealed class PeerMetrics
     /// <param name="allocateBy">Names of metrics, in order of partitioning.</param>
     /// <param name="now">Time for the expiry.</param>
     /// <param name="tags">The tags of the peers; null if none are known.</param>
-    public static PeerMetrics Create(IEnumerable<Metric> metrics, IReadOnlyList<string> allocateBy, GoTime now, TagLookup? tags = null)
+    /// <param name="getMachine">See <see cref="MetricCache.GetMachine"/>; null if no machine is known.</param>
+    public static PeerMetrics Create(
+        IEnumerable<Metric> metrics, IReadOnlyList<string> allocateBy, GoTime now, TagLookup? tags = null,
+        Func<PeerId, string?>? getMachine = null)
     {
         ArgumentNullException.ThrowIfNull(metrics);
         ArgumentNullException.ThrowIfNull(allocateBy);
@@ -51,7 +60,7 @@ public sealed class PeerMetrics
             own[index] = metric.IsDiscarded(now) ? null : metric;
         }
 
-        return tags is null ? new(latest, allocateBy) : new(latest, allocateBy) { Tags = tags };
+        return tags is null ? new(latest, allocateBy, getMachine) : new(latest, allocateBy, getMachine) { Tags = tags };
     }
 
     /// <summary>Returns a peer's value of the first tag to allocate by, also if it is full; empty without tags, null if unknown.</summary>
@@ -59,6 +68,15 @@ public sealed class PeerMetrics
 
     /// <summary>Returns the number of known regions that peers are in.</summary>
     public int CountRegions(IEnumerable<PeerId> peers) => peers.Select(GetRegion).OfType<string>().Distinct().Count();
+
+    /// <summary>Returns the number of machines that peers are on. A peer whose machine is unknown counts as having its own.</summary>
+    public int CountMachines(IEnumerable<PeerId> peers) =>
+        peers.CountBy(peer => _machines.GetValueOrDefault(peer) ?? string.Empty).Sum(static each => each.Key.Length == 0 ? each.Value : 1);
+
+    /// <summary>Returns how many of some holders are in the region of a peer, and how many are known to be on its machine.</summary>
+    internal (int InRegion, int OnMachine) CountNeighbors(PeerId peer, IReadOnlyCollection<PeerId> holders) => (
+        holders.Count(holder => GetRegion(holder) == GetRegion(peer)),
+        _machines.GetValueOrDefault(peer) is { } machine ? holders.Count(holder => _machines.GetValueOrDefault(holder) == machine) : 0);
 
     internal bool Has(PeerId peer) => _complete.Contains(peer);
 

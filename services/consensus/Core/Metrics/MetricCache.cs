@@ -75,6 +75,7 @@ public sealed class MetricCache(TimeProvider clock)
     private readonly Dictionary<PeerId, PingValue> _pings = [];
     private readonly Dictionary<PeerId, long> _daemonsAnswered = [];
     private readonly Dictionary<PeerId, DateTimeOffset> _lastSeen = [];
+    private readonly Dictionary<PeerId, string> _machines = [];
     private readonly TagMemory _tags = new(clock);
     private readonly DateTimeOffset _startedAt = clock.GetUtcNow();
     private Dictionary<PeerId, RememberedPeer> _remembered = [];
@@ -178,6 +179,25 @@ public sealed class MetricCache(TimeProvider clock)
             if (_pings.TryGetValue(peer, out var ping))
                 return ping;
             return _remembered.TryGetValue(peer, out var earlier) ? PingValue.Unknown with { PeerName = earlier.Name } : PingValue.Unknown;
+        }
+    }
+
+    /// <summary>Returns a value that is equal for the peers on one machine; null if a peer has not told, as older ones do not.</summary>
+    public string? GetMachine(PeerId peer)
+    {
+        lock (_lock)
+            return _machines.GetValueOrDefault(peer);
+    }
+
+    /// <summary>Notes the machine that a peer has announced, or that it has announced none.</summary>
+    public void SetMachine(PeerId peer, string? machine)
+    {
+        lock (_lock)
+        {
+            if (machine is null)
+                _machines.Remove(peer);
+            else if (_machines.Count < MaxMetrics || _machines.ContainsKey(peer))
+                _machines[peer] = machine;
         }
     }
 

@@ -34,6 +34,7 @@ public sealed class CopyQueries(
     {
         var count = CopyMapper.ToMessage(ToMessage(summary));
         (count.Pins.BreakingRule, count.Pins.LimitedByRule) = (summary.BreakingRule, summary.LimitedByRule);
+        count.Pins.OnOneMachine = summary.OnOneMachine;
         (count.Pins.LastCopy, count.Pins.LastCopyAtMinimum) = (summary.DownToOneCopy, summary.DownToOneCopyAtMinimum);
         count.Pins.LackingSecondCopy = summary.LackingSecondCopy;
         if (summary.Peers.Count(peer => metrics.IsVolunteer(peer.Peer)) is > 0 and var volunteers)
@@ -189,7 +190,7 @@ public sealed class CopyQueries(
             (awaited, summary.Peers.FirstOrDefault(each => each.Peer == peer)) switch
             {
                 ([var upload, ..], _) => $"{peer} may have the only copy of an upload that {upload.Sender.ToOptionalPeerId()} has not "
-                    + "reported; repeat the command when that peer is running, or drain it if it is gone, which may give up that upload",
+                    + "reported; repeat the command when that peer is running, or drain it if it is gone",
                 (null, { Presence: PeerPresence.Present }) => $"{peer} has not listed its latest uploads in time; repeat the command",
                 (_, { Presence: PeerPresence.Lagging } lagging) when !consensus.HasExplicitPeerset && consensus.IsTrusted(peer) =>
                     $"{peer} may have pins that this peer has not heard of ({lagging.Error}); repeat the command when it has caught up",

@@ -158,7 +158,7 @@ public sealed class MetricAllocator(
             {
                 // Metrics such as tags say nothing of the IPFS daemon.
                 var usable = settings.AllocateBy.SelectMany(metrics.Latest).Where(metric => !metrics.PingOf(metric.Peer).HasNoDaemon);
-                _sorted = PeerMetrics.Create(_reservations.Subtract(usable), settings.AllocateBy, now, _tags);
+                _sorted = PeerMetrics.Create(_reservations.Subtract(usable), settings.AllocateBy, now, _tags, metrics.GetMachine);
                 _sortedAt = at;
             }
 

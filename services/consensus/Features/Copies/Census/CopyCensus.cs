@@ -233,6 +233,7 @@ public sealed class CopyCensus(
                 MayReceive = _trust.MayReceive(peer),
                 IsCandidate = memberSet.Contains(peer) && latest.Has(peer) && _trust.MayReceive(peer),
                 Region = latest.GetRegion(peer),
+                Machine = metrics.GetMachine(peer),
             }),
         ];
     }

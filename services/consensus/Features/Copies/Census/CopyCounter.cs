@@ -30,6 +30,7 @@ public sealed class CopyCounter
     private long _lastCopies;
     private long _breakingRule;
     private long _limitedByRule;
+    private long _onOneMachine;
     private long _downToOneCopy;
     private long _downToOneCopyAtMinimum;
     private long _lackingSecondCopy;
@@ -118,6 +119,7 @@ public sealed class CopyCounter
 
         var lacksSecondCopy = MissesMember && pin.Replication.IsAllPeers && good >= needed && CountTrustedCopies() < SecondCopies.Promised;
         _lackingSecondCopy += lacksSecondCopy ? 1 : 0;
+        _onOneMachine += good > 1 && AreHoldersOnOneMachine() ? 1 : 0;
         _breakingRule += breaksRule ? 1 : 0;
         _limitedByRule += health != PinHealth.Healthy && rule?.Possible.Count < needed ? 1 : 0;
         return new CopyCount(health, good, needed, reliable, isOnLeaving, hasFault)
@@ -190,6 +192,7 @@ public sealed class CopyCounter
         {
             BreakingRule = _breakingRule,
             LimitedByRule = _limitedByRule,
+            OnOneMachine = _onOneMachine,
             DownToOneCopy = _downToOneCopy,
             DownToOneCopyAtMinimum = _downToOneCopyAtMinimum,
             LackingSecondCopy = _lackingSecondCopy,
@@ -337,6 +340,18 @@ public sealed class CopyCounter
     private bool MayIgnoreLateHolders(in PinRecordView pin) =>
         _involved.Exists(static holder => holder is { IsLate: false, Report.Current: not null })
         && IsRequestedByCid(Cid.FromBytes(pin.Cid));
+
+    /// <summary>A holder that is away or still fetching counts too, because the health of the pin tells of that.</summary>
+    private bool AreHoldersOnOneMachine()
+    {
+        foreach (var holder in _involved)
+        {
+            if (holder.Report.Machine is null || holder.Report.Machine != _involved[0].Report.Machine)
+                return false;
+        }
+
+        return true;
+    }
 
     /// <summary>Returns whether several copies are in one region although another one has room, and no user chose so.</summary>
     private bool IsNeedlesslyInOneRegion(in PinRecordView pin)

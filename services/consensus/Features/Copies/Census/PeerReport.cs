@@ -43,6 +43,9 @@ public sealed class PeerReport(PeerId peer)
     /// <summary>Null if it is unknown.</summary>
     public string? Region { get; init; }
 
+    /// <inheritdoc cref="Metrics.MetricCache.GetMachine"/>
+    public string? Machine { get; init; }
+
     public PeerPresence Presence { get; private set; }
 
     public string Error { get; private set; } = string.Empty;

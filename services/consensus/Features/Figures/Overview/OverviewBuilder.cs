@@ -16,7 +16,7 @@ namespace Cluster.Consensus.Figures;
 internal sealed class OverviewBuilder(
     PeerDirectory directory, ClusterFigures cluster, CopyQueries copies, JobRequests requests, ClusterOptions settings, ApiSteps steps,
     PeerDescriber describer, MoveSurvey survey, Replication.IConsensus consensus, TimeProvider timeProvider,
-    IHostApplicationLifetime lifetime, RepairOutlook outlook)
+    IHostApplicationLifetime lifetime, RepairOutlook outlook, Metrics.MetricCache metrics)
 {
     /// <summary>A regular pass of the scrub is shown as a job only while it has this much left, because most take a moment.</summary>
     private const ulong MinShownPassBytes = 1_000_000_000;
@@ -90,6 +90,7 @@ internal sealed class OverviewBuilder(
         overview.Problems.Add(ProblemFinder.FindWaitingCollections(figures.Peers));
         overview.Notes.Add(CollectionNotes.Find(figures.Peers));
         overview.Notes.Add(DetourNotes.Find(figures.Peers));
+        overview.Notes.Add(MachineNotes.Find(count?.Pins.OnOneMachine ?? 0, peers, metrics.GetMachine));
         overview.Problems.Add(figures.UnservedSites.Select(site => ProblemFinder.DescribeUnserved(site.Name, site.Reason)));
 
         // Changes arrive newest first, so a folder seems to have two heads while some are on their way.

@@ -56,8 +56,12 @@ internal sealed class RebalancePass(IConsensus consensus, ICopyCensus census, Pl
             (_phase, _after) = (_phase + 1, default);
         }
 
-        if (_phase == Phase.Regions && view.Metrics.CountRegions(Usage.Select(static peer => peer.Peer)) < 2)
+        if (_phase == Phase.Regions && !view.Metrics.HasSharedMachines
+            && view.Metrics.CountRegions(Usage.Select(static peer => peer.Peer)) < 2)
+        {
             (_phase, _after) = (Phase.Shares, default);
+        }
+
         if (_phase == Phase.Shares && Planner.IsBalanced)
             _phase = Phase.Completed;
         return moves;

@@ -16,8 +16,8 @@ public sealed record PeerUsage(PeerId Peer, long Capacity, long Used, long Free)
 }
 
 /// <summary>
-/// Plans the moves of a rebalance pin by pin, and counts each as made. A move adds a region, or leaves both peers below the former share
-/// of the fuller one, so that moves come to an end. Does no I/O. Not thread-safe.
+/// Plans the moves of a rebalance pin by pin, and counts each as made. A move adds a region or a machine, or leaves both peers below the
+/// former share of the fuller one, so that moves come to an end. Does no I/O. Not thread-safe.
 /// </summary>
 public sealed class BalancePlanner
 {
@@ -43,10 +43,10 @@ public sealed class BalancePlanner
     /// <summary>Returns the usage of a peer after the planned moves.</summary>
     public PeerUsage GetUsage(PeerId peer) => _usage[peer];
 
-    /// <summary>Returns a move that puts a pin into one more region, or null.</summary>
+    /// <summary>Returns a move that puts a pin into one more region, or else onto one more machine, or null.</summary>
     public Move? PlanRegions(PinCensus census, PlacementView view) => Plan(census, view, addsRegion: true);
 
-    /// <summary>Returns a move that brings a peer nearer to the mean and keeps the number of regions, or null.</summary>
+    /// <summary>Returns a move that brings a peer nearer to the mean and keeps the number of regions and machines, or null.</summary>
     public Move? PlanShares(PinCensus census, PlacementView view) => Plan(census, view, addsRegion: false);
 
     private Move? Plan(PinCensus census, PlacementView view, bool addsRegion)
@@ -62,7 +62,7 @@ public sealed class BalancePlanner
         }
 
         var rule = view.GetRule(pin);
-        var minRegions = view.Metrics.CountRegions(holders) + (addsRegion ? 1 : 0);
+        var before = GetSpread(holders);
         var size = census.GetSize() is > 0 and var known ? known : _meanSize;
         var targets = _usage.Values
             .Where(peer => peer.Free >= size && !holders.Contains(peer.Peer) && view.CanReceive(peer.Peer) && view.IsReliable(peer.Peer))
@@ -72,7 +72,8 @@ public sealed class BalancePlanner
             foreach (var target in targets.Where(target => addsRegion || Evens(source, target, size)))
             {
                 PeerId[] after = [.. holders.Where(peer => peer != source.Peer), target.Peer];
-                if (view.Metrics.CountRegions(after) < minRegions || !rule.Admits(target.Peer, after) || view.AreAllOlder(after))
+                var isSpreadEnough = GetSpread(after).CompareTo(before) >= (addsRegion ? 1 : 0);
+                if (!isSpreadEnough || !rule.Admits(target.Peer, after) || view.AreAllOlder(after))
                     continue;
                 _usage[source.Peer] = source with { Used = source.Used - size };
                 _usage[target.Peer] = target with { Used = target.Used + size, Free = target.Free - size };
@@ -81,6 +82,8 @@ public sealed class BalancePlanner
         }
 
         return null;
+
+        (int Regions, int Machines) GetSpread(PeerId[] peers) => (view.Metrics.CountRegions(peers), view.Metrics.CountMachines(peers));
     }
 
     private bool Evens(PeerUsage source, PeerUsage target, long size) =>
