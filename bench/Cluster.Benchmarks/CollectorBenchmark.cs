@@ -83,6 +83,9 @@ internal sealed class CollectorBenchmark(int pins, int leavesPerPin, ulong leafC
     Task<OpenUploads> IPinsetReader.SettleAsync(SettleUploadsRequest request, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 
+    Task<IReadOnlyList<Cid>> IPinsetReader.RecoverAsync(RecoverUploadsRequest request, CancellationToken cancellationToken) =>
+        throw new NotSupportedException();
+
     Task IPinsetReader.ExpediteAsync(IReadOnlyList<Cid> roots, CancellationToken cancellationToken) => throw new NotSupportedException();
 
     Task<IReadOnlyList<Cid>> IPinsetReader.JudgeAsync(JudgeUploadsRequest request, CancellationToken cancellationToken) =>

@@ -20,6 +20,13 @@ internal sealed class FakePinset : IPinsetReader
     /// <summary>The report of every sender; null while they are off.</summary>
     public ByteString[]? OpenUploads { get; set; } = [];
 
+    /// <summary>Answers in place of <see cref="OpenUploads"/>.</summary>
+    public Func<ByteString, OpenUploads>? Report { get; set; }
+
+    public List<RecoverUploadsRequest> Recoveries { get; } = [];
+
+    public bool IsFollower { get; set; }
+
     public bool IsDown { get; set; }
 
     public IReadOnlyList<Cid> Expedited { get; private set; } = [];
@@ -36,9 +43,16 @@ internal sealed class FakePinset : IPinsetReader
     public IAsyncEnumerable<(Cid Root, bool IfWhole)> ListKeptRootsAsync(CancellationToken cancellationToken) =>
         ListUnpinnedRootsAsync(isOrdered: false, cancellationToken);
 
-    public Task<OpenUploads> SettleAsync(SettleUploadsRequest request, CancellationToken cancellationToken) => OpenUploads is { } open
-        ? Task.FromResult(new OpenUploads { UploadIds = { open } })
+    public Task<OpenUploads> SettleAsync(SettleUploadsRequest request, CancellationToken cancellationToken) =>
+        Report is not null ? Task.FromResult(Report(request.Peer))
+        : OpenUploads is { } open ? Task.FromResult(new OpenUploads { UploadIds = { open } })
         : throw new RpcException(new Status(StatusCode.Unavailable, "off"));
+
+    public Task<IReadOnlyList<Cid>> RecoverAsync(RecoverUploadsRequest request, CancellationToken cancellationToken)
+    {
+        Recoveries.Add(request);
+        return Task.FromResult<IReadOnlyList<Cid>>(IsFollower ? [.. request.Uploads.Select(static upload => upload.Root.ToCid())] : []);
+    }
 
     public Task<NoteUploadsResponse> NoteUploadsAsync(NoteUploadsRequest request, CancellationToken cancellationToken) =>
         Task.FromResult(new NoteUploadsResponse());

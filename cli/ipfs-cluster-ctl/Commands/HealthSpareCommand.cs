@@ -28,7 +28,7 @@ internal static class HealthSpareCommand
         Action = CtlContext.Command(RunAsync),
     };
 
-    /// <summary>Warns of the content that a drain of some peers gives up or does not move.</summary>
+    /// <summary>Warns of the content that a drain of some peers pins anew or does not move.</summary>
     public static async Task WarnOfDrainAsync(
         Invocation invocation, CtlContext context, string[] peers, CancellationToken cancellationToken)
     {
@@ -40,7 +40,7 @@ internal static class HealthSpareCommand
             if (group.Reason == SpareReason.Upload && peers.Contains(group.AwaitedPeer) && IsSilent(group.AwaitedPeer))
             {
                 await WarnAsync($"{GetName(peer)} keeps {HumanReadable.Count(group.Copies, "upload")} whose record only the drained peer "
-                    + "may have. The drain gives up each that you do not pin with \"pin add\"; \"health spare --list\" names them all:");
+                    + "may have. It pins each as \"recovered upload from ...\", or as a follower waits for your \"pin add\":");
                 foreach (var cid in group.Cids.Take(MaxCids))
                     await invocation.Error.PrintLineAsync("  " + TerminalText.Escape(cid));
             }

@@ -42,6 +42,10 @@ internal sealed class PinsetClient(CallInvoker consensus, CallInvoker tracker, T
         await _settling.SettleUploadsAsync(request, CreateOptions(cancellationToken));
 
     /// <inheritdoc/>
+    public async Task<IReadOnlyList<Cid>> RecoverAsync(RecoverUploadsRequest request, CancellationToken cancellationToken) =>
+        [.. (await _settling.RecoverUploadsAsync(request, CreateOptions(cancellationToken))).Unsettled.Select(static root => root.ToCid())];
+
+    /// <inheritdoc/>
     public async Task ExpediteAsync(IReadOnlyList<Cid> roots, CancellationToken cancellationToken)
     {
         foreach (var chunk in roots.Order().Chunk(CopyLimits.MaxCids))

@@ -21,6 +21,9 @@ public interface IPinsetReader
     /// <summary>Merges the changes of a peer, and returns the uploads that it may still commit.</summary>
     Task<OpenUploads> SettleAsync(SettleUploadsRequest request, CancellationToken cancellationToken);
 
+    /// <summary>Has uploads pinned whose records were lost with their sender. Returns the roots that must stay unsettled.</summary>
+    Task<IReadOnlyList<Cid>> RecoverAsync(RecoverUploadsRequest request, CancellationToken cancellationToken);
+
     /// <summary>Has the tracker take the pins of uploaded roots over, although other pins fill its queue.</summary>
     Task ExpediteAsync(IReadOnlyList<Cid> roots, CancellationToken cancellationToken);
 

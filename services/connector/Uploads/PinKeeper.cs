@@ -26,7 +26,7 @@ public sealed class PinKeeper(
 
     internal Deleter Deleter => deleter;
 
-    internal UploadSettler Settler { get; } = new(uploads.Unsettled, pinset, timeProvider, logger);
+    internal UploadSettler Settler { get; } = new(uploads.Unsettled, uploads.Journal, pinset, timeProvider, logger);
 
     internal UploadPinSweeper Sweeper { get; } = new(uploads, deleter, pinset, timeProvider, logger);
 

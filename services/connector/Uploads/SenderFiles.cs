@@ -25,21 +25,22 @@ internal sealed class SenderFiles(string folder, ILogger logger)
     private readonly Dictionary<ByteString, int> _narrowed = [];
 
     /// <summary>Reads the files that the last run has left. An undefined root stands for any content.</summary>
-    public List<(Cid Root, ByteString Sender, PinsetMark? Mark)> Load()
+    public List<UnsettledUpload> Load()
     {
-        List<(Cid, ByteString, PinsetMark?)> uploads = [];
+        List<UnsettledUpload> uploads = [];
         foreach (var (sender, file) in List(RootsExtension))
         {
-            var (mark, roots) = ReadRoots(file);
-            (_marks[sender], _narrowed[sender]) = (mark, roots.Length);
-            uploads.AddRange(roots.Select(root => (root, sender, mark)));
+            var named = ReadRoots(file, sender);
+            _marks[sender] = named[0].Mark;
+            _narrowed[sender] = named.Length;
+            uploads.AddRange(named);
         }
 
         foreach (var (sender, file) in List(Extension))
         {
             _marks[sender] = _marks.GetValueOrDefault(sender) ?? ReadMark(file);
             _narrowed.Remove(sender);
-            uploads.Add((default, sender, _marks[sender]));
+            uploads.Add(CreateUpload(default, sender, _marks[sender]));
         }
 
         return uploads;
@@ -55,16 +56,26 @@ internal sealed class SenderFiles(string folder, ILogger logger)
     }
 
     /// <summary>Records that only the uploads of some roots are unsettled, so that a restart holds back no other content.</summary>
-    public void Narrow(ByteString sender, IReadOnlyCollection<Cid> roots)
+    public void Narrow(ByteString sender, IReadOnlyCollection<UnsettledUpload> uploads)
     {
-        if (roots.Count > MaxRoots || roots.Any(static root => !root.IsDefined) || _narrowed.GetValueOrDefault(sender) == roots.Count)
+        if (uploads.Count > MaxRoots || uploads.Any(static upload => !upload.Root.IsDefined)
+            || _narrowed.GetValueOrDefault(sender) == uploads.Count)
+        {
             return;
+        }
+
         var file = GetPath(sender, RootsExtension);
         try
         {
-            var awaited = new AwaitedRoots { Mark = _marks[sender], Roots = { roots.Select(static root => root.ToByteString()) } };
+            var awaited = new AwaitedRoots
+            {
+                Mark = _marks[sender],
+                Roots = { uploads.Select(static upload => upload.Root.ToByteString()) },
+                ArrivalsUnixMillis = { uploads.Select(static upload => upload.ArrivalUnixMillis) },
+                Kinds = { uploads.Select(static upload => upload.Kind) },
+            };
             Write(file, awaited.ToByteArray());
-            _narrowed[sender] = roots.Count;
+            _narrowed[sender] = uploads.Count;
             File.Delete(GetPath(sender, Extension));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
@@ -85,6 +96,8 @@ internal sealed class SenderFiles(string folder, ILogger logger)
     /// <summary>Tries again to create the files that could not be created.</summary>
     public void Retry() => _unwritten.ToList().ForEach(Store);
 
+    private static UnsettledUpload CreateUpload(Cid root, ByteString sender, PinsetMark? mark) => new(root, sender, null, mark, 0);
+
     private IEnumerable<(ByteString Sender, string File)> List(string extension)
     {
         foreach (var file in (Directory.Exists(folder) ? Directory.GetFiles(folder, "*" + extension) : []).Order(StringComparer.Ordinal))
@@ -99,19 +112,22 @@ internal sealed class SenderFiles(string folder, ILogger logger)
     private void Write(string file, byte[] content) =>
         AtomicFile.Write(file, content, new() { TemporaryPath = Path.Combine(folder, "sender-draft") });
 
-    private (PinsetMark? Mark, Cid[] Roots) ReadRoots(string file)
+    private UnsettledUpload[] ReadRoots(string file, ByteString sender)
     {
         try
         {
             var awaited = AwaitedRoots.Parser.ParseFrom(File.ReadAllBytes(file));
-            return awaited.Roots.Count > 0
-                ? (awaited.Mark, [.. awaited.Roots.Select(static root => Cid.FromBytes(root.Span))])
-                : throw new FormatException("it names no root");
+            var uploads = awaited.Roots.Select((root, i) => CreateUpload(Cid.FromBytes(root.Span), sender, awaited.Mark) with
+            {
+                ArrivalUnixMillis = awaited.ArrivalsUnixMillis.ElementAtOrDefault(i),
+                Kind = awaited.Kinds.ElementAtOrDefault(i),
+            });
+            return awaited.Roots.Count > 0 ? [.. uploads] : throw new FormatException("it names no root");
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or FormatException)
         {
             ConnectorLog.SenderNotRead(logger, file, error.Message);
-            return (new(), [default]);
+            return [CreateUpload(default, sender, new())];
         }
     }
 

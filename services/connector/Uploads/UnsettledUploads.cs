@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Workers;
 using Google.Protobuf;
@@ -11,7 +12,18 @@ namespace Cluster.Connector.Uploads;
 /// <param name="Id">The sender's name of the upload; null for all of its uploads from before the start.</param>
 /// <param name="Mark">The sender's pinset when the upload began; null for such a member.</param>
 /// <param name="ReceivedAt">The timestamp of its arrival.</param>
-internal sealed record UnsettledUpload(Cid Root, ByteString Sender, ByteString? Id, PinsetMark? Mark, long ReceivedAt);
+internal sealed record UnsettledUpload(Cid Root, ByteString Sender, ByteString? Id, PinsetMark? Mark, long ReceivedAt)
+{
+    /// <summary>The time of day of its arrival, which outlasts a restart; 0 if it is unknown.</summary>
+    public long ArrivalUnixMillis { get; init; }
+
+    public UploadKind Kind { get; init; }
+
+    /// <summary>Whether the sender has left or may have lost the record. It is not asked again, and the upload is to be pinned.</summary>
+    public bool IsLost { get; init; }
+
+    public ReceivedUpload ToMessage() => new() { Root = Root.ToByteString(), ArrivalUnixMillis = ArrivalUnixMillis, Kind = Kind };
+}
 
 /// <summary>
 /// The uploads that forbid a deletion, and the running checks that a new upload voids. While uploads arrive, only their senders are
@@ -34,8 +46,8 @@ internal sealed class UnsettledUploads
     public UnsettledUploads(SenderFiles files, TimeProvider timeProvider)
     {
         (_files, _timeProvider) = (files, timeProvider);
-        foreach (var (root, sender, mark) in files.Load())
-            Index(new(root, sender, null, mark, timeProvider.GetTimestamp()));
+        foreach (var upload in files.Load())
+            Index(upload with { ReceivedAt = timeProvider.GetTimestamp() });
     }
 
     /// <summary>Set when an upload is added.</summary>
@@ -44,8 +56,12 @@ internal sealed class UnsettledUploads
     private static Cid AnyRoot => default;
 
     /// <summary>Adds an upload. The caller holds its root in the <see cref="PinGate"/>.</summary>
-    public void Add(Cid root, ByteString sender, ByteString? id, PinsetMark? mark) =>
-        Add(new(root, sender, id, mark, _timeProvider.GetTimestamp()));
+    public void Add(Cid root, ByteString sender, ByteString? id, PinsetMark? mark, UploadKind kind = default) =>
+        Add(new(root, sender, id, mark, _timeProvider.GetTimestamp())
+        {
+            ArrivalUnixMillis = _timeProvider.GetUtcNow().ToUnixTimeMilliseconds(),
+            Kind = kind,
+        });
 
     /// <summary>Adds an entry, unless an equal one is there already.</summary>
     public void Add(UnsettledUpload upload)
@@ -67,11 +83,13 @@ internal sealed class UnsettledUploads
             return [.. _byRoot.Values.SelectMany(static uploads => uploads)];
     }
 
-    /// <summary>Returns the uploads that may concern a root.</summary>
+    /// <summary>Returns the uploads that may concern a root. Those whose sender is still awaited come first.</summary>
     public UnsettledUpload[] Get(Cid root)
     {
         lock (_lock)
-            return _byRoot.Count == 0 ? [] : [.. _byRoot.GetValueOrDefault(root) ?? [], .. _byRoot.GetValueOrDefault(AnyRoot) ?? []];
+            return _byRoot.Count == 0 ? [] : [.. Find(root).Concat(Find(AnyRoot)).OrderBy(static upload => upload.IsLost)];
+
+        IEnumerable<UnsettledUpload> Find(Cid key) => _byRoot.GetValueOrDefault(key) ?? [];
     }
 
     public void Settle(IEnumerable<UnsettledUpload> settled)
@@ -136,14 +154,15 @@ internal sealed class UnsettledUploads
         {
             RemoveExpiredChecks();
             var quiet = _lastUploadBySender.Keys.Where(sender => _timeProvider.GetElapsedTime(_lastUploadBySender[sender]) >= minQuietTime);
-            var awaited = GetAll().ToLookup(static upload => upload.Sender, static upload => upload.Root);
+            var awaited = GetAll().ToLookup(static upload => upload.Sender);
 
             // The file of a sender stays until those of the members that must report in its place are written.
-            foreach (var sender in awaited.Any(roots => _files.IsUnwritten(roots.Key)) ? [] : quiet.ToList())
+            foreach (var sender in awaited.Any(each => _files.IsUnwritten(each.Key)) ? [] : quiet.ToList())
             {
                 if (awaited.Contains(sender))
                 {
-                    _files.Narrow(sender, awaited[sender].ToHashSet());
+                    var latest = awaited[sender].OrderByDescending(static upload => upload.ArrivalUnixMillis);
+                    _files.Narrow(sender, [.. latest.DistinctBy(static upload => upload.Root)]);
                     continue;
                 }
 

@@ -15,6 +15,9 @@ public sealed record UploadPin(Cid Pin, Cid Root, DateTimeOffset Since)
     /// <summary>The sender's statement on the root.</summary>
     public UploadPinning Pinning { get; init; }
 
+    /// <summary>The kind of record that the sender was going to commit.</summary>
+    public UploadKind Kind { get; init; }
+
     /// <summary>Name of a direct pin that the root had before; the recursive one takes it over.</summary>
     public string Name { get; init; } = "";
 

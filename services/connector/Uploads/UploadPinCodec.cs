@@ -15,7 +15,8 @@ internal static partial class UploadPinCodec
     {
         var root = entry.Root.IsDefined ? entry.Root.ToString() : "";
         var stored = new StoredPin(
-            FormatVersion, entry.Pin.ToString(), root, entry.Since, entry.UploadId, entry.Pinning, entry.Name, entry.IsAbandoned);
+            FormatVersion, entry.Pin.ToString(), root, entry.Since, entry.UploadId, entry.Pinning, entry.Name, entry.IsAbandoned,
+            entry.Kind);
         return JsonSerializer.SerializeToUtf8Bytes(stored, StoredJson.Default.StoredPin);
     }
 
@@ -33,11 +34,13 @@ internal static partial class UploadPinCodec
             Pinning = stored.Pinning,
             Name = stored.Name,
             IsAbandoned = stored.IsAbandoned,
+            Kind = stored.Kind,
         };
     }
 
     private sealed record StoredPin(
-        int Version, string Pin, string Root, DateTimeOffset Since, string UploadId, UploadPinning Pinning, string Name, bool IsAbandoned);
+        int Version, string Pin, string Root, DateTimeOffset Since, string UploadId, UploadPinning Pinning, string Name, bool IsAbandoned,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] UploadKind Kind = default);
 
     [JsonSourceGenerationOptions(RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
     [JsonSerializable(typeof(StoredPin))]

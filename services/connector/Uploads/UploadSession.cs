@@ -127,8 +127,13 @@ internal sealed class UploadSession(
         if (end.Pinning == UploadPinning.Candidates)
             unsettled.VoidChecks(root);
         else
-            unsettled.Add(root, end.Sender, end.UploadId, end.SenderPinset);
-        var entry = new UploadPin(root, root, timeProvider.GetUtcNow()) { UploadId = end.UploadId.ToBase64(), Pinning = end.Pinning };
+            unsettled.Add(root, end.Sender, end.UploadId, end.SenderPinset, end.Kind);
+        var entry = new UploadPin(root, root, timeProvider.GetUtcNow())
+        {
+            UploadId = end.UploadId.ToBase64(),
+            Pinning = end.Pinning,
+            Kind = end.Kind,
+        };
         foreach (var earlierAnchor in anchors[..^1])
             TryRecord(entry with { Pin = earlierAnchor });
 

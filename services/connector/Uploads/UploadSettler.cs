@@ -7,7 +7,8 @@ using Retries;
 namespace Cluster.Connector.Uploads;
 
 /// <summary>Asks the senders of uploads for their reports, until each upload is settled. Thread-safe.</summary>
-internal sealed class UploadSettler(UnsettledUploads unsettled, IPinsetReader pinset, TimeProvider timeProvider, ILogger logger)
+internal sealed class UploadSettler(
+    UnsettledUploads unsettled, UploadJournal journal, IPinsetReader pinset, TimeProvider timeProvider, ILogger logger)
 {
     private static readonly Backoff Intervals = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(10));
     private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(1);
@@ -47,7 +48,7 @@ internal sealed class UploadSettler(UnsettledUploads unsettled, IPinsetReader pi
             unreported = await SettleAsync(unsettled.GetAll(), cancellationToken);
         var left = cids.Count > 0
             ? cids.SelectMany(cid => unsettled.Get(cid).Take(1), static (cid, upload) => upload with { Root = cid })
-            : unreported;
+            : unreported.Where(upload => !upload.IsLost || unreported.TrueForAll(static each => each.IsLost));
         var response = new BeginCheckResponse();
         response.OpenUploads = cids.Count == 0
             && (isReceiving || unsettled.GetAll().Exists(upload => !unreported.Exists(silent => silent.Sender == upload.Sender)));
@@ -81,10 +82,15 @@ internal sealed class UploadSettler(UnsettledUploads unsettled, IPinsetReader pi
         var uploads = unsettled.GetAll().FindAll(upload => upload.Sender == sender);
         try
         {
-            if (!sender.IsEmpty)
-                return await TrySettleByReportAsync(sender, uploads);
-            await SettleByRecordsAsync(uploads);
-            return true;
+            if (sender.IsEmpty)
+            {
+                await SettleByRecordsAsync(uploads);
+                return true;
+            }
+
+            var awaited = uploads.FindAll(static upload => !upload.IsLost);
+            var hasReported = awaited.Count == 0 || await TrySettleByReportAsync(sender, awaited);
+            return await TryRecoverAsync(sender) && hasReported;
         }
         catch (RpcException error)
         {
@@ -119,8 +125,45 @@ internal sealed class UploadSettler(UnsettledUploads unsettled, IPinsetReader pi
             ended.ForEach(upload => unsettled.Add(upload with { Sender = member, Mark = null }));
         }
 
+        foreach (var upload in report.MayLackRecords ? ended.SelectMany(NameRoots) : [])
+        {
+            if (upload.Kind != UploadKind.Piece)
+                unsettled.Add(upload with { IsLost = true });
+        }
+
         unsettled.Settle(ended);
         return report.AwaitedMembers.Count == 0;
+    }
+
+    /// <summary>After a crash only the journal tells which uploads a sender may have made. Later ones have entries of their own.</summary>
+    private List<UnsettledUpload> NameRoots(UnsettledUpload upload) => upload.Root.IsDefined ? [upload] :
+    [
+        .. from entry in journal.GetAll()
+           where entry is { Root.IsDefined: true, IsAbandoned: false, Pinning: not UploadPinning.Candidates }
+           where !unsettled.Get(entry.Root).Any(static other => other is { Root.IsDefined: true, Mark: not null, IsLost: false })
+           select upload with { Root = entry.Root, ArrivalUnixMillis = entry.Since.ToUnixTimeMilliseconds(), Kind = entry.Kind },
+    ];
+
+    /// <summary>Has the lost uploads of a sender pinned, once no other peer can bring their records.</summary>
+    /// <returns>False if any of them is left.</returns>
+    private async Task<bool> TryRecoverAsync(ByteString sender)
+    {
+        var lost = unsettled.GetAll().FindAll(upload => upload.IsLost && upload.Sender == sender);
+
+        // A member that was to report in the place of the sender may have left too. The pin is then named after the sender.
+        var due = lost.FindAll(upload => unsettled.Get(upload.Root)
+            .All(other => other.IsLost && (upload.Mark is not null || other.Mark is null)));
+        var left = lost.Count;
+        foreach (var chunk in due.Chunk(CopyLimits.MaxCids))
+        {
+            var request = new RecoverUploadsRequest { Sender = sender, Uploads = { chunk.Select(static upload => upload.ToMessage()) } };
+            var kept = await pinset.RecoverAsync(request, CancellationToken.None);
+            var pinned = Array.FindAll(chunk, upload => !kept.Contains(upload.Root));
+            unsettled.Settle(pinned);
+            left -= pinned.Length;
+        }
+
+        return left == 0;
     }
 
     /// <summary>Older peers do not report, so any record that allocates the content here has to do.</summary>

@@ -62,6 +62,9 @@ internal sealed class BlockStreamer : IAsyncDisposable
     /// <summary>Peers to which the blocks are sent.</summary>
     public IReadOnlyList<ByteString> Peers { get; }
 
+    /// <summary>The kind of record that will follow the blocks.</summary>
+    public UploadKind Kind { get; set; }
+
     /// <summary>Peers that have pinned the blocks.</summary>
     public IReadOnlyList<ByteString> PinnedPeers => [.. _destinations.SelectMany(stream => stream.PinnedPeers).Except(Failures.Select(failure => failure.Peer))];
 
@@ -122,7 +125,7 @@ internal sealed class BlockStreamer : IAsyncDisposable
     public async ValueTask FinishAsync(IReadOnlyList<Cid> roots, UploadPinning pinning, CancellationToken cancellationToken)
     {
         _client.OpenUploads.Add(_uploadId);
-        var end = new UploadEnd { UploadId = _uploadId, Sender = _localPeer, SenderPinset = _pinset, Pinning = pinning, Roots = { roots.Select(root => root.ToByteString()) } };
+        var end = new UploadEnd { UploadId = _uploadId, Sender = _localPeer, SenderPinset = _pinset, Pinning = pinning, Kind = Kind, Roots = { roots.Select(root => root.ToByteString()) } };
         Pacer.Complete(roots.Count);
         await Task.WhenAll(_destinations.Select(destination => destination.FinishAsync(end, cancellationToken))).ConfigureAwait(false);
         foreach ((ByteString failed, DestinationError error) in Failures)

@@ -336,8 +336,9 @@ internal sealed class ShardingDagService : ClusterDagService, IShardStore
 
     public async ValueTask EndShardAsync(Shard shard, CancellationToken cancellationToken)
     {
+        _destinations!.Kind = UploadKind.Shard;
         // The blocks of a shard link those of others.
-        await _destinations!.FinishAsync([shard.Root], UploadPinning.Blocks, cancellationToken).ConfigureAwait(false);
+        await _destinations.FinishAsync([shard.Root], UploadPinning.Blocks, cancellationToken).ConfigureAwait(false);
         PinOptions options = Parameters.Options with { Name = $"{Parameters.Options.Name}-shard-{shard.Index}", ShardSize = shard.Size };
         Pin pin = CreatePin(shard.Root, options, PinType.Shard, shard.Depth, shard.Previous, Allocations);
         await _journal.AddAsync(shard.Root, cancellationToken).ConfigureAwait(false);
@@ -354,6 +355,7 @@ internal sealed class ShardingDagService : ClusterDagService, IShardStore
         foreach (IpldBlock block in dag.Blocks) await PutAsync(_destinations, block, cancellationToken).ConfigureAwait(false);
         // The pin of the cluster DAG is direct, so the lower blocks of a long list need pins of their own.
         Cid[] pages = [.. dag.Blocks.Skip(1).Select(page => Model.ShardParts.GetPagePin(page.Cid))];
+        _destinations.Kind = UploadKind.Shard;
         await _destinations.FinishAsync([.. pages, dag.Root], UploadPinning.Blocks, cancellationToken).ConfigureAwait(false);
 
         string name = $"{Parameters.Options.Name}-clusterDAG";

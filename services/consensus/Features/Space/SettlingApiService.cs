@@ -14,7 +14,7 @@ namespace Cluster.Consensus.Space;
 /// <summary>Fetches the report of a sender on its uploads for the local connector, and reports to other peers. Thread-safe.</summary>
 public sealed class SettlingApiService(
     IConsensus consensus, IPeerCalls calls, RoundApiService rounds, V1.OpenUploadService.OpenUploadServiceClient gateway,
-    TimeProvider timeProvider) : V1.SettlingService.SettlingServiceBase
+    UploadRecoverer recoverer, TimeProvider timeProvider) : V1.SettlingService.SettlingServiceBase
 {
     /// <summary>Any peer may call, because followers receive uploads too.</summary>
     public static PeerMethod<V1.SettleUploadsRequest, V1.OpenUploads> Method { get; } = new()
@@ -31,7 +31,7 @@ public sealed class SettlingApiService(
     public override async Task<V1.OpenUploads> SettleUploads(V1.SettleUploadsRequest request, ServerCallContext context)
     {
         var report = await FetchReportAsync(request, context.CancellationToken);
-        var response = new V1.OpenUploads { UploadIds = { report.UploadIds } };
+        var response = new V1.OpenUploads { UploadIds = { report.UploadIds }, MayLackRecords = report.MayLackRecords };
 
         // Any member may have fetched a record before the sender lost it, so a majority is not enough.
         if (report.MayLackRecords)
@@ -42,6 +42,10 @@ public sealed class SettlingApiService(
 
         return response;
     }
+
+    /// <inheritdoc/>
+    public override Task<V1.RecoverUploadsResponse> RecoverUploads(V1.RecoverUploadsRequest request, ServerCallContext context) =>
+        recoverer.RecoverAsync(request, context.CancellationToken);
 
     /// <summary>Responds to a destination. The list comes first, so the position has the record of every upload that it lacks.</summary>
     public async Task<V1.OpenUploads> HandleAsync(PeerId caller, V1.SettleUploadsRequest request, CancellationToken cancellationToken)

@@ -15,4 +15,7 @@ internal static partial class SpaceLog
     [LoggerMessage(2643, LogLevel.Warning, "garbage collection found {Count} missing or corrupt blocks, which have been replaced; "
         + "this peer now checks all its copies")]
     public static partial void BlocksHealed(ILogger logger, int count);
+
+    [LoggerMessage(2639, LogLevel.Warning, "pinning the upload {Cid} as \"{Name}\": its record was lost with the peer that sent it")]
+    public static partial void RecoveringUpload(ILogger logger, Ipld.Cid cid, string name);
 }

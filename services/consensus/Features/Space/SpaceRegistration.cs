@@ -11,6 +11,7 @@ internal static class SpaceRegistration
     public static void AddSpace(this IServiceCollection services, ClusterOptions options)
     {
         services.AddServiceClient(ServiceName.Gateway, static channel => new V1.OpenUploadService.OpenUploadServiceClient(channel));
+        services.AddSingleton<UploadRecoverer>();
         services.AddGrpcService<SettlingApiService>();
         services.AddPeerHandler(SettlingApiService.Method, static parts => parts.GetRequiredService<SettlingApiService>().HandleAsync);
 

@@ -48,6 +48,7 @@ internal sealed class PieceDagService(ServiceClients peer, AddParameters paramet
             await Sources.AnnounceAsync(new() { Run = run, Pin = pin }, cancellationToken);
         if (isAllocated)
             await SendAsync(Node, cancellationToken);
+        Destinations.Kind = UploadKind.Piece;
         await Destinations.FinishAsync([Node.Cid], UploadPinning.Roots, cancellationToken);
         Meter?.Release();
 

@@ -160,6 +160,8 @@ internal sealed class PinUpload(
         var isRecursive = pin is { Type: PinType.Data, MaxDepth: not 0 };
         var isWhole = isRecursive && _completeness.IsWhole(roots);
         var isVersion = isRecursive && _sources is not null;
+        if (pin.Type != PinType.Data)
+            _destinations.Kind = UploadKind.Shard;
         await _destinations.FinishAsync(roots, isWhole ? UploadPinning.Roots : UploadPinning.Blocks, cancellationToken);
         pin.Allocations.Add(_plan.Peers);
         var goal = CreateGoal(isWhole || isVersion);

@@ -10,13 +10,20 @@ internal sealed class SimLogger(PeerProcess process) : ILogger, ILoggerFactory
 {
     private readonly SimCluster _cluster = process.Machine.Cluster;
 
-    public bool IsEnabled(LogLevel logLevel) => process.IsAlive && logLevel >= (_cluster.IsTracing ? LogLevel.Information : LogLevel.Error);
+    public bool IsEnabled(LogLevel logLevel) =>
+        process.IsAlive && logLevel >= (_cluster.IsTracing ? LogLevel.Information : LogLevel.Warning);
 
     public void Log<TState>(
         LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
         if (!IsEnabled(logLevel))
             return;
+        if (eventId.Name == "RecoveringUpload" && state is IEnumerable<KeyValuePair<string, object?>> fields)
+        {
+            var root = fields.Select(static each => each.Value).OfType<Ipld.Cid>().Single();
+            _cluster.Uploads.OnRecovering(process.Machine, _cluster.AllContents.First(content => content.Root.Cid == root));
+        }
+
         if (eventId.Id == Invariant.EventId)
             _cluster.Fail($"assertion: {process.Machine}: {formatter(state, exception)}");
         else if (exception is not null && logLevel >= LogLevel.Error)

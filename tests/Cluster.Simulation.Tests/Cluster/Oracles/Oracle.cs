@@ -48,17 +48,6 @@ internal sealed class Oracle(SimCluster cluster)
         cluster.Sites.ExpireVersions();
     }
 
-    /// <summary>Called when a copy has gone. The drain of a silent sender gives up the uploads whose records have not spread.</summary>
-    public void ExcuseDrainedSenders(Machine machine, Content content)
-    {
-        var standing = GetLedger(content).Standing;
-        NoteSilentSenders();
-        if (!standing.Any(wish => _silentWhenDrained.Contains(wish.Sender!) && !wish.Acknowledgement.IsKnownTo(machine)))
-            return;
-        Excuse(content);
-        _facts[content].HasHadCopy &= CountCopies(content) > 0;
-    }
-
     public void NoteSilentSenders() => _silentWhenDrained.UnionWith(
         _drained.Where(machine => machine.Process is null || machine.IsSlow || cluster.Network.Cut is not null));
 
@@ -295,7 +284,6 @@ internal sealed class Oracle(SimCluster cluster)
     private void CheckRoot(Machine machine, Content content)
     {
         ExcuseLoneClock();
-        ExcuseDrainedSenders(machine, content);
         cluster.Fetches.CheckFailures();
         var facts = _facts[content];
         var isExcused = machine.ReleasesAtOnce || Now < facts.ExcusedUntil;

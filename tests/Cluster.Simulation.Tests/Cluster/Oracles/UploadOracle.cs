@@ -95,11 +95,19 @@ internal sealed class UploadOracle(SimCluster cluster)
             cluster.Fail($"check 16: {peer.Machine} has acknowledged {content}, but it is whole nowhere", content);
     }
 
+    /// <summary>Called before a peer pins an upload whose record is lost. That write races with all calls for the content.</summary>
+    public void OnRecovering(Machine machine, Content content)
+    {
+        cluster.Note("uploads recovered", $"  {machine} pins its upload of {content}", content);
+        cluster.Oracle.GetLedger(content).Doubt();
+        foreach (var file in cluster.Files.Where(file => file.Parts.Contains(content)))
+            file.MayLeaveShards = true;
+    }
+
     /// <summary>Checks that the connector does not take the last good copy of an acknowledged upload for an unfinished one.</summary>
     public void OnSwept(Machine machine, Content content, string? uploadId)
     {
         cluster.Note("uploads swept", $"  {machine} sweeps its upload of {content}", content);
-        cluster.Oracle.ExcuseDrainedSenders(machine, content);
         if (_acknowledged.Contains(uploadId))
             cluster.Oracle.OnUnpinned(machine, content, wasKept: true);
     }

@@ -65,7 +65,7 @@ internal sealed partial class ScriptedScenario
         await OutlastAsync(Witness);
     }
 
-    /// <summary>An operator can end the wait for a member that will not return.</summary>
+    /// <summary>An operator can end the wait for a member that will not return. The holder then pins the upload itself.</summary>
     private async Task DrainDeadWitnessAsync()
     {
         await UploadUnheardAsync();
@@ -75,9 +75,16 @@ internal sealed partial class ScriptedScenario
         Assert.Equal(Witness.Peer, Assert.Single((await BeginCheckAsync()).Unsettled).Sender);
 
         await DrainAsync(Witness);
-        await PassAsync(60);
-        cluster.Leap(TimeSpan.FromHours(1));
-        await UntilAsync(() => !Holder.Repo.Secures(Subject));
+        await ExpectRecoveryAsync();
+    }
+
+    private async Task ExpectRecoveryAsync()
+    {
+        await UntilAsync(() => Holder.Process!.FindRow(Subject) is { HasCopy: true, InPinset: true });
+        await PassDaysAsync();
+        Assert.True(Holder.Repo.Keeps(Subject));
+        Assert.StartsWith("recovered upload from ", Holder.Replica!.State.Find(Subject.Root.Cid)!.Options.Name, StringComparison.Ordinal);
+        Assert.Empty((await BeginCheckAsync()).Unsettled);
     }
 
     /// <summary>The witness gives the record to a peer that has answered the holder already, and is then lost and drained.</summary>

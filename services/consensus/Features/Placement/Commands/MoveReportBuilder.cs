@@ -62,8 +62,7 @@ internal sealed class MoveReportBuilder(ICopyCensus census, bool isInForce)
     /// <summary>Adds a copy that the pinset may not list.</summary>
     public void AddBlocked(V1.BeginCheckResponse.Types.Upload upload) => AddBlocked(
         upload.Cid,
-        $"an upload waits until {upload.Sender.ToOptionalPeerId()} reports; start that peer, or drain it if it is gone, "
-            + "which may give up that upload");
+        $"an upload waits until {upload.Sender.ToOptionalPeerId()} reports; start that peer, or drain it if it is gone");
 
     /// <summary>Adds the uploads that the drained peer is still receiving. They have no CID yet, and count as one pin.</summary>
     public void AddOpenUploads()
