@@ -42,7 +42,7 @@ public sealed class SavedPinTests : IAsyncLifetime
     public async Task What_a_saved_user_has_goes_to_a_namesake_only_if_that_is_asked_for(int hoursLater, bool isAdopted)
     {
         await PinAsAsync("anna", 1, TestPeer.Factors(1, 1) with { Name = "diary" });
-        var version = new FolderVersion(new("anna", "diary"), "abcdefgh", TestPeer.Cid(1), FolderVersionKind.Add);
+        var version = new FolderVersion(new("anna", "diary"), "abcdefghijklmnop", TestPeer.Cid(1), FolderVersionKind.Add);
         var site = new Site(Guid.NewGuid(), "blog", _old.Clock.GetUtcNow()) { Owner = "anna" };
         await _old.ForceAsync((version with { Created = site.Created }).ToPin(), site.ToPin());
         var other = CreateUser("anna") with { Created = site.Created + (hoursLater * Hour) };
