@@ -17,7 +17,7 @@ public static class CopyReportMapper
     public static IReadOnlyList<TrackedPinState> Exceptions { get; } =
     [
         TrackedPinState.PinQueued, TrackedPinState.PinError, TrackedPinState.UnexpectedlyUnpinned, TrackedPinState.Retained,
-        TrackedPinState.UnpinQueued,
+        TrackedPinState.UnpinQueued, TrackedPinState.Remote,
     ];
 
     /// <summary>Returns the copy of a row; null if the peer neither has, fetches nor misses one.</summary>
@@ -30,7 +30,8 @@ public static class CopyReportMapper
             TrackedPinState.Retained when pin.HasCopy => (CopyState.Retained, string.Empty),
             TrackedPinState.PinQueued => (CopyState.Waiting, pin.Error),
             TrackedPinState.PinError => (CopyState.Failed, pin.Error),
-            TrackedPinState.UnexpectedlyUnpinned or TrackedPinState.Retained => (CopyState.Failed, "its IPFS daemon has lost the pin"),
+            _ when pin is { State: TrackedPinState.UnexpectedlyUnpinned } or { IsKeptWithoutPin: true } =>
+                (CopyState.Failed, "its IPFS daemon has lost the pin"),
 
             // A new mark may be wrong until its check has compared it with the pinset, and nothing watches the copy meanwhile.
             TrackedPinState.UnpinQueued => (CopyState.Unknown, "it is checking whether it still needs this copy"),
