@@ -41,6 +41,7 @@ public sealed class ReleasedDataTests
             await AssertAccessAsync(peer, folder, keys);
             await AssertSitesAsync(peer, folder);
             await AssertAlbumAsync(peer, folder);
+            await AssertResumableUploadAsync(peer, folder, keys);
             Assert.Equal((await ExpectedAsync("pins.jsonl")).Select(WithoutStatus), (await AnswerAsync(peer, "pins")).Select(WithoutStatus));
             Assert.Equal(0, await peer.StopDaemonAsync());
 
@@ -50,6 +51,7 @@ public sealed class ReleasedDataTests
             await AssertAccessAsync(peer, folder, keys);
             await AssertSitesAsync(peer, folder);
             await AssertAlbumAsync(peer, folder);
+            await AssertResumableUploadAsync(peer, folder, keys);
         }
         unpacked.Delete(recursive: true);
 
@@ -64,6 +66,9 @@ public sealed class ReleasedDataTests
     [InlineData("c9efda62-crdt", true)]
     [InlineData("39113a7c-crdt", false)]
     [InlineData("39113a7c-crdt", true)]
+    [InlineData("11cbb5e4-crdt", false)]
+    [InlineData("11cbb5e4-crdt", true)]
+    [InlineData("11cbb5e4-raft", false)]
     public async Task The_backup_of_a_released_version_restores_whole(string version, bool isEncrypted)
     {
         var folder = Released[version];
@@ -231,18 +236,36 @@ public sealed class ReleasedDataTests
             return null;
         var newest = (await File.ReadAllLinesAsync(file))[^1];
         Assert.Equal(newest, (string?)(await peer.JsonAsync("api/v1/folders:resolve?name=album"))!["cid"]);
+        if (await ReadIfRecordedAsync(folder, "album.json") is { } versions)
+            Assert.Empty(FindDifferences(versions, await peer.JsonAsync("api/v1/folders:versions?folder=album")));
         return newest;
+    }
+
+    /// <summary>Checks that Alice's unfinished upload continues where it has stopped, if the release recorded one.</summary>
+    private static async Task AssertResumableUploadAsync(PeerProcess peer, string folder, JsonNode? keys)
+    {
+        var file = Path.Combine(folder, "tus.txt");
+        if (!File.Exists(file))
+            return;
+        using var request = new HttpRequestMessage(HttpMethod.Head, (await File.ReadAllTextAsync(file)).Trim());
+        request.Headers.Authorization = new("Bearer", (string?)keys!["alice"]);
+        request.Headers.Add("Tus-Resumable", "1.0.0");
+        using var response = await peer.Http.SendAsync(request);
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        Assert.Equal(["1000"], response.Headers.GetValues("Upload-Length"));
+        Assert.Equal(["400"], response.Headers.GetValues("Upload-Offset"));
     }
 
     private static bool HasSites(string folder) => File.Exists(Path.Combine(folder, "sites.json"));
 
     private static int ContentPort(PeerProcess peer) => peer.RestPort + 5;
 
-    /// <summary>Returns the recorded values that have changed. Later versions may add fields, and a webhook's deliveries go on.</summary>
+    /// <summary>Returns the recorded values that have changed. Later versions may add fields, and webhooks and keys stay in use.</summary>
     private static IEnumerable<string> FindDifferences(JsonNode? recorded, JsonNode? actual) => (recorded, actual) switch
     {
         (JsonObject fields, JsonObject other) => fields
             .Where(static field => field.Key is not ("deliveredCount" or "queuedCount" or "abandonedCount" or "lastError"))
+            .Where(field => field.Key != "lastUseTime" || !((DateTimeOffset?)other[field.Key] >= (DateTimeOffset?)field.Value))
             .SelectMany(field => FindDifferences(field.Value, other[field.Key])),
         (JsonArray items, JsonArray other) when items.Count == other.Count =>
             items.Zip(other, FindDifferences).SelectMany(static found => found),
