@@ -313,7 +313,7 @@ public sealed class RaftConsensus : IConsensus
             {
                 await _node.WaitForMembershipAsync(limit.Token);
                 while (!await TrySynchronizeAsync(limit.Token))
-                    await Task.Delay(_options.CommitRetryDelay, limit.Token);
+                    await Task.Delay(_options.CommitRetryDelay, _time, limit.Token);
                 return true;
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)

@@ -22,6 +22,7 @@ internal sealed class RaftEntryStore : IDisposable
     private readonly Lock _lock = new();
     private readonly AutoResetEvent _work = new(false);
     private readonly Thread _thread;
+    private readonly Action<Func<ValueTask>>? _schedule;
     private readonly List<RaftLogEntry> _entries = [];
     private readonly IndexSignal _stored = new();
     private readonly IndexSignal _applied = new();
@@ -45,11 +46,13 @@ internal sealed class RaftEntryStore : IDisposable
     private long _committed;
     private long _handled;
     private bool _closed;
+    private bool _hasFailed;
 
     /// <summary>Reads the log of a database.</summary>
     /// <exception cref="FormatException">It is damaged.</exception>
-    internal RaftEntryStore(PinStore store, RaftStateMachine state, RaftTrimming trimming)
+    internal RaftEntryStore(PinStore store, RaftStateMachine state, RaftTrimming trimming, Action<Func<ValueTask>>? schedule = null)
     {
+        _schedule = schedule;
         _database = store.Database;
         _state = state;
         _trimming = trimming;
@@ -108,7 +111,8 @@ internal sealed class RaftEntryStore : IDisposable
         _configure = configure;
         foreach (var entry in _entries.Where(entry => entry.IsConfiguration && entry.Head.Index <= _handled).ToArray())
             await configure(Load(entry) ?? throw new FormatException($"the Raft log lacks the payload of {entry.Head.Index}"), cancellationToken);
-        _thread.Start();
+        if (_schedule is null)
+            _thread.Start();
     }
 
     /// <summary>Adds an entry at the end; it is not stored yet. Returns its index.</summary>
@@ -118,7 +122,7 @@ internal sealed class RaftEntryStore : IDisposable
         {
             var index = LastIndex + 1;
             Add(new RaftLogEntry(new RaftLogHead(index, term, payload.Length, isConfiguration), payload));
-            _work.Set();
+            Wake();
             return index;
         }
     }
@@ -166,7 +170,7 @@ internal sealed class RaftEntryStore : IDisposable
                 Truncate(first);
             foreach (var entry in entries)
                 Add(entry);
-            _work.Set();
+            Wake();
         }
     }
 
@@ -183,7 +187,7 @@ internal sealed class RaftEntryStore : IDisposable
         {
             _agreed = Math.Max(_agreed, Math.Min(index, LastIndex));
             if (AdvanceCommit() && !_closed)
-                _work.Set();
+                Wake();
         }
     }
 
@@ -229,7 +233,7 @@ internal sealed class RaftEntryStore : IDisposable
         {
             ObjectDisposedException.ThrowIf(_closed, this);
             _replacement = replacement;
-            _work.Set();
+            Wake();
         }
 
         return replacement.Done.Task.WaitAsync(cancellationToken);
@@ -243,7 +247,7 @@ internal sealed class RaftEntryStore : IDisposable
             if (_closed)
                 return;
             _closed = true;
-            _work.Set();
+            Wake();
         }
 
         if (_thread.ThreadState.HasFlag(ThreadState.Unstarted))
@@ -323,28 +327,44 @@ internal sealed class RaftEntryStore : IDisposable
         return true;
     }
 
+    private void Wake()
+    {
+        if (_schedule is null)
+            _work.Set();
+        else
+            _schedule(WorkAsync);
+    }
+
     private void Run()
+    {
+        while (true)
+        {
+            _work.WaitOne();
+
+            // Only a change of the members waits, and this thread has nothing else to do meanwhile.
+            if (WorkAsync() is { IsCompleted: false } work)
+                work.AsTask().GetAwaiter().GetResult();
+            lock (_lock)
+            {
+                if (_closed || _hasFailed)
+                    return;
+            }
+        }
+    }
+
+    private async ValueTask WorkAsync()
     {
         try
         {
-            while (true)
+            while (!_hasFailed && (TryInstall() | await TryApplyAsync() | TryStore()))
             {
-                _work.WaitOne();
-                while (TryInstall() | TryApply() | TryStore())
-                {
-                    // Each may make work for the others.
-                }
-
-                lock (_lock)
-                {
-                    if (_closed)
-                        return;
-                }
+                // Each may make work for the others.
             }
         }
         catch (Exception e)
         {
             // The peer must start again: after that the log has what was stored, and what was not is unanswered.
+            _hasFailed = true;
             var error = new RaftLogException(e);
             _stored.Fail(error);
             _applied.Fail(error);
@@ -385,13 +405,13 @@ internal sealed class RaftEntryStore : IDisposable
         return true;
     }
 
-    private bool TryApply()
+    private async ValueTask<bool> TryApplyAsync()
     {
         var entries = TakeCommitted();
         if (entries.Count == 0)
             return false;
         if (entries[0].IsConfiguration)
-            _configure!(entries[0], CancellationToken.None).AsTask().GetAwaiter().GetResult(); // this thread has nothing else to do
+            await _configure!(entries[0], CancellationToken.None);
         else
             _state.Apply(entries);
         lock (_lock)

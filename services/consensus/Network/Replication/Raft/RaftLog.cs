@@ -31,6 +31,8 @@ internal sealed class RaftLog(string folder, RaftEntryStore entries, RaftStateMa
     /// <summary>Called when a follower got a part of what it lacks, and the next portion should follow at once.</summary>
     internal Action? MoreToSend { get; set; }
 
+    internal TimeProvider TimeProvider { get; init; } = TimeProvider.System;
+
     bool IAuditTrail.IsLogEntryLengthAlwaysPresented => true;
 
     long IAuditTrail.LastCommittedEntryIndex => entries.Committed;
@@ -109,7 +111,7 @@ internal sealed class RaftLog(string folder, RaftEntryStore entries, RaftStateMa
         if (!state.Installer.IsReady(startIndex))
         {
             // The leader asks again as soon as it has this answer.
-            await Task.Delay(PendingDelay, token);
+            await Task.Delay(PendingDelay, TimeProvider, token);
             throw new RaftSnapshotPendingException();
         }
 

@@ -67,7 +67,7 @@ internal sealed partial class RaftNode
             if (_state.Identity is { ClusterId: 0 } identity)
             {
                 var entry = RaftEntry.Join(RaftIdentityRows.ClusterOrigin, RaftIdentityRows.CreateWrite(identity), []);
-                await _cluster.ReplicateAsync(entry, null, leading.Token);
+                await _cluster.ReplicateAsync(entry, leading.Token);
             }
 
             return _state.Identity.ClusterId != 0;

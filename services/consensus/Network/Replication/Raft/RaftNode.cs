@@ -13,12 +13,6 @@ namespace Cluster.Consensus.RaftReplication;
 /// <summary>This peer's part in Raft: the library's member with its log, its list of members and its transport.</summary>
 internal sealed partial class RaftNode : IAsyncDisposable
 {
-    /// <summary>Requests to a new member beyond those that carry the log to it; then it is looked at again.</summary>
-    private const int WarmupRounds = 16;
-
-    /// <summary>The library needs a number. The limits of its requests are those of <see cref="RaftStream"/>.</summary>
-    private static readonly TimeSpan NoRequestTimeout = TimeSpan.FromDays(20);
-
     private readonly RaftOptions _options;
     private readonly Libp2pHost _host;
     private readonly PinStore _store;
@@ -28,7 +22,7 @@ internal sealed partial class RaftNode : IAsyncDisposable
     private readonly RaftMemberFile _members;
     private readonly RaftEntryStore _entries;
     private readonly RaftLog _log;
-    private readonly RaftCluster _cluster;
+    private readonly IRaftEngine _cluster;
     private readonly ILogger _logger;
     private readonly CancellationTokenSource _stopping = new();
     private readonly SemaphoreSlim _nudge = new(0, 1);
@@ -54,41 +48,27 @@ internal sealed partial class RaftNode : IAsyncDisposable
         _logger = logger;
         _leaderChangedAt = host.Options.Time.GetTimestamp();
         Progress = new RaftProgress(host.Options.Time);
-        var shortest = (int)Math.Clamp(options.HeartbeatTimeout.TotalMilliseconds, 5, int.MaxValue / 4);
         _state = new RaftStateMachine(store, failed);
         _state.IdentityChanged += OnIdentityChanged;
         _state.Forked += OnForked;
         _state.Installer.Fetch = FetchState;
         _states = new RaftStateProtocol(host, store, _state) { Progress = Progress };
         var votes = ReleasedRaftLog.MoveAsync(options.Folder.Log, store.Database, _state.LogStart, CancellationToken.None).GetAwaiter().GetResult();
-        _entries = new RaftEntryStore(store, _state, new RaftTrimming(options.TrailingLogs, options.SnapshotThreshold));
+        _entries = new RaftEntryStore(store, _state, new RaftTrimming(options.TrailingLogs, options.SnapshotThreshold), options.ScheduleLogWork);
         Guard = new RaftClusterGuard(host, () => View, _entries, _state, logger);
-        _transport = new RaftTransport(host, Guard, TimeSpan.FromMilliseconds(shortest), Progress);
-        _log = new RaftLog(votes, _entries, _state, new RaftLogLimits(options.MaxAppendEntries, RaftWriter.EntryBytes)) { MoreToSend = Nudge };
+        _transport = new RaftTransport(host, Guard, options.ShortestElectionTimeout, Progress);
+        _log = new RaftLog(votes, _entries, _state, new RaftLogLimits(options.MaxAppendEntries, RaftWriter.EntryBytes))
+        {
+            MoreToSend = Nudge,
+            TimeProvider = host.Options.Time,
+        };
         RaftFileCheck.CheckHistory(options, Term, _entries);
         _startedBlank = Term == 0 && LastEntry == 0;
         if (!options.Joins && !HasHistory)
             File.Delete(options.Folder.Members);
         _members = new RaftMemberFile(options.Folder.Members);
-        _cluster = new RaftCluster(new RaftCluster.CustomTransportConfiguration(_transport.EndPoint, _transport, _transport)
-        {
-            ConfigurationStorage = _members,
-            ColdStart = false,
-            LowerElectionTimeout = shortest,
-            UpperElectionTimeout = shortest + (int)Math.Clamp(options.ElectionTimeout.TotalMilliseconds / 2, 1, int.MaxValue / 4),
-            HeartbeatThreshold = 0.25,
-            ConnectTimeout = TimeSpan.FromMilliseconds(shortest),
-            RequestTimeout = NoRequestTimeout,
-
-            // The next heartbeat waits for a majority to have a long entry. A member that has it earlier must not depose the leader meanwhile.
-            AggressiveLeaderStickiness = true,
-            WarmupRounds = WarmupRounds + (int)((options.TrailingLogs + options.SnapshotThreshold) / options.MaxAppendEntries),
-            LoggerFactory = library,
-        })
-        {
-            AuditTrail = _log,
-        };
-        _cluster.LeaderChanged += (_, leader) => OnLeaderChanged(leader is null ? null : ((RaftEndPoint)leader.EndPoint).Peer);
+        _cluster = options.CreateEngine(new RaftEngineDependencies(options, _log, _members, _transport, library));
+        _cluster.LeaderChanged += OnLeaderChanged;
     }
 
     /// <summary>The movement of entries and pinsets, by which the waits of this peer are limited.</summary>
@@ -98,7 +78,7 @@ internal sealed partial class RaftNode : IAsyncDisposable
     internal IReadOnlyList<PeerId> Members => _memberIds;
 
     /// <summary>The leader, as far as this peer knows.</summary>
-    internal PeerId? Leader => !HasForked && _cluster.Leader is { } leader ? ((RaftEndPoint)leader.EndPoint).Peer : null;
+    internal PeerId? Leader => HasForked ? null : _cluster.Leader;
 
     /// <summary>Whether this peer has been without a leader for longer than two elections take, or has forked.</summary>
     internal bool HasLostLeader => HasForked || (Leader is null
@@ -182,7 +162,7 @@ internal sealed partial class RaftNode : IAsyncDisposable
     {
         try
         {
-            return ((RaftEndPoint)(await _cluster.WaitForLeaderAsync(timeout, cancellationToken)).EndPoint).Peer;
+            return await _cluster.WaitForLeaderAsync(timeout, cancellationToken);
         }
         catch (Exception e) when (e is TimeoutException or QuorumUnreachableException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
@@ -198,7 +178,7 @@ internal sealed partial class RaftNode : IAsyncDisposable
         var written = RaftEntry.ParseHead(entry.Span);
         try
         {
-            await _cluster.ReplicateAsync(entry, null, cancellationToken);
+            await _cluster.ReplicateAsync(entry, cancellationToken);
         }
         catch (NotLeaderException e)
         {
@@ -253,16 +233,16 @@ internal sealed partial class RaftNode : IAsyncDisposable
 
     /// <summary>Adds a member, as the leader. False while the peer lacks entries that it is being sent.</summary>
     internal async Task<bool> AddMemberAsync(PeerId peer, CancellationToken cancellationToken) =>
-        await TryIdentifyAsync(cancellationToken) && await _cluster.AddMemberAsync(new RaftEndPoint(peer), cancellationToken);
+        await TryIdentifyAsync(cancellationToken) && await _cluster.AddMemberAsync(peer, cancellationToken);
 
     /// <summary>Lets another member lead: this one follows and does not stand for election until <see cref="StepForwardAsync"/>.</summary>
-    internal async Task StepAsideAsync(CancellationToken cancellationToken) => await _cluster.EnableStandbyModeAsync(cancellationToken);
+    internal Task StepAsideAsync(CancellationToken cancellationToken) => _cluster.StepAsideAsync(cancellationToken);
 
     /// <summary>Takes part in elections again.</summary>
-    internal async Task StepForwardAsync(CancellationToken cancellationToken) => await _cluster.RevertToNormalModeAsync(cancellationToken);
+    internal Task StepForwardAsync(CancellationToken cancellationToken) => _cluster.StepForwardAsync(cancellationToken);
 
     /// <summary>Removes a member, as the leader.</summary>
-    internal Task<bool> RemoveMemberAsync(PeerId peer, CancellationToken cancellationToken) => _cluster.RemoveMemberAsync(new RaftEndPoint(peer), cancellationToken);
+    internal Task<bool> RemoveMemberAsync(PeerId peer, CancellationToken cancellationToken) => _cluster.RemoveMemberAsync(peer, cancellationToken);
 
     /// <summary>
     /// Confirms by a majority that this peer still leads, then waits until all that was committed before the call is visible here. Gives the index of that.
@@ -296,7 +276,6 @@ internal sealed partial class RaftNode : IAsyncDisposable
         await _nudging;
         _states.Dispose();
         await _fetching;
-        await _cluster.StopAsync(CancellationToken.None);
         await _cluster.DisposeAsync();
         _entries.Dispose();
         await _log.DisposeAsync();

@@ -50,6 +50,15 @@ public sealed record RaftOptions
     /// <summary>The kinds of operations of this peer.</summary>
     public OperationKinds Kinds { get; init; } = OperationKinds.Current;
 
+    /// <summary><see cref="HeartbeatTimeout"/> within the range that the library accepts.</summary>
+    internal TimeSpan ShortestElectionTimeout => TimeSpan.FromMilliseconds((int)Math.Clamp(HeartbeatTimeout.TotalMilliseconds, 5, int.MaxValue / 4));
+
+    /// <summary>Creates the engine. A simulation has its own.</summary>
+    internal Func<RaftEngineDependencies, IRaftEngine> CreateEngine { get; init; } = static dependencies => new LibraryEngine(dependencies);
+
+    /// <summary>Runs the work of the log later, in place of its thread. A simulation sets it.</summary>
+    internal Action<Func<ValueTask>>? ScheduleLogWork { get; init; }
+
     /// <summary>Reads them.</summary>
     public static RaftOptions From(RaftSection section, bool joins)
     {

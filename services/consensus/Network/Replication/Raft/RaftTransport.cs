@@ -74,7 +74,7 @@ internal sealed class RaftTransport : IConnectionFactory, IConnectionListenerFac
         catch (IOException)
         {
             // The library tries again at once.
-            await Task.Delay(FailureDelay, cancellationToken);
+            await Task.Delay(FailureDelay, _host.Options.Time, cancellationToken);
             throw;
         }
     }
@@ -145,7 +145,7 @@ internal sealed class RaftTransport : IConnectionFactory, IConnectionListenerFac
         catch (IOException)
         {
             // The guard logs another cluster. The sender's library tries again at once.
-            await Task.Delay(FailureDelay, cancellationToken);
+            await Task.Delay(FailureDelay, _host.Options.Time, cancellationToken);
             stream.Reset();
             return;
         }

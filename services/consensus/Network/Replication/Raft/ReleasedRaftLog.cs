@@ -45,7 +45,7 @@ internal static class ReleasedRaftLog
             DirectorySync.FlushFileSystem(votes);
         }
 
-        await File.WriteAllBytesAsync(checkpoint, BitConverter.GetBytes(Moved), cancellationToken);
+        File.WriteAllBytes(checkpoint, BitConverter.GetBytes(Moved));
         foreach (var pages in Pages.Select(name => Path.Combine(folder, name)).Where(Directory.Exists))
             Directory.Delete(pages, recursive: true);
         return votes;
