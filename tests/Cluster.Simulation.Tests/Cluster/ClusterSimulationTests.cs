@@ -36,6 +36,7 @@ public sealed class ClusterSimulationTests
         "new identities", "quick restarts", "offers of old blocks", "permissions to collect", "lone survivors", "unpinnable copies",
         "awaited pins given up", "leftover pins removed", "collections beside a last copy without a pin",
         "batches deleted by the peer", "writes beside a batch",
+        "elections", "lost majorities", "changes of the members", "removed members", "pinsets installed", "directories from older copies",
     ];
 
     [Fact, Trait("Category", "Slow")]
@@ -100,7 +101,7 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.TakesSlowForDead, "check of slowness")]
     public async Task A_broken_feature_fails_within_the_usual_seeds(BrokenFeature feature, string check)
     {
-        var (_, lines) = await RunProgramAsync("1", $"{UsualSeeds}", $"{feature}", $"until={check}", "unshrunk");
+        var (_, lines) = await RunProgramAsync("1", $"{UsualSeeds}", $"{feature}", $"until={check}", "crdt", "unshrunk");
         Assert.Contains(lines, line => line.StartsWith("seed ") && line.Contains(check));
     }
 

@@ -29,7 +29,7 @@ internal sealed class RecordTracer(SimCluster cluster)
         }
     }
 
-    private static string Describe(Pinset.PinStore state, Content content)
+    private string Describe(Pinset.PinStore state, Content content)
     {
         var parts = new List<string>();
         if (state.Find(content.Root.Cid) is { } pin)
@@ -38,6 +38,8 @@ internal sealed class RecordTracer(SimCluster cluster)
             parts.Add($"{requests} requests");
         parts.AddRange(state.Sites.Current.Versions.Values.SelectMany(versions => versions)
             .Where(version => version.Cid == content.Root.Cid).Select(version => $"version {version.Number}"));
+        if (cluster.Raft is not null)
+            return string.Join("; ", parts);
         var additions = new AdditionReader(new CrdtStoreReader(state)).Read(CrdtPinEntry.FromCid(content.Root.Cid));
         parts.AddRange(additions.OrderDescending(Addition.Rank).Select(Describe));
         return string.Join("; ", parts);

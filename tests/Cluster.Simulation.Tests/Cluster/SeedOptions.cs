@@ -7,7 +7,7 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// <param name="Count">The number of seeds; null to run one and print its whole history.</param>
 internal sealed record SeedOptions(int First, int? Count)
 {
-    public const string Usage = "SEED [COUNT] [BROKEN-FEATURE [until=TEXT]] [with=FEATURE] [steps=1,2,...] [unshrunk] [+ SEED ...]";
+    public const string Usage = "SEED [COUNT] [BROKEN-FEATURE [until=TEXT]] [with=FEATURE] [crdt] [steps=1,2,...] [unshrunk] [+ SEED ...]";
 
     public BrokenFeature Broken { get; init; }
 
@@ -19,6 +19,9 @@ internal sealed record SeedOptions(int First, int? Count)
 
     /// <summary>The steps to run; null for all.</summary>
     public int[]? Steps { get; init; }
+
+    /// <summary>If false, the seeds that have drawn Raft mode run in CRDT mode too.</summary>
+    public bool AllowsRaft { get; init; } = true;
 
     public bool Shrinks { get; init; } = Count is not null;
 
@@ -45,6 +48,7 @@ internal sealed record SeedOptions(int First, int? Count)
     private SeedOptions? Add(string argument) => argument.Split(['=', ','], StringSplitOptions.RemoveEmptyEntries) switch
     {
         ["until", var text] => this with { Until = text },
+        ["crdt"] => this with { AllowsRaft = false },
         ["unshrunk"] => this with { Shrinks = false },
         ["steps", .. var steps] when steps.All(step => ToNumber(step) > 0) => this with { Steps = [.. steps.Select(ToNumber)] },
         ["with", var name] when Enum.IsDefined(typeof(RunFeature), name) =>

@@ -89,10 +89,11 @@ internal static class SimulationProgram
         if (options.Shrinks)
             await Shrinker.ShrinkAsync([.. failed.StartedSteps], FailsAlikeAsync);
         var steps = shortest.SelectedSteps is { } selected ? $" steps={string.Join(',', selected)}" : string.Empty;
+        var mode = options.AllowsRaft ? string.Empty : " crdt";
         Console.WriteLine($"seed {failed.Seed}: {shortest.Failure}");
         if (shortest != failed)
             Console.WriteLine($"shrunk from {failed.StartedSteps.Count} steps to {shortest.StartedSteps.Count}");
-        Console.WriteLine($"replay: dotnet {typeof(SimulationProgram).Assembly.Location} {failed.Seed} {options.Broken}{steps}\n");
+        Console.WriteLine($"replay: dotnet {typeof(SimulationProgram).Assembly.Location} {failed.Seed} {options.Broken}{mode}{steps}\n");
 
         // A violation begins with the number of its check.
         async Task<bool> FailsAlikeAsync(int[] fewer)
@@ -105,7 +106,7 @@ internal static class SimulationProgram
     }
 
     private static Task<SimCluster> RunAsync(int seed, SeedOptions options) => RunAsync(
-        folder => new SimCluster(seed, folder, options.Count is null ? Console.Out : null)
+        folder => new SimCluster(seed, folder, options.Count is null ? Console.Out : null, null, options.AllowsRaft ? [RunFeature.Raft] : [])
         {
             BrokenFeature = options.Broken,
             SelectedSteps = options.Steps,

@@ -11,7 +11,7 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// <summary>
 /// A computer with a peer and an IPFS daemon. It holds what outlives the peer's processes: disks, clock and network link.
 /// </summary>
-internal sealed class Machine(SimCluster cluster, int number, Identity identity) : IDisposable
+internal sealed partial class Machine(SimCluster cluster, int number, Identity identity) : IDisposable
 {
     private readonly List<SimRepo> _laterRepos = [];
     private Database? _database;
@@ -53,7 +53,15 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
     public bool IsIpfsUp { get; private set; }
 
     /// <summary>Machines reach each other if they are on the same side of a partition.</summary>
-    public int Side { get; set; }
+    public int Side
+    {
+        get;
+        set
+        {
+            field = value;
+            cluster.Raft?.OnSidesChanged();
+        }
+    }
 
     /// <summary>Whether the peer announces and answers none of the calls that v1.1.6 lacks. It replicates as before.</summary>
     public bool LacksProtocols { get => field || IsOlder; set; }
@@ -84,6 +92,9 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
     /// <summary>Whether the disk with its pinset, and so with the members that it knew, has ever been replaced.</summary>
     public bool HasLostPinset => _disks > 0;
 
+    /// <summary>Whether its replica lacks changes before those that it has, which cannot happen in Raft mode.</summary>
+    public bool IsMerging => cluster.Raft is null && !Replica!.Includes(ClaimOracle.Beginning);
+
     public bool IsSlow { get; set; }
 
     /// <summary>The additional time that the IPFS daemon needs to read the blocks of a delta before it pins the root.</summary>
@@ -108,8 +119,8 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
     public void StartPeer()
     {
         // A killed process loses no write that it has made, so the database stays open. RocksDB preallocates a log of the buffer's size.
-        _database ??= Database.Open(
-            Path.Combine(Folder, PinStore.FolderName), new DatabaseOptions { Format = PinStore.Format, WriteBufferBytes = 1 << 20 });
+        var folder = cluster.Raft is null ? Path.Combine(Folder, PinStore.FolderName) : RaftFolder.State;
+        _database ??= Database.Open(folder, new DatabaseOptions { Format = PinStore.Format, WriteBufferBytes = 1 << 20 });
         Process = new PeerProcess(this, _database);
         Replica = Process.Consensus;
         Process.Start();
@@ -137,9 +148,8 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
     /// <summary>Replaces the disk with the pinset and the tracker's index. The peer must be down, and keeps its identity.</summary>
     public void ErasePeerDisk()
     {
-        if (_database is { } database)
-            cluster.DisposeAtEnd(database);
-        (_database, Replica) = (null, null);
+        ClosePinset();
+        JoinsRaft = true;
         _disks++;
 
         // Only the index knew of the damage, so it is again rot that no scrub has found.

@@ -44,7 +44,9 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         Connector = new SimConnector(this);
         Metrics = new MetricCache(Clock);
         Monitor = new SimMonitor(this, _logger);
-        Consensus = OpenConsensus(database);
+        var pinset = PinStore.Open(database, new PinStoreOptions { HistoryTtl = TimeSpan.FromDays(1), TimeProvider = Clock });
+        Raft = _cluster.Raft is null ? null : new SimRaftPeer(this, pinset, _logger, GetWriteDelay);
+        Consensus = (IConsensus?)Raft?.Consensus ?? OpenCrdt(pinset);
         _services = CreateFeatures();
         _tracker = new TrackerComponents(
             Path.Combine(machine.Folder, "tracker"),
@@ -94,7 +96,12 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
     /// <summary>What runs in place of the tracker and the features on a machine with v1.1.6; otherwise null.</summary>
     public OlderPeer? Older => field ??= Machine.IsOlder ? new(this) : null;
 
-    public CrdtConsensus Consensus { get; }
+    public IConsensus Consensus { get; }
+
+    public CrdtConsensus Crdt => (CrdtConsensus)Consensus;
+
+    /// <summary>Null in CRDT mode.</summary>
+    public SimRaftPeer? Raft { get; }
 
     public CancellationToken Killed => _killed.Token;
 
@@ -106,6 +113,8 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
     CancellationToken IHostApplicationLifetime.ApplicationStopping => CancellationToken.None;
 
     CancellationToken IHostApplicationLifetime.ApplicationStopped => CancellationToken.None;
+
+    private WorkerRunner Workers => Raft?.Consensus.Workers ?? Crdt.Workers;
 
     private TimeSpan GcInterval => Machine.IsVolunteer ? TimeSpan.FromSeconds(30) : _cluster.Settings.Cluster.GcInterval;
 
@@ -136,9 +145,17 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
 
     public void Start()
     {
-        var replication = new SimReplication(this);
-        Consensus.Start(replication);
-        Consensus.StartHistory(replication, replication);
+        if (Raft is null)
+        {
+            var replication = new SimReplication(this);
+            Crdt.Start(replication);
+            Crdt.StartHistory(replication, replication);
+        }
+        else
+        {
+            Watch(Raft.RunAsync());
+        }
+
         Written += () => _cluster.OlderPeers.Observe(Machine);
         Task[] loops = Older is null ? [_tracker.RunAsync(Killed), RunServicesAsync(), Connector.RunAsync()] : [Older.RunAsync()];
         Array.ForEach(loops, Watch);
@@ -153,6 +170,12 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         _cluster.Scheduler.Schedule(TimeSpan.Zero, Dispose);
     }
 
+    public void OnWritten()
+    {
+        Written?.Invoke();
+        _cluster.Graces.Observe(Machine);
+    }
+
     public void Dispose()
     {
         _tracker.Dispose();
@@ -164,26 +187,25 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
 
     private TimeSpan GetLocalLatency() => Machine.IsSlow ? _cluster.Random.Seconds(0.05, 1) : TimeSpan.Zero;
 
-    private CrdtConsensus OpenConsensus(Database database)
+    private TimeSpan GetWriteDelay() => _cluster.Random.Seconds(0.001, 0.005) + GetLocalLatency();
+
+    private CrdtConsensus OpenCrdt(PinStore pinset)
     {
         var options = _cluster.Settings.Crdt with
         {
-            ScheduleWrite = write => Clock.CreateTimer(
-                _ => Write(write), null, _cluster.Random.Seconds(0.001, 0.005) + GetLocalLatency(), Timeout.InfiniteTimeSpan),
+            ScheduleWrite = write => Clock.CreateTimer(_ => Write(write), null, GetWriteDelay(), Timeout.InfiniteTimeSpan),
             CreateWriterId = _cluster.Random.NextGuid,
             IsFollower = Machine.IsFollower || Machine.IsOlder,
             TrustAll = _cluster.Settings.Followers == 0,
             TrustedPeers = _cluster.Settings.Followers == 0 ? [] : _cluster.TrustedPeers,
         };
-        var pinset = PinStore.Open(database, new PinStoreOptions { HistoryTtl = TimeSpan.FromDays(1), TimeProvider = Clock });
         return new CrdtConsensus(Machine.Id, pinset, options, Metrics, Clock, _cluster.Random, _logger);
     }
 
     private void Write(Action write)
     {
         write();
-        Written?.Invoke();
-        _cluster.Graces.Observe(Machine);
+        OnWritten();
     }
 
     private ServiceProvider CreateFeatures()
@@ -192,7 +214,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         foreach (var type in ClientTypes)
             services.AddSingleton(type, _ => Activator.CreateInstance(type, Channel)!);
         services.AddSingleton(Clock).AddSingleton(_cluster.Random).AddSingleton(Metrics).AddSingleton<IConsensus>(Consensus);
-        services.AddSingleton(Consensus.Workers);
+        services.AddSingleton(Workers);
         services.AddSingleton<ILogger>(_logger).AddSingleton<ILoggerFactory>(_logger).AddSingleton<IHostApplicationLifetime>(this);
         services.AddSingleton<IPeerTransport>(links).AddSingleton<IRemotePeers>(links);
         services.AddSingleton<INetworkView>(links).AddSingleton<IClosureWatcher>(links);
@@ -219,7 +241,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
     private async Task RunServicesAsync()
     {
         var readiness = Get<Readiness>();
-        using var workers = new WorkerHost(Consensus.Workers, _services.GetServices<IWorker>(), readiness.WhenReady);
+        using var workers = new WorkerHost(Workers, _services.GetServices<IWorker>(), readiness.WhenReady);
         foreach (var service in _services.GetServices<IHostedService>().Append(workers))
         {
             await service.StartAsync(Killed);
@@ -227,6 +249,8 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
                 Watch(running);
         }
 
+        if (Raft is not null)
+            await Raft.ReadyAsync();
         while (!Machine.IsIpfsUp)
             await Task.Delay(TimeSpan.FromSeconds(1), Clock, Killed);
         await Get<CollectionPermission>().RecordOriginAsync(Killed);

@@ -77,16 +77,23 @@ internal enum RunFeature
 
     /// <summary>The only actions are uploads, and the only faults are slow links, disks and peers. Of the rest, it allows queues.</summary>
     OnlySlowness,
+
+    /// <summary>The peers agree by Raft, which has no followers. Members are removed, and directories return from older copies.</summary>
+    Raft,
 }
 
 /// <summary>Draws the features of a seed.</summary>
 internal static class RunFeatures
 {
-    public static HashSet<RunFeature> Draw(int seed)
+    private static readonly RunFeature[] OfCrdtMode = [RunFeature.Followers, RunFeature.Volunteers, RunFeature.OlderPeer];
+
+    public static HashSet<RunFeature> Draw(int seed, bool allowsRaft = true)
     {
         var drawn = Enum.GetValues<RunFeature>().Where(feature => StepRandom.Derive(seed, $"{feature}").OneIn(GetRarity(feature)));
         if (drawn.Intersect(OfUpgradedClusters).Any())
             drawn = drawn.Except([RunFeature.OlderPeer]);
+        if (!allowsRaft || drawn.Intersect(OfCrdtMode).Any())
+            drawn = drawn.Except([RunFeature.Raft]);
         return [.. drawn.Contains(RunFeature.OnlySlowness) ? drawn.Intersect([RunFeature.OnlySlowness, RunFeature.Queues]) : drawn];
     }
 
@@ -106,7 +113,7 @@ internal static class RunFeatures
         RunFeature.Limits or RunFeature.ReturningDisk or RunFeature.Volunteers or RunFeature.Queues => 10,
         RunFeature.NewIdentity or RunFeature.Restarts or RunFeature.Unpinnable or RunFeature.LoneSurvivor => 10,
         RunFeature.DirectPins or RunFeature.Shards => 7,
-        RunFeature.OwnKubo => 2,
+        RunFeature.OwnKubo or RunFeature.Raft => 2,
         _ => 5,
     };
 }

@@ -22,12 +22,12 @@ internal sealed class SimCluster : IDisposable
     /// <param name="folder">Receives the databases.</param>
     /// <param name="trace">Receives the whole history and the logs of the peers, if it is not null.</param>
     /// <param name="settings">Replaces the settings that the seed chooses, if it is not null.</param>
-    /// <param name="features">The features that go with such settings.</param>
+    /// <param name="features">The features that go with such settings. Without settings, whether the seed may draw Raft mode.</param>
     public SimCluster(int seed, string folder, TextWriter? trace, ClusterSettings? settings = null, params RunFeature[] features)
     {
         (Seed, Folder, _trace, Random, Choices) = (seed, folder, trace, new Random(seed), new StepRandom(seed));
         Scheduler = new Scheduler(Random);
-        _features = settings is null ? RunFeatures.Draw(seed) : [.. features];
+        _features = settings is null ? RunFeatures.Draw(seed, features.Contains(RunFeature.Raft)) : [.. features];
         Settings = settings ?? ClusterSettings.Choose(Choices);
         if (Has(RunFeature.Followers))
             Settings = Settings.WithFollowers(storeEverything: !Choices.OneIn(3));
@@ -47,6 +47,7 @@ internal sealed class SimCluster : IDisposable
         if (Has(RunFeature.Queues))
             Settings = Settings with { Tracker = Settings.Tracker with { ConcurrentPins = 1 } };
         Network = new SimNetwork(this);
+        Raft = Has(RunFeature.Raft) ? new SimRaftNetwork(this) : null;
         var identities = Settings.Peers <= Identities.Length ? Identities : CreateIdentities(Settings.Peers);
         var chosen = Random.Sample(identities, Settings.Peers + Settings.Followers);
         Machines = [.. chosen.Select((identity, number) => new Machine(this, number, identity))];
@@ -110,6 +111,9 @@ internal sealed class SimCluster : IDisposable
     public string Folder { get; }
 
     public SimNetwork Network { get; }
+
+    /// <summary>The network of Raft; null in CRDT mode.</summary>
+    public SimRaftNetwork? Raft { get; }
 
     /// <summary>The machines that have not been destroyed.</summary>
     public List<Machine> Machines { get; }

@@ -72,12 +72,12 @@ internal sealed class SimNetwork(SimCluster cluster)
 
     private void Introduce(PeerProcess sender, PeerProcess receiver)
     {
-        var (heads, metrics) = (sender.Consensus.CurrentHeads(), sender.Monitor.Published);
+        var (heads, metrics) = (sender.Raft is null ? sender.Crdt.CurrentHeads() : default, sender.Monitor.Published);
         Send(sender, receiver, other =>
         {
             other.Monitor.Receive(metrics);
             if (!heads.IsEmpty)
-                other.Consensus.HeadsAnnounced(sender.Machine.Id, heads);
+                other.Crdt.HeadsAnnounced(sender.Machine.Id, heads);
         });
     }
 

@@ -3,6 +3,7 @@ using Cluster.Consensus;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Copies;
 using Cluster.Consensus.PeerCalls;
+using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Replication;
 using Grpc.Core;
 using Libp2p;
@@ -10,7 +11,7 @@ using PeerInfo = Cluster.Contracts.V1.PeerInfo;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
-/// <summary>What the features get in place of libp2p. Joining and removing peers belong to Raft and to the process tests.</summary>
+/// <summary>What the features get in place of libp2p.</summary>
 internal sealed class SimPeerLinks(PeerProcess process) : IPeerTransport, IRemotePeers, INetworkView, IClosureWatcher
 {
     private readonly SimNetwork _network = process.Machine.Cluster.Network;
@@ -88,7 +89,8 @@ internal sealed class SimPeerLinks(PeerProcess process) : IPeerTransport, IRemot
 
     public ValueTask<PeerInfo> JoinAsync(PeerId peer, CancellationToken cancellationToken) => throw new NotSupportedException();
 
-    public Task RemoveAsync(PeerId peer, PeerId removed, CancellationToken cancellationToken) => throw new NotSupportedException();
+    public Task RemoveAsync(PeerId peer, PeerId removed, CancellationToken cancellationToken) =>
+        CallAsync(peer, server => server.Get<PeerRemover>().RemoveAsync(removed, force: true, cancellationToken), cancellationToken);
 
     public IAsyncEnumerable<PeerInfo> MembersOfAsync(PeerId peer, CancellationToken cancellationToken) => throw new NotSupportedException();
 

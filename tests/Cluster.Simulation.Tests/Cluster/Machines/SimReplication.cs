@@ -31,7 +31,7 @@ internal sealed class SimReplication(PeerProcess process) : ICrdtNetwork, IState
         {
             // Gossip is not reliable. The periodic broadcast makes up for it, but that wait would distort a count of messages.
             if (!_cluster.Random.OneIn(30) || _network.Traffic is not null || _network.IsGossipReliable)
-                other.Consensus.HeadsAnnounced(process.Machine.Id, message);
+                other.Crdt.HeadsAnnounced(process.Machine.Id, message);
             else
                 NoteLostAnnouncement(other.Machine);
         });
@@ -44,10 +44,10 @@ internal sealed class SimReplication(PeerProcess process) : ICrdtNetwork, IState
         {
             if (await TryReachAsync(peer, cancellationToken) is not { } other)
                 return;
-            var heads = other.Consensus.CurrentHeads();
+            var heads = other.Crdt.CurrentHeads();
             responses.Add(heads.ToArray());
             if (!heads.IsEmpty)
-                process.Consensus.HeadsAnnounced(peer, heads);
+                process.Crdt.HeadsAnnounced(peer, heads);
         }));
         return responses;
     }
@@ -58,7 +58,7 @@ internal sealed class SimReplication(PeerProcess process) : ICrdtNetwork, IState
         {
             foreach (var other in _network.GetNeighbors(process).OrderBy(other => other.Machine.IsSlow))
             {
-                if (await other.Consensus.Blocks.GetAsync(block, cancellationToken) is not { } bytes)
+                if (await other.Crdt.Blocks.GetAsync(block, cancellationToken) is not { } bytes)
                     continue;
                 _network.Traffic?.CountCall(process.Machine, announcedBy ?? other.Machine.Id, "nodes", block.Bytes.Length, [bytes.Length]);
                 await Task.Delay(_network.GetLatency(process, other), process.Clock, cancellationToken);

@@ -75,7 +75,7 @@ internal sealed class Scheduler(Random random)
         for (var yields = 0; ThreadPool.PendingWorkItemCount > 0; yields++)
         {
             if (yields == MaxYieldsPerEvent)
-                throw new ViolationException("a loop runs without ever waiting");
+                throw new ViolationException($"a loop runs without ever waiting: {string.Join(", ", await ListQueuedWorkAsync())}");
             await Task.Yield();
         }
     }
@@ -96,5 +96,20 @@ internal sealed class Scheduler(Random random)
             EventCount++;
             action();
         }
+    }
+
+    /// <summary>Returns the methods that wait in the thread pool during a few turns, which it shows only to debuggers.</summary>
+    private static async Task<HashSet<string>> ListQueuedWorkAsync()
+    {
+        var list = typeof(ThreadPool).GetMethod("GetQueuedWorkItems", BindingFlags.NonPublic | BindingFlags.Static);
+        HashSet<string> methods = [];
+        for (var turn = 0; turn < 20; turn++)
+        {
+            var items = list?.Invoke(null, null) as IEnumerable<object> ?? [];
+            methods.UnionWith(items.Select(item => $"{item.GetType().GenericTypeArguments.LastOrDefault() ?? item.GetType()}"));
+            await Task.Yield();
+        }
+
+        return methods;
     }
 }

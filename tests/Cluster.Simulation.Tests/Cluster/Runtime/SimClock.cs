@@ -32,8 +32,10 @@ internal sealed class SimClock(Scheduler scheduler, Func<TimeSpan> getError, Can
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
             var version = ++_version;
+
+            // Time stays on whole milliseconds. Task.Delay drops a rest below that, which only a real clock gets past by itself.
             if (_callback is not null && dueTime != Timeout.InfiniteTimeSpan)
-                scheduler.Schedule(dueTime, () => Fire(version, period));
+                scheduler.Schedule(TimeSpan.FromMilliseconds(Math.Ceiling(dueTime.TotalMilliseconds)), () => Fire(version, period));
             return _callback is not null;
         }
 

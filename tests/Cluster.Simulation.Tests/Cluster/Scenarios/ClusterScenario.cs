@@ -33,6 +33,7 @@ internal sealed class ClusterScenario
     private readonly Operators _operators;
     private readonly Faults _faults;
     private readonly Coincidences _coincidences;
+    private readonly RaftFaults? _raftFaults;
     private readonly List<Task> _actions = [];
     private readonly List<(TimeSpan Time, Func<Task> Act)> _steps = [];
     private bool _hasLeaptForGap;
@@ -44,6 +45,7 @@ internal sealed class ClusterScenario
         _faults = new Faults(cluster);
         _operators = new Operators(cluster, _faults);
         _coincidences = new Coincidences(cluster, _users, _operators, _faults);
+        _raftFaults = cluster.Raft is null ? null : new RaftFaults(cluster, _faults);
     }
 
     /// <summary>Runs the scenario on the only thread of the pool. A violation is left in <see cref="SimCluster.Failure"/>.</summary>
@@ -187,12 +189,20 @@ internal sealed class ClusterScenario
             Plan([() => _users.PinDuringRebootOfOlderAsync(_faults.RebootAsync)], 200, CallsBegin + _random.Seconds(0, 30), FaultsEnd);
         }
 
+        if (_raftFaults is { } raft && !_cluster.HasOnlyPartitions && !_cluster.HasOnlyRot)
+        {
+            Func<Task>[] ofRaft = [raft.LoseMajorityAsync, raft.RemoveMemberAsync, raft.RestoreFolderAsync];
+            Plan(_random.Sample(ofRaft, 2), 50, FaultsBegin, FaultsEnd);
+        }
+
         await RunStepsAsync();
         while (_cluster.Machines.Exists(machine => machine.IsClaimed))
             await _scheduler.DelayAsync(Tick);
+        await WaitForMembersAsync();
         if (_cluster.Has(RunFeature.NewIdentity) && _cluster.Settings.Followers == 0 && _cluster.Machines.Count == _cluster.Settings.Peers)
         {
             await _faults.StartNewIdentityAsync(_cluster.Choices.Pick(_cluster.Machines));
+            await WaitForMembersAsync();
             await _operators.DrainDestroyedAsync();
         }
 
@@ -232,6 +242,8 @@ internal sealed class ClusterScenario
 
         await new LateFaults(_cluster, _users, _faults).RunAsync();
     }
+
+    private Task WaitForMembersAsync() => _raftFaults?.WaitForMembersAsync() ?? Task.CompletedTask;
 
     private async Task PublishTwiceAsync()
     {
@@ -281,10 +293,12 @@ internal sealed class ClusterScenario
     private async Task WatchWishesAsync()
     {
         var records = new RecordTracer(_cluster);
+        var pinsets = new RaftOracle(_cluster);
         while (true)
         {
             await _scheduler.DelayAsync(Tick);
             records.TraceChanges();
+            pinsets.Check();
             _cluster.Oracle.ExpireWishes();
             _cluster.Oracle.NoteSilentSenders();
             _cluster.Machines.ForEach(_cluster.Graces.Observe);

@@ -106,8 +106,7 @@ internal sealed partial class Faults(SimCluster cluster)
         _oracle.OnDisturbed([machine]);
         machine.SetIpfs(false);
         machine.EraseIpfsDisk();
-        ErasePeer(machine);
-        if (2 * cluster.Members.Count(other => other != machine) > cluster.Settings.Peers && _random.OneIn(2))
+        if (ErasePeer(machine) && 2 * cluster.Members.Count(other => other != machine) > cluster.Settings.Peers && _random.OneIn(2))
         {
             cluster.Machines.Remove(machine);
 
@@ -147,14 +146,18 @@ internal sealed partial class Faults(SimCluster cluster)
         await cluster.Scheduler.DelayAsync(_random.Seconds(8, 25));
     }
 
-    private void ErasePeer(Machine machine)
+    /// <summary>Kills a peer and erases its disk. Returns false if the disk stays, because Raft cannot spare it now.</summary>
+    private bool ErasePeer(Machine machine)
     {
         machine.KillPeer();
+        if (cluster.Raft is not null && !RaftFaults.CanLoseFolder(machine))
+            return false;
         machine.ErasePeerDisk();
         _oracle.OnReplicaLost();
+        return true;
     }
 
-    private async Task StopAsync(Machine machine, string kind, string text, Action stop)
+    public async Task StopAsync(Machine machine, string kind, string text, Action stop)
     {
         if (machine.IsClaimed || !cluster.Machines.Contains(machine))
             return;

@@ -61,7 +61,10 @@ internal sealed class LateFaults(SimCluster cluster, Users users, Faults faults)
         foreach (var machine in drained)
             await TryAsync("peers drain", jobs.StartDrainAsync(new() { Peer = $"{machine.Id}" }).ResponseAsync);
         await PassAsync(2, 20);
-        retired.ForEach(faults.RemoveForGood);
+        if (cluster.Raft is null)
+            retired.ForEach(faults.RemoveForGood);
+        else
+            await new RaftFaults(cluster, faults).RemoveAllButAsync(last);
         await PassAsync(1, 40);
         foreach (var machine in drained.Where(_ => _random.OneIn(2)))
             await TryAsync("peers drain --cancel", jobs.CancelDrainAsync(new() { Peer = $"{machine.Id}" }).ResponseAsync);

@@ -103,6 +103,8 @@ internal sealed class Operators(SimCluster cluster, Faults faults)
             // The drain of a forgotten peer is rejected if nothing waits for it, which must not keep the next one from being drained.
             await CallAsync("peers drain", _ => Connect(peer).StartDrainAsync(new() { Peer = $"{gone}" }).ResponseAsync, through: peer);
         }
+
+        await new RaftFaults(cluster, faults).RemoveDestroyedAsync();
     });
 
     /// <summary>Cancels the drains and maintenances of the machines that still exist.</summary>

@@ -123,6 +123,8 @@ internal sealed record UserCall(PeerProcess Peer, Content Content, Ledger Ledger
     public Acknowledgement Acknowledge()
     {
         _undoNarrowing = null;
-        return new(Peer.Consensus.GetPosition());
+        return Peer.Raft is { } raft
+            ? new(BitConverter.GetBytes(Math.Max(raft.Consensus.Applied, Peer.Machine.Cluster.Raft!.GetLastWrite(Peer.Machine.Id))))
+            : new(Peer.Consensus.GetPosition());
     }
 }

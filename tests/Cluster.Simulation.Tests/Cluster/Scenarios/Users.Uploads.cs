@@ -166,7 +166,7 @@ internal sealed partial class Users
 
             // An upload never weakens the claim that its sender has already.
             wish.MaxCopies = call.Ledger.GetWishes(party).Max(each => each.MaxCopies);
-            if (party == Wish.Administrator && !call.KnowsAllCalls && !call.Peer.Consensus.Includes(ClaimOracle.Beginning))
+            if (party == Wish.Administrator && !call.KnowsAllCalls && call.Peer.Machine.IsMerging)
                 call.Ledger.OnUploadedWhileMerging();
 
             // The worst moment to unpin a base is before the holders have pinned the root.

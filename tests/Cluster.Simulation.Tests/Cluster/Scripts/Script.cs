@@ -100,6 +100,7 @@ public enum Script
     AdministratorUnpinsNeededBase,
     DrainedPeerAcceptsUpload,
     DrainBeginsDuringUpload,
+    RaftLogForks,
     HandoverMeetsCrash,
     HandoversBeginAtOnce,
     HandoversCrossInPartition,

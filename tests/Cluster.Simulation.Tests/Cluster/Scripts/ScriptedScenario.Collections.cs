@@ -220,7 +220,7 @@ internal sealed partial class ScriptedScenario
         await RestartAsync(holder);
         writer.Side = 1;
         await writer.Process!.Consensus.CommitAsync([StateOperation.Put(CreatePin(cluster.Contents[1], writer))], default);
-        Peer.Consensus.HeadsAnnounced(writer.Id, writer.Process.Consensus.CurrentHeads());
+        Peer.Crdt.HeadsAnnounced(writer.Id, writer.Process.Crdt.CurrentHeads());
         Array.ForEach(Subject.Blocks, holder.Repo.Put);
         await UntilAsync(() => Peer.ListHolds().Groups is [{ Reason: Api.SpareReason.Collection }]);
         Assert.True(holder.Repo.Has(Subject.Root));

@@ -17,7 +17,7 @@ internal sealed partial class ScriptedScenario
     {
         await StoreOnFollowerAsync([Subject]);
         var (writer, first, second) = (cluster.Machines[1], cluster.Contents[1], cluster.Contents[2]);
-        var (written, following) = (writer.Process!.Consensus, Follower.Process!.Consensus);
+        var (written, following) = (writer.Process!.Crdt, Follower.Process!.Crdt);
         writer.Side = 1;
         await written.CommitAsync([StateOperation.Put(CreatePin(first, writer))], default);
         await written.CommitAsync([StateOperation.Put(CreatePin(second, writer))], default);
@@ -162,7 +162,7 @@ internal sealed partial class ScriptedScenario
         await writeAsync(writer.Process!);
         await PassAsync(1);
         (writer.Side, writer.IsSlow) = (0, true);
-        Peer.Consensus.HeadsAnnounced(writer.Id, writer.Process!.Consensus.CurrentHeads());
+        Peer.Crdt.HeadsAnnounced(writer.Id, writer.Process!.Crdt.CurrentHeads());
         await PassAsync(0.09);
         writer.KillPeer();
         writer.IsSlow = false;

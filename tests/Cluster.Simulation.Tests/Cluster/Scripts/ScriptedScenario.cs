@@ -52,6 +52,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
         Script.DeltaHasRuledBase or Script.RestoreSpreadsRuledPin => [RunFeature.Rules],
         Script.QuotaHoldsWhileMemberIsOff => [RunFeature.Limits],
         >= Script.OlderHolderReboots and <= Script.OlderPeerMeetsMoves => [RunFeature.OlderPeer],
+        Script.RaftLogForks => [RunFeature.Raft],
         Script.FetchOutlastsRestarts => [RunFeature.OwnKubo, RunFeature.Versions],
         _ => [],
     };
@@ -106,6 +107,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
         {
             Script.DrainedPeerAcceptsUpload => UploadToDrainedPeerAsync(isDrainLate: false),
             Script.DrainBeginsDuringUpload => UploadToDrainedPeerAsync(isDrainLate: true),
+            Script.RaftLogForks => ForkRaftLogAsync(),
             Script.HandoverMeetsCrash => HandOverAcrossCrashAsync(),
             Script.HandoversBeginAtOnce or Script.HandoversCrossInPartition or Script.PartitionBeginsDuringHandover =>
                 HandOverTwiceAsync(script),

@@ -22,7 +22,7 @@ internal static class RaftFileCheck
     {
         if (entries.TermOf(entries.LastIndex) is var logged && term < logged)
             throw StorageException.FromDamage(options.Folder.Root, $"its term is {term}, but its log has reached term {logged}");
-        if (!options.Joins && entries.LastIndex is not (0 or OfflineRaftState.FirstIndex) && !HasMembers(options.Folder))
+        if (!options.Joins && entries.LastIndex is not (0 or OfflineRaftState.FirstIndex) && RaftMemberFile.IsEmpty(options.Folder.Members))
             throw StorageException.FromDamage(options.Folder.Root, "it has the log of a cluster, but no list of members");
     }
 
