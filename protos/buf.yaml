@@ -14,20 +14,3 @@ lint:
 breaking:
   use:
     - FILE
-  # What was removed on purpose since the last release. The changelog names each successor, and a release empties this list.
-  ignore_only:
-    SERVICE_NO_DELETE:
-      - ipfscluster/v1/census.proto
-      - ipfscluster/v1/placement.proto
-      - ipfscluster/v1/undo.proto
-    RPC_NO_DELETE:
-      - ipfscluster/v1/figures.proto
-      - ipfscluster/v1/search.proto
-      - ipfscluster/v1/serving.proto
-    MESSAGE_NO_DELETE:
-      - ipfscluster/v1/census.proto
-      - ipfscluster/v1/figures.proto
-      - ipfscluster/v1/placement.proto
-      - ipfscluster/v1/serving.proto
-    FIELD_NO_DELETE:
-      - ipfscluster/v1/connector.proto
