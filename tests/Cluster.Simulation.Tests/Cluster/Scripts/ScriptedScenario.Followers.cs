@@ -56,7 +56,8 @@ internal sealed partial class ScriptedScenario
             await PassAsync(15);
         }
 
-        await PassAsync(300);
+        // The share is chosen again after five minutes, and a fetch that found no room at that moment waits minutes for its next attempt.
+        await PassAsync(600);
         Content[] held = [.. Follower.Repo.Pins];
         Assert.NotEmpty(held);
         Assert.InRange(held.SelectMany(version => version.Blocks).Distinct().Sum(block => block.Size), 0, Follower.Budget);
