@@ -1,4 +1,5 @@
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Metrics;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
@@ -14,7 +15,7 @@ namespace Cluster.Consensus.Space;
 /// <summary>Fetches the report of a sender on its uploads for the local connector, and reports to other peers. Thread-safe.</summary>
 public sealed class SettlingApiService(
     IConsensus consensus, IPeerCalls calls, RoundApiService rounds, V1.OpenUploadService.OpenUploadServiceClient gateway,
-    UploadRecoverer recoverer, TimeProvider timeProvider) : V1.SettlingService.SettlingServiceBase
+    UploadRecoverer recoverer, MetricCache metrics, TimeProvider timeProvider) : V1.SettlingService.SettlingServiceBase
 {
     /// <summary>Any peer may call, because followers receive uploads too.</summary>
     public static PeerMethod<V1.SettleUploadsRequest, V1.OpenUploads> Method { get; } = new()
@@ -76,7 +77,8 @@ public sealed class SettlingApiService(
     {
         await consensus.SynchronizeAsync(cancellationToken);
         var isDrained = consensus.State.Jobs.All.Any(job => job is { Type: ClusterJobType.Drain, Until: null } && job.Peer == peer);
-        return !consensus.IsMember(peer) || !consensus.IsTrusted(peer)
-            || (isDrained && !(await consensus.PeersAsync(cancellationToken)).Contains(peer));
+
+        // A dead member of Raft stays in the peerset, so its pings decide in both modes.
+        return !consensus.IsMember(peer) || !consensus.IsTrusted(peer) || (isDrained && !metrics.Has(peer, "ping"));
     }
 }

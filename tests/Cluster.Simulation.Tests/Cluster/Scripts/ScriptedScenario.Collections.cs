@@ -280,7 +280,7 @@ internal sealed partial class ScriptedScenario
         Assert.Equal(Subject.Blocks, holder.Repo.Blocks);
     }
 
-    /// <summary>The list names an upload without a record, and the drain of its sender leaves an hour in which to pin it.</summary>
+    /// <summary>The list names an upload without a record, and the command in it has the holder pin that upload.</summary>
     private async Task ListUnsettledUploadAsync()
     {
         await UploadUnheardAsync();
@@ -294,17 +294,7 @@ internal sealed partial class ScriptedScenario
 
         await DrainAsync(Sender);
         await DrainAsync(Witness);
-        await PassAsync(60);
-        Assert.Equal(Api.SpareReason.NoRecord, (await ReadListAsync()).Reason);
-        for (var halfHours = 0; halfHours < 2; halfHours++)
-        {
-            Assert.True(Holder.Repo.Secures(Subject));
-            cluster.Leap(TimeSpan.FromMinutes(31));
-            await PassAsync(1);
-            await RestartAsync(Holder);
-        }
-
-        await UntilAsync(() => !Holder.Repo.Secures(Subject));
+        await ExpectRecoveryAsync();
 
         async Task<Api.SpareGroup> ReadListAsync()
         {
