@@ -14,7 +14,6 @@ internal sealed class Oracle(SimCluster cluster)
         cluster.AllContents.ToDictionary(content => content, _ => new Facts(new(cluster)));
     private readonly HashSet<Machine> _disturbed = [];
     private readonly HashSet<Machine> _drained = [];
-    private readonly HashSet<Machine> _silentWhenDrained = [];
 
     public bool HasLostReplica { get; private set; }
 
@@ -47,9 +46,6 @@ internal sealed class Oracle(SimCluster cluster)
             facts.Ledger.Expire();
         cluster.Sites.ExpireVersions();
     }
-
-    public void NoteSilentSenders() => _silentWhenDrained.UnionWith(
-        _drained.Where(machine => machine.Process is null || machine.IsSlow || cluster.Network.Cut is not null));
 
     public bool IsDisturbed(Machine machine) => _disturbed.Contains(machine);
 

@@ -79,9 +79,6 @@ internal sealed class Wish(string party, Acknowledgement acknowledgement)
     /// <summary>Whether no copy of the content can have been spare because of a removal when the wish was acknowledged.</summary>
     public bool PrecedesRemovals { get; set; }
 
-    /// <summary>The machine that has sent the bytes, if the wish is an upload.</summary>
-    public Machine? Sender { get; set; }
-
     /// <summary>The running time of the acknowledgement; null for a wish that a restore has written.</summary>
     public TimeSpan? AcknowledgedAt { get; set; }
 

@@ -300,7 +300,6 @@ internal sealed class ClusterScenario
             records.TraceChanges();
             pinsets.Check();
             _cluster.Oracle.ExpireWishes();
-            _cluster.Oracle.NoteSilentSenders();
             _cluster.Machines.ForEach(_cluster.Graces.Observe);
             _cluster.Claims.CheckKept();
             _cluster.Deletions.CheckUploads();

@@ -162,7 +162,7 @@ internal sealed partial class Users
             else
                 upload.SharedBytes = 0;
             wish = call.AddWish(party, GetMinCopies(options), ToRunTime(options.ExpireAt), ToRunTime(pin.Options.ExpireAt));
-            (wish.Sender, call.Uploaded) = (call.Peer.Machine, wish);
+            call.Uploaded = wish;
 
             // An upload never weakens the claim that its sender has already.
             wish.MaxCopies = call.Ledger.GetWishes(party).Max(each => each.MaxCopies);
