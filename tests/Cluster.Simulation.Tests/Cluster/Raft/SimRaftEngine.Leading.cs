@@ -22,7 +22,8 @@ internal sealed partial class SimRaftEngine
 
     public async ValueTask ReplicateAsync(ReadOnlyMemory<byte> entry, CancellationToken cancellationToken)
     {
-        var index = await LeadingAsync((leadership, token) => CommitAsync(leadership, _log.AppendAsync(entry), token), cancellationToken);
+        var index = await LeadingAsync(
+            (leadership, token) => CommitAsync(leadership, _log.AppendAsync(entry, null, token), token), cancellationToken);
         _cluster.Raft!.OnCommitted(RaftEntry.ParseHead(entry.Span).Origin, index);
     }
 
@@ -109,10 +110,10 @@ internal sealed partial class SimRaftEngine
         using var turn = new Turn(_changingMembers);
 
         // The entry of an earlier change may not be applied yet.
-        await CommitAsync(leadership, _log.AppendAsync(new EmptyLogEntry { Term = leadership.Term }), token);
+        await CommitAsync(leadership, _log.AppendAsync(new EmptyLogEntry { Term = leadership.Term }, token), token);
         var members = change(await _storedMembers.LoadConfigurationAsync(token));
         token.ThrowIfCancellationRequested();
-        await CommitAsync(leadership, _log.AppendAsync(members), token);
+        await CommitAsync(leadership, _log.AppendAsync(members, token), token);
         _cluster.Note("changes of the members", $"  {_process.Machine} now leads {_members.Length} members");
         return true;
     }

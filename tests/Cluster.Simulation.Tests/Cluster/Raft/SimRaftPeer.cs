@@ -10,7 +10,7 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// The Raft part of one life of a peer. The consensus, its log, its snapshots and its protocols are those of the product, on a real libp2p
 /// host. This class does what the process and the operator do around them: it connects, joins, and starts again after a stop.
 /// </summary>
-internal sealed class SimRaftPeer
+internal sealed class SimRaftPeer : IDisposable
 {
     /// <summary>Longer than the default, because each heartbeat costs the run time.</summary>
     private static readonly TimeSpan HeartbeatTimeout = TimeSpan.FromSeconds(3);
@@ -54,7 +54,7 @@ internal sealed class SimRaftPeer
                 _ => process.Watch(WriteAsync(work)), null, getWriteDelay(), Timeout.InfiniteTimeSpan),
         };
         Consensus = new RaftConsensus(_host, pinset, options, process.Clock, logger, logger);
-        process.Killed.Register(() => _ = _host.DisposeAsync().AsTask());
+        process.Killed.Register(Dispose);
     }
 
     public RaftConsensus Consensus { get; }
@@ -100,6 +100,8 @@ internal sealed class SimRaftPeer
         }
     }
 
+    public void Dispose() => _ = _host.DisposeAsync().AsTask();
+
     private void Restart(Action prepare)
     {
         _cluster.Oracle.OnDisturbed([_machine]);
@@ -108,12 +110,13 @@ internal sealed class SimRaftPeer
         var folder = _machine.RaftFolder.Root;
         _cluster.Scheduler.Schedule(_cluster.Random.Seconds(0.5, 3), () =>
         {
-            if (_machine is { Process: null, IsClaimed: false } && _machine.RaftFolder.Root == folder && _cluster.Machines.Contains(_machine))
+            var isWaiting = _machine is { Process: null, IsClaimed: false } && _machine.RaftFolder.Root == folder;
+            if (isWaiting && _cluster.Machines.Contains(_machine))
                 _machine.StartPeer();
         });
     }
 
-    private async Task WriteAsync(Func<ValueTask> work)
+    private async Task WriteAsync(Func<Task> work)
     {
         await work();
         _process.OnWritten();

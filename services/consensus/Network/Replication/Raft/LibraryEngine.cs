@@ -72,5 +72,5 @@ internal sealed class LibraryEngine : IRaftEngine
         await _cluster.DisposeAsync();
     }
 
-    private static PeerId GetPeer(IRaftClusterMember member) => ((RaftEndPoint)member.EndPoint).Peer;
+    private static PeerId GetPeer(RaftClusterMember member) => ((RaftEndPoint)member.EndPoint).Peer;
 }

@@ -22,7 +22,7 @@ internal sealed class RaftEntryStore : IDisposable
     private readonly Lock _lock = new();
     private readonly AutoResetEvent _work = new(false);
     private readonly Thread _thread;
-    private readonly Action<Func<ValueTask>>? _schedule;
+    private readonly Action<Func<Task>>? _schedule;
     private readonly List<RaftLogEntry> _entries = [];
     private readonly IndexSignal _stored = new();
     private readonly IndexSignal _applied = new();
@@ -50,7 +50,7 @@ internal sealed class RaftEntryStore : IDisposable
 
     /// <summary>Reads the log of a database.</summary>
     /// <exception cref="FormatException">It is damaged.</exception>
-    internal RaftEntryStore(PinStore store, RaftStateMachine state, RaftTrimming trimming, Action<Func<ValueTask>>? schedule = null)
+    internal RaftEntryStore(PinStore store, RaftStateMachine state, RaftTrimming trimming, Action<Func<Task>>? schedule = null)
     {
         _schedule = schedule;
         _database = store.Database;
@@ -342,8 +342,7 @@ internal sealed class RaftEntryStore : IDisposable
             _work.WaitOne();
 
             // Only a change of the members waits, and this thread has nothing else to do meanwhile.
-            if (WorkAsync() is { IsCompleted: false } work)
-                work.AsTask().GetAwaiter().GetResult();
+            WorkAsync().GetAwaiter().GetResult();
             lock (_lock)
             {
                 if (_closed || _hasFailed)
@@ -352,7 +351,7 @@ internal sealed class RaftEntryStore : IDisposable
         }
     }
 
-    private async ValueTask WorkAsync()
+    private async Task WorkAsync()
     {
         try
         {

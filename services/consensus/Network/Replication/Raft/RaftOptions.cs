@@ -57,7 +57,7 @@ public sealed record RaftOptions
     internal Func<RaftEngineDependencies, IRaftEngine> CreateEngine { get; init; } = static dependencies => new LibraryEngine(dependencies);
 
     /// <summary>Runs the work of the log later, in place of its thread. A simulation sets it.</summary>
-    internal Action<Func<ValueTask>>? ScheduleLogWork { get; init; }
+    internal Action<Func<Task>>? ScheduleLogWork { get; init; }
 
     /// <summary>Reads them.</summary>
     public static RaftOptions From(RaftSection section, bool joins)
