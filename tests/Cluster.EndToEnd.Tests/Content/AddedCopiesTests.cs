@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
+using Cluster.EndToEnd.Tests.Deltas;
 using Cluster.Testing.LocalIpfs;
 using Ipld;
 
@@ -63,6 +64,8 @@ public sealed class AddedCopiesTests(ThreePeerFixture peers) : IClassFixture<Thr
         await second.Peer.StopDaemonAsync();
 
         Assert.True((await AddAsCurlAsync([1, 2, 3])).IsSingle);
+        using var tus = new TusCalls(first.Peer.RestPort);
+        Assert.Equal("true", (await tus.PatchAsync((await tus.CreateAsync(3))["Location"], 0, [4, 5, 6]))["X-Single-Copy"]);
 
         async Task<(string Cid, bool IsSingle)> AddAsCurlAsync(byte[] file)
         {
