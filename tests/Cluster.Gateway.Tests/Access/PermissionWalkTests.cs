@@ -68,6 +68,8 @@ public sealed class PermissionWalkTests
         var context = Create<ServiceContext>(ConfigurationLoader.Defaults(new() { Folder = "/" }), NullLoggerFactory.Instance);
         var services = new ServiceCollection().AddLogging().AddSingleton<IHostApplicationLifetime, ApplicationLifetime>()
             .AddSingleton(context).AddSingleton(peer.Client).AddSingleton(keys).AddSingleton(TimeProvider.System);
+        var configuration = context.Configuration;
+        services.AddSingleton(new ReaderAccess(configuration, new(configuration, new("private", null!, TimeProvider.System)), keys));
         PublicApiRegistration.Add(Create<ServiceBuilder>(context, services));
         return services.BuildServiceProvider();
 
