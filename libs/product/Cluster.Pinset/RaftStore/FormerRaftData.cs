@@ -31,6 +31,29 @@ public static class FormerRaftData
         store.History.CopyFrom(database);
     }
 
+    /// <summary>Returns the old revocations, rotations and removals that end a key or a user which the present pinset accepts.</summary>
+    /// <exception cref="StorageException">The old database cannot be read.</exception>
+    public static Pin[] FindLostEndings(RaftDataFolder former, AccessList present)
+    {
+        if (!former.HasOwnData)
+            return [];
+        using var database = former.OpenReadOnly();
+        var old = PinStore.Open(database).Access.Current;
+        var pending = PendingRevocationRows.ReadIds(database);
+        var successors = old.Keys.Where(static key => key.Rotations > 0).ToLookup(static key => key.FirstId);
+        var removals = present.Users.Values.Select(user => old.FindRemoval(user)?.ToPin());
+        return [.. present.Keys.Select(FindEnding).Concat(removals).OfType<Pin>().DistinctBy(static record => record.Cid)];
+
+        Pin? FindEnding(ApiKey key)
+        {
+            if (old.Revocations.TryGetValue(key.FirstId, out var revocation))
+                return revocation.ToPin();
+            return pending.Contains(key.FirstId)
+                ? PendingRevocationRows.Apply(pending, key.ToPin())
+                : successors[key.FirstId].FirstOrDefault(successor => successor.Succeeds(key.Id))?.ToPin();
+        }
+    }
+
     /// <summary>Adds the old pins that the pinset neither has nor remembers to its removed pins, from where they can be restored.</summary>
     /// <exception cref="StorageException">The old database cannot be read, or the new one cannot be written.</exception>
     /// <exception cref="UnreadableDataException">The data of v1.1.6 is damaged.</exception>

@@ -1,10 +1,13 @@
 using System.Diagnostics;
 using Cluster.Consensus.RaftReplication;
+using Cluster.Consensus.Replication;
 using Cluster.Consensus.Tests.Peering;
 using Cluster.Consensus.Tests.PeerRpc;
+using Cluster.Consensus.Users;
 using Cluster.Hosting;
 using Cluster.Pinset;
 using Cluster.Pinset.RaftStore;
+using Cluster.Pinset.SystemRecords;
 using Cluster.Pinset.Transfer;
 using Cluster.Storage;
 using Libp2p;
@@ -191,6 +194,34 @@ public sealed class StartTests : IDisposable
         Assert.Contains($"among them: {pins[0].Cid}\n", Assert.Single(_log.Lines, line => line.Text.Contains("lacks 1 pins")).Text);
         var removed = Assert.Single(ListRemoved(state)).Pin;
         Assert.Equal((pins[0].Cid, pins[0].Options.Name), (removed.Cid, removed.Options.Name));
+    }
+
+    [Fact]
+    public async Task A_peer_that_joins_ends_the_keys_and_users_that_an_older_export_has_revived()
+    {
+        var time = DateTimeOffset.FromUnixTimeSeconds(1_800_000_000);
+        var (alice, bob) = (new User("alice", UserRole.Admin, time), new User("bob", UserRole.Pin, time));
+        var (revoked, waiting, valid) = (CreateKey('a'), CreateKey('b'), CreateKey('c'));
+        Model.Pin[] exported = [alice.ToPin(), bob.ToPin(), revoked.ToPin(), waiting.ToPin(), valid.ToPin()];
+        Model.Pin[] later = [new KeyRevocation(revoked.FirstId, alice.Name, time).ToPin(), new UserRemoval(bob.Name, time, time).ToPin()];
+        var old = await OpenAsync(Data);
+        using (old.Database)
+        {
+            Change(old, transaction => Array.ForEach([.. exported, .. later], record => transaction.Put(record)));
+            new PendingRevocations(old).Add(waiting.FirstId, revoker: null, keyId: null);
+        }
+
+        Data.PutAside(6);
+        await using var peer = new TestPeer();
+        await peer.Consensus.CommitAsync(Array.ConvertAll(exported, StateOperation.Put), default);
+        var options = new RaftOptions { Folder = Data };
+
+        await new FormerDataWorker(peer.Consensus, peer.Consensus.State, options, _log.CreateLogger("raft")).StepAsync(default);
+
+        var access = peer.Consensus.State.Access.Current;
+        Assert.Equal((alice.Name, valid.Id), (Assert.Single(access.Users.Keys), Assert.Single(access.Keys).Id));
+
+        ApiKey CreateKey(char digit) => new(new string(digit, 64), alice.Name, time, time);
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using Cluster.Consensus.Replication;
 using Cluster.Hosting.Workers;
 using Cluster.Migration;
+using Cluster.Model;
 using Cluster.Pinset;
 using Cluster.Pinset.RaftStore;
 using Cluster.Storage;
@@ -8,8 +9,8 @@ using Cluster.Storage;
 namespace Cluster.Consensus.RaftReplication;
 
 /// <summary>
-/// Reports the pins of data that was put aside which the cluster lacks. Nobody else can notice that a cluster began with the export of a
-/// member that lagged.
+/// Reports the pins of data that was put aside which the cluster lacks, and commits its revocations again. Nobody else can notice that a
+/// cluster began with the export of a member that lagged.
 /// </summary>
 internal sealed class FormerDataWorker(IConsensus consensus, PinStore state, RaftOptions options, ILogger logger) : IWorker
 {
@@ -27,6 +28,7 @@ internal sealed class FormerDataWorker(IConsensus consensus, PinStore state, Raf
         foreach (var former in options.Folder.ListUnread(options.BackupsRotate))
         {
             await consensus.CatchUpWithPeersAsync(cancellationToken);
+            await RepeatEndingsAsync(former, cancellationToken);
 
             // A peer that is alone after a cleanup or an import has the pinset that its operator has chosen.
             if (former.HasDataOfVersion1 || (await consensus.PeersAsync(cancellationToken)).Count > 1)
@@ -49,6 +51,16 @@ internal sealed class FormerDataWorker(IConsensus consensus, PinStore state, Raf
         {
             RaftStartLog.FormerDataUnreadable(logger, former.Root, error.Message);
         }
+    }
+
+    private async Task RepeatEndingsAsync(RaftDataFolder former, CancellationToken cancellationToken)
+    {
+        Pin[] endings = [];
+        Read(former, logger, () => endings = FormerRaftData.FindLostEndings(former, state.Access.Current));
+        if (endings.Length == 0)
+            return;
+        await consensus.CommitAsync(Array.ConvertAll(endings, StateOperation.Put), cancellationToken);
+        RaftStartLog.EndingsRepeated(logger, endings.Length, former.Root);
     }
 
     private void Report(RaftDataFolder former, CancellationToken cancellationToken)

@@ -20,4 +20,7 @@ internal static partial class RaftStartLog
         IPFS daemon. 'ipfs-cluster-ctl pin ls --removed' on this peer lists them, and 'pin restore' there brings them back.
         """)]
     internal static partial void PinsMissing(ILogger logger, long count, string folder, string cids);
+
+    [LoggerMessage(1194, LogLevel.Warning, "ended {Count} keys and users that the cluster accepted, although {Folder} had ended them")]
+    internal static partial void EndingsRepeated(ILogger logger, int count, string folder);
 }
