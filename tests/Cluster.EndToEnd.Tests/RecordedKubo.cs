@@ -45,6 +45,7 @@ internal sealed class RecordedKubo : IAsyncDisposable
         if (request.Command == "version")
             return [Step.Text("HTTP/1.1 200 OK\r\nAccess-Control-Expose-Headers: X-Stream-Output, X-Chunked-Output, X-Content-Length\r\nContent-Length: 2\r\n\r\n{}")];
         if (request.Command == "config?arg=Import") return Step.Answer(200, """{"Key":"Import","Value":{}}""");
+        if (request.Command.StartsWith("refs?", StringComparison.Ordinal)) return Step.Streamed([]);
         if (request.Command.StartsWith("block/get", StringComparison.Ordinal))
         {
             var hash = Cid.Parse(request.Command.Split('=', '&')[1]).Multihash;

@@ -186,7 +186,7 @@ public sealed class ServedSiteTests(BrowserFixture browser, SiteFixture sites) :
         await tab.SeeAsync("Others need the API opened with TLS");
         Assert.Empty(await tab.AuditLooksAsync("share-missing"));
         var guide = await tab.Page.Context.RunAndWaitForPageAsync(() => tab.PressAsync("Guide: Serve files to others"));
-        await guide.GetByText("require keys or signed links").ClickAsync();
+        await guide.GetByText("a key or a signed link").ClickAsync();
         await Expect(guide.Locator("h1")).ToHaveTextAsync("Share a file with one person");
     }
 

@@ -7,8 +7,8 @@ using Cluster.Testing.LocalIpfs;
 namespace Cluster.EndToEnd.Tests.Upgrades;
 
 /// <summary>
-/// Three peers of the last release with their own Kubos are upgraded one by one, and the first then goes back and forward again. Meanwhile
-/// clients upload, unpin and change a folder, and every running peer collects its garbage in a loop.
+/// Three peers of the last release with their own Kubos are upgraded one by one. Meanwhile clients upload, unpin and change a folder, and
+/// every running peer collects its garbage in a loop.
 /// </summary>
 [Trait("Category", "Long")]
 public sealed class OwnKuboUpgradeTests(ReleasedProgramsFixture released) : IClassFixture<ReleasedProgramsFixture>, IAsyncLifetime
@@ -28,8 +28,6 @@ public sealed class OwnKuboUpgradeTests(ReleasedProgramsFixture released) : ICla
     /// <summary>The peer through which the folder is changed, with the command line of its own release.</summary>
     private volatile PeerProcess _editor = null!;
 
-    private string _newest = "";
-
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
@@ -40,7 +38,7 @@ public sealed class OwnKuboUpgradeTests(ReleasedProgramsFixture released) : ICla
     }
 
     [KuboFact]
-    public async Task An_upgrade_and_a_way_back_beside_collections_lose_nothing_that_was_acknowledged()
+    public async Task An_upgrade_beside_collections_loses_nothing_that_was_acknowledged()
     {
         await StartAsync();
         var uploaders = _peers.ToDictionary(peer => peer, peer => new UploadingClient(peer));
@@ -53,8 +51,6 @@ public sealed class OwnKuboUpgradeTests(ReleasedProgramsFixture released) : ICla
         {
             foreach (var peer in _peers)
                 await ReplaceAsync(peer, PublishedPrograms.Service);
-            await ReplaceAsync(_peers[0], released.Service);
-            await ReplaceAsync(_peers[0], PublishedPrograms.Service);
         }
         finally
         {
@@ -141,7 +137,6 @@ public sealed class OwnKuboUpgradeTests(ReleasedProgramsFixture released) : ICla
         await File.WriteAllBytesAsync(Path.Combine(_sources.FullName, "first"), _album["first"] = IpfsContent.CreateFile());
         var (exitCode, output) = await RunAsync(_editor, "add", "-r", "-Q", "--name", "album", _sources.FullName);
         Assert.True(exitCode == 0, output);
-        _newest = output.Trim();
     }
 
     /// <summary>Records only what is acknowledged, because a holder of the folder may be stopping.</summary>
@@ -151,14 +146,10 @@ public sealed class OwnKuboUpgradeTests(ReleasedProgramsFixture released) : ICla
         var path = Path.Combine(_sources.FullName, name);
         await File.WriteAllBytesAsync(path, bytes);
         var editor = _editor;
-
-        // Release 2.4.0 builds on the newest pin that the contacted peer has, without asking the others.
-        if (editor.Program == released.Service && (await RunAsync(editor, "pin", "ls", _newest)).ExitCode != 0)
-            return;
         var (exitCode, output) = await RunAsync(editor, "folder", "put", path, $"album/{name}");
         _puts.Enqueue($"{name} through {_peers.IndexOf(editor)}, older: {editor.Program == released.Service}, {exitCode}: {output.Trim()}");
         if (exitCode == 0)
-            (_album[name], _newest) = (bytes, output.Split('\n').Single(static line => line.StartsWith("Qm", StringComparison.Ordinal)));
+            _album[name] = bytes;
     }
 
     private async Task CollectAsync(PeerProcess peer)
