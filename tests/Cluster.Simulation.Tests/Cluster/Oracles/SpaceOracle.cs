@@ -113,7 +113,10 @@ internal sealed class SpaceOracle(SimCluster cluster)
     {
         var explained = cluster.AllContents
             .SelectMany(content => listed.Contains($"{content.Root.Cid}") ? content.Blocks : ListWanted(machine, content));
-        var anchored = machine.Repo.Anchors.Where(anchor => listed.Contains($"{anchor.Key}")).SelectMany(anchor => anchor.Value);
+
+        // An anchor that has lost its pin is still listed, and still keeps its blocks.
+        var anchors = machine.Repo.Anchors.Concat(machine.Repo.Nodes);
+        var anchored = anchors.Where(anchor => listed.Contains($"{anchor.Key}")).SelectMany(anchor => anchor.Value);
         return machine.Repo.Blocks.Except(explained.Concat(anchored)).FirstOrDefault() is { } block
             ? cluster.AllContents.First(content => content.Blocks.Contains(block))
             : null;
