@@ -1,7 +1,6 @@
 using Cluster.Connector.Blocks;
 using Cluster.Connector.Reading;
 using Cluster.Contracts.V1;
-using Cluster.Testing.LocalIpfs;
 using Ipld;
 using KuboRpc;
 using Microsoft.Extensions.Logging.Abstractions;

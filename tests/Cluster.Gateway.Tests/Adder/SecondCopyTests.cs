@@ -1,6 +1,5 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
-using Cluster.Gateway.Tests.Http;
 using Cluster.Gateway.Tests.Rest;
 using Google.Protobuf;
 

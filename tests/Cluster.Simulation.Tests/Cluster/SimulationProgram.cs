@@ -106,7 +106,8 @@ internal static class SimulationProgram
     }
 
     private static Task<SimCluster> RunAsync(int seed, SeedOptions options) => RunAsync(
-        folder => new SimCluster(seed, folder, options.Count is null ? Console.Out : null, null, options.AllowsRaft ? [RunFeature.Raft] : [])
+        folder => new SimCluster(
+            seed, folder, options.Count is null ? Console.Out : null, settings: null, options.AllowsRaft ? [RunFeature.Raft] : [])
         {
             BrokenFeature = options.Broken,
             SelectedSteps = options.Steps,

@@ -1,6 +1,5 @@
 using Cluster.Migration;
 using Cluster.Pinset.CrdtStore;
-using Cluster.Storage;
 using Crdt;
 
 namespace Cluster.Pinset.Takeover;

@@ -12,7 +12,7 @@ internal sealed partial class Machine
 
     public RaftDataFolder RaftFolder => _raftFolder ??= CreateRaftFolder();
 
-    /// <summary>Whether it starts with <c>--bootstrap</c>, because it has lost the directory with which it has founded the cluster.</summary>
+    /// <summary>Whether it starts with <c>--bootstrap</c>, because it has lost its first directory.</summary>
     public bool JoinsRaft { get; private set; }
 
     /// <summary>The members that its directory lists.</summary>

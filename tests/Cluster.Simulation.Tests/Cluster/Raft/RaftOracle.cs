@@ -13,8 +13,9 @@ internal sealed class RaftOracle(SimCluster cluster)
     {
         foreach (var machine in cluster.Machines)
         {
-            if (machine.Replica is not RaftConsensus { Applied: > 0 and var applied } raft || _checked.GetValueOrDefault(machine) == applied)
+            if (machine.Replica is not RaftConsensus raft || _checked.GetValueOrDefault(machine) == raft.Applied || raft.Applied == 0)
                 continue;
+            var applied = raft.Applied;
             _checked[machine] = applied;
             var hash = Hash(raft);
             if (!_pinsets.TryAdd(applied, (machine, hash)) && !_pinsets[applied].Hash.SequenceEqual(hash))
