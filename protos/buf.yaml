@@ -14,3 +14,7 @@ lint:
 breaking:
   use:
     - FILE
+  # What was changed on purpose since the last release. The changelog names each successor, and a release empties this list.
+  ignore_only:
+    RPC_SAME_RESPONSE_TYPE:
+      - ipfscluster/v1/deltas.proto

@@ -1,0 +1,39 @@
+<?xml version="1.0" encoding="utf-8"?>
+<!-- https://learn.microsoft.com/dotnet/fundamentals/package-validation/diagnostic-ids -->
+<Suppressions xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xmlns:xsd="http://www.w3.org/2001/XMLSchema">
+  <Suppression>
+    <DiagnosticId>CP0002</DiagnosticId>
+    <Target>M:Cluster.Contracts.V1.DeltaService.DeltaServiceBase.ConfirmUpload(Cluster.Contracts.V1.ConfirmUploadRequest,Grpc.Core.ServerCallContext)</Target>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <Suppression>
+    <DiagnosticId>CP0002</DiagnosticId>
+    <Target>M:Cluster.Contracts.V1.DeltaService.DeltaServiceClient.ConfirmUpload(Cluster.Contracts.V1.ConfirmUploadRequest,Grpc.Core.CallOptions)</Target>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <Suppression>
+    <DiagnosticId>CP0002</DiagnosticId>
+    <Target>M:Cluster.Contracts.V1.DeltaService.DeltaServiceClient.ConfirmUpload(Cluster.Contracts.V1.ConfirmUploadRequest,Grpc.Core.Metadata,System.Nullable{System.DateTime},System.Threading.CancellationToken)</Target>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <Suppression>
+    <DiagnosticId>CP0002</DiagnosticId>
+    <Target>M:Cluster.Contracts.V1.DeltaService.DeltaServiceClient.ConfirmUploadAsync(Cluster.Contracts.V1.ConfirmUploadRequest,Grpc.Core.CallOptions)</Target>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <Suppression>
+    <DiagnosticId>CP0002</DiagnosticId>
+    <Target>M:Cluster.Contracts.V1.DeltaService.DeltaServiceClient.ConfirmUploadAsync(Cluster.Contracts.V1.ConfirmUploadRequest,Grpc.Core.Metadata,System.Nullable{System.DateTime},System.Threading.CancellationToken)</Target>
+    <Left>lib/net11.0/Cluster.Contracts.dll</Left>
+    <Right>lib/net11.0/Cluster.Contracts.dll</Right>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+</Suppressions>
