@@ -65,7 +65,8 @@ public sealed class PermissionWalkTests
     /// <summary>Runs the registration of the public API without the process around it.</summary>
     internal static ServiceProvider CreateServices(FakePeer peer, KeyRing keys)
     {
-        var context = Create<ServiceContext>(ConfigurationLoader.Defaults(new() { Folder = "/" }), NullLoggerFactory.Instance);
+        var options = ServiceOptions.Read(ServiceName.Gateway, ["--config", "/nowhere"], new Dictionary<string, string>());
+        var context = Create<ServiceContext>(options, ConfigurationLoader.Defaults(new() { Folder = "/" }), NullLoggerFactory.Instance);
         var services = new ServiceCollection().AddLogging().AddSingleton<IHostApplicationLifetime, ApplicationLifetime>()
             .AddSingleton(context).AddSingleton(peer.Client).AddSingleton(keys).AddSingleton(TimeProvider.System);
         var configuration = context.Configuration;

@@ -53,6 +53,7 @@ internal static class PinningRegistration
         services.AddSingleton<AllocationReader>();
         services.AddSingleton<PinEditor>();
         services.AddSingleton<RemovalGate>();
+        services.AddSingleton<Replication.BackgroundCommit>(static provider => provider.GetRequiredService<RemovalGate>().CommitAsync);
         services.AddSingleton<Reallocator>();
         services.AddSingleton(CreateLoweringPlanner);
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.SizeService.SizeServiceClient(channel));

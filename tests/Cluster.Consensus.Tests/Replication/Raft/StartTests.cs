@@ -211,12 +211,12 @@ public sealed class StartTests : IDisposable
             new PendingRevocations(old).Add(waiting.FirstId, revoker: null, keyId: null);
         }
 
+        Directory.CreateDirectory(Data.Log);
         Data.PutAside(6);
         await using var peer = new TestPeer();
         await peer.Consensus.CommitAsync(Array.ConvertAll(exported, StateOperation.Put), default);
-        var options = new RaftOptions { Folder = Data };
 
-        await new FormerDataWorker(peer.Consensus, peer.Consensus.State, options, _log.CreateLogger("raft")).StepAsync(default);
+        await CreateWorker(peer, peer.Consensus.State).StepAsync(default);
 
         var access = peer.Consensus.State.Access.Current;
         Assert.Equal((alice.Name, valid.Id), (Assert.Single(access.Users.Keys), Assert.Single(access.Keys).Id));
@@ -264,8 +264,11 @@ public sealed class StartTests : IDisposable
     {
         await using var peer = new TestPeer(wrap: inner => new FakePeersetConsensus(inner, TestPeer.Self));
         ((FakePeersetConsensus)peer.Consensus).Members.UnionWith(Enumerable.Range(2, members - 1).Select(TestPeer.Id));
-        await new FormerDataWorker(peer.Consensus, state, new RaftOptions { Folder = Data }, _log.CreateLogger("raft")).StepAsync(default);
+        await CreateWorker(peer, state).StepAsync(default);
     }
+
+    private FormerDataWorker CreateWorker(TestPeer peer, PinStore state) =>
+        new(peer.Consensus, peer.Get<BackgroundCommit>(), state, new RaftOptions { Folder = Data }, _log.CreateLogger("raft"));
 
     private Task<PinStore> OpenAsync(RaftDataFolder folder, params Multiaddr[] bootstrap) =>
         new RaftStart(new RaftOptions { Folder = folder, Joins = bootstrap.Length > 0 }, KeepsHistory, _log.CreateLogger("raft"))

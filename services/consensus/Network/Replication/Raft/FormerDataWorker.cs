@@ -12,7 +12,8 @@ namespace Cluster.Consensus.RaftReplication;
 /// Reports the pins of data that was put aside which the cluster lacks, and commits its revocations again. Nobody else can notice that a
 /// cluster began with the export of a member that lagged.
 /// </summary>
-internal sealed class FormerDataWorker(IConsensus consensus, PinStore state, RaftOptions options, ILogger logger) : IWorker
+internal sealed class FormerDataWorker(IConsensus consensus, BackgroundCommit commit, PinStore state, RaftOptions options, ILogger logger)
+    : IWorker
 {
     public string Name => "former-data";
 
@@ -59,7 +60,7 @@ internal sealed class FormerDataWorker(IConsensus consensus, PinStore state, Raf
         Read(former, logger, () => endings = FormerRaftData.FindLostEndings(former, state.Access.Current));
         if (endings.Length == 0)
             return;
-        await consensus.CommitAsync(Array.ConvertAll(endings, StateOperation.Put), cancellationToken);
+        await commit(Array.ConvertAll(endings, StateOperation.Put), cancellationToken);
         RaftStartLog.EndingsRepeated(logger, endings.Length, former.Root);
     }
 

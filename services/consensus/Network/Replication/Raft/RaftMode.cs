@@ -13,7 +13,7 @@ internal sealed class RaftMode : IConsensusMode
     private readonly ServiceBuilder _service;
     private readonly Libp2pHost _host;
     private readonly Func<IServiceProvider, RaftHostedService> _createService;
-    private readonly FormerDataWorker _formerData;
+    private readonly Func<IServiceProvider, FormerDataWorker> _createFormerData;
 
     /// <exception cref="StartupException">The data cannot be taken over or opened.</exception>
     internal RaftMode(ServiceBuilder service, ClusterNetwork network, PeeringOptions peering)
@@ -30,7 +30,7 @@ internal sealed class RaftMode : IConsensusMode
             Workers = network.Workers,
         };
         _createService = p => new RaftHostedService(_host.Id, consensus, service.Context, p.GetRequiredService<IHostApplicationLifetime>());
-        _formerData = new FormerDataWorker(consensus, state, options, logger);
+        _createFormerData = p => new FormerDataWorker(consensus, p.GetRequiredService<BackgroundCommit>(), state, options, logger);
         Consensus = consensus;
     }
 
@@ -40,7 +40,7 @@ internal sealed class RaftMode : IConsensusMode
     {
         var context = _service.Context;
         services.AddHostedService(_createService);
-        services.AddWorker(_ => _formerData);
+        services.AddWorker(_createFormerData);
         if (_service.Configuration.RunsRestApi && _service.Configuration.RestApi.PrivateKey.IsEmpty)
         {
             services.AddHostedService(_ => new RestApiProtocol(
