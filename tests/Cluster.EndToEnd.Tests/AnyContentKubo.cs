@@ -31,20 +31,32 @@ internal sealed class AnyContentKubo : IAsyncDisposable
         _http.Dispose();
     }
 
+    // All tests share one thread pool, so no thread may wait for the other daemon.
     private IEnumerable<Step> Respond(ReceivedRequest request)
     {
+        Step[] response = [];
+        yield return new Step.Do(async cancellationToken => response = await ForwardAsync(request, cancellationToken));
+        foreach (var step in response)
+            yield return step;
+    }
+
+    private async Task<Step[]> ForwardAsync(ReceivedRequest request, CancellationToken cancellationToken)
+    {
         var port = request.Command.StartsWith("pin/", StringComparison.Ordinal) ? $"{_pins.Daemon.Port}" : _realPort;
-        using var message = new HttpRequestMessage(HttpMethod.Post, $"http://127.0.0.1:{port}{request.Target}");
+
+        // No network has the content that is pretended, so the real IPFS daemon would search for it until the call times out.
+        var offline = request.Command.StartsWith("block/get?", StringComparison.Ordinal) && !request.Command.Contains("offline=");
+        using var message = new HttpRequestMessage(
+            HttpMethod.Post, $"http://127.0.0.1:{port}{request.Target}{(offline ? "&offline=true" : string.Empty)}");
         message.Content = new ByteArrayContent(request.Body);
         if (request.Header("Content-Type") is { } type)
             message.Content.Headers.TryAddWithoutValidation("Content-Type", type);
-        using var response = _http.Send(message);
-        using var body = new MemoryStream();
-        response.Content.ReadAsStream().CopyTo(body);
+        using var response = await _http.SendAsync(message, cancellationToken);
+        var body = await response.Content.ReadAsByteArrayAsync(cancellationToken);
         if (request.Command.StartsWith("dag/import", StringComparison.Ordinal))
-            NoteImportedPins(Encoding.UTF8.GetString(body.ToArray()));
+            NoteImportedPins(Encoding.UTF8.GetString(body));
         var trailers = string.Concat(response.TrailingHeaders.Select(static each => $"{each.Key}: {string.Concat(each.Value)}\r\n"));
-        byte[] chunk = body.Length == 0 ? [] : [.. Encoding.ASCII.GetBytes($"{body.Length:x}\r\n"), .. body.ToArray(), .. "\r\n"u8];
+        byte[] chunk = body.Length == 0 ? [] : [.. Encoding.ASCII.GetBytes($"{body.Length:x}\r\n"), .. body, .. "\r\n"u8];
         var head = $"HTTP/1.1 {(int)response.StatusCode} Status\r\nContent-Type: {response.Content.Headers.ContentType}\r\n";
         return [Step.Text($"{head}Transfer-Encoding: chunked\r\n\r\n"), new Step.Send(chunk), Step.Text($"0\r\n{trailers}\r\n")];
     }
