@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json.Nodes;
 using Cluster.Testing.FakeIpfs;
@@ -13,6 +14,7 @@ internal sealed class AnyContentKubo : IAsyncDisposable
     private readonly HttpClient _http = new();
     private readonly ScriptedIpfsDaemon _pins = new();
     private readonly FakeIpfsDaemon _front;
+    private readonly ConcurrentBag<string> _pretended = [];
     private string _realPort = string.Empty;
 
     public AnyContentKubo() => _front = new(Respond);
@@ -52,6 +54,16 @@ internal sealed class AnyContentKubo : IAsyncDisposable
         if (request.Header("Content-Type") is { } type)
             message.Content.Headers.TryAddWithoutValidation("Content-Type", type);
         using var response = await _http.SendAsync(message, cancellationToken);
+
+        // After a moment without an answer, the peer hashes its recent copies. It must not find out that this one has no blocks.
+        if (!response.IsSuccessStatusCode && !offline && request.Command.StartsWith("block/get?", StringComparison.Ordinal)
+            && _pretended.Any(cid => request.Command.Contains(cid, StringComparison.Ordinal)))
+        {
+            return [new Step.Hang()];
+        }
+
+        if (request.Command.StartsWith("pin/add?arg=", StringComparison.Ordinal))
+            _pretended.Add(request.Command.Split('=', '&')[1]);
         var body = await response.Content.ReadAsByteArrayAsync(cancellationToken);
         if (request.Command.StartsWith("dag/import", StringComparison.Ordinal))
             NoteImportedPins(Encoding.UTF8.GetString(body));
