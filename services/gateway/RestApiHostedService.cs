@@ -25,13 +25,13 @@ internal sealed class RestApiHostedService(ServiceContext context, ServiceClient
         Model.Configuration.RestApiSection section = context.Configuration.RestApi;
         try
         {
-            ApiServerOptions options = await ApiServerOptionsFactory.FromAsync(section, context, new RestErrors(), cancellationToken).ConfigureAwait(false);
+            ApiServerOptions options = await ApiServerOptionsFactory.FromAsync(section, context, new RestErrors(), cancellationToken);
             options = options with { Extension = publicApi, Hosts = section.Console.Hosts };
             if (section.Console.Enabled) options = options with { FindPage = ConsoleEndpoints.FromResources().Find };
             AccessLog log = section.HttpLogPath.Length > 0 ? new AccessLog(section.HttpLogPath, context.Logger("restapilog"), time) : new AccessLog(context.Logger("restapilog"), time);
             var api = new RestApi(peer, context.Loggers);
             face = new ApiServer(options with { Keys = keys }, new Router(api.Routes), log, context.Loggers, time);
-            await face.StartAsync(cancellationToken).ConfigureAwait(false);
+            await face.StartAsync(cancellationToken);
             if (section.Console.Enabled && face.Url is { } url) ConsoleLog.Serving(context.Logger("restapi"), ConsoleEndpoints.GetUrl(url));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or System.Security.Cryptography.CryptographicException or InvalidOperationException)
@@ -53,7 +53,7 @@ internal sealed class BatchedClusterClient : IBatchedClusterClient, IAsyncDispos
     public BatchedClusterClient(Contracts.V1.Cluster.ClusterClient cluster) =>
         caller = new BatchingClient<Call, CallBatch, CallResult, CallResultBatch>(options => cluster.Calls(options), BatchAdapters.Cluster);
 
-    public async ValueTask<CallResult> CallAsync(Call call, CancellationToken cancellation) => await caller.CallAsync(call, cancellation).ConfigureAwait(false);
+    public async ValueTask<CallResult> CallAsync(Call call, CancellationToken cancellation) => await caller.CallAsync(call, cancellation);
 
     public ValueTask DisposeAsync() => caller.DisposeAsync();
 }

@@ -24,30 +24,30 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
         string? contentType = exchange.RequestHeaders.ContentType;
         if (!MultipartReader.TryGetBoundary(contentType, out string boundary, out string error))
         {
-            await exchange.SendErrorAsync(400, error).ConfigureAwait(false);
+            await exchange.SendErrorAsync(400, error);
             return;
         }
 
         if (!AddParameters.TryParse(exchange.Query, GoTime.Now(peer.Time), out AddParameters parameters, out error))
         {
-            await exchange.SendErrorAsync(400, ErrorCause.InvalidAddOption, error).ConfigureAwait(false);
+            await exchange.SendErrorAsync(400, ErrorCause.InvalidAddOption, error);
             return;
         }
 
-        await AddAsync(exchange, parameters, boundary, ApiJsonWriter.Write).ConfigureAwait(false);
+        await AddAsync(exchange, parameters, boundary, ApiJsonWriter.Write);
     }
 
     /// <summary>Adds the upload and writes the added files to the response.</summary>
     public async ValueTask AddAsync(RequestContext exchange, AddParameters parameters, string boundary, AddedOutputWriter write)
     {
         using var open = peer.OpenUploads.BeginRequest(peer.Time);
-        await exchange.BeginUploadAsync().ConfigureAwait(false);
+        await exchange.BeginUploadAsync();
         GatewayLog.Adding(logger, exchange.LoggedTarget);
         using AddResponse response = AddResponse.Create(exchange, parameters, write);
-        await response.BeginAsync().ConfigureAwait(false);
-        ApiError? failure = await AddAsync(exchange, parameters, boundary, response).ConfigureAwait(false);
+        await response.BeginAsync();
+        ApiError? failure = await AddAsync(exchange, parameters, boundary, response);
         if (failure is not null) GatewayLog.AddFailed(logger, failure.Message);
-        await response.EndAsync(failure).ConfigureAwait(false);
+        await response.EndAsync(failure);
     }
 
     /// <summary>Adds and pins the upload. Returns the error for the client, or null.</summary>
@@ -62,7 +62,7 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
             { Shard: true } => new ShardingDagService(peer, parameters, response, logger),
             _ => new SingleDagService(peer, parameters, logger),
         };
-        await using (session.ConfigureAwait(false))
+        await using (session)
         {
             try
             {
@@ -71,9 +71,9 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
                 ImportOptions options = Options(parameters) with { OnSectionBytes = exchange.ReserveMessage };
                 var importer = new Importer(options, (IBlockSink?)check ?? session, new Outputs(session, response));
                 session.Roots = importer.Roots;
-                await importer.RunAsync(PartsAsync(reader, cancellationToken), cancellationToken).ConfigureAwait(false);
+                await importer.RunAsync(PartsAsync(reader, cancellationToken), cancellationToken);
                 check?.ThrowIfIncomplete(importer.Roots);
-                await session.FinishAsync(cancellationToken).ConfigureAwait(false);
+                await session.FinishAsync(cancellationToken);
                 response.HasSingleCopy = session.HasSingleCopy;
                 foreach (Cid root in parameters.Delta == DeltaPart.Piece ? [] : importer.Roots) GatewayLog.Added(logger, root);
                 return null;
@@ -139,7 +139,7 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
 
     private static async IAsyncEnumerable<ImportPart> PartsAsync(MultipartReader reader, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        while (await reader.NextAsync(cancellationToken).ConfigureAwait(false) is { } part)
+        while (await reader.NextAsync(cancellationToken) is { } part)
         {
             // v1.1.6 crashes here.
             if (!part.HasDisposition) throw new MultipartException("multipart: part without Content-Disposition");

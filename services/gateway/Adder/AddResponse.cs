@@ -49,7 +49,7 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
             Exchange.ResponseHeaders["X-Chunked-Output"] = "1";
             Exchange.ResponseHeaders["Trailer"] = "X-Stream-Error";
             Exchange.StartStream();
-            await Exchange.SendHeadAsync().ConfigureAwait(false);
+            await Exchange.SendHeadAsync();
         }
 
         public override ValueTask WriteAsync(AddedOutput added, CancellationToken cancellationToken)
@@ -63,7 +63,7 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
         {
             KeyValuePair<string, string>[] trailers = error is not null ? [new("X-Stream-Error", error.Message)]
                 : ReportsSingleCopy ? [new(SecondCopies.Header, "true")] : [];
-            await _body.EndAsync(trailers, Exchange.Aborted).ConfigureAwait(false);
+            await _body.EndAsync(trailers, Exchange.Aborted);
             Exchange.Count(_body.Sent);
         }
 
@@ -88,7 +88,7 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
             if (!isArray) item.Append((byte)'\n');
             try
             {
-                await _objects.WriteAsync(item.WrittenMemory, cancellationToken).ConfigureAwait(false);
+                await _objects.WriteAsync(item.WrittenMemory, cancellationToken);
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException)
             {
@@ -116,8 +116,8 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
             Exchange.SetJsonHeaders();
             Exchange.ResponseHeaders.ContentLength = _objects.Length + end.Length;
             Exchange.Count(_objects.Length + end.Length);
-            await _objects.DrainBufferAsync(Exchange.Output, Exchange.Aborted).ConfigureAwait(false);
-            await Exchange.Output.WriteAsync(end, Exchange.Aborted).ConfigureAwait(false);
+            await _objects.DrainBufferAsync(Exchange.Output, Exchange.Aborted);
+            await Exchange.Output.WriteAsync(end, Exchange.Aborted);
         }
     }
 }

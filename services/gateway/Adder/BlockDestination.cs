@@ -45,8 +45,8 @@ internal abstract class BlockDestination(IReadOnlyList<ByteString> peers) : IAsy
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task FinishAsync(UploadEnd end, CancellationToken cancellationToken)
     {
-        await CompleteAsync(end, cancellationToken).ConfigureAwait(false);
-        await _sendTask.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await CompleteAsync(end, cancellationToken);
+        await _sendTask.WaitAsync(cancellationToken);
     }
 
     /// <summary>Stops sending to a peer that is too slow. Must not be called after the disposal has begun.</summary>
@@ -58,9 +58,9 @@ internal abstract class BlockDestination(IReadOnlyList<ByteString> peers) : IAsy
     /// <inheritdoc/>
     public virtual async ValueTask DisposeAsync()
     {
-        if (!_sendTask.IsCompleted) await _stopping.CancelAsync().ConfigureAwait(false);
-        await _sendTask.ConfigureAwait(false);
-        if (!_drops.IsEmpty) await Task.WhenAll(_drops).ConfigureAwait(false);
+        if (!_sendTask.IsCompleted) await _stopping.CancelAsync();
+        await _sendTask;
+        if (!_drops.IsEmpty) await Task.WhenAll(_drops);
         _stopping.Dispose();
     }
 
@@ -101,7 +101,7 @@ internal abstract class BlockDestination(IReadOnlyList<ByteString> peers) : IAsy
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stopping.Token);
         try
         {
-            if (await SendAllAsync(ending.Token).ConfigureAwait(false) is { } error) FailAll(error);
+            if (await SendAllAsync(ending.Token) is { } error) FailAll(error);
         }
         catch (OperationCanceledException)
         {

@@ -49,7 +49,7 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
     protected override async ValueTask CompleteAsync(UploadEnd end, CancellationToken cancellationToken)
     {
         // The end travels with the last blocks, so a small upload is one message.
-        await QueueAsync(end, cancellationToken).ConfigureAwait(false);
+        await QueueAsync(end, cancellationToken);
         _messages.Writer.TryComplete();
     }
 
@@ -69,7 +69,7 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
     public override async ValueTask DisposeAsync()
     {
         // The queue is not completed: the peers would take a part of the blocks for all, and pin it.
-        await base.DisposeAsync().ConfigureAwait(false);
+        await base.DisposeAsync();
         Release(_pending);
         _pending = [];
     }
@@ -88,7 +88,7 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
     {
         try
         {
-            await WatchAsync(RunCallAsync, cancellationToken).ConfigureAwait(false);
+            await WatchAsync(RunCallAsync, cancellationToken);
             foreach (ByteString peer in Peers)
             {
                 long count = _stored.GetValueOrDefault(peer);
@@ -105,7 +105,7 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
         async Task<bool> RunCallAsync(CancellationToken watched)
         {
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(watched);
-            await CallAsync(ending).ConfigureAwait(false);
+            await CallAsync(ending);
             return true;
         }
     }
@@ -117,13 +117,13 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
         try
         {
             Meter.Rest();
-            await foreach ((List<SharedBlock> blocks, UploadEnd? end) in _messages.Reader.ReadAllAsync(ending.Token).ConfigureAwait(false))
+            await foreach ((List<SharedBlock> blocks, UploadEnd? end) in _messages.Reader.ReadAllAsync(ending.Token))
             {
                 _sent += blocks.Count;
                 try
                 {
                     Meter.Begin();
-                    await call.RequestStream.WriteAsync(request(blocks.Select(ToMessage), end), ending.Token).ConfigureAwait(false);
+                    await call.RequestStream.WriteAsync(request(blocks.Select(ToMessage), end), ending.Token);
                     Meter.Rest(blocks.Sum(static block => block.Data.Length));
                 }
                 finally
@@ -133,19 +133,19 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
             }
 
             Meter.Begin();
-            await call.RequestStream.CompleteAsync().ConfigureAwait(false);
-            await reading.ConfigureAwait(false);
+            await call.RequestStream.CompleteAsync();
+            await reading;
         }
         catch (Exception error) when (error is RpcException or InvalidOperationException)
         {
             // The response contains the reason. If it is not an error, no peer accepts blocks any more.
             ending.CancelAfter(ServiceChannels.ResponseTimeout);
-            await reading.ConfigureAwait(false);
+            await reading;
         }
 
         async Task ReadAsync()
         {
-            while (await call.ResponseStream.MoveNext(ending.Token).ConfigureAwait(false)) onResponse(call.ResponseStream.Current);
+            while (await call.ResponseStream.MoveNext(ending.Token)) onResponse(call.ResponseStream.Current);
         }
     }
 
@@ -165,7 +165,7 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
         bool queued = false;
         try
         {
-            await _messages.Writer.WriteAsync(new Message(message, end), cancellationToken).ConfigureAwait(false);
+            await _messages.Writer.WriteAsync(new Message(message, end), cancellationToken);
             queued = true;
         }
         catch (ChannelClosedException)
@@ -205,7 +205,7 @@ internal sealed class LocalBlockStream(ServiceClients client, ByteString localPe
                 AddStored(Peers[0], response.Written);
                 if (response.Pinned) MarkPinned(Peers[0]);
             },
-            ending).ConfigureAwait(false);
+            ending);
     }
 }
 
@@ -227,7 +227,7 @@ internal sealed class RemoteBlockStream(ServiceClients client, IReadOnlyList<Byt
             var request = new DropDestinationRequest { UploadId = uploadId, Peer = peer };
             await Client.ConsensusLiveness.WatchAsync(
                 "consensus", token => Client.Network.DropDestinationAsync(request, null, null, token).ResponseAsync, Client.Time,
-                CancellationToken.None).ConfigureAwait(false);
+                CancellationToken.None);
         }
         catch (RpcException error)
         {
@@ -262,6 +262,6 @@ internal sealed class RemoteBlockStream(ServiceClients client, IReadOnlyList<Byt
                     if (destination.Progress is { } progress) _progress[destination.Peer] = progress;
                 }
             },
-            ending).ConfigureAwait(false);
+            ending);
     }
 }

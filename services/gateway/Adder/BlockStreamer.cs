@@ -82,7 +82,7 @@ internal sealed class BlockStreamer : IAsyncDisposable
         ByteString uploadId = ByteString.CopyFrom(Guid.NewGuid().ToByteArray());
         if (route.Peers.Contains(route.LocalPeer))
         {
-            destinations.Add(peer.LocalIpfs is { } daemon && await daemon.CanImportAsync(cancellationToken).ConfigureAwait(false)
+            destinations.Add(peer.LocalIpfs is { } daemon && await daemon.CanImportAsync(cancellationToken)
                 ? new ImportStream(daemon, route.LocalPeer, peer.Time)
                 : new LocalBlockStream(peer, route.LocalPeer));
         }
@@ -103,7 +103,7 @@ internal sealed class BlockStreamer : IAsyncDisposable
             {
                 if (!destination.HasActivePeer) continue;
                 block.Retain();
-                await RestDuringAsync(destination.PutAsync(block, cancellationToken)).ConfigureAwait(false);
+                await RestDuringAsync(destination.PutAsync(block, cancellationToken));
             }
 
             Pacer.CountBlock(block.Data.Length);
@@ -113,8 +113,8 @@ internal sealed class BlockStreamer : IAsyncDisposable
             block.Release();
         }
 
-        await RestDuringAsync(_window.WaitForRoomAsync(cancellationToken)).ConfigureAwait(false);
-        if (Pacer.Bytes > EarlyFailureBytes) await ThrowIfAllFailedAsync(cancellationToken).ConfigureAwait(false);
+        await RestDuringAsync(_window.WaitForRoomAsync(cancellationToken));
+        if (Pacer.Bytes > EarlyFailureBytes) await ThrowIfAllFailedAsync(cancellationToken);
     }
 
     /// <summary>Waits until all blocks are stored and pinned. Failed peers are logged.</summary>
@@ -127,7 +127,7 @@ internal sealed class BlockStreamer : IAsyncDisposable
         _client.OpenUploads.Add(_uploadId);
         var end = new UploadEnd { UploadId = _uploadId, Sender = _localPeer, SenderPinset = _pinset, Pinning = pinning, Kind = Kind, Roots = { roots.Select(root => root.ToByteString()) } };
         Pacer.Complete(roots.Count);
-        await Task.WhenAll(_destinations.Select(destination => destination.FinishAsync(end, cancellationToken))).ConfigureAwait(false);
+        await Task.WhenAll(_destinations.Select(destination => destination.FinishAsync(end, cancellationToken)));
         foreach ((ByteString failed, DestinationError error) in Failures)
         {
             string name = System.Text.Encoding.ASCII.GetString(PeerIdTextCache.GetText(failed.Span));
@@ -135,7 +135,7 @@ internal sealed class BlockStreamer : IAsyncDisposable
             else GatewayLog.DestinationFailed(_logger, name, error.Reason);
         }
 
-        await ThrowIfAllFailedAsync(cancellationToken).ConfigureAwait(false);
+        await ThrowIfAllFailedAsync(cancellationToken);
     }
 
     /// <summary>Lets the peers keep their pins.</summary>
@@ -145,9 +145,9 @@ internal sealed class BlockStreamer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _client.OpenUploads.Remove(_uploadId);
-        await Pacer.DisposeAsync().ConfigureAwait(false);
-        foreach (BlockDestination destination in _destinations) await destination.DisposeAsync().ConfigureAwait(false);
-        if (!_isCommitted) await Task.WhenAll(_destinations.SelectMany(stream => stream.PinnedPeers).Select(AbortAsync)).ConfigureAwait(false);
+        await Pacer.DisposeAsync();
+        foreach (BlockDestination destination in _destinations) await destination.DisposeAsync();
+        if (!_isCommitted) await Task.WhenAll(_destinations.SelectMany(stream => stream.PinnedPeers).Select(AbortAsync));
     }
 
     /// <summary>Awaits the destinations. That time does not count as the sender's.</summary>
@@ -155,7 +155,7 @@ internal sealed class BlockStreamer : IAsyncDisposable
     {
         if (waiting.IsCompletedSuccessfully) return;
         Pacer.Source.Rest();
-        await waiting.ConfigureAwait(false);
+        await waiting;
         Pacer.Source.Begin();
     }
 
@@ -167,7 +167,7 @@ internal sealed class BlockStreamer : IAsyncDisposable
         {
             await (destination == _localPeer
                 ? _client.Connector.AbortUploadAsync(new AbortUploadRequest { UploadId = _uploadId }, options)
-                : _client.Network.AbortUploadAsync(new PeerAbortUploadRequest { Peer = destination, UploadId = _uploadId }, options)).ConfigureAwait(false);
+                : _client.Network.AbortUploadAsync(new PeerAbortUploadRequest { Peer = destination, UploadId = _uploadId }, options));
         }
         catch (RpcException error)
         {
@@ -178,6 +178,6 @@ internal sealed class BlockStreamer : IAsyncDisposable
     private async ValueTask ThrowIfAllFailedAsync(CancellationToken cancellationToken)
     {
         if (_destinations.Exists(destination => destination.HasActivePeer)) return;
-        throw await FailureList.CreateErrorAsync(_client, AllFailed, ": ", Failures, cancellationToken).ConfigureAwait(false);
+        throw await FailureList.CreateErrorAsync(_client, AllFailed, ": ", Failures, cancellationToken);
     }
 }

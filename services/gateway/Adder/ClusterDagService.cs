@@ -74,14 +74,14 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
         bool hasRule = Model.PlacementKeys.AreIn(parameters.Options.Metadata);
         if (hasRule && parameters.Shard)
             throw new AddException("content that is stored in shards cannot have a placement rule") { IsMistake = true };
-        await GetLocalPeerIdAsync(cancellationToken).ConfigureAwait(false);
+        await GetLocalPeerIdAsync(cancellationToken);
         var request = new BlockAllocateRequest { Cid = root.ToByteString(), Options = parameters.Options.ToMessage() };
         request.Preferred.Add(PreferredPeers);
         (request.Local, request.Sharded) = (parameters.Local, parameters.Shard);
         // The contacted peer becomes a holder, so the rule must admit it.
         if (hasRule && parameters.Local && request.Options.UserAllocations.Count == 0) request.Options.UserAllocations.Add(_localPeer);
         request.Size = parameters.Shard ? (long)Math.Min((ulong)parameters.Length, parameters.Options.ShardSize) : parameters.Length;
-        BlockAllocateResponse response = await peer.AllocateBlocksAsync(request, cancellationToken).ConfigureAwait(false);
+        BlockAllocateResponse response = await peer.AllocateBlocksAsync(request, cancellationToken);
         // The base may be unpinned before the commit.
         if (response.BaseRule is { } rule) parameters = parameters with { Options = parameters.Options with { BaseRule = rule.ToModel() } };
         long maxBytes = response.HasRemainingBytes ? response.RemainingBytes : long.MaxValue;
@@ -102,7 +102,7 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
         _pinset = response.Pinset;
         Allocations = allocations;
         AllocatedPeers = [.. allocations.Select(IdentifierMapper.ToPeerId)];
-        return await OpenAsync(destinations, cancellationToken).ConfigureAwait(false);
+        return await OpenAsync(destinations, cancellationToken);
     }
 
     /// <summary>
@@ -110,10 +110,10 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
     /// </summary>
     protected async ValueTask<BlockStreamer> OpenLocalAsync(CancellationToken cancellationToken)
     {
-        await GetLocalPeerIdAsync(cancellationToken).ConfigureAwait(false);
+        await GetLocalPeerIdAsync(cancellationToken);
         bool needsOthers = _isDraining || CreateGoal(IsLocal, isWhole: false).Candidates is not null;
         List<ByteString> destinations = CollectionDetour.Choose(needsOthers ? [.. Allocations] : [_localPeer], _allocation, required: 1);
-        return await OpenAsync(destinations, cancellationToken).ConfigureAwait(false);
+        return await OpenAsync(destinations, cancellationToken);
     }
 
     /// <summary>Sends a copy of a block, because the importer reuses the memory.</summary>
@@ -173,7 +173,7 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
 
     private async Task CommitAsync(UploadCommitter committer, IReadOnlyList<Pin> pins, CancellationToken cancellationToken)
     {
-        await committer.CommitAsync(pins, cancellationToken).ConfigureAwait(false);
+        await committer.CommitAsync(pins, cancellationToken);
         HasSingleCopy |= committer.HasSingleCopy;
     }
 
@@ -197,7 +197,7 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
 
     private async ValueTask GetLocalPeerIdAsync(CancellationToken cancellationToken)
     {
-        if (_localPeer.IsEmpty) _localPeer = await peer.GetLocalPeerIdAsync(cancellationToken).ConfigureAwait(false);
+        if (_localPeer.IsEmpty) _localPeer = await peer.GetLocalPeerIdAsync(cancellationToken);
     }
 }
 
@@ -222,9 +222,9 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
     {
         ThrowIfTooManyRoots();
         _completeness?.Add(block);
-        _destinations ??= await BeginAsync(cancellationToken).ConfigureAwait(false);
+        _destinations ??= await BeginAsync(cancellationToken);
         Meter?.Add(CurrentRoot, block.Data.Length);
-        await PutAsync(_destinations, block, cancellationToken).ConfigureAwait(false);
+        await PutAsync(_destinations, block, cancellationToken);
     }
 
     public async ValueTask WriteAsync(IpldBlock block, IMemoryOwner<byte> memory, CancellationToken cancellationToken)
@@ -233,7 +233,7 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
         try
         {
             _completeness?.Add(block);
-            _destinations ??= await BeginAsync(cancellationToken).ConfigureAwait(false);
+            _destinations ??= await BeginAsync(cancellationToken);
             Meter?.Add(CurrentRoot, block.Data.Length);
         }
         catch
@@ -242,16 +242,16 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
             throw;
         }
 
-        await _destinations.PutAsync(shared, cancellationToken).ConfigureAwait(false);
+        await _destinations.PutAsync(shared, cancellationToken);
     }
 
     public override async ValueTask FinishAsync(CancellationToken cancellationToken)
     {
         ThrowIfTooManyRoots();
-        _destinations ??= await BeginAsync(cancellationToken).ConfigureAwait(false);
+        _destinations ??= await BeginAsync(cancellationToken);
         if (Parameters.NoPin)
         {
-            await _destinations.FinishAsync([Roots[^1]], UploadPinning.Unspecified, cancellationToken).ConfigureAwait(false);
+            await _destinations.FinishAsync([Roots[^1]], UploadPinning.Unspecified, cancellationToken);
             _destinations.MarkCommitted();
             return;
         }
@@ -261,16 +261,16 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
         // Any number of parts could be kept for one request.
         if (!isWhole && Meter is { IsLimited: true })
             throw new AddException("with a quota of bytes, a CAR file must hold a whole DAG of dag-pb, dag-cbor or raw blocks") { IsMistake = true };
-        CommitDeltaRequest? delta = isWhole && roots.Length == 1 ? await CompareWithBaseAsync(cancellationToken).ConfigureAwait(false) : null;
-        await _destinations.FinishAsync(roots, isWhole ? UploadPinning.Roots : UploadPinning.Blocks, cancellationToken).ConfigureAwait(false);
+        CommitDeltaRequest? delta = isWhole && roots.Length == 1 ? await CompareWithBaseAsync(cancellationToken) : null;
+        await _destinations.FinishAsync(roots, isWhole ? UploadPinning.Roots : UploadPinning.Blocks, cancellationToken);
         Pin[] pins = [.. roots.Select(root => CreatePin(root, GetOptions(root), PinType.Data, -1, default, Allocations))];
         Meter?.Release();
         delta?.Pin = pins[0];
         await (delta is null
             ? CommitAsync(_destinations, pins, IsLocal, isWhole, cancellationToken)
-            : CommitAsync(_destinations, delta, isAnchored: false, cancellationToken)).ConfigureAwait(false);
+            : CommitAsync(_destinations, delta, isAnchored: false, cancellationToken));
         if (isWhole && roots is [var only])
-            await RecordVersionAsync(only, cancellationToken).ConfigureAwait(false);
+            await RecordVersionAsync(only, cancellationToken);
     }
 
     public override ValueTask DisposeAsync()
@@ -281,9 +281,9 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
 
     private async ValueTask<BlockStreamer> BeginAsync(CancellationToken cancellationToken)
     {
-        if (Parameters.Base.IsDefined && await Sources.FindBaseAsync(Parameters.Base, cancellationToken).ConfigureAwait(false) is { } plan)
+        if (Parameters.Base.IsDefined && await Sources.FindBaseAsync(Parameters.Base, cancellationToken) is { } plan)
             (HasBase, _base, PreferredPeers) = (true, plan.Base, plan.PreferredPeers);
-        return await AllocateAsync(KnownRoot, cancellationToken).ConfigureAwait(false);
+        return await AllocateAsync(KnownRoot, cancellationToken);
     }
 
     /// <summary>Counts the received bytes that the base has too, which a site's owner does not pay twice; null without a base.</summary>
@@ -292,7 +292,7 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
         if (_base.IsEmpty || _completeness!.IsUnknown)
             return null;
         long size = _completeness.NewBytes;
-        await foreach (Cid[] page in Sources.ListAsync(_base, isPiece: false, cancellationToken).ConfigureAwait(false))
+        await foreach (Cid[] page in Sources.ListAsync(_base, isPiece: false, cancellationToken))
             Array.ForEach(page, cid => _completeness.Supply(cid));
         return new CommitDeltaRequest { Base = _base, Size = size, ResentBytes = size - _completeness.NewBytes };
     }
@@ -330,7 +330,7 @@ internal sealed class ShardingDagService : ClusterDagService, IShardStore
     public override ValueTask WriteAsync(IpldBlock block, CancellationToken cancellationToken) => _sharding.WriteAsync(block, cancellationToken);
 
     public async ValueTask BeginShardAsync(int index, CancellationToken cancellationToken) =>
-        _destinations = await AllocateAsync(default, cancellationToken).ConfigureAwait(false);
+        _destinations = await AllocateAsync(default, cancellationToken);
 
     ValueTask IShardStore.WriteAsync(IpldBlock block, CancellationToken cancellationToken) => PutAsync(_destinations!, block, cancellationToken);
 
@@ -338,28 +338,28 @@ internal sealed class ShardingDagService : ClusterDagService, IShardStore
     {
         _destinations!.Kind = UploadKind.Shard;
         // The blocks of a shard link those of others.
-        await _destinations.FinishAsync([shard.Root], UploadPinning.Blocks, cancellationToken).ConfigureAwait(false);
+        await _destinations.FinishAsync([shard.Root], UploadPinning.Blocks, cancellationToken);
         PinOptions options = Parameters.Options with { Name = $"{Parameters.Options.Name}-shard-{shard.Index}", ShardSize = shard.Size };
         Pin pin = CreatePin(shard.Root, options, PinType.Shard, shard.Depth, shard.Previous, Allocations);
-        await _journal.AddAsync(shard.Root, cancellationToken).ConfigureAwait(false);
-        await CommitAsync(_destinations, [pin], IsLocal, isWhole: false, cancellationToken).ConfigureAwait(false);
-        await _destinations.DisposeAsync().ConfigureAwait(false);
+        await _journal.AddAsync(shard.Root, cancellationToken);
+        await CommitAsync(_destinations, [pin], IsLocal, isWhole: false, cancellationToken);
+        await _destinations.DisposeAsync();
         _destinations = null;
-        await _output.WriteAsync(new AddedOutput { Name = $"shard-{shard.Index}", Cid = shard.Root, Size = shard.Size, Allocations = AllocatedPeers }, cancellationToken).ConfigureAwait(false);
+        await _output.WriteAsync(new AddedOutput { Name = $"shard-{shard.Index}", Cid = shard.Root, Size = shard.Size, Allocations = AllocatedPeers }, cancellationToken);
     }
 
     public override async ValueTask FinishAsync(CancellationToken cancellationToken)
     {
-        ClusterDag dag = await _sharding.FinishAsync(cancellationToken).ConfigureAwait(false);
-        _destinations = await OpenLocalAsync(cancellationToken).ConfigureAwait(false);
-        foreach (IpldBlock block in dag.Blocks) await PutAsync(_destinations, block, cancellationToken).ConfigureAwait(false);
+        ClusterDag dag = await _sharding.FinishAsync(cancellationToken);
+        _destinations = await OpenLocalAsync(cancellationToken);
+        foreach (IpldBlock block in dag.Blocks) await PutAsync(_destinations, block, cancellationToken);
         // The pin of the cluster DAG is direct, so the lower blocks of a long list need pins of their own.
         Cid[] pages = [.. dag.Blocks.Skip(1).Select(page => Model.ShardParts.GetPagePin(page.Cid))];
         _destinations.Kind = UploadKind.Shard;
-        await _destinations.FinishAsync([.. pages, dag.Root], UploadPinning.Blocks, cancellationToken).ConfigureAwait(false);
+        await _destinations.FinishAsync([.. pages, dag.Root], UploadPinning.Blocks, cancellationToken);
 
         string name = $"{Parameters.Options.Name}-clusterDAG";
-        await _output.WriteAsync(new AddedOutput { Name = name, Cid = dag.Root, Size = dag.Size }, cancellationToken).ConfigureAwait(false);
+        await _output.WriteAsync(new AddedOutput { Name = name, Cid = dag.Root, Size = dag.Size }, cancellationToken);
         PinOptions options = Parameters.Options with { Mode = Model.PinMode.Direct };
         PinOptions onAllPeers = options with { Name = name, Replication = new Model.ReplicationFactors(-1, -1) };
         // The shards hold all top-level files. They have one meta pin, because unpinning it removes them.
@@ -370,16 +370,16 @@ internal sealed class ShardingDagService : ClusterDagService, IShardStore
             CreatePin(dag.Root, onAllPeers, PinType.ClusterDag, NoDepth, root, []),
             CreatePin(root, options, PinType.Meta, NoDepth, dag.Root, []),
         ];
-        await _journal.ThrowIfIncompleteAsync(cancellationToken).ConfigureAwait(false);
-        foreach (Cid part in pages.Append(dag.Root)) await _journal.AddAsync(part, cancellationToken).ConfigureAwait(false);
-        foreach (Pin pin in pins) await CommitAsync(_destinations, [pin], isLocal: true, isWhole: false, cancellationToken).ConfigureAwait(false);
+        await _journal.ThrowIfIncompleteAsync(cancellationToken);
+        foreach (Cid part in pages.Append(dag.Root)) await _journal.AddAsync(part, cancellationToken);
+        foreach (Pin pin in pins) await CommitAsync(_destinations, [pin], isLocal: true, isWhole: false, cancellationToken);
         _hasRoot = true;
-        await _journal.ThrowIfIncompleteAsync(cancellationToken).ConfigureAwait(false);
+        await _journal.ThrowIfIncompleteAsync(cancellationToken);
     }
 
     public override async ValueTask DisposeAsync()
     {
-        if (_destinations is not null) await _destinations.DisposeAsync().ConfigureAwait(false);
-        if (!_hasRoot) await _journal.RollBackAsync().ConfigureAwait(false);
+        if (_destinations is not null) await _destinations.DisposeAsync();
+        if (!_hasRoot) await _journal.RollBackAsync();
     }
 }

@@ -29,7 +29,7 @@ internal sealed class ImportStream(LocalIpfsDaemon daemon, ByteString localPeer,
         bool queued = false;
         try
         {
-            await _blocks.Writer.WriteAsync(block, cancellationToken).ConfigureAwait(false);
+            await _blocks.Writer.WriteAsync(block, cancellationToken);
             queued = true;
         }
         catch (ChannelClosedException)
@@ -47,7 +47,7 @@ internal sealed class ImportStream(LocalIpfsDaemon daemon, ByteString localPeer,
     {
         try
         {
-            await daemon.ImportAsync(ReadAsync(cancellationToken), () => _end, cancellationToken).ConfigureAwait(false);
+            await daemon.ImportAsync(ReadAsync(cancellationToken), () => _end, cancellationToken);
             MarkPinned(Peers[0]);
             return null;
         }
@@ -79,7 +79,7 @@ internal sealed class ImportStream(LocalIpfsDaemon daemon, ByteString localPeer,
     private async IAsyncEnumerable<KuboBlock> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         _meter.Rest();
-        await foreach (SharedBlock block in _blocks.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
+        await foreach (SharedBlock block in _blocks.Reader.ReadAllAsync(cancellationToken))
         {
             try
             {

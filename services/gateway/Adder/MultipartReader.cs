@@ -91,10 +91,10 @@ public sealed class MultipartReader : IDisposable
     /// <exception cref="MultipartException">The body is truncated, or the headers of a part are invalid.</exception>
     public async ValueTask<MultipartPart?> NextAsync(CancellationToken cancellationToken)
     {
-        if (_current is not null) await _current.SkipAsync(cancellationToken).ConfigureAwait(false);
+        if (_current is not null) await _current.SkipAsync(cancellationToken);
         if (_closed) return null;
-        if (_atFirst && !await SkipPreambleAsync(cancellationToken).ConfigureAwait(false)) return null;
-        Dictionary<string, string> headers = await ReadHeadersAsync(cancellationToken).ConfigureAwait(false);
+        if (_atFirst && !await SkipPreambleAsync(cancellationToken)) return null;
+        Dictionary<string, string> headers = await ReadHeadersAsync(cancellationToken);
         _current = new PartBody(this);
         return new MultipartPart(headers, _current);
     }
@@ -121,7 +121,7 @@ public sealed class MultipartReader : IDisposable
             _start = 0;
         }
 
-        int read = await _source.ReadAsync(_buffer.AsMemory(_end), cancellationToken).ConfigureAwait(false);
+        int read = await _source.ReadAsync(_buffer.AsMemory(_end), cancellationToken);
         _ended = read == 0;
         _end += read;
         return !_ended;
@@ -138,7 +138,7 @@ public sealed class MultipartReader : IDisposable
             if (line < 0)
             {
                 if (_end - _start > BufferSize / 2) _start = _end - _delimiter.Length;
-                if (!await FillAsync(cancellationToken).ConfigureAwait(false))
+                if (!await FillAsync(cancellationToken))
                 {
                     if (IsBoundaryLine(Pending, out bool closing) && closing) return !(_closed = true);
                     throw new MultipartException(Truncated) { IsTruncated = true };
@@ -176,7 +176,7 @@ public sealed class MultipartReader : IDisposable
             if (length < 0)
             {
                 if (size + _end - _start > MaxHeaderBytes) throw new MultipartException("multipart: message too large");
-                if (!await FillAsync(cancellationToken).ConfigureAwait(false))
+                if (!await FillAsync(cancellationToken))
                     throw new MultipartException(Truncated) { IsTruncated = true };
                 continue;
             }
@@ -223,7 +223,7 @@ public sealed class MultipartReader : IDisposable
         {
             while (!_done)
             {
-                int available = await AvailableAsync(cancellationToken).ConfigureAwait(false);
+                int available = await AvailableAsync(cancellationToken);
                 owner._start += available;
             }
         }
@@ -233,11 +233,11 @@ public sealed class MultipartReader : IDisposable
             if (destination.IsEmpty) return 0;
             if (_begun && !_done && owner._start == owner._end && destination.Length >= MinDirectRead)
             {
-                int direct = await ReadDirectAsync(destination, cancellationToken).ConfigureAwait(false);
+                int direct = await ReadDirectAsync(destination, cancellationToken);
                 if (direct > 0) return direct;
             }
 
-            int available = await AvailableAsync(cancellationToken).ConfigureAwait(false);
+            int available = await AvailableAsync(cancellationToken);
             int count = Math.Min(available, destination.Length);
             owner._buffer.AsSpan(owner._start, count).CopyTo(destination.Span);
             owner._start += count;
@@ -249,7 +249,7 @@ public sealed class MultipartReader : IDisposable
         {
             if (owner._ended) return 0;
             Memory<byte> target = destination[..Math.Min(destination.Length, owner._buffer.Length)];
-            int read = await owner._source.ReadAsync(target, cancellationToken).ConfigureAwait(false);
+            int read = await owner._source.ReadAsync(target, cancellationToken);
             owner._ended = read == 0;
             int content = FindContentEnd(target.Span[..read], owner._delimiter);
             target.Span[content..read].CopyTo(owner._buffer);
@@ -289,7 +289,7 @@ public sealed class MultipartReader : IDisposable
             {
                 (int count, bool needsMore) = FindPartEnd();
                 if (count > 0 || _done) return count;
-                if (needsMore && !await owner.FillAsync(cancellationToken).ConfigureAwait(false))
+                if (needsMore && !await owner.FillAsync(cancellationToken))
                 {
                     // At the end of the body only the closing boundary is valid, with or without a line end.
                     if (TryEndAtEof()) return 0;

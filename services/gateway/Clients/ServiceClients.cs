@@ -151,14 +151,14 @@ public sealed class ServiceClients
     /// <summary>Returns the ID of the local peer. It never changes, so it is requested only once.</summary>
     public async ValueTask<ByteString> GetLocalPeerIdAsync(CancellationToken cancellationToken)
     {
-        _localPeerId ??= (await UnaryAsync("Id", o => Cluster.IdAsync(new IdRequest(), o), CallDeadline, cancellationToken).ConfigureAwait(false)).Id;
+        _localPeerId ??= (await UnaryAsync("Id", o => Cluster.IdAsync(new IdRequest(), o), CallDeadline, cancellationToken)).Id;
         return _localPeerId;
     }
 
     /// <summary>Returns the peers that receive the blocks of an upload.</summary>
     public async ValueTask<BlockAllocateResponse> AllocateBlocksAsync(BlockAllocateRequest request, CancellationToken cancellationToken)
     {
-        return (await CallAsync(new Call { BlockAllocate = request }, cancellationToken).ConfigureAwait(false)).BlockAllocate;
+        return (await CallAsync(new Call { BlockAllocate = request }, cancellationToken)).BlockAllocate;
     }
 
     /// <summary>Sends a frequent call, in one message with others.</summary>
@@ -173,7 +173,7 @@ public sealed class ServiceClients
         {
             try
             {
-                CallResult result = await _calls.CallAsync(call, timeout.Token).ConfigureAwait(false);
+                CallResult result = await _calls.CallAsync(call, timeout.Token);
                 if (result.ResultCase == CallResult.ResultOneofCase.Error)
                     throw result.Error.ToException();
                 return result;
@@ -184,7 +184,7 @@ public sealed class ServiceClients
             }
             catch (RpcException error) when (IsConnectionError(error) && _timeProvider.GetElapsedTime(started) < CallDeadline)
             {
-                delay = await DelayRetryAsync(call.CallCase.ToString(), error, delay, cancellationToken).ConfigureAwait(false);
+                delay = await DelayRetryAsync(call.CallCase.ToString(), error, delay, cancellationToken);
             }
         }
     }
@@ -201,7 +201,7 @@ public sealed class ServiceClients
             try
             {
                 using AsyncUnaryCall<T> call = send(new CallOptions(deadline: expiry, cancellationToken: cancellationToken));
-                return await call.ResponseAsync.ConfigureAwait(false);
+                return await call.ResponseAsync;
             }
             catch (RpcException error) when (IsOwnDeadline(error))
             {
@@ -209,7 +209,7 @@ public sealed class ServiceClients
             }
             catch (RpcException error) when (IsConnectionError(error) && _timeProvider.GetElapsedTime(started) < CallDeadline)
             {
-                delay = await DelayRetryAsync(name, error, delay, cancellationToken).ConfigureAwait(false);
+                delay = await DelayRetryAsync(name, error, delay, cancellationToken);
             }
         }
     }
@@ -239,7 +239,7 @@ public sealed class ServiceClients
             AsyncServerStreamingCall<T> call = open(new CallOptions(deadline: expiry, cancellationToken: cancellationToken));
             try
             {
-                return (call, await call.ResponseStream.MoveNext(cancellationToken).ConfigureAwait(false));
+                return (call, await call.ResponseStream.MoveNext(cancellationToken));
             }
             catch (RpcException error) when (IsOwnDeadline(error))
             {
@@ -249,7 +249,7 @@ public sealed class ServiceClients
             catch (RpcException error) when (IsConnectionError(error) && _timeProvider.GetElapsedTime(started) < CallDeadline)
             {
                 call.Dispose();
-                delay = await DelayRetryAsync(name, error, delay, cancellationToken).ConfigureAwait(false);
+                delay = await DelayRetryAsync(name, error, delay, cancellationToken);
             }
             catch
             {
@@ -284,7 +284,7 @@ public sealed class ServiceClients
     private async Task<TimeSpan> DelayRetryAsync(string name, RpcException error, TimeSpan delay, CancellationToken cancellationToken)
     {
         GatewayLog.Retry(_logger, name, error.Status.Detail);
-        await Task.Delay(delay, _timeProvider, cancellationToken).ConfigureAwait(false);
+        await Task.Delay(delay, _timeProvider, cancellationToken);
         return RetryDelays.Next(delay);
     }
 }

@@ -25,7 +25,7 @@ internal sealed class IpfsProxyHostedService(ServiceContext context, ServiceClie
             {
                 ForwardsOnlyReads = context.Configuration.Replicas.MinRetention > Model.GoDuration.Zero,
             };
-            ApiServerOptions options = await ApiServerOptionsFactory.FromAsync(section, new ProxyErrors(), cancellationToken).ConfigureAwait(false) with
+            ApiServerOptions options = await ApiServerOptionsFactory.FromAsync(section, new ProxyErrors(), cancellationToken) with
             {
                 Fallback = api.ForwardAsync,
                 Hosts = context.Configuration.RestApi.Console.Hosts,
@@ -33,7 +33,7 @@ internal sealed class IpfsProxyHostedService(ServiceContext context, ServiceClie
             };
             AccessLog log = section.LogPath.Length > 0 ? new AccessLog(section.LogPath, context.Logger("ipfsproxylog"), timeProvider) : new AccessLog(context.Logger("ipfsproxylog"), timeProvider);
             server = new ApiServer(options with { Keys = keys }, new Router(section.BasicAuthCredentials is null ? api.Routes : [.. api.Routes, .. TokenEndpoint.Routes]), log, context.Loggers, timeProvider);
-            await server.StartAsync(cancellationToken).ConfigureAwait(false);
+            await server.StartAsync(cancellationToken);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or FormatException or System.Security.Cryptography.CryptographicException or InvalidOperationException)
         {
@@ -45,7 +45,7 @@ internal sealed class IpfsProxyHostedService(ServiceContext context, ServiceClie
 
     public async ValueTask DisposeAsync()
     {
-        if (server is not null) await server.DisposeAsync().ConfigureAwait(false);
-        if (api is not null) await api.DisposeAsync().ConfigureAwait(false);
+        if (server is not null) await server.DisposeAsync();
+        if (api is not null) await api.DisposeAsync();
     }
 }

@@ -22,12 +22,12 @@ internal sealed class PinningServiceHostedService(ServiceContext context, Servic
         PinSvcApiSection section = context.Configuration.PinSvcApi;
         try
         {
-            ApiServerOptions options = await ApiServerOptionsFactory.FromAsync(section, context, new PinningServiceErrors(), cancellationToken).ConfigureAwait(false);
+            ApiServerOptions options = await ApiServerOptionsFactory.FromAsync(section, context, new PinningServiceErrors(), cancellationToken);
             options = options with { Hosts = context.Configuration.RestApi.Console.Hosts };
             AccessLog log = section.HttpLogPath.Length > 0 ? new AccessLog(section.HttpLogPath, context.Logger("pinsvcapilog"), timeProvider) : new AccessLog(context.Logger("pinsvcapilog"), timeProvider);
             var api = new PinningServiceApi(peer);
             server = new ApiServer(options with { Keys = keys }, new Router([.. api.Routes, .. TokenEndpoint.Routes]), log, context.Loggers, timeProvider);
-            await server.StartAsync(cancellationToken).ConfigureAwait(false);
+            await server.StartAsync(cancellationToken);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or System.Security.Cryptography.CryptographicException or InvalidOperationException)
         {

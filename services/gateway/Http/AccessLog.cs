@@ -82,7 +82,7 @@ public sealed class AccessLog : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         lines?.Writer.TryComplete();
-        await writing.ConfigureAwait(false);
+        await writing;
     }
 
     /// <summary>Escapes control characters, so that a client cannot add lines to the log.</summary>
@@ -104,15 +104,15 @@ public sealed class AccessLog : IAsyncDisposable
     {
         bool failing = false;
         using var bytes = new PooledBufferWriter(MaxWriteBytes);
-        await using (file.ConfigureAwait(false))
+        await using (file)
         {
-            while (await reader.WaitToReadAsync().ConfigureAwait(false))
+            while (await reader.WaitToReadAsync())
             {
                 bytes.Truncate();
                 while (bytes.Length < MaxWriteBytes && reader.TryRead(out string? line)) bytes.Append(Encoding.UTF8.GetBytes(line));
                 try
                 {
-                    await file.WriteAsync(bytes.WrittenMemory).ConfigureAwait(false);
+                    await file.WriteAsync(bytes.WrittenMemory);
                     failing = false;
                 }
                 catch (IOException error)

@@ -104,7 +104,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
             if (endpoint is UnixDomainSocketEndPoint unix) RemoveStaleSocket(unix);
         try
         {
-            await server.StartAsync(this, cancellation).ConfigureAwait(false);
+            await server.StartAsync(this, cancellation);
         }
         catch (IOException error) when (error.InnerException is AddressInUseException)
         {
@@ -122,7 +122,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         }
 
         if (options.Libp2p is null) return;
-        libp2p = await Libp2pListener.StartAsync(options.Libp2p, streams, loggers.CreateLogger("swarm2"), cancellation).ConfigureAwait(false);
+        libp2p = await Libp2pListener.StartAsync(options.Libp2p, streams, loggers.CreateLogger("swarm2"), cancellation);
         GatewayLog.ListeningOnLibp2p(logger, options.Name.ToUpperInvariant(), string.Join('\n', libp2p.Addresses.Select(address => $"        {address}")));
     }
 
@@ -159,10 +159,10 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        if (libp2p is not null) await libp2p.DisposeAsync().ConfigureAwait(false);
-        await services.DisposeAsync().ConfigureAwait(false);
+        if (libp2p is not null) await libp2p.DisposeAsync();
+        await services.DisposeAsync();
         diagnostics.Dispose();
-        await accessLog.DisposeAsync().ConfigureAwait(false);
+        await accessLog.DisposeAsync();
     }
 
     /// <inheritdoc/>
@@ -195,16 +195,16 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         {
             try
             {
-                await HandleRequestAsync(context).ConfigureAwait(false);
+                await HandleRequestAsync(context);
             }
             catch (LimitException error) when (!context.HasStarted)
             {
-                await context.SendErrorAsync(error.Status, error.Message).ConfigureAwait(false);
+                await context.SendErrorAsync(error.Status, error.Message);
             }
             catch (Exception error) when (!context.HasStarted && !context.Aborted.IsCancellationRequested && context.Errors.Map(error) is { } response)
             {
                 context.SetCause(error);
-                await context.Errors.SendAsync(context, response.Status, response.Message).ConfigureAwait(false);
+                await context.Errors.SendAsync(context, response.Status, response.Message);
             }
         }
         catch (Exception error) when (error is not BadHttpRequestException && context.Aborted.IsCancellationRequested)
@@ -215,7 +215,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         {
             GatewayLog.HandlerFailed(logger, context.Method, context.LoggedTarget, error);
             if (context.HasStarted) context.Abort();
-            else await context.SendErrorAsync(500, error.Message).ConfigureAwait(false);
+            else await context.SendErrorAsync(500, error.Message);
         }
         finally
         {
@@ -227,7 +227,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         if (countsRequests) HttpServerMetrics.Record(context, time.GetElapsedTime(started));
         if (context.Error is { } text) GatewayLog.ErrorResponse(logger, context.Status >= 500 ? LogLevel.Error : LogLevel.Debug, context.Status, text);
         if (logs) GatewayLog.Completed(logger, context.Method, context.LoggedTarget, context.Status, time.GetElapsedTime(started).TotalMilliseconds);
-        if (accessLog.IsEnabled) await accessLog.WriteAsync(context).ConfigureAwait(false);
+        if (accessLog.IsEnabled) await accessLog.WriteAsync(context);
     }
 
     /// <summary>Starts the span of a request. Its name has the first segment of the path only: names are to be few.</summary>
@@ -310,14 +310,14 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
 
     private static async ValueTask RunLaterAsync(RequestHandler handler, RequestContext exchange)
     {
-        await exchange.WaitForRateAsync().ConfigureAwait(false);
-        await handler(exchange).ConfigureAwait(false);
+        await exchange.WaitForRateAsync();
+        await handler(exchange);
     }
 
     private async ValueTask HandleWithKeysAsync(RequestContext exchange)
     {
-        if (await options.Keys!.WaitUntilKnownAsync(exchange.Aborted).ConfigureAwait(false)) await HandleRequestAsync(exchange).ConfigureAwait(false);
-        else await exchange.SendErrorAsync(503, "a service of this peer is unavailable, try again: consensus is down, or is still catching up on the keys").ConfigureAwait(false);
+        if (await options.Keys!.WaitUntilKnownAsync(exchange.Aborted)) await HandleRequestAsync(exchange);
+        else await exchange.SendErrorAsync(503, "a service of this peer is unavailable, try again: consensus is down, or is still catching up on the keys");
     }
 
     private static ValueTask RefuseAsync(RequestContext exchange, int status, string text)

@@ -23,7 +23,7 @@ public static class ApiServerOptionsFactory
         return new ApiServerOptions
         {
             Name = section.Component,
-            Endpoints = await EndpointsOfAsync(section.HttpListenAddresses, cancellation).ConfigureAwait(false),
+            Endpoints = await EndpointsOfAsync(section.HttpListenAddresses, cancellation),
             Libp2p = libp2p.Count == 0 ? null : new Libp2pListenerOptions(PrivateKey.FromProtobuf(section.PrivateKey.Span), libp2p),
             Tls = ToPaths(section.Tls),
             ReadTimeout = section.ReadTimeout.ToTimeSpan(),
@@ -55,7 +55,7 @@ public static class ApiServerOptionsFactory
             Name = "ipfsproxy",
             // All arguments of a command are in its URL.
             MaxRequestLineBytes = 128 * 1024,
-            Endpoints = await EndpointsOfAsync(section.ListenAddresses, cancellation).ConfigureAwait(false),
+            Endpoints = await EndpointsOfAsync(section.ListenAddresses, cancellation),
             Tls = ToPaths(section.Tls),
             ReadTimeout = section.ReadTimeout.ToTimeSpan(),
             ReadHeaderTimeout = section.ReadHeaderTimeout.ToTimeSpan(),
@@ -78,7 +78,7 @@ public static class ApiServerOptionsFactory
             Name = "content",
             // There are more connections than downloads, so that a new reader can arrive and displace a stalled one.
             MaxDescriptors = 3 * ProcessLimits.MaxDownloads,
-            Endpoints = await EndpointsOfAsync(section.ListenAddresses, cancellation).ConfigureAwait(false),
+            Endpoints = await EndpointsOfAsync(section.ListenAddresses, cancellation),
             Tls = ToPaths(section.Tls),
             // Kubo retrieves blocks only from servers that speak HTTP/2.
             HasModernTls = section.Tls is not null,
@@ -94,7 +94,7 @@ public static class ApiServerOptionsFactory
     private static async Task<IReadOnlyList<EndPoint>> EndpointsOfAsync(IEnumerable<Multiaddr> addresses, CancellationToken cancellation)
     {
         var endpoints = new List<EndPoint>();
-        foreach (Multiaddr address in addresses) endpoints.AddRange(await ListenAddressResolver.ResolveAsync(address, cancellation).ConfigureAwait(false));
+        foreach (Multiaddr address in addresses) endpoints.AddRange(await ListenAddressResolver.ResolveAsync(address, cancellation));
         return endpoints;
     }
 

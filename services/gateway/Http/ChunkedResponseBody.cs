@@ -50,7 +50,7 @@ public sealed class ChunkedResponseBody : IDisposable
     {
         if (!HasPending) return;
         WriteChunk();
-        FlushResult result = await output.FlushAsync(cancellation).ConfigureAwait(false);
+        FlushResult result = await output.FlushAsync(cancellation);
         if (result.IsCompleted || result.IsCanceled) throw new OperationCanceledException("the client has gone");
     }
 
@@ -61,7 +61,7 @@ public sealed class ChunkedResponseBody : IDisposable
         string error = string.Join("; ", trailers.Where(static t => t is { Key: "X-Stream-Error", Value.Length: > 0 }).Select(static t => t.Value));
         if (error.Length > 0 && Relays.MayMissTrailers(context))
         {
-            await Relays.FailAsync(context, this, error).ConfigureAwait(false);
+            await Relays.FailAsync(context, this, error);
             return;
         }
 
@@ -85,7 +85,7 @@ public sealed class ChunkedResponseBody : IDisposable
 
         buffer.Truncate(0);
         buffer.Advance(SizeLine);
-        await output.FlushAsync(cancellation).ConfigureAwait(false);
+        await output.FlushAsync(cancellation);
     }
 
     /// <inheritdoc/>

@@ -228,11 +228,11 @@ public sealed partial class RequestContext(ApiErrors errors)
     {
         if (RequestHeaders.Expect.Count > 0)
         {
-            ReadResult read = await Body.ReadAsync(Aborted).ConfigureAwait(false);
+            ReadResult read = await Body.ReadAsync(Aborted);
             Body.AdvanceTo(read.Buffer.Start);
         }
 
-        await responseBody.StartAsync(Aborted).ConfigureAwait(false);
+        await responseBody.StartAsync(Aborted);
     }
 
     /// <summary>Counts bytes of a streamed response.</summary>
@@ -281,7 +281,7 @@ public sealed partial class RequestContext(ApiErrors errors)
         response.Headers.ContentLength = bytes.Length;
         if (Method == "HEAD") return;
         BytesWritten += bytes.Length;
-        if (isLarge) await SendPiecesAsync(bytes.WrittenMemory).ConfigureAwait(false);
-        else await responseBody.Writer.WriteAsync(bytes.WrittenMemory, Aborted).ConfigureAwait(false);
+        if (isLarge) await SendPiecesAsync(bytes.WrittenMemory);
+        else await responseBody.Writer.WriteAsync(bytes.WrittenMemory, Aborted);
     }
 }

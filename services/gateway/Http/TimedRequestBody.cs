@@ -17,7 +17,7 @@ internal sealed class TimedRequestBody(PipeReader body, Action onTimeout, Cancel
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline);
         try
         {
-            return await body.ReadAsync(ended.Token).ConfigureAwait(false);
+            return await body.ReadAsync(ended.Token);
         }
         catch (OperationCanceledException error) when (deadline.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {

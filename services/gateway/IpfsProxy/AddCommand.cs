@@ -16,11 +16,11 @@ internal sealed class AddCommand(ServiceClients peer, AddEndpoint adder, ImportS
     {
         if (!MultipartReader.TryGetBoundary(exchange.RequestHeaders.ContentType, out string boundary, out string error))
             throw new ProxyException(500, $"error reading request: {error}");
-        ImportSettings defaults = await settings.ReadAsync(exchange).ConfigureAwait(false);
+        ImportSettings defaults = await settings.ReadAsync(exchange);
         AddParameters parameters = KuboAddOptions.Parse(exchange.Query, defaults, GoTime.Now(peer.Time));
         MultibaseEncoding? encoding = exchange.Query.GetBase("cid-base");
         bool upgrades = exchange.Query.GetFlag("upgrade-cidv0-in-output") ?? encoding is not null;
-        await adder.AddAsync(exchange, parameters, boundary, (output, added) => Write(output, added, encoding, upgrades)).ConfigureAwait(false);
+        await adder.AddAsync(exchange, parameters, boundary, (output, added) => Write(output, added, encoding, upgrades));
     }
 
     private static void Write(IBufferWriter<byte> output, AddedOutput added, MultibaseEncoding? encoding, bool upgrades)

@@ -22,11 +22,11 @@ internal static class CommandArguments
             ? [segment]
             : [.. exchange.Query.Pairs.Where(static pair => pair.Key == "arg").Select(static pair => pair.Value)];
         if (!MultipartReader.TryGetBoundary(exchange.RequestHeaders.ContentType, out string boundary, out _)) return arguments;
-        await exchange.BeginUploadAsync().ConfigureAwait(false);
+        await exchange.BeginUploadAsync();
         try
         {
             using var reader = new MultipartReader(exchange.Body.AsStream(leaveOpen: true), boundary);
-            while (await reader.NextAsync(exchange.Aborted).ConfigureAwait(false) is { } part) await ReadLinesAsync(part.Body, arguments, exchange).ConfigureAwait(false);
+            while (await reader.NextAsync(exchange.Aborted) is { } part) await ReadLinesAsync(part.Body, arguments, exchange);
         }
         catch (MultipartException error)
         {
@@ -65,7 +65,7 @@ internal static class CommandArguments
         var line = new System.Text.StringBuilder();
         char[] buffer = new char[4096];
         int read;
-        while ((read = await reader.ReadAsync(buffer, exchange.Aborted).ConfigureAwait(false)) > 0)
+        while ((read = await reader.ReadAsync(buffer, exchange.Aborted)) > 0)
         {
             for (int i = 0; i < read; i++)
             {

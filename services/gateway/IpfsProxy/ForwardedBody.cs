@@ -33,8 +33,8 @@ internal sealed class ForwardedBody(RequestContext exchange, IHttpResponseBodyFe
     {
         chunks = exchange.PrepareStream();
         exchange.FrameStream();
-        await original.StartAsync(exchange.Aborted).ConfigureAwait(false);
-        await plain.FlushAsync(exchange.Aborted).ConfigureAwait(false);
+        await original.StartAsync(exchange.Aborted);
+        await plain.FlushAsync(exchange.Aborted);
     }
 
     /// <summary>Ends the body with the trailers of the daemon's response.</summary>
@@ -49,11 +49,11 @@ internal sealed class ForwardedBody(RequestContext exchange, IHttpResponseBodyFe
 
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        if (chunks is null) await plain.WriteAsync(buffer, cancellationToken).ConfigureAwait(false);
+        if (chunks is null) await plain.WriteAsync(buffer, cancellationToken);
         else
         {
             chunks.Buffer.Append(buffer.Span);
-            await chunks.FlushAsync(cancellationToken).ConfigureAwait(false);
+            await chunks.FlushAsync(cancellationToken);
         }
 
         Written += buffer.Length;

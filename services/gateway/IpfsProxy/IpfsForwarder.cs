@@ -48,7 +48,7 @@ internal sealed class IpfsForwarder : IAsyncDisposable
         features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(body, original));
         var context = new DefaultHttpContext(features);
         var transformer = new Transformer(exchange, peer, daemon, body, logger);
-        ForwarderError error = await forwarder.SendAsync(context, daemon.Prefix, daemon.Http, Config, transformer).ConfigureAwait(false);
+        ForwarderError error = await forwarder.SendAsync(context, daemon.Prefix, daemon.Http, Config, transformer);
         exchange.Count(body.Written);
         if (error == ForwarderError.None || exchange.Aborted.IsCancellationRequested) return;
         Exception? cause = context.GetForwarderErrorFeature()?.Exception;
@@ -65,7 +65,7 @@ internal sealed class IpfsForwarder : IAsyncDisposable
 
         public override async ValueTask TransformRequestAsync(HttpContext httpContext, HttpRequestMessage proxyRequest, string destinationPrefix, CancellationToken cancellationToken)
         {
-            await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken).ConfigureAwait(false);
+            await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken);
             RequestTarget target = exchange.Target;
             proxyRequest.RequestUri = daemon.GetUri(target.Query.Length == 0 ? target.RawPath : $"{target.RawPath}?{target.Query}");
             proxyRequest.Headers.Host = exchange.RequestHeaders.Host;
@@ -102,8 +102,8 @@ internal sealed class IpfsForwarder : IAsyncDisposable
 
         private async ValueTask<bool> SendHeadAsync(HttpContext context, HttpResponseMessage? response, CancellationToken cancellationToken)
         {
-            bool copiesBody = await base.TransformResponseAsync(context, response, cancellationToken).ConfigureAwait(false);
-            if (response is not null && HasUnknownLength(response)) await body.StartChunksAsync().ConfigureAwait(false);
+            bool copiesBody = await base.TransformResponseAsync(context, response, cancellationToken);
+            if (response is not null && HasUnknownLength(response)) await body.StartChunksAsync();
             return copiesBody;
         }
 

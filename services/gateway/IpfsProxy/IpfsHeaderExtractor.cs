@@ -35,14 +35,14 @@ internal sealed class IpfsHeaderExtractor(IpfsRpcClient daemon, IpfsProxySection
         exchange.ResponseHeaders.Server = ServerName;
         using var limit = new Deadline(RequestTimeout, timeProvider, exchange.Aborted);
         Task cors = CopyCorsHeadersAsync(exchange, limit.Token);
-        Remembered? known = await GetRememberedAsync(limit.Token).ConfigureAwait(false);
-        await cors.ConfigureAwait(false);
+        Remembered? known = await GetRememberedAsync(limit.Token);
+        await cors;
         exchange.Aborted.ThrowIfCancellationRequested();
         foreach ((string name, StringValues values) in known?.Headers ?? []) exchange.ResponseHeaders[name] = values;
         // Images and links send no origin for the IPFS daemon to judge, and the cluster's commands accept GET.
         if (WebPagePolicy.IsCrossOrigin(exchange.RequestHeaders) && exchange.RequestHeaders.Origin.Count == 0)
             throw new ProxyException(403, "a foreign web page must send an origin that the IPFS daemon allows");
-        return !NeedsCheck(exchange, known) || await IsServedAsync(exchange, limit.Token).ConfigureAwait(false);
+        return !NeedsCheck(exchange, known) || await IsServedAsync(exchange, limit.Token);
     }
 
     private static bool NeedsCheck(RequestContext exchange, Remembered? known) =>
@@ -57,7 +57,7 @@ internal sealed class IpfsHeaderExtractor(IpfsRpcClient daemon, IpfsProxySection
         using var request = new HttpRequestMessage(HttpMethod.Options, daemon.GetUri(exchange.Target.RawPath));
         request.Headers.TryAddWithoutValidation("Access-Control-Request-Method", exchange.Method);
         if (exchange.RequestHeaders.Origin.Count > 0) request.Headers.TryAddWithoutValidation("Origin", exchange.RequestHeaders.Origin.AsEnumerable());
-        using HttpResponseMessage? response = await TrySendAsync(request, cancellationToken).ConfigureAwait(false);
+        using HttpResponseMessage? response = await TrySendAsync(request, cancellationToken);
         if (response is null) return;
         foreach (string name in CorsHeaders)
             if (response.Headers.NonValidated.TryGetValues(name, out var values)) exchange.ResponseHeaders[name] = values.ToArray();
@@ -70,7 +70,7 @@ internal sealed class IpfsHeaderExtractor(IpfsRpcClient daemon, IpfsProxySection
         TimeSpan ttl = section.ExtractHeadersTtl.ToTimeSpan();
         if (known is { IsOpen: true } && (ttl == TimeSpan.Zero || timeProvider.GetElapsedTime(known.Timestamp) < ttl)) return known;
         using HttpRequestMessage request = CreateProbe();
-        using HttpResponseMessage? response = await TrySendAsync(request, cancellationToken).ConfigureAwait(false);
+        using HttpResponseMessage? response = await TrySendAsync(request, cancellationToken);
         if (response is null) return known;
         var headers = new List<KeyValuePair<string, StringValues>>();
         foreach (string name in rememberedNames)
@@ -87,27 +87,27 @@ internal sealed class IpfsHeaderExtractor(IpfsRpcClient daemon, IpfsProxySection
     private async ValueTask<bool> IsServedAsync(RequestContext exchange, CancellationToken cancellationToken)
     {
         using HttpRequestMessage probe = CreateProbe();
-        using HttpResponseMessage? response = await TrySendAsync(WithClientHeaders(probe, exchange), cancellationToken).ConfigureAwait(false);
+        using HttpResponseMessage? response = await TrySendAsync(WithClientHeaders(probe, exchange), cancellationToken);
         if (response is null)
         {
             // Only the IPFS daemon knows whether a web page may do this. Other clients are served, as the cluster does not need the daemon.
             if (!IsBrowser(exchange) && remembered is not { IsOpen: false }) return true;
-            await ProxyResponses.SendErrorAsync(exchange, 502, "the IPFS daemon cannot be asked whether it allows this client").ConfigureAwait(false);
+            await ProxyResponses.SendErrorAsync(exchange, 502, "the IPFS daemon cannot be asked whether it allows this client");
             return false;
         }
 
         if (IsRefusal(response))
         {
-            await SendRefusalAsync(exchange, response, cancellationToken).ConfigureAwait(false);
+            await SendRefusalAsync(exchange, response, cancellationToken);
             return false;
         }
 
         if (exchange.User is not null || exchange.RequestHeaders.Authorization.Count == 0) return true;
         using var attempt = new HttpRequestMessage(HttpMethod.Head, daemon.GetUri(exchange.Target.RawPath));
-        using HttpResponseMessage? permission = await TrySendAsync(WithClientHeaders(attempt, exchange), cancellationToken).ConfigureAwait(false);
+        using HttpResponseMessage? permission = await TrySendAsync(WithClientHeaders(attempt, exchange), cancellationToken);
         if (permission is null || !IsRefusal(permission)) return true;
         exchange.ResponseHeaders.ContentType = "text/plain; charset=utf-8";
-        await exchange.AnswerTextAsync((int)permission.StatusCode, "text/plain; charset=utf-8", "403 - Forbidden\n").ConfigureAwait(false);
+        await exchange.AnswerTextAsync((int)permission.StatusCode, "text/plain; charset=utf-8", "403 - Forbidden\n");
         return false;
     }
 
@@ -130,21 +130,21 @@ internal sealed class IpfsHeaderExtractor(IpfsRpcClient daemon, IpfsProxySection
     private static async ValueTask SendRefusalAsync(RequestContext exchange, HttpResponseMessage response, CancellationToken cancellationToken)
     {
         using var text = new PooledBufferWriter();
-        using (Stream body = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false))
+        using (Stream body = await response.Content.ReadAsStreamAsync(cancellationToken))
         {
             int read;
-            while (text.Length < MaxRefusalBytes && (read = await body.ReadAsync(text.GetMemory(4096), cancellationToken).ConfigureAwait(false)) > 0) text.Advance(read);
+            while (text.Length < MaxRefusalBytes && (read = await body.ReadAsync(text.GetMemory(4096), cancellationToken)) > 0) text.Advance(read);
         }
 
         if (response.Headers.NonValidated.TryGetValues("WWW-Authenticate", out var challenges)) exchange.ResponseHeaders.WWWAuthenticate = challenges.ToArray();
-        await exchange.SendAsync((int)response.StatusCode, response.Content.Headers.ContentType?.ToString() ?? "text/plain; charset=utf-8", text).ConfigureAwait(false);
+        await exchange.SendAsync((int)response.StatusCode, response.Content.Headers.ContentType?.ToString() ?? "text/plain; charset=utf-8", text);
     }
 
     private async Task<HttpResponseMessage?> TrySendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         try
         {
-            return await daemon.Http.SendAsync(request, cancellationToken).ConfigureAwait(false);
+            return await daemon.Http.SendAsync(request, cancellationToken);
         }
         catch (Exception error) when (error is HttpRequestException or OperationCanceledException)
         {

@@ -66,14 +66,14 @@ internal sealed class IpfsProxyApi : IAsyncDisposable
     public async ValueTask ForwardAsync(RequestContext exchange)
     {
         if (ForwardsOnlyReads) ReadingCommands.ThrowIfOther(exchange);
-        await exports.RequireSafeAsync(exchange).ConfigureAwait(false);
-        await forwarder.ForwardAsync(exchange).ConfigureAwait(false);
+        await exports.RequireSafeAsync(exchange);
+        await forwarder.ForwardAsync(exchange);
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await forwarder.DisposeAsync().ConfigureAwait(false);
+        await forwarder.DisposeAsync();
         daemon.Dispose();
     }
 
@@ -82,6 +82,6 @@ internal sealed class IpfsProxyApi : IAsyncDisposable
 
     private async ValueTask HandleAsync(RequestContext exchange, RequestHandler handler)
     {
-        if (await headers.PrepareAsync(exchange).ConfigureAwait(false)) await handler(exchange).ConfigureAwait(false);
+        if (await headers.PrepareAsync(exchange)) await handler(exchange);
     }
 }

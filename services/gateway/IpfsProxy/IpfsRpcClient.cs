@@ -62,7 +62,7 @@ internal sealed class IpfsRpcClient : IDisposable
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(address.SocketPath!), cancellationToken).ConfigureAwait(false);
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(address.SocketPath!), cancellationToken);
             return new NetworkStream(socket, ownsSocket: true);
         }
         catch

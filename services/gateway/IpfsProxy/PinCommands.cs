@@ -21,25 +21,25 @@ internal sealed class PinCommands(ServiceClients peer)
     /// <summary>Pins all arguments. They are checked first, so that a typing error does not leave half of them pinned.</summary>
     public async ValueTask AddAsync(RequestContext exchange)
     {
-        List<ContentPath> paths = await ReadPathsAsync(exchange).ConfigureAwait(false);
+        List<ContentPath> paths = await ReadPathsAsync(exchange);
         string name = exchange.Query.GetOption("name", "n") ?? "";
         int length = Encoding.UTF8.GetByteCount(name);
         if (length > MaxNameBytes) throw new ProxyException(500, $"pin name is {length} bytes (max {MaxNameBytes} bytes)");
         bool recursive = exchange.Query.GetFlag("recursive", "r") ?? true;
         Model.PinMode mode = !recursive || exchange.Query.Get("type") == "direct" ? Model.PinMode.Direct : Model.PinMode.Recursive;
         using var wait = new FirstCopyWait(peer, exchange);
-        IEnumerable<ByteString> pinned = await ForEachAsync(paths, PinOneAsync).ConfigureAwait(false);
-        await wait.RespondAsync(pinned, () => Task.FromResult(pinned)).ConfigureAwait(false);
+        IEnumerable<ByteString> pinned = await ForEachAsync(paths, PinOneAsync);
+        await wait.RespondAsync(pinned, () => Task.FromResult(pinned));
 
         async Task<ByteString> PinOneAsync(ContentPath path)
         {
-            Cid cid = await ResolveAsync(path, exchange.Aborted).ConfigureAwait(false);
-            Pin? existing = await FindClaimAsync(cid, exchange.Aborted).ConfigureAwait(false);
+            Cid cid = await ResolveAsync(path, exchange.Aborted);
+            Pin? existing = await FindClaimAsync(cid, exchange.Aborted);
             // A recursive pin covers its node, and stays: clients of v1.1.6 send recursive=false for such pins and expect success.
             if (!recursive && existing?.Options.Mode == PinMode.Recursive) return existing.Cid;
             Model.PinOptions options = GetKeptOptions(existing);
             options = options with { Mode = mode, Name = name.Length > 0 ? name : options.Name };
-            return await PinAsync(path with { Plain = cid }, options, exchange.Aborted).ConfigureAwait(false);
+            return await PinAsync(path with { Plain = cid }, options, exchange.Aborted);
         }
     }
 
@@ -63,9 +63,9 @@ internal sealed class PinCommands(ServiceClients peer)
     /// <summary>Unpins all arguments.</summary>
     public async ValueTask RemoveAsync(RequestContext exchange)
     {
-        List<ContentPath> paths = await ReadPathsAsync(exchange).ConfigureAwait(false);
+        List<ContentPath> paths = await ReadPathsAsync(exchange);
         bool force = exchange.Query.GetFlag("force") ?? false;
-        await ProxyResponses.SendPinsAsync(exchange, await ForEachAsync(paths, path => UnpinAsync(path, force, exchange.Aborted)).ConfigureAwait(false)).ConfigureAwait(false);
+        await ProxyResponses.SendPinsAsync(exchange, await ForEachAsync(paths, path => UnpinAsync(path, force, exchange.Aborted)));
     }
 
     /// <summary>Pins the second argument with the options of the first, and unpins that when the second has a copy.</summary>
@@ -80,25 +80,25 @@ internal sealed class PinCommands(ServiceClients peer)
         bool force = exchange.Query.GetFlag("force") ?? false;
         using var wait = new FirstCopyWait(peer, exchange);
 
-        Cid from = await ResolveAsync(fromPath, exchange.Aborted).ConfigureAwait(false);
-        ByteString to = await PinAsync(toPath, Model.PinOptions.Default with { PinUpdate = from }, exchange.Aborted).ConfigureAwait(false);
+        Cid from = await ResolveAsync(fromPath, exchange.Aborted);
+        ByteString to = await PinAsync(toPath, Model.PinOptions.Default with { PinUpdate = from }, exchange.Aborted);
         ByteString old = from.ToByteString();
         // An update to itself has nothing to unpin.
         unpins &= to != old;
         // Holders keep an old version until the new one is whole, but they do not know that of its shards.
-        if (unpins && await FindAsync(from, exchange.Aborted).ConfigureAwait(false) is { Type: PinType.Meta }
-            && await FindAsync(to.ToCid(), exchange.Aborted).ConfigureAwait(false) is not { Type: PinType.Meta })
+        if (unpins && await FindAsync(from, exchange.Aborted) is { Type: PinType.Meta }
+            && await FindAsync(to.ToCid(), exchange.Aborted) is not { Type: PinType.Meta })
         {
             throw new ProxyException(
                 500, $"{to.ToCid()} is being pinned and may need the shards of {from}. Unpin that when the new version has its copies");
         }
 
-        await wait.RespondAsync([to], FinishAsync).ConfigureAwait(false);
+        await wait.RespondAsync([to], FinishAsync);
 
         async Task<IEnumerable<ByteString>> FinishAsync()
         {
             if (unpins)
-                await peer.CallAsync(new Call { Unpin = new() { Cid = old, Force = force } }, exchange.Aborted).ConfigureAwait(false);
+                await peer.CallAsync(new Call { Unpin = new() { Cid = old, Force = force } }, exchange.Aborted);
             return [old, to];
         }
     }
@@ -108,7 +108,7 @@ internal sealed class PinCommands(ServiceClients peer)
     {
         if (path.Plain is { } cid) return cid;
         var request = new ResolveRequest { Path = path.Text };
-        ResolveResponse resolved = await peer.UnaryAsync("Resolve", o => peer.Connector.ResolveAsync(request, o), ServiceClients.CallDeadline, cancellationToken).ConfigureAwait(false);
+        ResolveResponse resolved = await peer.UnaryAsync("Resolve", o => peer.Connector.ResolveAsync(request, o), ServiceClients.CallDeadline, cancellationToken);
         return Cid.FromBytes(resolved.Cid.Span);
     }
 
@@ -121,7 +121,7 @@ internal sealed class PinCommands(ServiceClients peer)
         try
         {
             var call = new Call { Allocation = new() { Cid = cid.ToByteString(), OwnClaim = true } };
-            return (await peer.CallAsync(call, cancellationToken).ConfigureAwait(false)).Pin;
+            return (await peer.CallAsync(call, cancellationToken)).Pin;
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.NotFound)
         {
@@ -131,7 +131,7 @@ internal sealed class PinCommands(ServiceClients peer)
 
     private static async ValueTask<List<ContentPath>> ReadPathsAsync(RequestContext exchange)
     {
-        List<string> arguments = await CommandArguments.ReadAsync(exchange).ConfigureAwait(false);
+        List<string> arguments = await CommandArguments.ReadAsync(exchange);
         // The message for a missing argument is that of an empty one.
         if (arguments.Count == 0) arguments.Add("");
         var paths = new List<ContentPath>(arguments.Count);
@@ -149,7 +149,7 @@ internal sealed class PinCommands(ServiceClients peer)
     private static async ValueTask<List<ByteString>> ForEachAsync(List<ContentPath> paths, Func<ContentPath, Task<ByteString>> call)
     {
         var results = new List<ByteString>(paths.Count);
-        foreach (ContentPath[] group in paths.Chunk(MaxConcurrentCalls)) results.AddRange(await Task.WhenAll(group.Select(call)).ConfigureAwait(false));
+        foreach (ContentPath[] group in paths.Chunk(MaxConcurrentCalls)) results.AddRange(await Task.WhenAll(group.Select(call)));
         return results;
     }
 
@@ -158,17 +158,17 @@ internal sealed class PinCommands(ServiceClients peer)
         if (path.Plain is { } cid)
         {
             var call = new Call { Pin = new() { Cid = cid.ToByteString(), Options = options.ToMessage() } };
-            return (await peer.CallAsync(call, cancellationToken).ConfigureAwait(false)).Pin.Cid;
+            return (await peer.CallAsync(call, cancellationToken)).Pin.Cid;
         }
 
         var request = new PinPathRequest { Path = path.Text, Options = options.ToMessage() };
-        return (await peer.UnaryAsync("PinPath", o => peer.Cluster.PinPathAsync(request, o), ServiceClients.CallDeadline, cancellationToken).ConfigureAwait(false)).Cid;
+        return (await peer.UnaryAsync("PinPath", o => peer.Cluster.PinPathAsync(request, o), ServiceClients.CallDeadline, cancellationToken)).Cid;
     }
 
     private async Task<ByteString> UnpinAsync(ContentPath path, bool force, CancellationToken cancellationToken)
     {
-        if (path.Plain is { } cid) return (await peer.UnpinAsync(cid.ToByteString(), force, cancellationToken).ConfigureAwait(false)).Cid;
+        if (path.Plain is { } cid) return (await peer.UnpinAsync(cid.ToByteString(), force, cancellationToken)).Cid;
         var request = new UnpinPathRequest { Path = path.Text, Force = force };
-        return (await peer.UnaryAsync("UnpinPath", o => peer.Cluster.UnpinPathAsync(request, o), ServiceClients.CallDeadline, cancellationToken).ConfigureAwait(false)).Cid;
+        return (await peer.UnaryAsync("UnpinPath", o => peer.Cluster.UnpinPathAsync(request, o), ServiceClients.CallDeadline, cancellationToken)).Cid;
     }
 }

@@ -53,9 +53,9 @@ internal sealed class PinListCommand(ServiceClients peer, PinCommands pins)
         var found = new List<Pin>(arguments.Length);
         foreach (string argument in arguments)
         {
-            Cid cid = await ReadCidAsync(argument, exchange.Aborted).ConfigureAwait(false);
-            Pin? pin = await pins.FindAsync(cid, exchange.Aborted).ConfigureAwait(false)
-                ?? await peer.FindSubstituteAsync(cid.ToByteString(), exchange.Aborted).ConfigureAwait(false);
+            Cid cid = await ReadCidAsync(argument, exchange.Aborted);
+            Pin? pin = await pins.FindAsync(cid, exchange.Aborted)
+                ?? await peer.FindSubstituteAsync(cid.ToByteString(), exchange.Aborted);
             if (pin is null || !selection.IncludesMode(pin)) throw new ProxyException(500, $"Error: path '{argument}' is not pinned");
             if (selection.Includes(pin)) found.Add(pin);
         }
@@ -70,23 +70,23 @@ internal sealed class PinListCommand(ServiceClients peer, PinCommands pins)
         }
 
         if (!streams) buffer.Append("}}"u8);
-        await exchange.SendAsync(200, ProxyResponses.Json, buffer).ConfigureAwait(false);
+        await exchange.SendAsync(200, ProxyResponses.Json, buffer);
     }
 
     private async ValueTask<Cid> ReadCidAsync(string argument, CancellationToken cancellationToken)
     {
         if (!argument.Contains('/', StringComparison.Ordinal)) return Cid.TryParse(argument, out Cid cid, out string complaint) ? cid : throw new ProxyException(500, complaint);
         if (!CommandArguments.TryParsePath(argument, out ContentPath path, out string error)) throw new ProxyException(500, error);
-        return await pins.ResolveAsync(path, cancellationToken).ConfigureAwait(false);
+        return await pins.ResolveAsync(path, cancellationToken);
     }
 
     /// <summary>Streams the pinset in any case. An error in the middle is a trailer of a stream of lines, and a cut connection for a single
     /// document: a client must not take half of it for the pinset.</summary>
     private async ValueTask ListAllAsync(RequestContext exchange, Selection selection, bool streams)
     {
-        await exchange.BeginListAsync().ConfigureAwait(false);
+        await exchange.BeginListAsync();
         (AsyncServerStreamingCall<PinBatch> call, bool more) = await peer.OpenListAsync(
-            "Allocations", options => peer.Cluster.Allocations(new AllocationsRequest(), options), exchange.Aborted).ConfigureAwait(false);
+            "Allocations", options => peer.Cluster.Allocations(new AllocationsRequest(), options), exchange.Aborted);
         using (call)
         using (ChunkedResponseBody body = exchange.PrepareStream())
         {
@@ -97,7 +97,7 @@ internal sealed class PinListCommand(ServiceClients peer, PinCommands pins)
             bool first = true;
             try
             {
-                for (; more; more = await call.ResponseStream.MoveNext(exchange.Aborted).ConfigureAwait(false))
+                for (; more; more = await call.ResponseStream.MoveNext(exchange.Aborted))
                 {
                     foreach (Pin pin in call.ResponseStream.Current.Pins)
                     {
@@ -116,7 +116,7 @@ internal sealed class PinListCommand(ServiceClients peer, PinCommands pins)
                         first = false;
                     }
 
-                    if (body.ShouldFlush) await body.FlushAsync(exchange.Aborted).ConfigureAwait(false);
+                    if (body.ShouldFlush) await body.FlushAsync(exchange.Aborted);
                 }
             }
             catch (RpcException failure) when (!exchange.Aborted.IsCancellationRequested)
@@ -135,7 +135,7 @@ internal sealed class PinListCommand(ServiceClients peer, PinCommands pins)
                 body.Buffer.Append("}}"u8);
             }
 
-            await body.EndAsync(error is null ? [] : [new(StreamError, error)], exchange.Aborted).ConfigureAwait(false);
+            await body.EndAsync(error is null ? [] : [new(StreamError, error)], exchange.Aborted);
             exchange.Count(body.Sent);
         }
     }

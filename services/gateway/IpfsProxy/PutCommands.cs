@@ -31,7 +31,7 @@ internal sealed class PutCommands(IpfsRpcClient daemon, StoredBlockAdder adder)
     private async ValueTask PutAsync(RequestContext exchange, bool isDag)
     {
         using var open = adder.BeginRequest();
-        await exchange.BeginUploadAsync().ConfigureAwait(false);
+        await exchange.BeginUploadAsync();
         string query = GoQuery.Parse(exchange.Target.Query).Set("pin", "false").ToString();
         using var request = new HttpRequestMessage(new HttpMethod(exchange.Method), daemon.GetUri($"{exchange.Target.RawPath}?{query}"));
         if (exchange.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody != false) request.Content = new StreamContent(exchange.Body.AsStream(leaveOpen: true));
@@ -39,7 +39,7 @@ internal sealed class PutCommands(IpfsRpcClient daemon, StoredBlockAdder adder)
         HttpResponseMessage response;
         try
         {
-            response = await daemon.Http.SendAsync(request, exchange.Aborted).ConfigureAwait(false);
+            response = await daemon.Http.SendAsync(request, exchange.Aborted);
         }
         catch (HttpRequestException error)
         {
@@ -48,8 +48,8 @@ internal sealed class PutCommands(IpfsRpcClient daemon, StoredBlockAdder adder)
 
         using (response)
         {
-            if (response.StatusCode == HttpStatusCode.OK) await PinAllAsync(exchange, response, isDag).ConfigureAwait(false);
-            else await RelayAsync(exchange, response).ConfigureAwait(false);
+            if (response.StatusCode == HttpStatusCode.OK) await PinAllAsync(exchange, response, isDag);
+            else await RelayAsync(exchange, response);
         }
     }
 
@@ -57,13 +57,13 @@ internal sealed class PutCommands(IpfsRpcClient daemon, StoredBlockAdder adder)
     public static async ValueTask RelayAsync(RequestContext exchange, HttpResponseMessage response)
     {
         using var body = new PooledBufferWriter();
-        using (Stream source = await response.Content.ReadAsStreamAsync(exchange.Aborted).ConfigureAwait(false))
+        using (Stream source = await response.Content.ReadAsStreamAsync(exchange.Aborted))
         {
             int read;
-            while (body.Length < MaxLineBytes && (read = await source.ReadAsync(body.GetMemory(4096), exchange.Aborted).ConfigureAwait(false)) > 0) body.Advance(read);
+            while (body.Length < MaxLineBytes && (read = await source.ReadAsync(body.GetMemory(4096), exchange.Aborted)) > 0) body.Advance(read);
         }
 
-        await exchange.SendAsync((int)response.StatusCode, response.Content.Headers.ContentType?.ToString() ?? ProxyResponses.Json, body).ConfigureAwait(false);
+        await exchange.SendAsync((int)response.StatusCode, response.Content.Headers.ContentType?.ToString() ?? ProxyResponses.Json, body);
     }
 
     /// <summary>Pins each CID that the daemon reports. Errors of pins and of the daemon are reported in the trailer, after the CIDs that were
@@ -75,10 +75,10 @@ internal sealed class PutCommands(IpfsRpcClient daemon, StoredBlockAdder adder)
         var errors = new List<KeyValuePair<string, string>>();
         using ChunkedResponseBody body = exchange.PrepareStream();
         var stored = new List<(Cid Cid, long Size)>();
-        PipeReader lines = PipeReader.Create(await response.Content.ReadAsStreamAsync(exchange.Aborted).ConfigureAwait(false));
+        PipeReader lines = PipeReader.Create(await response.Content.ReadAsStreamAsync(exchange.Aborted));
         try
         {
-            while (await ReadLineAsync(lines, exchange.Aborted).ConfigureAwait(false) is { } line)
+            while (await ReadLineAsync(lines, exchange.Aborted) is { } line)
             {
                 if (stored.Count == UploadClaims.MaxRoots)
                 {
@@ -98,19 +98,19 @@ internal sealed class PutCommands(IpfsRpcClient daemon, StoredBlockAdder adder)
         }
         finally
         {
-            await lines.CompleteAsync().ConfigureAwait(false);
+            await lines.CompleteAsync();
         }
 
         // Only now: dag/put reports a CID before it stores the block.
-        if (stored.Count > 0 && await AddAsync(exchange, [.. stored.Select(block => block.Cid)]).ConfigureAwait(false) is { } failure)
+        if (stored.Count > 0 && await AddAsync(exchange, [.. stored.Select(block => block.Cid)]) is { } failure)
             errors.Insert(0, new(StreamError, failure));
         foreach ((Cid cid, long size) in stored)
         {
             Write(body.Buffer, cid, size, isDag);
-            if (body.ShouldFlush) await body.FlushAsync(exchange.Aborted).ConfigureAwait(false);
+            if (body.ShouldFlush) await body.FlushAsync(exchange.Aborted);
         }
 
-        await body.EndAsync(errors, exchange.Aborted).ConfigureAwait(false);
+        await body.EndAsync(errors, exchange.Aborted);
         exchange.Count(body.Sent);
     }
 
@@ -119,7 +119,7 @@ internal sealed class PutCommands(IpfsRpcClient daemon, StoredBlockAdder adder)
     {
         try
         {
-            await adder.AddAsync(exchange, cids).ConfigureAwait(false);
+            await adder.AddAsync(exchange, cids);
             return null;
         }
         catch (Exception error) when (error is RpcException or AddException && !exchange.Aborted.IsCancellationRequested)
@@ -133,7 +133,7 @@ internal sealed class PutCommands(IpfsRpcClient daemon, StoredBlockAdder adder)
     {
         while (true)
         {
-            ReadResult read = await reader.ReadAsync(cancellationToken).ConfigureAwait(false);
+            ReadResult read = await reader.ReadAsync(cancellationToken);
             ReadOnlySequence<byte> buffer = read.Buffer;
             SequencePosition? end = buffer.PositionOf((byte)'\n');
             if (end is { } position)

@@ -20,8 +20,8 @@ internal sealed class RepoCommands(ServiceClients peer, ILogger logger)
     /// <summary>Responds with the sums over all peers. Peers that fail are left out.</summary>
     public async ValueTask StatAsync(RequestContext exchange)
     {
-        PeerInfo local = await peer.UnaryAsync("Id", o => peer.Cluster.IdAsync(new IdRequest(), o), ServiceClients.CallDeadline, exchange.Aborted).ConfigureAwait(false);
-        PeerRepoStatResponse?[] stats = await Task.WhenAll(local.ClusterPeers.Append(local.Id).Distinct().Select(id => StatAsync(id, exchange.Aborted))).ConfigureAwait(false);
+        PeerInfo local = await peer.UnaryAsync("Id", o => peer.Cluster.IdAsync(new IdRequest(), o), ServiceClients.CallDeadline, exchange.Aborted);
+        PeerRepoStatResponse?[] stats = await Task.WhenAll(local.ClusterPeers.Append(local.Id).Distinct().Select(id => StatAsync(id, exchange.Aborted)));
         ulong size = 0, max = 0;
         foreach (PeerRepoStatResponse? stat in stats)
         {
@@ -38,7 +38,7 @@ internal sealed class RepoCommands(ServiceClients peer, ILogger logger)
         // JavaScript clients fail without these. The daemon too sends them empty when only sizes are known.
         json.Raw(",\"NumObjects\":0,\"RepoPath\":\"\",\"Version\":\"\"}"u8);
         json.Flush();
-        await exchange.SendAsync(200, ProxyResponses.Json, buffer).ConfigureAwait(false);
+        await exchange.SendAsync(200, ProxyResponses.Json, buffer);
     }
 
     /// <summary>Collects garbage on all peers and streams the removed CIDs.</summary>
@@ -46,7 +46,7 @@ internal sealed class RepoCommands(ServiceClients peer, ILogger logger)
     {
         bool streamsErrors = exchange.Query.GetFlag("stream-errors") ?? false;
         exchange.ResponseHeaders["Trailer"] = "X-Stream-Error";
-        ClusterRepoGcResponse collected = await GarbageCollection.RunAsync(peer, local: false, exchange.Aborted).ConfigureAwait(false);
+        ClusterRepoGcResponse collected = await GarbageCollection.RunAsync(peer, local: false, exchange.Aborted);
         using ChunkedResponseBody body = exchange.PrepareStream();
         exchange.StartStream();
         var errors = new List<string>();
@@ -56,11 +56,11 @@ internal sealed class RepoCommands(ServiceClients peer, ILogger logger)
             {
                 WriteKey(body.Buffer, key, streamsErrors);
                 if (!streamsErrors && key.Error.Length > 0) errors.Add(key.Error + ";");
-                if (body.ShouldFlush) await body.FlushAsync(exchange.Aborted).ConfigureAwait(false);
+                if (body.ShouldFlush) await body.FlushAsync(exchange.Aborted);
             }
         }
 
-        await body.EndAsync(errors.Count == 0 ? [] : [new("X-Stream-Error", string.Join(' ', errors))], exchange.Aborted).ConfigureAwait(false);
+        await body.EndAsync(errors.Count == 0 ? [] : [new("X-Stream-Error", string.Join(' ', errors))], exchange.Aborted);
         exchange.Count(body.Sent);
     }
 
@@ -91,7 +91,7 @@ internal sealed class RepoCommands(ServiceClients peer, ILogger logger)
         try
         {
             var request = new PeerRequest { Peer = id };
-            return await peer.UnaryAsync("RepoStat", o => peer.Network.RepoStatAsync(request, o), StatTimeout, cancellationToken).ConfigureAwait(false);
+            return await peer.UnaryAsync("RepoStat", o => peer.Network.RepoStatAsync(request, o), StatTimeout, cancellationToken);
         }
         catch (RpcException error) when (!cancellationToken.IsCancellationRequested)
         {

@@ -39,17 +39,17 @@ internal sealed class PinningServiceApi(ServiceClients peer)
     private async ValueTask ListAsync(RequestContext context)
     {
         ListPinningRequests request = PinListQuery.Parse(context.Query);
-        if (request.Cids.Count == 0) await context.BeginListAsync().ConfigureAwait(false);
-        PinningStatusList list = await CallAsync(context, "List", o => peer.PinningService.ListAsync(request, o)).ConfigureAwait(false);
+        if (request.Cids.Count == 0) await context.BeginListAsync();
+        PinningStatusList list = await CallAsync(context, "List", o => peer.PinningService.ListAsync(request, o));
         PooledBufferWriter buffer = context.Scratch;
         PinningServiceJson.Write(buffer, list);
-        await context.AnswerJsonAsync(200, buffer).ConfigureAwait(false);
+        await context.AnswerJsonAsync(200, buffer);
     }
 
     private async ValueTask AddAsync(RequestContext context)
     {
-        var request = new AddPinningRequest { Pin = await ReadPinAsync(context).ConfigureAwait(false), RequestId = ids.Next().ToString() };
-        await RespondAsync(context, 202, await CallAsync(context, "Add", o => peer.PinningService.AddAsync(request, o)).ConfigureAwait(false)).ConfigureAwait(false);
+        var request = new AddPinningRequest { Pin = await ReadPinAsync(context), RequestId = ids.Next().ToString() };
+        await RespondAsync(context, 202, await CallAsync(context, "Add", o => peer.PinningService.AddAsync(request, o)));
     }
 
     private async ValueTask GetAsync(RequestContext context)
@@ -57,7 +57,7 @@ internal sealed class PinningServiceApi(ServiceClients peer)
         var request = new GetPinningRequest { RequestId = context.Parameters["requestid"] };
         try
         {
-            await RespondAsync(context, 200, await CallAsync(context, "Get", o => peer.PinningService.GetAsync(request, o)).ConfigureAwait(false)).ConfigureAwait(false);
+            await RespondAsync(context, 200, await CallAsync(context, "Get", o => peer.PinningService.GetAsync(request, o)));
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.NotFound)
         {
@@ -70,16 +70,16 @@ internal sealed class PinningServiceApi(ServiceClients peer)
         var request = new ReplacePinningRequest
         {
             RequestId = context.Parameters["requestid"],
-            Pin = await ReadPinAsync(context).ConfigureAwait(false),
+            Pin = await ReadPinAsync(context),
             NewRequestId = ids.Next().ToString(),
         };
-        await RespondAsync(context, 202, await CallAsync(context, "Replace", o => peer.PinningService.ReplaceAsync(request, o)).ConfigureAwait(false)).ConfigureAwait(false);
+        await RespondAsync(context, 202, await CallAsync(context, "Replace", o => peer.PinningService.ReplaceAsync(request, o)));
     }
 
     private async ValueTask RemoveAsync(RequestContext context)
     {
         var request = new RemovePinningRequest { RequestId = context.Parameters["requestid"] };
-        await CallAsync(context, "Remove", o => peer.PinningService.RemoveAsync(request, o)).ConfigureAwait(false);
+        await CallAsync(context, "Remove", o => peer.PinningService.RemoveAsync(request, o));
         context.SendEmpty(202, json: true);
     }
 
@@ -99,7 +99,7 @@ internal sealed class PinningServiceApi(ServiceClients peer)
         PipeReader body = context.Body;
         while (true)
         {
-            ReadResult read = await body.ReadAsync(context.Aborted).ConfigureAwait(false);
+            ReadResult read = await body.ReadAsync(context.Aborted);
             if (read.Buffer.Length > MaxBodyBytes) throw new FormatException($"error decoding request body: it is larger than {MaxBodyBytes} bytes");
             if (!read.IsCompleted)
             {

@@ -67,19 +67,19 @@ internal sealed class ListEndpoints(ServiceClients peer)
     {
         if (ReadStatusQuery(exchange, out StatusAllRequest request) is { } error)
         {
-            await exchange.SendErrorAsync(400, error).ConfigureAwait(false);
+            await exchange.SendErrorAsync(400, error);
             return;
         }
 
         bool hasCids = request.Cids.Count > 0;
-        ByteString[] cids = await Task.WhenAll(request.Cids.Select(SubstituteAsync)).ConfigureAwait(false);
+        ByteString[] cids = await Task.WhenAll(request.Cids.Select(SubstituteAsync));
         request.Cids.Clear();
         request.Cids.Add(cids);
-        await NdjsonResponse.WriteAsync<GlobalPinInfoBatch>(exchange, peer, "StatusAll", options => peer.Cluster.StatusAll(request, options), Write, isShort: hasCids).ConfigureAwait(false);
+        await NdjsonResponse.WriteAsync<GlobalPinInfoBatch>(exchange, peer, "StatusAll", options => peer.Cluster.StatusAll(request, options), Write, isShort: hasCids);
 
         async Task<ByteString> SubstituteAsync(ByteString cid) =>
-            await peer.FindSubstituteAsync(cid, exchange.Aborted).ConfigureAwait(false) is { } other
-            && await peer.FindExactPinAsync(cid, exchange.Aborted).ConfigureAwait(false) is null ? other.Cid : cid;
+            await peer.FindSubstituteAsync(cid, exchange.Aborted) is { } other
+            && await peer.FindExactPinAsync(cid, exchange.Aborted) is null ? other.Cid : cid;
 
         int Write(PooledBufferWriter to, GlobalPinInfoBatch message, List<string> failures) =>
             WriteStatuses(to, hasCids && request.StatusMask != 0 ? Filter(message, (Model.TrackerStatus)request.StatusMask) : message, failures);

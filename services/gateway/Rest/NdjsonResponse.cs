@@ -21,7 +21,7 @@ internal static class NdjsonResponse
         RequestContext exchange, ServiceClients peer, string name, Func<CallOptions, AsyncServerStreamingCall<T>> open, ItemWriter<T> write, bool isShort = false)
     {
         // A short list holds little memory, but may wait long for a peer.
-        if (!isShort) await exchange.BeginListAsync().ConfigureAwait(false);
+        if (!isShort) await exchange.BeginListAsync();
         exchange.ResponseHeaders["Trailer"] = StreamError;
         AsyncServerStreamingCall<T>? call = null;
         ChunkedResponseBody? body = null;
@@ -31,7 +31,7 @@ internal static class NdjsonResponse
             bool more;
             try
             {
-                (call, more) = await peer.OpenListAsync(name, open, exchange.Aborted).ConfigureAwait(false);
+                (call, more) = await peer.OpenListAsync(name, open, exchange.Aborted);
                 while (more)
                 {
                     body ??= exchange.PrepareStream();
@@ -42,10 +42,10 @@ internal static class NdjsonResponse
                         // Send the first items immediately. Send the others when there are enough, or when the next message has not arrived
                         // yet.
                         if (body.Sent == 0) exchange.StartStream();
-                        if (body.Sent == 0 || body.ShouldFlush || !next.IsCompleted) await FlushAsync(body, next, exchange.Aborted).ConfigureAwait(false);
+                        if (body.Sent == 0 || body.ShouldFlush || !next.IsCompleted) await FlushAsync(body, next, exchange.Aborted);
                     }
 
-                    more = await next.ConfigureAwait(false);
+                    more = await next;
                 }
             }
             catch (RpcException error) when (!exchange.Aborted.IsCancellationRequested && body is { Sent: > 0 } or { HasPending: true })
@@ -56,12 +56,12 @@ internal static class NdjsonResponse
 
             if (body is null or { Sent: 0, HasPending: false })
             {
-                if (failures.Count > 0) await exchange.SendErrorAsync(500, FormatErrors(failures)).ConfigureAwait(false);
+                if (failures.Count > 0) await exchange.SendErrorAsync(500, FormatErrors(failures));
                 else exchange.SendEmpty(204, json: true);
                 return;
             }
 
-            await body.EndAsync(Trailers(failures), exchange.Aborted).ConfigureAwait(false);
+            await body.EndAsync(Trailers(failures), exchange.Aborted);
             exchange.Count(body.Sent);
         }
         finally
@@ -85,7 +85,7 @@ internal static class NdjsonResponse
     {
         try
         {
-            await body.FlushAsync(cancellationToken).ConfigureAwait(false);
+            await body.FlushAsync(cancellationToken);
         }
         catch
         {

@@ -55,24 +55,24 @@ internal sealed class PeerEndpoints(ServiceClients peer)
 
     private async ValueTask Json<T>(RequestContext exchange, string name, Func<Grpc.Core.CallOptions, Grpc.Core.AsyncUnaryCall<T>> send, Action<IBufferWriter<byte>, T> write)
     {
-        T response = await peer.UnaryAsync(name, send, ServiceClients.CallDeadline, exchange.Aborted).ConfigureAwait(false);
+        T response = await peer.UnaryAsync(name, send, ServiceClients.CallDeadline, exchange.Aborted);
         PooledBufferWriter buffer = exchange.Scratch;
         write(buffer, response);
-        await exchange.AnswerJsonAsync(200, buffer).ConfigureAwait(false);
+        await exchange.AnswerJsonAsync(200, buffer);
     }
 
     private async ValueTask AddAsync(RequestContext exchange)
     {
-        (bool isObject, string? text) = await ReadPeerAsync(exchange.Body, exchange.Aborted).ConfigureAwait(false);
-        if (!isObject) await exchange.SendErrorAsync(400, "error decoding request body").ConfigureAwait(false);
-        else if (!PeerId.TryParse(text, out PeerId id, out _)) await exchange.SendErrorAsync(400, "error decoding peer_id").ConfigureAwait(false);
+        (bool isObject, string? text) = await ReadPeerAsync(exchange.Body, exchange.Aborted);
+        if (!isObject) await exchange.SendErrorAsync(400, "error decoding request body");
+        else if (!PeerId.TryParse(text, out PeerId id, out _)) await exchange.SendErrorAsync(400, "error decoding peer_id");
         else
         {
             var request = new PeerAddRequest { Peer = id.ToByteString() };
-            PeerInfo added = await peer.UnaryAsync("PeerAdd", o => peer.Cluster.PeerAddAsync(request, o), ServiceClients.CallDeadline, exchange.Aborted).ConfigureAwait(false);
+            PeerInfo added = await peer.UnaryAsync("PeerAdd", o => peer.Cluster.PeerAddAsync(request, o), ServiceClients.CallDeadline, exchange.Aborted);
             PooledBufferWriter buffer = exchange.Scratch;
             ApiJsonWriter.Write(buffer, added.ToModel());
-            await exchange.AnswerJsonAsync(200, buffer).ConfigureAwait(false);
+            await exchange.AnswerJsonAsync(200, buffer);
         }
     }
 
@@ -80,12 +80,12 @@ internal sealed class PeerEndpoints(ServiceClients peer)
     {
         if (!PeerId.TryParse(exchange.Parameters["peer"], out PeerId id, out string error))
         {
-            await exchange.SendErrorAsync(400, $"error decoding Peer ID: {GetErrorMessage(exchange.Parameters["peer"], error)}").ConfigureAwait(false);
+            await exchange.SendErrorAsync(400, $"error decoding Peer ID: {GetErrorMessage(exchange.Parameters["peer"], error)}");
             return;
         }
 
         var request = new PeerRemoveRequest { Peer = id.ToByteString(), Force = exchange.Query.Get("force") == "true" };
-        await peer.UnaryAsync("PeerRemove", o => peer.Cluster.PeerRemoveAsync(request, o), RemovalTimeout, exchange.Aborted).ConfigureAwait(false);
+        await peer.UnaryAsync("PeerRemove", o => peer.Cluster.PeerRemoveAsync(request, o), RemovalTimeout, exchange.Aborted);
         exchange.SendEmpty(204, json: true);
     }
 
@@ -98,22 +98,22 @@ internal sealed class PeerEndpoints(ServiceClients peer)
     private async ValueTask CollectAsync(RequestContext exchange)
     {
         bool local = PinEndpoints.IsLocal(exchange);
-        ClusterRepoGcResponse collected = await GarbageCollection.RunAsync(peer, local, exchange.Aborted).ConfigureAwait(false);
+        ClusterRepoGcResponse collected = await GarbageCollection.RunAsync(peer, local, exchange.Aborted);
         if (local && collected.Peers is [{ Error.Length: > 0 } failed])
         {
-            await exchange.SendErrorAsync(500, failed.Error).ConfigureAwait(false);
+            await exchange.SendErrorAsync(500, failed.Error);
             return;
         }
 
         PooledBufferWriter buffer = exchange.Scratch;
         ApiJsonWriter.Write(buffer, collected.ToModel());
-        await exchange.AnswerJsonAsync(200, buffer).ConfigureAwait(false);
+        await exchange.AnswerJsonAsync(200, buffer);
     }
 
     /// <summary>Reads <c>peer_id</c> from the first JSON value of a body, which must be an object. The rest is ignored.</summary>
     private static async ValueTask<(bool IsObject, string? Peer)> ReadPeerAsync(PipeReader body, CancellationToken cancellationToken)
     {
-        ReadResult read = await body.ReadAtLeastAsync(MaxBodyBytes, cancellationToken).ConfigureAwait(false);
+        ReadResult read = await body.ReadAtLeastAsync(MaxBodyBytes, cancellationToken);
         (bool, string?) found = ReadPeer(read.Buffer.Slice(0, Math.Min(read.Buffer.Length, MaxBodyBytes)));
         body.AdvanceTo(read.Buffer.End);
         return found;

@@ -29,103 +29,103 @@ internal sealed class PinEndpoints(ServiceClients peer)
 
     private async ValueTask AllocationAsync(RequestContext exchange)
     {
-        if (!TryRead(exchange, out Cid cid, out _, out string error)) await exchange.SendErrorAsync(400, error).ConfigureAwait(false);
+        if (!TryRead(exchange, out Cid cid, out _, out string error)) await exchange.SendErrorAsync(400, error);
         else
         {
-            Contracts.V1.Pin pin = await peer.FindExactPinAsync(cid.ToByteString(), exchange.Aborted).ConfigureAwait(false)
-                ?? await peer.FindSubstituteAsync(cid.ToByteString(), exchange.Aborted).ConfigureAwait(false)
+            Contracts.V1.Pin pin = await peer.FindExactPinAsync(cid.ToByteString(), exchange.Aborted)
+                ?? await peer.FindSubstituteAsync(cid.ToByteString(), exchange.Aborted)
                 ?? throw ServiceErrors.NotPinned();
-            await SendStoredPinAsync(exchange, pin).ConfigureAwait(false);
+            await SendStoredPinAsync(exchange, pin);
         }
     }
 
     private async ValueTask StatusAsync(RequestContext exchange)
     {
-        if (!TryRead(exchange, out Cid cid, out _, out string error)) await exchange.SendErrorAsync(400, error).ConfigureAwait(false);
+        if (!TryRead(exchange, out Cid cid, out _, out string error)) await exchange.SendErrorAsync(400, error);
         else
         {
             var call = new Call { Status = new() { Cid = cid.ToByteString(), Local = IsLocal(exchange) } };
-            CallResult result = await peer.CallAsync(call, exchange.Aborted).ConfigureAwait(false);
-            if (!result.Status.InPinset && await peer.FindSubstituteAsync(call.Status.Cid, exchange.Aborted).ConfigureAwait(false) is { } pin)
-                result = await peer.CallAsync(new Call { Status = new(call.Status) { Cid = pin.Cid } }, exchange.Aborted).ConfigureAwait(false);
-            await SendStatusAsync(exchange, result.Status).ConfigureAwait(false);
+            CallResult result = await peer.CallAsync(call, exchange.Aborted);
+            if (!result.Status.InPinset && await peer.FindSubstituteAsync(call.Status.Cid, exchange.Aborted) is { } pin)
+                result = await peer.CallAsync(new Call { Status = new(call.Status) { Cid = pin.Cid } }, exchange.Aborted);
+            await SendStatusAsync(exchange, result.Status);
         }
     }
 
     private async ValueTask RecoverAsync(RequestContext exchange)
     {
-        if (!TryRead(exchange, out Cid cid, out _, out string error)) await exchange.SendErrorAsync(400, error).ConfigureAwait(false);
+        if (!TryRead(exchange, out Cid cid, out _, out string error)) await exchange.SendErrorAsync(400, error);
         else
         {
             var call = new Call { Recover = new() { Cid = cid.ToByteString(), Local = IsLocal(exchange) } };
-            CallResult result = await peer.CallAsync(call, exchange.Aborted).ConfigureAwait(false);
-            await SendStatusAsync(exchange, result.Status).ConfigureAwait(false);
+            CallResult result = await peer.CallAsync(call, exchange.Aborted);
+            await SendStatusAsync(exchange, result.Status);
         }
     }
 
     private async ValueTask PinAsync(RequestContext exchange)
     {
-        if (!TryRead(exchange, out Cid cid, out Model.PinOptions options, out string error)) await exchange.SendErrorAsync(400, error).ConfigureAwait(false);
-        else await PinAsync(exchange, cid, options).ConfigureAwait(false);
+        if (!TryRead(exchange, out Cid cid, out Model.PinOptions options, out string error)) await exchange.SendErrorAsync(400, error);
+        else await PinAsync(exchange, cid, options);
     }
 
     private async ValueTask UnpinAsync(RequestContext exchange)
     {
-        if (!TryRead(exchange, out Cid cid, out _, out string error)) await exchange.SendErrorAsync(400, error).ConfigureAwait(false);
-        else await UnpinAsync(exchange, cid).ConfigureAwait(false);
+        if (!TryRead(exchange, out Cid cid, out _, out string error)) await exchange.SendErrorAsync(400, error);
+        else await UnpinAsync(exchange, cid);
     }
 
     private async ValueTask PinPathAsync(RequestContext exchange)
     {
         if (!TryReadPath(exchange, out ContentPath path, out Model.PinOptions options, out string error))
         {
-            await exchange.SendErrorAsync(400, error).ConfigureAwait(false);
+            await exchange.SendErrorAsync(400, error);
             return;
         }
 
         if (path.Plain is { } cid)
         {
-            await PinAsync(exchange, cid, options).ConfigureAwait(false);
+            await PinAsync(exchange, cid, options);
             return;
         }
 
         var request = new PinPathRequest { Path = path.Text, Options = options.ToMessage() };
-        Contracts.V1.Pin pin = await peer.UnaryAsync("PinPath", o => peer.Cluster.PinPathAsync(request, o), ServiceClients.CallDeadline, exchange.Aborted).ConfigureAwait(false);
-        await SendSubmittedPinAsync(exchange, pin, options).ConfigureAwait(false);
+        Contracts.V1.Pin pin = await peer.UnaryAsync("PinPath", o => peer.Cluster.PinPathAsync(request, o), ServiceClients.CallDeadline, exchange.Aborted);
+        await SendSubmittedPinAsync(exchange, pin, options);
     }
 
     private async ValueTask UnpinPathAsync(RequestContext exchange)
     {
         if (!TryReadPath(exchange, out ContentPath path, out _, out string error))
         {
-            await exchange.SendErrorAsync(400, error).ConfigureAwait(false);
+            await exchange.SendErrorAsync(400, error);
             return;
         }
 
         if (path.Plain is { } cid)
         {
-            await UnpinAsync(exchange, cid).ConfigureAwait(false);
+            await UnpinAsync(exchange, cid);
             return;
         }
 
         var request = new UnpinPathRequest { Path = path.Text, Force = IsForced(exchange) };
-        Contracts.V1.Pin pin = await peer.UnaryAsync("UnpinPath", o => peer.Cluster.UnpinPathAsync(request, o), ServiceClients.CallDeadline, exchange.Aborted).ConfigureAwait(false);
-        await SendStoredPinAsync(exchange, pin).ConfigureAwait(false);
+        Contracts.V1.Pin pin = await peer.UnaryAsync("UnpinPath", o => peer.Cluster.UnpinPathAsync(request, o), ServiceClients.CallDeadline, exchange.Aborted);
+        await SendStoredPinAsync(exchange, pin);
     }
 
     private async ValueTask PinAsync(RequestContext exchange, Cid cid, Model.PinOptions options)
     {
         var call = new Call { Pin = new() { Cid = cid.ToByteString(), Options = options.ToMessage() } };
-        CallResult result = await peer.CallAsync(call, exchange.Aborted).ConfigureAwait(false);
-        await SendSubmittedPinAsync(exchange, result.Pin, options).ConfigureAwait(false);
+        CallResult result = await peer.CallAsync(call, exchange.Aborted);
+        await SendSubmittedPinAsync(exchange, result.Pin, options);
     }
 
     private static bool IsForced(RequestContext exchange) => exchange.Query.Get("force") == "true";
 
     private async ValueTask UnpinAsync(RequestContext exchange, Cid cid)
     {
-        Contracts.V1.Pin pin = await peer.UnpinAsync(cid.ToByteString(), IsForced(exchange), exchange.Aborted).ConfigureAwait(false);
-        await SendStoredPinAsync(exchange, pin).ConfigureAwait(false);
+        Contracts.V1.Pin pin = await peer.UnpinAsync(cid.ToByteString(), IsForced(exchange), exchange.Aborted);
+        await SendStoredPinAsync(exchange, pin);
     }
 
     /// <summary>Parses the CID in the path and the options. As in v1.1.6, invalid options are rejected on all routes with a CID.</summary>

@@ -17,7 +17,7 @@ internal sealed class GatewayService(RestApiHostedService restApi, IHostApplicat
     {
         if (restApi.Server is not { } server) throw new RpcException(new Status(StatusCode.FailedPrecondition, "the REST API is not configured"));
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
-        if (!await requestStream.MoveNext(ended.Token).ConfigureAwait(false) || !PeerId.TryFromBytes(requestStream.Current.Peer.Span, out PeerId peer, out _))
+        if (!await requestStream.MoveNext(ended.Token) || !PeerId.TryFromBytes(requestStream.Current.Peer.Span, out PeerId peer, out _))
             throw new RpcException(new Status(StatusCode.InvalidArgument, "the first message must name the client's peer"));
         try
         {
@@ -25,7 +25,7 @@ internal sealed class GatewayService(RestApiHostedService restApi, IHostApplicat
                 peer.ToString(),
                 (pipe, cancellationToken) => ReceiveAsync(requestStream, pipe, cancellationToken),
                 (pipe, cancellationToken) => SendAsync(pipe, responseStream, cancellationToken),
-                ended.Token).ConfigureAwait(false);
+                ended.Token);
         }
         catch (OperationCanceledException error)
         {
@@ -37,17 +37,17 @@ internal sealed class GatewayService(RestApiHostedService restApi, IHostApplicat
     {
         do
         {
-            FlushResult flushed = await pipe.WriteAsync(requests.Current.Data.Memory, cancellationToken).ConfigureAwait(false);
+            FlushResult flushed = await pipe.WriteAsync(requests.Current.Data.Memory, cancellationToken);
             if (flushed.IsCompleted) return;
         }
-        while (await requests.MoveNext(cancellationToken).ConfigureAwait(false));
+        while (await requests.MoveNext(cancellationToken));
     }
 
     private static async Task SendAsync(PipeReader pipe, IServerStreamWriter<HttpData> responses, CancellationToken cancellationToken)
     {
         while (true)
         {
-            ReadResult read = await pipe.ReadAsync(cancellationToken).ConfigureAwait(false);
+            ReadResult read = await pipe.ReadAsync(cancellationToken);
             foreach (ReadOnlyMemory<byte> segment in read.Buffer)
             {
                 for (ReadOnlyMemory<byte> left = segment; !left.IsEmpty;)
@@ -55,7 +55,7 @@ internal sealed class GatewayService(RestApiHostedService restApi, IHostApplicat
                     ReadOnlyMemory<byte> next = left[..Math.Min(left.Length, MaxMessageBytes)];
                     left = left[next.Length..];
                     // The message is on its way when the write returns: the buffer may be used again.
-                    await responses.WriteAsync(new HttpData { Data = UnsafeByteOperations.UnsafeWrap(next) }, cancellationToken).ConfigureAwait(false);
+                    await responses.WriteAsync(new HttpData { Data = UnsafeByteOperations.UnsafeWrap(next) }, cancellationToken);
                 }
             }
 

@@ -32,16 +32,16 @@ internal sealed class Libp2pListener : IAsyncDisposable
             stopping));
         try
         {
-            await host.StartAsync(cancellationToken).ConfigureAwait(false);
+            await host.StartAsync(cancellationToken);
         }
         catch (TransportException error)
         {
-            await host.DisposeAsync().ConfigureAwait(false);
+            await host.DisposeAsync();
             throw new IOException($"failed to listen on any addresses: {error.Message}", error);
         }
         catch
         {
-            await host.DisposeAsync().ConfigureAwait(false);
+            await host.DisposeAsync();
             throw;
         }
 

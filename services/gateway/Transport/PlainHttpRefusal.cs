@@ -26,13 +26,13 @@ internal sealed class PlainHttpRefusal(TimeProvider time)
         {
             try
             {
-                ReadResult first = await input.ReadAsync(limit.Token).ConfigureAwait(false);
+                ReadResult first = await input.ReadAsync(limit.Token);
                 // A TLS record begins with a byte below 32, the name of an HTTP method with a letter.
                 bool plain = !first.Buffer.IsEmpty && char.IsAsciiLetterUpper((char)first.Buffer.FirstSpan[0]);
                 input.AdvanceTo(first.Buffer.Start);
                 if (plain)
                 {
-                    await RefuseAsync(connection.Transport, limit.Token).ConfigureAwait(false);
+                    await RefuseAsync(connection.Transport, limit.Token);
                     return;
                 }
             }
@@ -43,20 +43,20 @@ internal sealed class PlainHttpRefusal(TimeProvider time)
             }
         }
 
-        await next(connection).ConfigureAwait(false);
+        await next(connection);
     };
 
     private async Task RefuseAsync(IDuplexPipe transport, CancellationToken cancellationToken)
     {
-        bool hasBody = await SkipHeadAsync(transport.Input, cancellationToken).ConfigureAwait(false);
+        bool hasBody = await SkipHeadAsync(transport.Input, cancellationToken);
         transport.Output.Write(Answer);
-        await transport.Output.FlushAsync(cancellationToken).ConfigureAwait(false);
+        await transport.Output.FlushAsync(cancellationToken);
         if (!hasBody) return;
         // Closing a connection with unread data resets it, and the client may lose the response.
         using var drain = new Deadline(DrainTimeout, time, CancellationToken.None);
         try
         {
-            await transport.Input.CopyToAsync(Stream.Null, drain.Token).ConfigureAwait(false);
+            await transport.Input.CopyToAsync(Stream.Null, drain.Token);
         }
         catch (OperationCanceledException) when (drain.HasExpired)
         {
@@ -69,7 +69,7 @@ internal sealed class PlainHttpRefusal(TimeProvider time)
     {
         while (true)
         {
-            ReadResult read = await input.ReadAsync(cancellationToken).ConfigureAwait(false);
+            ReadResult read = await input.ReadAsync(cancellationToken);
             var reader = new SequenceReader<byte>(read.Buffer);
             bool complete = reader.TryReadTo(out ReadOnlySequence<byte> head, "\r\n\r\n"u8);
             if (complete || read.IsCompleted || read.Buffer.Length > MaxHeadBytes)

@@ -45,7 +45,7 @@ internal sealed class StreamConnection : DefaultConnectionContext
         Exception? failure = null;
         try
         {
-            await sendAsync(_toClient.Reader, ended.Token).ConfigureAwait(false);
+            await sendAsync(_toClient.Reader, ended.Token);
         }
         catch (Exception error)
         {
@@ -54,9 +54,9 @@ internal sealed class StreamConnection : DefaultConnectionContext
         }
         finally
         {
-            await _toClient.Reader.CompleteAsync(failure).ConfigureAwait(false);
-            await ended.CancelAsync().ConfigureAwait(false);
-            await receiving.ConfigureAwait(false);
+            await _toClient.Reader.CompleteAsync(failure);
+            await ended.CancelAsync();
+            await receiving;
         }
 
         if (_isAborted) throw new OperationCanceledException("the HTTP server has cut the connection");
@@ -72,9 +72,9 @@ internal sealed class StreamConnection : DefaultConnectionContext
     /// <summary>Closes both directions. The server calls this at the end of the connection.</summary>
     public override async ValueTask DisposeAsync()
     {
-        await _toServer.Reader.CompleteAsync().ConfigureAwait(false);
-        await _toClient.Writer.CompleteAsync().ConfigureAwait(false);
-        await base.DisposeAsync().ConfigureAwait(false);
+        await _toServer.Reader.CompleteAsync();
+        await _toClient.Writer.CompleteAsync();
+        await base.DisposeAsync();
     }
 
     private async Task ReceiveAsync(StreamCopier<PipeWriter> receiveAsync, CancellationToken cancellationToken)
@@ -82,7 +82,7 @@ internal sealed class StreamConnection : DefaultConnectionContext
         Exception? failure = null;
         try
         {
-            await receiveAsync(_toServer.Writer, cancellationToken).ConfigureAwait(false);
+            await receiveAsync(_toServer.Writer, cancellationToken);
         }
         catch (Exception error)
         {
@@ -90,7 +90,7 @@ internal sealed class StreamConnection : DefaultConnectionContext
             failure = error;
         }
 
-        await _toServer.Writer.CompleteAsync(failure).ConfigureAwait(false);
+        await _toServer.Writer.CompleteAsync(failure);
         // As with TCP, a client that has closed its sending side counts as disconnected.
         Cancel(_closed);
     }

@@ -23,14 +23,14 @@ internal sealed class StreamTransport : IConnectionListenerFactory, IConnectionL
         var connection = new StreamConnection(remotePeer);
         try
         {
-            await _pending.Writer.WriteAsync(connection, cancellationToken).ConfigureAwait(false);
+            await _pending.Writer.WriteAsync(connection, cancellationToken);
         }
         catch (ChannelClosedException error)
         {
             throw new OperationCanceledException("the HTTP server takes no more connections", error);
         }
 
-        await connection.RunAsync(receiveAsync, sendAsync, cancellationToken).ConfigureAwait(false);
+        await connection.RunAsync(receiveAsync, sendAsync, cancellationToken);
     }
 
     bool IConnectionListenerFactorySelector.CanBind(EndPoint endpoint) => endpoint == EndPoint;
@@ -39,7 +39,7 @@ internal sealed class StreamTransport : IConnectionListenerFactory, IConnectionL
 
     async ValueTask<ConnectionContext?> IConnectionListener.AcceptAsync(CancellationToken cancellationToken)
     {
-        while (await _pending.Reader.WaitToReadAsync(cancellationToken).ConfigureAwait(false))
+        while (await _pending.Reader.WaitToReadAsync(cancellationToken))
             if (_pending.Reader.TryRead(out StreamConnection? connection)) return connection;
         return null;
     }
