@@ -1,21 +1,23 @@
 namespace Cluster.Backup.Tests;
 
 /// <summary>Fails or holds up each operation of the store in turn. Whatever happens, every manifest that remains must restore.</summary>
-public sealed class FaultTests : IAsyncLifetime, IDisposable
+public sealed class FaultTests : IAsyncLifetime
 {
     private static readonly int[][] Versions = [[0, 1, 2, 3], [0, 2], [0, 1, 4]];
 
     private readonly TestLocation _start = new();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _start.CreateAsync(PruneTests.CreateCluster(Versions[0]));
         await _start.CreateAsync(PruneTests.CreateCluster(Versions[1]));
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
-
-    public void Dispose() => _start.Dispose();
+    public ValueTask DisposeAsync()
+    {
+        _start.Dispose();
+        return ValueTask.CompletedTask;
+    }
 
     [Theory]
     [InlineData("create", "once")]

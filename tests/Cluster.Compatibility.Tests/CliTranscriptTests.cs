@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Cluster.Compatibility.Tests;
 
 /// <summary>Every recorded transcript of <c>ipfs-cluster-ctl</c> that needs a peer, against the real programs and a real IPFS daemon.</summary>

@@ -1,7 +1,6 @@
 using System.Collections;
 using System.Text.Json.Nodes;
 using Cluster.Testing.LocalIpfs;
-using Xunit.Abstractions;
 
 namespace Cluster.Compatibility.Tests;
 

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Cluster.Compatibility.Tests;
 
 /// <summary>Every recorded HTTP transcript of the REST API of one peer, against its real five processes and a real IPFS daemon.</summary>

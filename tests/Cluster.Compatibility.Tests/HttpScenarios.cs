@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Cluster.Compatibility.Tests;
 
 /// <summary>The recorded HTTP transcripts of the REST API and the Pinning Service API.</summary>

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Cluster.Compatibility.Tests;
 
 /// <summary>Every recorded HTTP transcript of the Pinning Service API; <see cref="PinningScenario"/> names what differs on purpose.</summary>

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Cluster.Compatibility.Tests;
 
 /// <summary>The transcripts of <c>ipfs-cluster-ctl</c> with a peer in Raft mode: it answers as the recorded ones in CRDT mode.</summary>

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Cluster.Compatibility.Tests;
 
 /// <summary>Replays the scenarios of three peers.</summary>

@@ -16,9 +16,9 @@ public sealed class ConnectorServiceTests : IAsyncLifetime
     private readonly ScriptedIpfsDaemon _daemon = new();
     private ConnectorFixture _house = null!;
 
-    public async Task InitializeAsync() => _house = await ConnectorFixture.StartAsync(_daemon.Daemon);
+    public async ValueTask InitializeAsync() => _house = await ConnectorFixture.StartAsync(_daemon.Daemon);
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _house.DisposeAsync();
         await _daemon.DisposeAsync();

@@ -20,9 +20,9 @@ public sealed class DaemonAwayTests : IAsyncLifetime
     private readonly ScriptedIpfsDaemon _daemon = new();
     private ConnectorFixture _connector = null!;
 
-    public async Task InitializeAsync() => _connector = await ConnectorFixture.StartAsync(_daemon.Daemon);
+    public async ValueTask InitializeAsync() => _connector = await ConnectorFixture.StartAsync(_daemon.Daemon);
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _connector.DisposeAsync();
         await _daemon.DisposeAsync();

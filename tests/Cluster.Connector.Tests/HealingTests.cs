@@ -30,13 +30,13 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
     private KeeperFixture _parts = null!;
     private PinSuspender _pins = null!;
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         Start();
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _kubo.DisposeAsync();
         _parts.Blocks.Table.Dispose();

@@ -20,9 +20,9 @@ public sealed class OverwritingTests : IAsyncLifetime
     private BlockFolder _blocks = null!;
     private Cid _root;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_daemon is not null)
         {

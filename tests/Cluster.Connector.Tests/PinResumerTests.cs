@@ -41,9 +41,9 @@ public sealed class PinResumerTests : IAsyncLifetime, IResumingKubo, IProgress<K
 
     private string ListPath => Path.Combine(_folder, "long-fetches");
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _parts.ForEach(static part => part.Dispose());
         foreach (var part in new IAsyncDisposable?[] { _kubo, _daemon, _source }.OfType<IAsyncDisposable>())

@@ -26,7 +26,7 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
     private KuboClient _kubo = null!;
     private ConnectorFixture _connector = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var address = KuboEndpoint.Parse(ipfs.Daemon.ApiMultiaddress);
         _kubo = new KuboClient(new KuboOptions { Address = address }, _requests, _timeProvider);
@@ -34,7 +34,7 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
         _connector = await ConnectorFixture.StartAsync(address, kubo: _kubo, damage: _damage);
     }
 
-    public async Task DisposeAsync() => await _connector.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _connector.DisposeAsync();
 
     [KuboFact]
     public async Task New_content_costs_one_lookup_and_one_import_until_the_tracker_has_its_pin()

@@ -32,13 +32,13 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
 
     private Cid Root => _blocks[0].Cid;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _kubo = new KuboClient(_options);
         await StartAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _connector.DisposeAsync();
         await _kubo.DisposeAsync();

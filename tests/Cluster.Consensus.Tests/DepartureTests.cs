@@ -13,9 +13,9 @@ public sealed class DepartureTests : IAsyncLifetime
 
     private readonly CapturingLoggerFactory _log = new();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Fact]
     public async Task A_peer_that_leaves_at_its_stop_keeps_nothing_of_the_pinset()

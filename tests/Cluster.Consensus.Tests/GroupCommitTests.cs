@@ -8,9 +8,9 @@ public sealed class GroupCommitTests : IAsyncLifetime
 {
     private readonly TestPeer _peer = new();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Fact]
     public async Task Concurrent_commits_are_all_durable_in_order()

@@ -16,9 +16,9 @@ public sealed class LifecycleTests : IAsyncLifetime
 {
     private readonly TestPeer _peer = new(new ClusterOptions { PeerName = "peer1", AllocateBy = ["freespace"], DisableRepinning = false });
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Fact]
     public async Task Expired_pins_are_unpinned_by_the_state_sync_and_no_others()

@@ -11,9 +11,9 @@ public sealed class PinRulesTests : IAsyncLifetime
 {
     private readonly TestPeer _peer = new();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Fact]
     public async Task A_pin_takes_the_defaults_and_is_in_the_state_when_it_is_answered()

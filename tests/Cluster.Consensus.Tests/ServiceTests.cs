@@ -14,9 +14,9 @@ public sealed class ServiceTests : IAsyncLifetime
 
     private CancellationToken Limit => _limit.Token;
 
-    public async Task InitializeAsync() => _served = await GrpcTestPeer.StartAsync();
+    public async ValueTask InitializeAsync() => _served = await GrpcTestPeer.StartAsync();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _served.DisposeAsync();
         _limit.Dispose();

@@ -26,17 +26,17 @@ public sealed class ServingTests : IAsyncLifetime
     private FakePeersetConsensus _members = null!;
     private TestPeer _peer = null!;
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         _peer = new TestPeer(
             wrap: inner => _members = new(_single = (SinglePeerConsensus)inner, TestPeer.Self),
             replace: services => services.AddSingleton<IPeerCalls>(_calls));
         _members.Members.UnionWith(Enumerable.Range(0, 12).Select(TestPeer.Id));
         _members.Trusted.UnionWith(_members.Members);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Theory]
     [InlineData(PinType.Data, -1, ServingVerdict.Pinned)]

@@ -11,9 +11,9 @@ public sealed class StatusTests : IAsyncLifetime
 {
     private readonly TestPeer _peer = new();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Fact]
     public async Task A_pin_is_reported_by_the_tracker_as_of_its_own_change()

@@ -14,7 +14,7 @@ public sealed class ArchiveTests(Containers containers) : IAsyncLifetime
 
     private string Root => Path.Combine(folder, "root");
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await Command.RunAsync("deploy/package", [Command.Programs, folder], new Dictionary<string, string> { ["DPKG_DEB_COMPRESSOR_TYPE"] = "none" });
         Directory.CreateDirectory(Path.Combine(Root, "opt"));
@@ -23,7 +23,7 @@ public sealed class ArchiveTests(Containers containers) : IAsyncLifetime
         await containers.PodmanAsync("run", "-d", "--name", Ipfs, containers.IpfsImage);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await containers.PodmanAsync("rm", "--force", "--ignore", "-t", "10", name);
         await containers.PodmanAsync("rm", "--force", "--volumes", "-t", "2", Ipfs);

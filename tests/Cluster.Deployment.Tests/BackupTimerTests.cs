@@ -12,9 +12,9 @@ public sealed class BackupTimerTests(Containers containers) : IAsyncLifetime
     private readonly string _packages = Directory.CreateTempSubdirectory("packages-").FullName;
     private string _key = "";
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await SystemdMachine.RemoveAsync(containers, _machine);
         Directory.Delete(_packages, recursive: true);

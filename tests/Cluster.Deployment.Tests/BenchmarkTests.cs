@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Cluster.Deployment.Tests;
 
 /// <summary>Starts each benchmark once with tiny sizes, so that none decays unseen. The figures are not judged.</summary>

@@ -18,9 +18,9 @@ public sealed class BuildGuideTests : IAsyncLifetime
 
     private Dictionary<string, string> Variables => _engine.Variables;
 
-    public Task InitializeAsync() => _engine.InitializeAsync();
+    public ValueTask InitializeAsync() => _engine.InitializeAsync();
 
-    public Task DisposeAsync() => _engine.DisposeAsync();
+    public ValueTask DisposeAsync() => _engine.DisposeAsync();
 
     [ContainerFact]
     public async Task The_build_script_prints_what_the_guides_show()

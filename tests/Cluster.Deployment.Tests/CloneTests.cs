@@ -20,7 +20,7 @@ public sealed partial class CloneTests : IAsyncLifetime
 
     private string Project => Path.Combine(home, "project");
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         // Git asks for this where the repository belongs to another user.
         await File.WriteAllTextAsync(Path.Combine(home, ".gitconfig"), $"[safe]\n\tdirectory = {RepositoryPaths.Root}/.git\n");
@@ -28,7 +28,7 @@ public sealed partial class CloneTests : IAsyncLifetime
         await Command.RunAsync("chown", ["-R", $"{user}:{user}", home]);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         // A command that has failed or timed out may still be running.
         foreach (var process in Processes())

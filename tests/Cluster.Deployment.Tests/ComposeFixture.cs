@@ -11,7 +11,7 @@ public sealed class ComposeFixture(Containers containers) : IAsyncLifetime
 
     public BuildContext Context { get; } = new(containers);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await Context.CreateAsync("tools");
         await Command.RunAsync("cp", ["-a", Command.Programs + "/.", Path.Combine(Context.Folder, "programs")]);
@@ -37,7 +37,7 @@ public sealed class ComposeFixture(Containers containers) : IAsyncLifetime
             _variables[port + "_LISTEN"] = "127.0.0.1:";
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _engine?.Kill();
         _engine?.Dispose();

@@ -10,9 +10,9 @@ public sealed class ComposeTests(Containers containers, ComposeFixture compose) 
     private readonly string _project = $"test{Guid.NewGuid():N}"[..16];
     private string _file = "compose.yaml";
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => ComposeAsync("down", "--volumes", "--timeout", "5");
+    public async ValueTask DisposeAsync() => await ComposeAsync("down", "--volumes", "--timeout", "5");
 
     [ContainerFact]
     public async Task Three_peers_find_each_other_and_serve_a_file_on_the_published_ports()

@@ -11,9 +11,9 @@ public sealed partial class ContainerGuideTests(Containers containers, ComposeFi
 {
     private readonly string _project = $"test{Guid.NewGuid():N}"[..16];
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var file in (string[])["compose.yaml", "deploy/compose-services.yaml"])
             await compose.RunAsync(_project, file, ["down", "--volumes", "--timeout", "5"]);

@@ -38,7 +38,7 @@ public sealed class Containers : IAsyncLifetime
         events_logger = "file"
         """;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var settings = Path.Combine(folder, "containers.conf");
         await File.WriteAllTextAsync(settings, Settings);
@@ -50,7 +50,7 @@ public sealed class Containers : IAsyncLifetime
             Command.RunAsync("tests/Cluster.Deployment.Tests/ipfs-image", [IpfsImage], Variables));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await PodmanAsync("rmi", "--force", ClusterImage, DropInImage, IpfsImage);
         Directory.Delete(folder, recursive: true);

@@ -12,7 +12,7 @@ public sealed class DebianPackageTests(Containers containers) : IAsyncLifetime
 
     private string Ipfs => machine + "-ipfs";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await Command.RunAsync("deploy/package", [Command.Programs, packages], new Dictionary<string, string> { ["DPKG_DEB_COMPRESSOR_TYPE"] = "none" });
         await SystemdMachine.StartAsync(
@@ -20,7 +20,7 @@ public sealed class DebianPackageTests(Containers containers) : IAsyncLifetime
         await containers.PodmanAsync("run", "-d", "--name", Ipfs, "--network", "container:" + machine, containers.IpfsImage);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await containers.PodmanAsync("rm", "--force", "--volumes", "-t", "2", Ipfs);
         await SystemdMachine.RemoveAsync(containers, machine);

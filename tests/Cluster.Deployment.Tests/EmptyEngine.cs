@@ -14,7 +14,7 @@ internal sealed class EmptyEngine
         ["CONTAINERS_STORAGE_CONF"] = $"{Folder}/storage.conf",
     };
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await File.WriteAllTextAsync($"{Folder}/containers.conf", $"""
             {Containers.Settings}
@@ -32,7 +32,7 @@ internal sealed class EmptyEngine
             """);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (Environment.IsPrivilegedProcess)
         {

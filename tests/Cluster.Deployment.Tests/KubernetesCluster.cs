@@ -25,7 +25,7 @@ public sealed class KubernetesCluster(Containers containers) : IAsyncLifetime
     private Process? process;
     private string enter = "";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var start = new ProcessStartInfo(
             Path.Combine(RepositoryPaths.Root, "tests", "Cluster.Deployment.Tests", "kubernetes"), [$"localhost/cluster-micro:latest={containers.ClusterImage}"])
@@ -48,7 +48,7 @@ public sealed class KubernetesCluster(Containers containers) : IAsyncLifetime
         await UntilReadyAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         // The script ends the cluster then, also when this process was killed.
         process!.StandardInput.Close();

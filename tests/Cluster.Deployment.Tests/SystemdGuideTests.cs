@@ -12,9 +12,9 @@ public sealed class SystemdGuideTests(Containers containers) : IAsyncLifetime
     private readonly string _network = $"test{Guid.NewGuid():N}"[..16];
     private readonly string _packages = Directory.CreateTempSubdirectory("packages-").FullName;
 
-    public Task InitializeAsync() => containers.PodmanAsync("network", "create", "--internal", "--disable-dns", _network);
+    public async ValueTask InitializeAsync() => await containers.PodmanAsync("network", "create", "--internal", "--disable-dns", _network);
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var machine in Machines)
             await SystemdMachine.RemoveAsync(containers, $"{_network}-{machine}");

@@ -16,7 +16,7 @@ public sealed class FollowerTests : IAsyncLifetime
     private IpfsDaemon _followerIpfs = null!;
     private PeerProcess _peer = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _clusterIpfs = await IpfsDaemon.StartAsync();
         _followerIpfs = await IpfsDaemon.StartAsync();
@@ -25,7 +25,7 @@ public sealed class FollowerTests : IAsyncLifetime
         await _peer.StartDaemonAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _peer.DisposeAsync();
         await _followerIpfs.DisposeAsync();

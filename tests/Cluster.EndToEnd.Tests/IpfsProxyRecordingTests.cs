@@ -5,7 +5,6 @@ using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.Testing.FakeIpfs;
 using Cluster.Gateway.Tests.Http;
-using Xunit.Abstractions;
 
 namespace Cluster.EndToEnd.Tests;
 

@@ -2,7 +2,6 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.Testing.LocalIpfs;
-using Xunit.Abstractions;
 
 namespace Cluster.EndToEnd.Tests;
 

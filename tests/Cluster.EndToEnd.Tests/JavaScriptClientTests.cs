@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.Testing.LocalIpfs;
-using Xunit.Abstractions;
 
 namespace Cluster.EndToEnd.Tests;
 

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.EndToEnd.Tests.Content;
 using Cluster.Testing.LocalIpfs;
-using Xunit.Abstractions;
 
 namespace Cluster.EndToEnd.Tests;
 
@@ -20,13 +19,13 @@ public sealed class KillTests(ITestOutputHelper output) : IAsyncLifetime
     private IpfsDaemon ipfs = null!;
     private PeerProcess peer = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         ipfs = await IpfsDaemon.StartAsync();
         peer = await ClusterBuilder.DefaultPeers().StartPeerAsync(ipfs.ApiMultiaddress);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await peer.DisposeAsync();
         await ipfs.DisposeAsync();

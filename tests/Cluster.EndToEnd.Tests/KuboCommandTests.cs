@@ -15,13 +15,13 @@ public sealed class KuboCommandTests : IAsyncLifetime
     private IpfsDaemon _ipfs = null!;
     private PeerProcess _peer = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _ipfs = await IpfsDaemon.StartAsync(new IpfsDaemonOptions { Implementation = IpfsImplementation.Kubo });
         _peer = await ClusterBuilder.DefaultPeers().StartPeerAsync(_ipfs.ApiMultiaddress);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _peer.DisposeAsync();
         await _ipfs.DisposeAsync();

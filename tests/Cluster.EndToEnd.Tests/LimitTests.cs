@@ -27,7 +27,7 @@ public sealed class LimitTests : IAsyncLifetime
     private PeerProcess _peer = null!;
     private IReadOnlyDictionary<string, int> _services = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _ipfs = await IpfsDaemon.StartAsync();
         _peer = await ClusterBuilder.DefaultPeers().CreatePeerAsync(_ipfs.ApiMultiaddress);
@@ -43,7 +43,7 @@ public sealed class LimitTests : IAsyncLifetime
         }
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _stalled.ForEach(client => client.Dispose());
         await _peer.DisposeAsync();

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 [assembly: TestCollectionOrderer("Cluster.EndToEnd.Tests.LongestFirstOrderer", "Cluster.EndToEnd.Tests")]
 
 namespace Cluster.EndToEnd.Tests;

@@ -5,7 +5,6 @@ using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.EndToEnd.Tests.Users;
 using Cluster.Testing.LocalIpfs;
-using Xunit.Abstractions;
 
 namespace Cluster.EndToEnd.Tests;
 
@@ -24,7 +23,7 @@ public sealed class PinningClientTests(ITestOutputHelper output) : IAsyncLifetim
 
     private PeerProcess Peer => _peer ?? throw new InvalidOperationException("the peer has not been started");
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await NpmInstaller.EnsureAsync(Folder);
         _ipfs = await IpfsDaemon.StartAsync();
@@ -33,7 +32,7 @@ public sealed class PinningClientTests(ITestOutputHelper output) : IAsyncLifetim
             .StartPeerAsync(_ipfs.ApiMultiaddress);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_peer is not null)
             await _peer.DisposeAsync();

@@ -14,9 +14,9 @@ public sealed class RouterTests : IAsyncLifetime
     private readonly List<Process> _peers = [];
     private readonly StringBuilder _log = new();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var peer in _peers)
         {

@@ -12,13 +12,13 @@ public sealed class SettingTests : IAsyncLifetime
     private IpfsDaemon _ipfs = null!;
     private PeerProcess _peer = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _ipfs = await IpfsDaemon.StartAsync();
         _peer = await ClusterBuilder.DefaultPeers().CreatePeerAsync(_ipfs.ApiMultiaddress);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _peer.DisposeAsync();
         await _ipfs.DisposeAsync();

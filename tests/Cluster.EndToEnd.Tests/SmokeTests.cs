@@ -13,13 +13,13 @@ public sealed class SmokeTests : IAsyncLifetime
     private IpfsDaemon ipfs = null!;
     private PeerProcess peer = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         ipfs = await IpfsDaemon.StartAsync();
         peer = await ClusterBuilder.DefaultPeers().StartPeerAsync(ipfs.ApiMultiaddress);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await peer.DisposeAsync();
         await ipfs.DisposeAsync();

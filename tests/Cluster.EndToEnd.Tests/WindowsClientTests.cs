@@ -16,10 +16,10 @@ public sealed class WindowsClientTests : IAsyncLifetime
     private string _client = "";
     private string _url = "";
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     // The server of this test's Wine prefix would stay for some seconds, and write into the folder.
-    public Task DisposeAsync() => RunAsync($"wineserver -k; wineserver -w; rm -rf '{_folder}'");
+    public async ValueTask DisposeAsync() => await RunAsync($"wineserver -k; wineserver -w; rm -rf '{_folder}'");
 
     [ProgramFact("wine", "wineserver", "ipfs")]
     public async Task The_Windows_client_adds_gets_publishes_and_shows_statuses()

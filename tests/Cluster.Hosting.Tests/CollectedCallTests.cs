@@ -14,7 +14,7 @@ public sealed class CollectedCallTests : IAsyncLifetime
 
     public CollectedCallTests() => _stream = new(BatchAdapters.Cluster, timeProvider: _time);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _running = _stream.RunAsync(
             _ => new(_server, _server, Task.FromResult(Metadata.Empty), () => default, () => [], () => { }), default);
@@ -23,10 +23,10 @@ public sealed class CollectedCallTests : IAsyncLifetime
         SendStatuses(2, 3);
     }
 
-    public Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _server.Results.Writer.Complete();
-        return _running;
+        await _running;
     }
 
     [Fact]

@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cluster.Hosting.Tests;
 
 /// <summary>Calls whose time depends on the size of content or on the speed of a link.</summary>
-public sealed class LongCallTests : IAsyncLifetime, IAsyncDisposable
+public sealed class LongCallTests : IAsyncLifetime
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan MostOfTheLimit = StandstillLimit.OfLists * 0.9;
@@ -17,7 +17,7 @@ public sealed class LongCallTests : IAsyncLifetime, IAsyncDisposable
     private TestPeer _peer = null!;
     private Connector.ConnectorClient _client = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _peer = new TestPeer();
         var host = await _peer.StartAsync(ServiceName.Connector, service => service.MapGrpc<SlowConnector>());
@@ -26,8 +26,6 @@ public sealed class LongCallTests : IAsyncLifetime, IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => _peer.DisposeAsync();
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     [Fact]
     public async Task A_watched_call_does_not_get_the_deadline_of_an_ordinary_one()

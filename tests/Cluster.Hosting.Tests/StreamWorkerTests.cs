@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Hosting.Tests;
 
-public sealed class StreamWorkerTests : IAsyncLifetime, IDisposable
+public sealed class StreamWorkerTests : IAsyncLifetime
 {
     private readonly RecordingTimeProvider _time = new();
     private readonly CancellationTokenSource _stop = new();
@@ -18,19 +18,18 @@ public sealed class StreamWorkerTests : IAsyncLifetime, IDisposable
 
     private WorkerStatus Status => Assert.Single(_runner.GetStatuses());
 
-    public Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _running = _runner.RunAsync(new StreamWorker("watcher", ServiceName.Monitor, StreamAsync, _time, NullLogger.Instance), _stop.Token);
-        return Eventually.HoldsAsync(() => _isOpen && Status.LastSuccess is not null);
+        await Eventually.HoldsAsync(() => _isOpen && Status.LastSuccess is not null);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
         await _running;
+        _stop.Dispose();
     }
-
-    public void Dispose() => _stop.Dispose();
 
     [Fact]
     public async Task A_stream_that_opens_again_at_once_is_no_failure()

@@ -27,9 +27,9 @@ public sealed class TcpEndpointTests : IAsyncLifetime
 
     private string Log => Encoding.UTF8.GetString(Peer.LogText.ToArray());
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await Peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await Peer.DisposeAsync();
 
     [Fact]
     public async Task A_random_token_replaces_the_one_that_followers_can_derive()

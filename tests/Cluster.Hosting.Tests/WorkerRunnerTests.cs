@@ -7,7 +7,7 @@ using Grpc.Core;
 
 namespace Cluster.Hosting.Tests;
 
-public sealed class WorkerRunnerTests : IAsyncLifetime, IDisposable
+public sealed class WorkerRunnerTests : IAsyncLifetime
 {
     private readonly RecordingTimeProvider _time = new();
     private readonly TaskCompletionSource _ready = new();
@@ -27,11 +27,13 @@ public sealed class WorkerRunnerTests : IAsyncLifetime, IDisposable
 
     private string Log => Encoding.UTF8.GetString(_log.ToArray());
 
-    public Task InitializeAsync() => _host.StartAsync(default);
+    public async ValueTask InitializeAsync() => await _host.StartAsync(default);
 
-    public Task DisposeAsync() => _host.StopAsync(default);
-
-    public void Dispose() => _host.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await _host.StopAsync(default);
+        _host.Dispose();
+    }
 
     [Fact]
     public async Task A_worker_starts_when_the_service_is_ready_and_a_stop_is_no_failure()

@@ -33,7 +33,7 @@ public sealed class MonitorServiceTests : IAsyncLifetime
     private MonitorWorker _runner = null!;
     private Contract.MonitorClient _client = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _connectorServer = await GrpcTestServer.StartAsync(_connector);
         _trackerServer = await GrpcTestServer.StartAsync(new FakeTracker());
@@ -56,7 +56,7 @@ public sealed class MonitorServiceTests : IAsyncLifetime
         await _runner.StartAsync(default);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
         await _runner.StopAsync(default);

@@ -9,12 +9,12 @@ public sealed class SecureServicesTests : IAsyncLifetime
 {
     private readonly ConfigurationFolder _folder = new(ServiceProcessFixture.NewFolder());
 
-    public Task InitializeAsync() => RunAsync(0, "init");
+    public async ValueTask InitializeAsync() => await RunAsync(0, "init");
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         Directory.Delete(_folder.Root, recursive: true);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
     [Fact]

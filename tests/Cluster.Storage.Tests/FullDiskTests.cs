@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Cluster.Testing;
-using Xunit.Abstractions;
 
 namespace Cluster.Storage.Tests;
 

@@ -8,9 +8,9 @@ public sealed class FaultTests(ClusterFixture fixture, BrowserFixture browser) :
 {
     private ConsoleTab Tab => fixture.Tab;
 
-    public Task InitializeAsync() => fixture.ResetAsync();
+    public async ValueTask InitializeAsync() => await fixture.ResetAsync();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Tab.LoadAsync("/peers");
         Tab.AssertCleanLog();

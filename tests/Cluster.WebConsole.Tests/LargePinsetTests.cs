@@ -1,5 +1,4 @@
 using Cluster.Testing.LocalIpfs;
-using Xunit.Abstractions;
 
 namespace Cluster.WebConsole.Tests;
 

@@ -12,9 +12,9 @@ public sealed partial class TaskTests(ClusterFixture fixture, BrowserFixture bro
 
     private IReadOnlyList<ClusterMember> Members => fixture.Cluster.Members;
 
-    public Task InitializeAsync() => fixture.ResetAsync();
+    public async ValueTask InitializeAsync() => await fixture.ResetAsync();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         // A page that asks for no pin, because the next test removes them.
         await Tab.ShowAsync("/nowhere");

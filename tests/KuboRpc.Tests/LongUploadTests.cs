@@ -13,9 +13,9 @@ public sealed class LongUploadTests : IAsyncLifetime
 
     private IpfsDaemon _ipfs = null!;
 
-    public async Task InitializeAsync() => _ipfs = await IpfsDaemon.StartAsync(new() { Implementation = IpfsImplementation.Kubo });
+    public async ValueTask InitializeAsync() => _ipfs = await IpfsDaemon.StartAsync(new() { Implementation = IpfsImplementation.Kubo });
 
-    public async Task DisposeAsync() => await _ipfs.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _ipfs.DisposeAsync();
 
     [KuboFact]
     public async Task Kubo_keeps_the_blocks_of_an_unfinished_upload_and_only_those_of_its_root_afterwards()

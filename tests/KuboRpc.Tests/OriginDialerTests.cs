@@ -1,6 +1,6 @@
 namespace KuboRpc.Tests;
 
-public sealed class OriginDialerTests : KuboObserver, IAsyncLifetime, IAsyncDisposable
+public sealed class OriginDialerTests : KuboObserver, IAsyncLifetime
 {
     private readonly FakeTimeProvider _time = new();
     private readonly List<(string Origin, TaskCompletionSource End)> _dials = [];
@@ -11,12 +11,10 @@ public sealed class OriginDialerTests : KuboObserver, IAsyncLifetime, IAsyncDisp
 
     private IEnumerable<string> Dialled => _dials.Select(dial => dial.Origin);
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     // This ends only if the dials that are still running get cancelled.
     public ValueTask DisposeAsync() => _dialer.DisposeAsync();
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public override void SwarmConnectFailed(KuboException failure) => _failures.Add(failure);
 

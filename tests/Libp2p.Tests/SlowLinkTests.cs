@@ -28,7 +28,7 @@ public sealed class SlowLinkTests : IAsyncLifetime
 
     public SlowLinkTests() => _network = new(_time);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         (_sender, _receiver) = (await StartAsync(), await StartAsync());
         _receiver.HandleEcho(Echo);
@@ -41,7 +41,7 @@ public sealed class SlowLinkTests : IAsyncLifetime
             TestHosts.StartAsync(options => options with { Transports = [_network.AddHost()], Time = _time }, "/memory/0");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _connection.Session.Abort(new ConnectionClosedException("The test is over."));
         await Task.WhenAll(_senders).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

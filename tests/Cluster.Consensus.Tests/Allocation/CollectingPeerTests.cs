@@ -18,9 +18,9 @@ public sealed class CollectingPeerTests : IAsyncLifetime
         Ping(1, """{"ipfs_id":"ipfs1","ipfs_collecting":true}""");
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Theory]
     [InlineData(1, 1, new[] { 2 })]

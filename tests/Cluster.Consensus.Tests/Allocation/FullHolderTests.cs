@@ -13,7 +13,7 @@ public sealed class FullHolderTests : IAsyncLifetime
 
     private readonly TestPeer _peer = new();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _peer.HaveFreeSpace(1, 2, 3, 4);
         await _peer.PinAsync(Request(1, Factors(2, 2)));
@@ -21,7 +21,7 @@ public sealed class FullHolderTests : IAsyncLifetime
         _peer.HaveFreeSpace(2, 3, 4);
     }
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Theory]
     [InlineData(1)]

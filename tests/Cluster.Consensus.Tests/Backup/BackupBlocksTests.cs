@@ -32,10 +32,10 @@ public sealed class BackupBlocksTests : IAsyncLifetime
         Go,
     }
 
-    public async Task InitializeAsync() =>
+    public async ValueTask InitializeAsync() =>
         await _peer.ForceAsync(TestPeer.Request(1, TestPeer.Factors(2, 2)) with { Allocations = [TestPeer.Id(1), TestPeer.Id(2)] });
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Theory]
     [InlineData(Holder.Empty, Holder.Good, 0)]

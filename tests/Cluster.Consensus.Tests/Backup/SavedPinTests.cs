@@ -22,14 +22,14 @@ public sealed class SavedPinTests : IAsyncLifetime
     private readonly TestPeer _old = new();
     private readonly TestPeer _new = new();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _old.HaveFreeSpace(1, 2, 3);
         _new.HaveFreeSpace(7, 8);
         await _old.ForceAsync(CreateUser("anna").ToPin(), CreateUser("ben").ToPin());
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _old.DisposeAsync();
         await _new.DisposeAsync();

@@ -18,7 +18,7 @@ public sealed class CopyCensusTests : IAsyncLifetime
 
     private CopyCensus Census => _peer.Create<CopyCensus>(_reports);
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         for (var peer = 0; peer < 3; peer++)
         {
@@ -27,10 +27,10 @@ public sealed class CopyCensusTests : IAsyncLifetime
             _reports.Set(peer);
         }
 
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Theory]
     [InlineData(2, Unspecified, Unspecified, Unspecified, "Healthy 2/2")]

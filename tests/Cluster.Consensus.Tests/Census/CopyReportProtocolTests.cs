@@ -16,9 +16,9 @@ public sealed class CopyReportProtocolTests : IAsyncLifetime
 
     private RpcTestPeer Other => _peers[1];
 
-    public async Task InitializeAsync() => _peers = await RpcTestPeer.ClusterAsync(2);
+    public async ValueTask InitializeAsync() => _peers = await RpcTestPeer.ClusterAsync(2);
 
-    public Task DisposeAsync() => Task.WhenAll(_peers.Select(peer => peer.DisposeAsync().AsTask()));
+    public async ValueTask DisposeAsync() => await Task.WhenAll(_peers.Select(peer => peer.DisposeAsync().AsTask()));
 
     [Fact]
     public async Task A_peer_without_the_protocol_is_counted_by_its_statuses()

@@ -17,7 +17,7 @@ public sealed class HolderCensusTests : IAsyncLifetime, ICopyReportSource
     private readonly FakeReportSource _reports = new();
     private readonly ConcurrentQueue<PeerId> _asked = [];
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         var consensus = (FakePeersetConsensus)_peer.Consensus;
         for (var peer = 0; peer < Peers; peer++)
@@ -27,10 +27,10 @@ public sealed class HolderCensusTests : IAsyncLifetime, ICopyReportSource
             Report(peer, Unspecified);
         }
 
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     public IAsyncEnumerable<V1.ReportCopiesResponse> ReadAsync(
         PeerId peer, V1.ReportCopiesRequest request, CancellationToken cancellationToken)

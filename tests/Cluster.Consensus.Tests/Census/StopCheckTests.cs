@@ -26,7 +26,7 @@ public sealed class StopCheckTests : IAsyncLifetime
 
     private FakePeersetConsensus Peerset => (FakePeersetConsensus)_peer.Consensus;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Peerset.Members.UnionWith([Id(1), Id(2)]);
         Peerset.Trusted.UnionWith(Peerset.Members);
@@ -35,7 +35,7 @@ public sealed class StopCheckTests : IAsyncLifetime
         await _peer.Get<KnownMembers>().GetQuorumAsync(default);
     }
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Fact]
     public async Task A_pin_on_all_peers_is_safe_only_after_one_other_peer_has_hashed_it()

@@ -41,10 +41,10 @@ public sealed class ClusterBlockReaderTests : IAsyncLifetime
         Resets,
     }
 
-    public async Task InitializeAsync() =>
+    public async ValueTask InitializeAsync() =>
         await _peer.ForceAsync(TestPeer.Request(1, TestPeer.Factors(2, 2)) with { Allocations = [Trusted, Follower] });
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Fact]
     public async Task Each_block_gets_one_true_result_and_each_peer_one_request()

@@ -17,14 +17,14 @@ public sealed class ReleaseTests : IAsyncLifetime
     private readonly FakeCopyClient _tracker = new();
     private RpcTestPeer[] _peers = [];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _peers = await RpcTestPeer.ClusterAsync(3);
         await _peers[0].Core.ForceAsync(TestPeer.Request(1, TestPeer.Factors(2, 2)) with { Allocations = [_peers[1].Id, _peers[2].Id] });
         SetStatus(V1.TrackerStatus.Pinned);
     }
 
-    public async Task DisposeAsync() => await new TestCluster(_peers).DisposeAsync();
+    public async ValueTask DisposeAsync() => await new TestCluster(_peers).DisposeAsync();
 
     [Fact]
     public async Task A_confirmation_and_the_status_pinned_release_a_copy() => Assert.Null(await FindObstacleAsync());

@@ -25,15 +25,15 @@ public sealed class SamplingTests : IAsyncLifetime
 
     private Cid Leaf => _follower.Blocks.Keys.First();
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         _peer = new TestPeer(
             wrap: inner => new FakePeersetConsensus(inner, TestPeer.Self) { Members = { Follower } },
             replace: services => services.AddSingleton<IPeerCalls>(_follower));
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Fact]
     public async Task Each_copy_is_sampled_once_in_a_scrub_interval_at_the_rate_of_a_scrub()

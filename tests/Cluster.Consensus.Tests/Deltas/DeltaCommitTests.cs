@@ -32,13 +32,13 @@ public sealed class DeltaCommitTests : IAsyncLifetime
     private PinOptions SiteUpload =>
         TestPeer.Factors(2, 2) with { Name = "site docs", ExpireAt = GoTime.FromDateTimeOffset(_peer.Clock.GetUtcNow().AddDays(1)) };
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _peer.HaveFreeSpace(0, 1, 2);
         await _peer.ForceAsync((Alice with { MaxBytes = 200, MaxPins = 2 }).ToPin(), Bob.ToPin());
     }
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Theory]
     [InlineData(false)]

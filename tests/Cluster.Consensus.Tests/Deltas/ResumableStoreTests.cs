@@ -22,7 +22,7 @@ public sealed class ResumableStoreTests : IAsyncLifetime
 
     private ResumableStore Store => _peer.Get<ResumableStore>();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _peer.HaveFreeSpace(0, 1, 2, 3, 4, Head);
         _peer.Copies.States[TestPeer.Self] = CopyState.Failed;
@@ -30,7 +30,7 @@ public sealed class ResumableStoreTests : IAsyncLifetime
         await Store.BeginAsync(Alice.GetScope(), Key, CreatePin(Head), 1, new() { Size = 100 }, default);
     }
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Fact]
     public async Task The_offset_is_full_only_after_the_finish_and_only_while_the_result_is_pinned()

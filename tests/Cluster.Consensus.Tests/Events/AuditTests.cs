@@ -20,10 +20,10 @@ public sealed class AuditTests : IAsyncLifetime
 
     private UserAdministration Administration => _peer.Get<UserAdministration>();
 
-    public Task InitializeAsync() =>
-        Administration.CreateUserAsync(Anna, new() { Name = "alice", Limits = new() { MaxPins = 5 } }, default);
+    public async ValueTask InitializeAsync() =>
+        await Administration.CreateUserAsync(Anna, new() { Name = "alice", Limits = new() { MaxPins = 5 } }, default);
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Fact]
     public async Task Changes_of_users_and_keys_name_their_author_and_no_secret()

@@ -18,9 +18,9 @@ public sealed class ObserverTests : IAsyncLifetime
 
     private TestPeer Peer => _cluster.Peer;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     public async Task A_pin_fails_reaches_its_copies_degrades_and_recovers_with_one_event_each()

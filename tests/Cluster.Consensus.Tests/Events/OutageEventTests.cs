@@ -18,9 +18,9 @@ public sealed class OutageEventTests : IAsyncLifetime
 
     private EventFilter Filter => new(EventTypes.Select([])) { PeerNames = Peer.Metrics };
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Theory]
     [InlineData(false)]

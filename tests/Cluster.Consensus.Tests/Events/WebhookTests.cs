@@ -21,13 +21,13 @@ public sealed class WebhookTests : IAsyncLifetime
     private FakeWebhookReceiver _receiver = null!;
     private WebhookRegistry _webhooks = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _receiver = await FakeWebhookReceiver.StartAsync();
         await StartAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _webhooks.StopAsync(default);
         _sender.Dispose();

@@ -11,9 +11,9 @@ public sealed class FolderAuthorTests : IAsyncLifetime
 {
     private readonly FolderPeer _folders = new();
 
-    public Task InitializeAsync() => _folders.InitializeAsync();
+    public ValueTask InitializeAsync() => _folders.InitializeAsync();
 
-    public Task DisposeAsync() => _folders.DisposeAsync();
+    public ValueTask DisposeAsync() => _folders.DisposeAsync();
 
     [Theory]
     [InlineData("alice", V1.Role.Pin)]

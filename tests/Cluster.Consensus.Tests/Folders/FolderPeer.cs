@@ -34,13 +34,13 @@ internal sealed class FolderPeer : FakePeerCalls, IAsyncLifetime
     public static PinScope GetScope(FolderKey folder) =>
         folder.Owner.Length == 0 ? PinScope.All : PinScope.FromCaller(new() { User = folder.Owner, Role = V1.Role.Pin });
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Peer.HaveFreeSpace(0, 1, 2);
         await Peer.ForceAsync(UserActions.Alice.ToPin(), UserActions.Bob.ToPin());
     }
 
-    public async Task DisposeAsync() => await Peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await Peer.DisposeAsync();
 
     public FolderHistory GetHistory(FolderKey folder)
     {

@@ -15,9 +15,9 @@ public sealed class ListedVersionTests : IAsyncLifetime
 
     private readonly FolderPeer _folders = new();
 
-    public Task InitializeAsync() => _folders.InitializeAsync();
+    public ValueTask InitializeAsync() => _folders.InitializeAsync();
 
-    public Task DisposeAsync() => _folders.DisposeAsync();
+    public ValueTask DisposeAsync() => _folders.DisposeAsync();
 
     [Fact]
     public async Task A_folder_is_listed_once_by_its_newest_version()

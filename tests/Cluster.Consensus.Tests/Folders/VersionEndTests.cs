@@ -15,9 +15,9 @@ public sealed class VersionEndTests : IAsyncLifetime
         { "", "unpin" }, { "", "limit" }, { "", "purge" }, { "alice", "unpin" }, { "alice", "limit" }, { "alice", "purge" },
     };
 
-    public Task InitializeAsync() => _folders.InitializeAsync();
+    public ValueTask InitializeAsync() => _folders.InitializeAsync();
 
-    public Task DisposeAsync() => _folders.DisposeAsync();
+    public ValueTask DisposeAsync() => _folders.DisposeAsync();
 
     [Theory]
     [MemberData(nameof(Ends))]

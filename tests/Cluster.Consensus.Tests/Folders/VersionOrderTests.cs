@@ -12,9 +12,9 @@ public sealed class VersionOrderTests : IAsyncLifetime
 {
     private readonly FolderPeer _folders = new();
 
-    public Task InitializeAsync() => _folders.InitializeAsync();
+    public ValueTask InitializeAsync() => _folders.InitializeAsync();
 
-    public Task DisposeAsync() => _folders.DisposeAsync();
+    public ValueTask DisposeAsync() => _folders.DisposeAsync();
 
     [Theory]
     [InlineData("")]

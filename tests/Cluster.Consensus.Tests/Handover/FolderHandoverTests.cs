@@ -15,13 +15,13 @@ public sealed class FolderHandoverTests : IAsyncLifetime
     private readonly TestPeer _peer = new(
         wrap: static inner => new PeerRpc.FakePeersetConsensus(inner, TestPeer.Self) { Kinds = OperationKinds.Current.Understood });
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _peer.HaveFreeSpace(0, 1, 2);
         await _peer.ForceAsync(Alice.ToPin(), Bob.ToPin());
     }
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Fact]
     public async Task A_folder_keeps_its_versions_and_its_limit_spares_a_pin_that_the_receiver_had()

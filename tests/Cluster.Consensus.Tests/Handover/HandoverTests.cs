@@ -21,13 +21,13 @@ public sealed class HandoverTests : IAsyncLifetime
 
     private PeerRpc.FakePeersetConsensus Consensus => (PeerRpc.FakePeersetConsensus)_peer.Consensus;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _peer.HaveFreeSpace(0, 1, 2);
         await _peer.ForceAsync(Alice.ToPin(), Bob.ToPin());
     }
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Theory]
     [InlineData(false)]

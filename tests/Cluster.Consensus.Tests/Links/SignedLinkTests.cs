@@ -21,7 +21,7 @@ public sealed class SignedLinkTests : IAsyncLifetime
     private readonly TestPeer _peer = new();
     private readonly PrivateKey _issuer = PrivateKey.GenerateEd25519();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         foreach (var record in new[] { Alice.ToPin(), Bob.ToPin(), Key.ToPin() })
             await _peer.ForceAsync(record);
@@ -31,7 +31,7 @@ public sealed class SignedLinkTests : IAsyncLifetime
         await Bob.PinAsync(_peer, 2);
     }
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Fact]
     public async Task Another_peer_accepts_a_link_for_a_day()

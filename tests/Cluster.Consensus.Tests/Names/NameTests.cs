@@ -31,14 +31,14 @@ public sealed class NameTests : IAsyncLifetime
 
     private string Status => _peer.Get<SiteNames>().GetStatus(Site);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await File.WriteAllTextAsync(_secretFile, Secret + "\n");
         _peer.Readiness.SetReady();
         await _peer.AddSiteAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _peer.DisposeAsync();
         File.Delete(_secretFile);

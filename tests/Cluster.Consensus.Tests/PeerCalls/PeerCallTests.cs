@@ -19,9 +19,9 @@ public sealed class PeerCallTests : IAsyncLifetime
 
     private RpcTestPeer Other => _peers[1];
 
-    public async Task InitializeAsync() => _peers = await RpcTestPeer.ClusterAsync(2);
+    public async ValueTask InitializeAsync() => _peers = await RpcTestPeer.ClusterAsync(2);
 
-    public async Task DisposeAsync() => await new TestCluster(_peers).DisposeAsync();
+    public async ValueTask DisposeAsync() => await new TestCluster(_peers).DisposeAsync();
 
     [Fact]
     public async Task Hundreds_of_concurrent_calls_all_succeed_with_a_limit_of_four_streams()

@@ -31,7 +31,7 @@ public sealed class TransferCallTests : IAsyncLifetime
 
     public TransferCallTests() => _network = new(_time);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         (_caller, _callee) = (CreateHost(), CreateHost());
         var handler = PeerHandler.ForCall(Method, static (_, _, _) => Task.FromResult(new byte[ResponseBytes]));
@@ -50,7 +50,7 @@ public sealed class TransferCallTests : IAsyncLifetime
         });
     }
 
-    public Task DisposeAsync() => PassAsync(Task.WhenAll(_caller.DisposeAsync().AsTask(), _callee.DisposeAsync().AsTask()));
+    public async ValueTask DisposeAsync() => await PassAsync(Task.WhenAll(_caller.DisposeAsync().AsTask(), _callee.DisposeAsync().AsTask()));
 
     [Fact]
     public async Task A_response_that_keeps_arriving_is_awaited_beyond_the_timeout()

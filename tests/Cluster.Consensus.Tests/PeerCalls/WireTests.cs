@@ -221,7 +221,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
 
         public Libp2pHost Untrusted { get; } = new(new HostOptions { Key = PrivateKey.GenerateEd25519() });
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
             var local = new FixedResponses();
             _peer = await RegisteredPeer.StartAsync(
@@ -249,7 +249,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
             _peer.Get<Readiness>().SetReady();
         }
 
-        public async Task DisposeAsync()
+        public async ValueTask DisposeAsync()
         {
             await Trusted.DisposeAsync();
             await Untrusted.DisposeAsync();

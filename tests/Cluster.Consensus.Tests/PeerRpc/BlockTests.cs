@@ -17,9 +17,9 @@ public sealed class BlockTests : IAsyncLifetime
 
     private TestCluster _cluster = new([]);
 
-    public async Task InitializeAsync() => _cluster = new TestCluster(await RpcTestPeer.ClusterAsync(3));
+    public async ValueTask InitializeAsync() => _cluster = new TestCluster(await RpcTestPeer.ClusterAsync(3));
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
     public async Task Blocks_of_every_size_arrive_in_order()

@@ -12,7 +12,7 @@ public sealed class MembersTests : IAsyncLifetime
 
     private TestCluster _cluster = new([]);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _cluster = new TestCluster(await RpcTestPeer.ClusterAsync(3));
         for (var i = 0; i < 3; i++)
@@ -24,7 +24,7 @@ public sealed class MembersTests : IAsyncLifetime
         }
     }
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
     public async Task All_members_are_listed_and_those_that_cannot_be_reached_with_their_error()

@@ -20,9 +20,9 @@ public sealed class MethodTests : IAsyncLifetime
 
     public static TheoryData<int, int> Directions => new() { { 0, 1 }, { 1, 0 } };
 
-    public async Task InitializeAsync() => _peers = await RpcTestPeer.ClusterAsync(2);
+    public async ValueTask InitializeAsync() => _peers = await RpcTestPeer.ClusterAsync(2);
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var peer in _peers)
             await peer.DisposeAsync();

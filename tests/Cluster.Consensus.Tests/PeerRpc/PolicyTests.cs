@@ -32,9 +32,9 @@ public sealed class PolicyTests : IAsyncLifetime
 
     public static TheoryData<string> Refused => [.. Trusted.Concat(Closed)];
 
-    public async Task InitializeAsync() => _cluster = new TestCluster(await RpcTestPeer.ClusterAsync(2));
+    public async ValueTask InitializeAsync() => _cluster = new TestCluster(await RpcTestPeer.ClusterAsync(2));
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
     public void The_table_is_that_of_the_specification()

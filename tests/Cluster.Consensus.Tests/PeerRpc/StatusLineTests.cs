@@ -13,9 +13,9 @@ public sealed class StatusLineTests : IAsyncLifetime
 
     private Clients.IPinTracker Remote => _cluster[0].Remote.TrackerOf(_cluster[1].Id);
 
-    public async Task InitializeAsync() => _cluster = new TestCluster(await RpcTestPeer.ClusterAsync(2));
+    public async ValueTask InitializeAsync() => _cluster = new TestCluster(await RpcTestPeer.ClusterAsync(2));
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
     public async Task A_slow_answer_holds_up_no_other()

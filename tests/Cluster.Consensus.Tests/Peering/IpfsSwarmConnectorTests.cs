@@ -21,14 +21,14 @@ public sealed class IpfsSwarmConnectorTests : IAsyncLifetime
     private GrpcTestServer _server = null!;
     private WorkerHost _swarm = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await GrpcTestServer.StartAsync(_connector);
         _swarm = CreateHost(repeats: false);
         await _swarm.StartAsync(CancellationToken.None);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _swarm.StopAsync(CancellationToken.None);
         _swarm.Dispose();

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Cluster.Consensus.Tests.Peering;
 
 /// <summary>Tests of how long a peer keeps the addresses of others.</summary>
-public sealed class KeptAddressesTests : IAsyncLifetime, IDisposable
+public sealed class KeptAddressesTests : IAsyncLifetime
 {
     private static readonly PeerId Away = TestPeer.Id(1);
 
@@ -20,12 +20,11 @@ public sealed class KeptAddressesTests : IAsyncLifetime, IDisposable
 
     private PeeringOptions Settings => PeeringTestPeer.SettingsFor(PeeringTestPeer.Section() with { PeerstorePath = FilePath });
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await _host.DisposeAsync();
-
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
+        await _host.DisposeAsync();
         _limit.Dispose();
         Directory.Delete(_folder, recursive: true);
     }

@@ -10,9 +10,9 @@ public sealed class RelayReservationTests : IAsyncLifetime
     private readonly CancellationToken _limit = new CancellationTokenSource(TimeSpan.FromSeconds(50)).Token;
     private readonly List<Libp2pHost> _hosts = [];
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => Task.WhenAll(_hosts.Select(host => host.DisposeAsync().AsTask()));
+    public async ValueTask DisposeAsync() => await Task.WhenAll(_hosts.Select(host => host.DisposeAsync().AsTask()));
 
     [Fact]
     public async Task A_reservation_protects_its_connection_at_both_ends()

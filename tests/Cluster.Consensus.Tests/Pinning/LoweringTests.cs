@@ -12,13 +12,13 @@ public sealed class LoweringTests : IAsyncLifetime
 {
     private readonly TestPeer _peer = new();
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         _peer.HaveFreeSpace(1, 2, 3);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     // The copy of each peer: + good, - failed, ? no response, ~ good by the word of an untrusted peer.
     [Theory]

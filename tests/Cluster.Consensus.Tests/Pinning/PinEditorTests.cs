@@ -22,13 +22,13 @@ public sealed class PinEditorTests : IAsyncLifetime
         ExpireAt = GoTime.FromUnix(_peer.Clock.Start.AddDays(1).ToUnixTimeSeconds()),
     };
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _peer.HaveFreeSpace(0, 1, 2);
         await _peer.ForceAsync(Alice.ToPin());
     }
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Fact]
     public async Task A_rename_keeps_all_other_options_and_the_holders_while_they_are_down()

@@ -32,7 +32,7 @@ public sealed class RemovalGateTests : IAsyncLifetime
 
     private RemovalGate Gate => _peer.Get<RemovalGate>();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Peerset.Members.UnionWith([Id(1), Id(2)]);
         Peerset.Trusted.UnionWith(Peerset.Members);
@@ -42,7 +42,7 @@ public sealed class RemovalGateTests : IAsyncLifetime
         await _peer.ForceAsync((Alice with { MaxBytes = 1000, FetchTimeout = TimeSpan.FromMinutes(1) }).ToPin(), Bob.ToPin(), Held);
     }
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Theory]
     [InlineData(false)]

@@ -14,13 +14,13 @@ public sealed class SecondCopyPlannerTests : IAsyncLifetime
 
     private FakePeersetConsensus Peerset => (FakePeersetConsensus)_peer.Consensus;
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         Peerset.Trusted.UnionWith([Id(1), Id(2)]);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Theory]
     [InlineData(-1, -1, false, true)]

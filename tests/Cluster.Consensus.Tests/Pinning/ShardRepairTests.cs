@@ -22,13 +22,13 @@ public sealed class ShardRepairTests : IAsyncLifetime
     public ShardRepairTests() => _peer = new(
         replace: services => services.AddSingleton<IExpiryClock>(_majority).AddSingleton<IClusterDagReader>(_lists));
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         _peer.HaveFreeSpace(0, 1, 2);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Fact]
     public async Task A_new_name_writes_every_part_so_that_a_concurrent_removal_covers_none()

@@ -19,15 +19,15 @@ public sealed class ShardTests : IAsyncLifetime
 
     private readonly TestPeer _peer = new();
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         _peer.HaveFreeSpace(0, 1, 2);
         foreach (var shard in (int[])[21, 22, Shared])
             _peer.Tracker.Known[Cid(shard)] = new() { Status = V1.TrackerStatus.Pinned };
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Theory]
     [InlineData(3)]

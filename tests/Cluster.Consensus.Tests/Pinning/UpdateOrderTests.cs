@@ -17,14 +17,14 @@ public sealed class UpdateOrderTests : IAsyncLifetime
     private CrdtTestPeer _writer = null!;
     private CrdtTestPeer _other = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         (_writer, _other) = (new CrdtTestPeer(1, _network), new CrdtTestPeer(2, _network));
         await _writer.PinAsync(1, "old");
         await CrdtTestPeer.ConvergeAsync(_writer, _other);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _writer.DisposeAsync();
         await _other.DisposeAsync();

@@ -16,13 +16,13 @@ public sealed class UpdateRecordTests : IAsyncLifetime
 
     private Pin NewVersion => _peer.State.Find(Cid(2))!;
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         _peer.HaveFreeSpace(3);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Fact]
     public async Task An_update_from_a_direct_pin_leaves_a_recursive_one_recursive()

@@ -21,13 +21,13 @@ public sealed class ReplicatedRequestTests : IAsyncLifetime
     private CrdtTestPeer _a = null!;
     private CrdtTestPeer _b = null!;
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         (_a, _b) = (new CrdtTestPeer(1, _network), new CrdtTestPeer(2, _network));
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _a.DisposeAsync();
         await _b.DisposeAsync();

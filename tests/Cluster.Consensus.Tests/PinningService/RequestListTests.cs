@@ -16,9 +16,9 @@ public sealed class RequestListTests : IAsyncLifetime
 
     private PinningRequestList List => _peer.Create<PinningRequestList>();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Fact]
     public async Task Requests_and_pins_without_one_are_listed_from_the_newest_to_the_oldest()

@@ -22,9 +22,9 @@ public sealed class JobRunnerTests : IAsyncLifetime
 
     private WorkerRunner Workers => _peer.Get<WorkerRunner>();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _runner.DisposeAsync();
         await _peer.DisposeAsync();

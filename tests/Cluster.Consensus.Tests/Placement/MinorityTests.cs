@@ -12,9 +12,9 @@ public sealed class MinorityTests : IAsyncLifetime
 {
     private readonly MoveFixture _cluster = new(Automatic, hasExplicitPeerset: false, 0, 1, 2, 3, 4);
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     public async Task A_lone_peer_takes_no_holder_away_then_or_while_the_others_come_back()

@@ -14,14 +14,14 @@ public sealed class PeerDescriptionTests : IAsyncLifetime
 
     private PeerDescriber Peers => _moves.Peer.Get<PeerDescriber>();
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         Tag(0, "group", "default");
         Tag(2, "group", "default");
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync() => await _moves.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _moves.DisposeAsync();
 
     [Fact]
     public async Task Errors_and_health_name_a_missing_tag()

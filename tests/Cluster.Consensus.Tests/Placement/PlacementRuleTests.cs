@@ -17,7 +17,7 @@ public sealed class PlacementRuleTests : IAsyncLifetime
 
     private TestPeer Peer => _moves.Peer;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         foreach (var peer in Enumerable.Range(0, 5))
         {
@@ -30,7 +30,7 @@ public sealed class PlacementRuleTests : IAsyncLifetime
         await Peer.ForceAsync(Alice.ToPin());
     }
 
-    public async Task DisposeAsync() => await _moves.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _moves.DisposeAsync();
 
     [Theory]
     [InlineData("region=eu", null, "1 2 3 4")]

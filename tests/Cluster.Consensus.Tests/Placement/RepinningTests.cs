@@ -20,14 +20,14 @@ public sealed class RepinningTests : IAsyncLifetime
 
     private IReadOnlyList<PeerId> Holders => _peer.State.Find(Cid(1))!.Allocations!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Peerset.Members.UnionWith([Id(1), Id(2), Id(3), Id(4)]);
         _peer.HaveFreeSpace(1, 2, 3, 4);
         await _peer.PinAsync(Request(1, Factors(2, 2)));
     }
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Fact]
     public async Task A_removal_that_is_rejected_times_out_or_is_cancelled_moves_nothing()

@@ -24,7 +24,7 @@ public sealed class PinApiTests : IAsyncLifetime
 
     private long PinCount => _peer.State.CountListedPins();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _peer.HaveFreeSpace(0);
         var queries = new PinQueries(_peer.Consensus, _peer.Get<TimedCensus>(), counter: null!, reads: null!, unpins: null!, _peer.Clock);
@@ -33,7 +33,7 @@ public sealed class PinApiTests : IAsyncLifetime
         _server = await GrpcTestServer.StartAsync(_peer.Create<PinApiService>(queries, sizes));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _server.DisposeAsync();
         await _tracker.DisposeAsync();

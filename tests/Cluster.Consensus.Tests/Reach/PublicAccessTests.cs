@@ -47,7 +47,7 @@ public sealed class PublicAccessTests : IAsyncLifetime
 
     public PublicAccessTests() => _peer = new(replace: services => services.AddSingleton<IPeerCalls>(_peers));
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         foreach (var number in Enumerable.Range(0, 3))
         {
@@ -55,10 +55,10 @@ public sealed class PublicAccessTests : IAsyncLifetime
             _peers.Announced.Add($"ipfs{number}");
         }
 
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Theory]
     [InlineData("no DHT", No, "dht")]

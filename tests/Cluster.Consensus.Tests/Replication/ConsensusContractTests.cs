@@ -23,12 +23,12 @@ public abstract partial class ConsensusContractTests : IAsyncLifetime
 
     protected CancellationToken Timeout => _timeout.Token;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public virtual Task DisposeAsync()
+    public virtual ValueTask DisposeAsync()
     {
         _timeout.Dispose();
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
     [Fact]

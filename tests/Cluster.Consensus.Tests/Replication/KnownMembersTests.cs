@@ -18,9 +18,9 @@ public sealed class KnownMembersTests : IAsyncLifetime
 
     private FakePeersetConsensus Peerset => (FakePeersetConsensus)_peer.Consensus;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Fact]
     public async Task A_peer_that_is_cut_off_has_no_majority_also_after_a_restart_and_a_year()

@@ -7,14 +7,14 @@ public sealed class PeerMemoryTests : IAsyncLifetime
 {
     private readonly TestPeer _peer = new();
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         _peer.HaveFreeSpace(1, 2);
         _peer.Get<PeerMemory>().Update([Id(1), Id(2)]);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Fact]
     public void A_restart_keeps_the_names_of_the_peers_that_are_not_forgotten()

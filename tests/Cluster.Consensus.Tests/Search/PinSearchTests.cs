@@ -23,7 +23,7 @@ public sealed class PinSearchTests : IAsyncLifetime
     // A step of a scan ends after about ten pins.
     private readonly FakeTimeProvider _timeProvider = new() { AutoAdvanceAmount = TimeSpan.FromMilliseconds(25) };
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         ((FakePeersetConsensus)_peer.Consensus).Members.UnionWith([TestPeer.Id(0), TestPeer.Id(1)]);
         _reports.Set(0, (2, CopyState.Failed), (58, CopyState.Failed));
@@ -31,7 +31,7 @@ public sealed class PinSearchTests : IAsyncLifetime
         await _peer.ForceAsync(Pins);
     }
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Theory]
     [InlineData(PinOrder.Newest)]

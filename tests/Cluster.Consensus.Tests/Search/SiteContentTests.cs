@@ -14,7 +14,7 @@ public sealed class SiteContentTests : IAsyncLifetime
     private readonly TestPeer _peer = new();
 
     /// <summary>Only the site keeps 1 to 4. It shares 5 with an administrator and 6 with a user, and 7 only has the site's name.</summary>
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _peer.AddSiteAsync();
         await PinAsync(1, "upload", TimeSpan.FromDays(1));
@@ -28,7 +28,7 @@ public sealed class SiteContentTests : IAsyncLifetime
         _peer.Clock.Advance(TimeSpan.FromHours(2));
     }
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Fact]
     public async Task Pages_have_each_other_pin_once_and_the_first_counts_the_omitted()

@@ -20,14 +20,14 @@ public sealed class CandidateTests : IAsyncLifetime
 
     private Cid? Served => _peer.Get<IServedNames>().FindByName("docs")?.Root;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _peer.ForceAsync(Alice.ToPin());
         await _peer.AddSiteAsync(keep: 2);
         await _peer.PublishLiveAsync(1);
     }
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Fact]
     public async Task An_unusable_rule_rejects_a_version_and_readers_keep_the_old_one()

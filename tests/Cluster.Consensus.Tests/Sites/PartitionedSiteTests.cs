@@ -24,14 +24,14 @@ public sealed class PartitionedSiteTests : IAsyncLifetime, IExpiryClock
             other: _second.Consensus, replace: services => services.AddSingleton<IExpiryClock>(this).AddSingleton(new Random(2)));
     }
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _majority.AddSiteAsync(keep: 1);
         await _majority.PublishLiveAsync(1);
         await MergeAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _majority.DisposeAsync();
         await _minority.DisposeAsync();

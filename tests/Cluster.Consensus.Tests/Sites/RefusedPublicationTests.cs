@@ -12,13 +12,13 @@ public sealed class RefusedPublicationTests : IAsyncLifetime
 
     private readonly TestPeer _peer = new();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _peer.ForceAsync((Alice with { MaxBytes = 1000, MaxPins = 1, MaxReplication = 2 }).ToPin());
         await _peer.AddSiteAsync("alice");
     }
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Theory]
     [InlineData(true)]

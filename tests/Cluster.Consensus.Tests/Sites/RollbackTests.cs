@@ -12,13 +12,13 @@ public sealed class RollbackTests : IAsyncLifetime
 
     private IReadOnlyList<Cid> Earlier => _peer.Get<IServedNames>().FindByName("docs")!.EarlierRoots;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _peer.AddSiteAsync();
         await _peer.PublishLiveAsync(1, 2, 3);
     }
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Fact]
     public async Task Each_rollback_goes_further_back_unless_it_names_a_version()

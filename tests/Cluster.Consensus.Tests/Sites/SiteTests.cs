@@ -24,9 +24,9 @@ public sealed class SiteTests : IAsyncLifetime
     private PinOptions UploadOptions =>
         TestPeer.Factors(2, 2) with { ExpireAt = GoTime.FromDateTimeOffset(_peer.Clock.GetUtcNow().AddDays(1)) };
 
-    public async Task InitializeAsync() => await _peer.ForceAsync((Alice with { MaxBytes = 1000, MaxPins = 1 }).ToPin(), Bob.ToPin());
+    public async ValueTask InitializeAsync() => await _peer.ForceAsync((Alice with { MaxBytes = 1000, MaxPins = 1 }).ToPin(), Bob.ToPin());
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Fact]
     public async Task Readers_get_the_old_version_until_the_new_one_has_its_copies()

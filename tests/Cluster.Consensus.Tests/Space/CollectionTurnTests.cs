@@ -17,7 +17,7 @@ public sealed class CollectionTurnTests : IAsyncLifetime
 
     private FakePeersetConsensus Consensus => (FakePeersetConsensus)_peer.Consensus;
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         foreach (var id in _ids)
         {
@@ -28,10 +28,10 @@ public sealed class CollectionTurnTests : IAsyncLifetime
             _turns[id] = new CollectionTurn(new FakeTurnCalls(id, this), Consensus, _peer.Metrics);
         }
 
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Fact]
     public async Task Peers_that_keep_claiming_the_turn_all_get_it_but_never_together()

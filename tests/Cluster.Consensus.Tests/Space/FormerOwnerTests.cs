@@ -11,13 +11,13 @@ public sealed class FormerOwnerTests : IAsyncLifetime
 {
     private readonly TestPeer _peer = new();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _peer.ForceAsync((Alice with { MaxBytes = 1000 }).ToPin(), Bob.ToPin());
         await Alice.UploadAsync(_peer, 1, 700);
     }
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Fact]
     public async Task Content_that_a_user_had_alone_is_that_users()

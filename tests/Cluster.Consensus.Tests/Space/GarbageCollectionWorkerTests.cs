@@ -27,9 +27,9 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
         new RoomMaker(new(_services), new(_services), new(_services), new(_services), _peer.Clock, NullLogger.Instance),
         _peer.Clock, new Random(1), NullLogger.Instance);
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Fact]
     public async Task A_peer_with_old_blocks_frees_nothing_and_lets_no_upload_wait_until_it_may_collect()

@@ -20,9 +20,9 @@ public sealed class UploadRecoveryTests : IAsyncLifetime
 
     private Pin? Claim => _peer.State.Find(Cid(1)) is { } pin ? ClaimRule.GetOwn(pin) : null;
 
-    public Task InitializeAsync() => _peer.ForceAsync(Alice.ToPin()).AsTask();
+    public async ValueTask InitializeAsync() => await _peer.ForceAsync(Alice.ToPin());
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Fact]
     public async Task An_upload_without_a_record_is_pinned_under_the_name_of_its_sender()

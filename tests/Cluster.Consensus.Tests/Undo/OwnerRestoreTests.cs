@@ -19,9 +19,9 @@ public sealed class OwnerRestoreTests : IAsyncLifetime
 
     private PinRestorer Restorer => _peer.Get<PinRestorer>();
 
-    public Task InitializeAsync() => _peer.ForceAsync(Alice.ToPin(), Bob.ToPin()).AsTask();
+    public async ValueTask InitializeAsync() => await _peer.ForceAsync(Alice.ToPin(), Bob.ToPin());
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Theory]
     [InlineData("alice", new[] { 1, 2, 3, 5 }, 4, 1)]

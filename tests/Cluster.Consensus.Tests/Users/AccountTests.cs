@@ -39,13 +39,13 @@ public sealed class AccountTests : IAsyncLifetime
 
     private AccessList Access => _peer.State.Access.Current;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _peer.ForceAsync(Alice.ToPin(), Bob.ToPin(), (Alice with { Name = "root", Role = UserRole.Admin }).ToPin());
         _root = await CreateKeyAsync("root");
     }
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Fact]
     public async Task A_suspension_keeps_keys_and_pins_and_names_those_that_expire_first()

@@ -22,13 +22,13 @@ public sealed class ClaimTests : IAsyncLifetime
 
     private Pin Shown => Assert.IsType<Pin>(_peer.State.Find(Cid(1)));
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _peer.HaveFreeSpace(0, 1, 2);
         await _peer.ForceAsync((Alice with { MaxBytes = 1000 }).ToPin(), Bob.ToPin());
     }
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Fact]
     public async Task Factors_and_depth_fall_again_when_the_request_ends()

@@ -19,13 +19,13 @@ public sealed class FirstFetchTests : IAsyncLifetime
         }
     }
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _peer.ForceAsync(Alice.ToPin(), Bob.ToPin());
         await Alice.PinAsync(_peer, 1);
     }
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Fact]
     public async Task A_fetch_stays_the_first_one_when_it_is_renamed_or_another_user_joins()

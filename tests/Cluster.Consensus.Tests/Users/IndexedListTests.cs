@@ -17,9 +17,9 @@ public sealed class IndexedListTests : IAsyncLifetime
 
     private readonly TestPeer _peer = new();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Theory]
     [InlineData(1)]

@@ -17,13 +17,13 @@ public sealed class NamesakeTests : IAsyncLifetime
 
     private UserAdministration Users => _peer.Get<UserAdministration>();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _peer.HaveFreeSpace(0, 1, 2);
         await _peer.ForceAsync(Alice.ToPin(), Bob.ToPin());
     }
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Theory]
     [InlineData("bob", 700)]

@@ -15,13 +15,13 @@ public sealed class OwnedPinTests : IAsyncLifetime
 
     private Pin? Content => _peer.State.Find(TestPeer.Cid(1));
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _peer.HaveFreeSpace(0, 1, 2);
         await _peer.ForceAsync(Alice.ToPin(), Bob.ToPin());
     }
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Fact]
     public async Task Shared_content_has_the_most_copies_and_goes_with_its_last_request()

@@ -29,14 +29,14 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
 
     private (long Pins, long Bytes) Usage => (_peer.State.Owners.GetUsage("alice").Pins, _peer.State.Owners.GetUsage("alice").Bytes);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         StartAuditor();
         await _peer.ForceAsync((Alice with { MaxBytes = 1000, FetchTimeout = TimeSpan.FromHours(1) }).ToPin(), Bob.ToPin());
         await Alice.PinAsync(_peer, 1);
     }
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Theory]
     [InlineData(false)]

@@ -32,9 +32,9 @@ public sealed class SharedContentTests : IAsyncLifetime
     private string Labels =>
         $"{Shown.Options.Name} {Shown.Author} {string.Join(',', RequestedContent.Unmark(Shown).Options.Metadata ?? Metadata.Empty)}";
 
-    public Task InitializeAsync() => _peer.ForceAsync(Alice.ToPin(), Bob.ToPin(), Carol.ToPin()).AsTask();
+    public async ValueTask InitializeAsync() => await _peer.ForceAsync(Alice.ToPin(), Bob.ToPin(), Carol.ToPin());
 
-    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
 
     [Fact]
     public async Task An_unpin_for_one_owner_spares_the_others_and_an_unpin_for_all_names_them()

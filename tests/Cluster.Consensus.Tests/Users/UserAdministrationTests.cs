@@ -10,7 +10,7 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Tests.Users;
 
-public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
+public sealed class UserAdministrationTests : IAsyncLifetime
 {
     private readonly TestPeer _peer = new();
     private readonly UserAdministration _users;
@@ -31,15 +31,17 @@ public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
 
     private SinglePeerConsensus Consensus => (SinglePeerConsensus)_peer.Consensus;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _users.CreateUserAsync(_caller, new() { Name = "root", Role = Api.UserRole.Admin }, default);
         await _users.CreateUserAsync(_caller, new() { Name = "alice", Limits = new() { MaxPins = 5 } }, default);
     }
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
-
-    public void Dispose() => _users.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await _peer.DisposeAsync();
+        _users.Dispose();
+    }
 
     [Fact]
     public async Task Health_names_a_trusted_peer_that_ignores_the_keys()

@@ -13,9 +13,9 @@ public sealed class ReleaseTests(Containers containers) : IAsyncLifetime
 
     private readonly EmptyEngine _engine = new();
 
-    public Task InitializeAsync() => _engine.InitializeAsync();
+    public ValueTask InitializeAsync() => _engine.InitializeAsync();
 
-    public Task DisposeAsync() => _engine.DisposeAsync();
+    public ValueTask DisposeAsync() => _engine.DisposeAsync();
 
     [ContainerFact]
     public async Task The_release_has_every_file_with_a_checksum_and_a_bill_of_materials()

@@ -27,7 +27,7 @@ public sealed class AwsSignInTests : IAsyncLifetime
 
     private string Url => _server.Urls.Single();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var issuing = Issue("issuing", Issue("root"));
         var tls = new HttpsConnectionAdapterOptions { ServerCertificate = Issue("aws", issuing, ForServers) };
@@ -65,7 +65,7 @@ public sealed class AwsSignInTests : IAsyncLifetime
             """);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _server.DisposeAsync();
         Directory.Delete(_home, recursive: true);

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Cluster.EndToEnd.Tests.Content;
-using Xunit.Abstractions;
 
 namespace Cluster.EndToEnd.Tests.Clusters;
 

@@ -14,9 +14,9 @@ public sealed class RaftApiTests : IAsyncLifetime
 
     private IReadOnlyList<PeerProcess> Peers => _cluster.Peers;
 
-    public async Task InitializeAsync() => _cluster = await RaftSteps.Describe(3).StartAsync();
+    public async ValueTask InitializeAsync() => _cluster = await RaftSteps.Describe(3).StartAsync();
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     public async Task Adds_all_three_apis_expiry_and_repinning_work()

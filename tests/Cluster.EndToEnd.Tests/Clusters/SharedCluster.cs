@@ -17,7 +17,7 @@ public abstract class SharedCluster : IAsyncLifetime
     /// <summary>The attribute of the tests. If it skips them, xunit still creates the fixture, which then starts nothing.</summary>
     protected virtual FactAttribute Requirement => new();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         if (Requirement.Skip is not null)
             return;
@@ -25,7 +25,7 @@ public abstract class SharedCluster : IAsyncLifetime
         await PrepareAsync();
     }
 
-    public virtual async Task DisposeAsync()
+    public virtual async ValueTask DisposeAsync()
     {
         if (_cluster is not null)
             await _cluster.DisposeAsync();

@@ -18,14 +18,14 @@ public sealed class ReleaseTests : IAsyncLifetime
 
     private ClusterMember Source => _cluster.Members[1];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _cluster = await ClusterBuilder.Peers(2).WithoutRepinning().StartAsync();
         await Target.Ipfs.CallAsync($"swarm/filters/add?arg={Loopback}");
         await Target.Ipfs.CallAsync($"swarm/disconnect?arg=/p2p/{Source.Ipfs.Id}");
     }
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
     [KuboFact]
     public async Task A_copy_stays_until_the_allocated_peer_has_a_whole_one()

@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.EndToEnd.Tests.Content;
-using Xunit.Abstractions;
 
 namespace Cluster.EndToEnd.Tests.Faults;
 

@@ -5,7 +5,6 @@ using Cluster.EndToEnd.Tests.Clusters;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Xunit.Abstractions;
 
 namespace Cluster.EndToEnd.Tests.Folders;
 

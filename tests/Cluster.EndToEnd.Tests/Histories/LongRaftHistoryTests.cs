@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Cluster.EndToEnd.Tests.Histories;
 
 /// <summary>

@@ -1,5 +1,4 @@
 using Cluster.EndToEnd.Tests.Clusters;
-using Xunit.Abstractions;
 
 namespace Cluster.EndToEnd.Tests.Histories;
 

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.EndToEnd.Tests.Content;
-using Xunit.Abstractions;
 
 namespace Cluster.EndToEnd.Tests.Modest;
 

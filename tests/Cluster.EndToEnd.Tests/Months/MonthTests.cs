@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Cluster.EndToEnd.Tests.Setup;
-using Xunit.Abstractions;
 using static System.FormattableString;
 
 namespace Cluster.EndToEnd.Tests.Months;
@@ -35,9 +34,9 @@ public sealed partial class MonthTests(ITestOutputHelper output) : IAsyncLifetim
     private LeapingCluster _cluster = null!;
     private string[] _members = ["one", "two", "three"];
 
-    public async Task InitializeAsync() => _cluster = await LeapingCluster.CreateAsync();
+    public async ValueTask InitializeAsync() => _cluster = await LeapingCluster.CreateAsync();
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
     [MachineFact("curl", "jq", "pgrep")]
     public async Task A_cluster_is_whole_after_a_month_of_nights_outages_and_changes()

@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.Testing.LocalIpfs;
-using Xunit.Abstractions;
 using static Cluster.EndToEnd.Tests.Recovery.CollectingClient;
 
 namespace Cluster.EndToEnd.Tests.Recovery;
@@ -32,9 +31,9 @@ public sealed partial class OwnCollectionTests(ITestOutputHelper output) : IAsyn
 
     private string Trash => Path.Combine(_peer.Folder, "ipfs", "blocks", ".trash");
 
-    public async Task InitializeAsync() => _disk = await LoopDisk.CreateAsync();
+    public async ValueTask InitializeAsync() => _disk = await LoopDisk.CreateAsync();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var part in new IAsyncDisposable?[] { _peer, _source, _disk }.OfType<IAsyncDisposable>())
             await part.DisposeAsync();

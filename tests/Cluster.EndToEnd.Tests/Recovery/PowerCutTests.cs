@@ -22,9 +22,9 @@ public sealed class PowerCutTests : IAsyncLifetime
     private IpfsDaemon _ipfs = null!;
     private PeerProcess _peer = null!;
 
-    public async Task InitializeAsync() => _disk = await LoopDisk.CreateAsync();
+    public async ValueTask InitializeAsync() => _disk = await LoopDisk.CreateAsync();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var part in new IAsyncDisposable?[] { _peer, _ipfs, _disk }.OfType<IAsyncDisposable>())
             await part.DisposeAsync();

@@ -23,9 +23,9 @@ public sealed partial class PublicAccessTests : IAsyncLifetime
     private readonly JsonArray _bootstrap = [];
     private Network? _network;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var machine in _machines)
             await machine.DisposeAsync();

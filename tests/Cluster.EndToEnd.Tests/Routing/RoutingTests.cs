@@ -8,7 +8,7 @@ using Cluster.Testing.LocalIpfs;
 namespace Cluster.EndToEnd.Tests.Routing;
 
 /// <summary>One peer with a site of several blocks and an IPNS name. Its Kubo is in a DHT with the daemons that a test connects.</summary>
-public sealed class RoutingTests : IAsyncLifetime, IDisposable
+public sealed class RoutingTests : IAsyncLifetime
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
@@ -21,7 +21,7 @@ public sealed class RoutingTests : IAsyncLifetime, IDisposable
 
     private string GatewayUrl => $"http://127.0.0.1:{_ports.First}";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         if (!KuboCommand.IsInstalled)
             return;
@@ -52,16 +52,15 @@ public sealed class RoutingTests : IAsyncLifetime, IDisposable
             $"{(await GetSiteAsync("docs"))["nameStatus"]}" is not "handed to Kubo" and var status ? status : null);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_peer is not null)
             await _peer.DisposeAsync();
         if (_ipfs is not null)
             await _ipfs.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
+        _ports.Dispose();
     }
-
-    public void Dispose() => _ports.Dispose();
 
     [KuboFact]
     public async Task Kubo_finds_names_and_holders_through_the_gateway_and_a_site_follows_the_name_of_a_stranger()

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.EndToEnd.Tests.Users;
-using Xunit.Abstractions;
 
 namespace Cluster.EndToEnd.Tests.Upgrades;
 

@@ -28,9 +28,9 @@ public sealed class OwnKuboUpgradeTests(ReleasedProgramsFixture released) : ICla
     /// <summary>The peer through which the folder is changed, with the command line of its own release.</summary>
     private volatile PeerProcess _editor = null!;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_peers.Select(static peer => peer.DisposeAsync().AsTask()));
         _sources.Delete(recursive: true);

@@ -5,10 +5,10 @@ public sealed class ReleasedProgramsFixture : IAsyncLifetime
 {
     public string Service { get; private set; } = "";
 
-    public async Task InitializeAsync() =>
+    public async ValueTask InitializeAsync() =>
         Service = Path.Combine(RepositoryPaths.FromVariable("CLUSTER_RELEASED_OUT") ?? await BuildAsync(), "ipfs-cluster-service");
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     /// <summary>Makes a quick build of an earlier release, for a test that migrates its data.</summary>
     /// <remarks>Name the commit in <c>tests/tools/step</c> too, so that it is built before the tests compete for the processor.</remarks>

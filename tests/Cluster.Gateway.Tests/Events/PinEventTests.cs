@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Cluster.Gateway.Tests.Events;
 
 /// <summary>Events that go out through a Dapr sidecar.</summary>
-public sealed class PinEventTests : IAsyncLifetime, IDisposable
+public sealed class PinEventTests : IAsyncLifetime
 {
     private const string First = "bafkqaalb";
     private const string Second = "bafkqaalc";
@@ -28,18 +28,14 @@ public sealed class PinEventTests : IAsyncLifetime, IDisposable
 
     private PinEventOptions Options => new("pubsub", "pins", "/ipfs-cluster/one", Path.Combine(_folder, "position"), EventTypes.Select([]));
 
-    public async Task InitializeAsync() =>
+    public async ValueTask InitializeAsync() =>
         _servers = await Task.WhenAll(GrpcTestServer.StartAsync(_journal), GrpcTestServer.StartAsync(_state), GrpcTestServer.StartAsync(_sidecar));
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await StopAsync();
         foreach (var server in _servers)
             await server.DisposeAsync();
-    }
-
-    public void Dispose()
-    {
         _timeout.Dispose();
         Directory.Delete(_folder, recursive: true);
     }

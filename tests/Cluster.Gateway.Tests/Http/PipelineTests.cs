@@ -18,7 +18,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Cluster.Gateway.Tests.Http;
 
 /// <summary>Permissions, errors and callers on the routes of all three APIs.</summary>
-public sealed class PipelineTests : IAsyncLifetime, IDisposable
+public sealed class PipelineTests : IAsyncLifetime
 {
     private const string Cid = "bafkqaefmoi3iuwdkddazbcbzgvz44ayh";
 
@@ -28,23 +28,22 @@ public sealed class PipelineTests : IAsyncLifetime, IDisposable
     private IpfsProxyApi _proxy = null!;
     private ApiServer? _server;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _peer = await FakePeer.StartAsync();
         var section = new IpfsProxySection { NodeAddress = Multiaddr.Parse($"/ip4/127.0.0.1/tcp/{_ipfs.Port}") };
         _proxy = new IpfsProxyApi(_peer.Client, section, NullLoggerFactory.Instance);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_server is not null)
             await _server.DisposeAsync();
         await _proxy.DisposeAsync();
         await _peer.DisposeAsync();
         await _ipfs.DisposeAsync();
+        _http.Dispose();
     }
-
-    public void Dispose() => _http.Dispose();
 
     [Theory]
     [InlineData("rest")]

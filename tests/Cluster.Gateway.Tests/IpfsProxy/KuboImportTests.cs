@@ -25,13 +25,13 @@ public sealed class KuboImportTests : IAsyncLifetime
     private IpfsDaemon _kubo = null!;
     private ProxyFixture _proxy = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _kubo = await IpfsDaemon.StartAsync(new IpfsDaemonOptions { Implementation = IpfsImplementation.Kubo });
         _proxy = await ProxyFixture.StartAsync(null, s => s with { NodeAddress = Libp2p.Multiaddr.Parse(_kubo.ApiMultiaddress) });
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _proxy.DisposeAsync();
         await _kubo.DisposeAsync();

@@ -21,7 +21,7 @@ public sealed class ContentRouteTests : IAsyncLifetime
 
     private ContentService.ContentServiceClient Content => new(_api.Channel);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         (_peer, _links) = (await FakePeer.StartAsync(), new(_timeProvider));
         var cid = Cid.Parse(Root).ToByteString();
@@ -32,7 +32,7 @@ public sealed class ContentRouteTests : IAsyncLifetime
             plainRoutes: [.. new ContentRoutes(_peer.Client, _links, CancellationToken.None).Routes]);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _api.DisposeAsync();
         await _peer.DisposeAsync();

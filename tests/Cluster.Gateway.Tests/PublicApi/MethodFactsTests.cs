@@ -14,7 +14,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cluster.Gateway.Tests.PublicApi;
 
 /// <summary>Calls the methods of the registered public API as the user ann, and observes what the gateway does with each.</summary>
-public sealed class MethodFactsTests : IAsyncLifetime, IDisposable
+public sealed class MethodFactsTests : IAsyncLifetime
 {
     private const string Package = "/ipfscluster.api.v1.";
     private const string Secret = KeySecret.Prefix + "ann";
@@ -30,7 +30,7 @@ public sealed class MethodFactsTests : IAsyncLifetime, IDisposable
 
     private PublicApiRouter Router => _services.GetRequiredService<PublicApiRouter>();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var ann = new Caller { User = "ann", Role = Role.Admin };
         var grant = new WatchAccessResponse.Types.Grant { Hash = KeySecret.Hash(Secret), Caller = ann };
@@ -41,15 +41,14 @@ public sealed class MethodFactsTests : IAsyncLifetime, IDisposable
         _channel = GrpcChannel.ForAddress($"http://{_server.Endpoint}");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _channel.Dispose();
         await _server.DisposeAsync();
         await _services.DisposeAsync();
         await _peer.DisposeAsync();
+        _keys.Dispose();
     }
-
-    public void Dispose() => _keys.Dispose();
 
     /// <summary>A line has a time limit if the gateway passes the call on as it is. New methods need no line.</summary>
     [Fact]

@@ -11,14 +11,14 @@ public sealed class PublicWriteTests : IAsyncLifetime
     private FakePeer _peer = null!;
     private PublicApiFixture _api = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _peer = await FakePeer.StartAsync();
         var content = new ContentApi(_peer.Client, new(TimeProvider.System), _peer.Log.CreateLogger("adder"));
         _api = await PublicApiFixture.StartAsync([content.Service]);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _api.DisposeAsync();
         await _peer.DisposeAsync();

@@ -17,14 +17,14 @@ public sealed class RelayTests : IAsyncLifetime
 
     private PinService.PinServiceClient Pins => new(_api.Channel);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _peer = await FakePeer.StartAsync();
         var relay = new MethodRelay(_peer.Client, new PinWaitHook(_peer.Client));
         _api = await PublicApiFixture.StartAsync([relay.CreateService(PinService.Descriptor), relay.CreateService(CopyService.Descriptor)]);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _api.DisposeAsync();
         await _peer.DisposeAsync();

@@ -9,7 +9,7 @@ using Grpc.Net.Client;
 
 namespace Cluster.Gateway.Tests.PublicApi;
 
-public sealed class WatchTests : IAsyncLifetime, IDisposable
+public sealed class WatchTests : IAsyncLifetime
 {
     private const string Secret = "cmk_1";
 
@@ -20,7 +20,7 @@ public sealed class WatchTests : IAsyncLifetime, IDisposable
     private readonly EndlessEvents _events = new();
     private PublicApiFixture _api = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Contracts.V1.WatchAccessResponse.Types.Grant grant = new()
         {
@@ -31,9 +31,11 @@ public sealed class WatchTests : IAsyncLifetime, IDisposable
         _api = await PublicApiFixture.StartAsync([_events.Service], options => options with { Keys = _keys });
     }
 
-    public async Task DisposeAsync() => await _api.DisposeAsync();
-
-    public void Dispose() => _keys.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await _api.DisposeAsync();
+        _keys.Dispose();
+    }
 
     [Fact]
     public async Task A_revoked_key_ends_streams_with_UNAUTHENTICATED()

@@ -20,7 +20,7 @@ public sealed class PrivateReadingTests : IAsyncLifetime
     private ContentFixture _content = null!;
     private Cid _pin;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _content = await ContentFixture.StartAsync(_timeProvider, ServedContent.Stored, cacheBytes: 1 << 20, needsKey: true);
         _pin = _content.AddSite("salaries.txt=secret", "out/a.html=page", "out/out=namesake", "out/_redirects=/up /../salaries.txt 200");
@@ -32,7 +32,7 @@ public sealed class PrivateReadingTests : IAsyncLifetime
         AddLink("revoked", "", "revoked");
     }
 
-    public async Task DisposeAsync() => await _content.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _content.DisposeAsync();
 
     [Theory]
     [InlineData("", "401")]

@@ -16,6 +16,9 @@ internal static class SimulationProgram
 
     public static int Main(string[] args)
     {
+        if (TestRunner.IsCalledWith(args))
+            return TestRunner.Run(args);
+
         var broken = BrokenFeature.None;
         if (args is ["scripts"] or ["scripts", "trace"] || (args is ["scripts", var name] && Enum.TryParse(name, out broken)))
         {

@@ -24,7 +24,7 @@ public sealed class KilledProcessTests : IAsyncLifetime
     private Process? _process;
     private GrpcChannel? _channel;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Directory.CreateDirectory(Path.Combine(_folder, "run"));
         var surroundings = new ConfigurationContext { Folder = _folder };
@@ -39,7 +39,7 @@ public sealed class KilledProcessTests : IAsyncLifetime
         _channel = GrpcTestServer.Dial(Socket("tracker"));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         Kill();
         _channel?.Dispose();

@@ -17,7 +17,7 @@ public sealed class BrowserFixture : IAsyncLifetime, ICollectionFixture<BrowserF
     private readonly Dictionary<string, IBrowser> _browsers = [];
     private IPlaywright? _playwright;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     /// <summary>Opens a tab in a new profile.</summary>
     public async Task<ConsoleTab> OpenAsync(PeerProcess peer, string host = "127.0.0.1", bool needsPdfViewer = false)
@@ -29,7 +29,7 @@ public sealed class BrowserFixture : IAsyncLifetime, ICollectionFixture<BrowserF
         return new ConsoleTab(await context.NewPageAsync());
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var browser in _browsers.Values)
             await browser.DisposeAsync();

@@ -39,7 +39,7 @@ public sealed class ClusterFixture(BrowserFixture browser) : SharedCluster
         Tab.Device = InputDevice.Mouse;
     }
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         if (Tab is not null)
             await Tab.Page.Context.CloseAsync();

@@ -19,7 +19,14 @@ internal static class NetworkHostProgram
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(100);
     private static readonly CapturingLogger Log = new();
 
-    public static async Task Main(string[] options)
+    public static int Main(string[] args)
+    {
+        if (TestRunner.IsCalledWith(args)) return TestRunner.Run(args);
+        RunAsync(args).GetAwaiter().GetResult();
+        return 0;
+    }
+
+    private static async Task RunAsync(string[] options)
     {
         string? Value(string name) => options.FirstOrDefault(o => o.StartsWith(name + "=", StringComparison.Ordinal))?[(name.Length + 1)..];
         if (Value("natpmp") is { } external)

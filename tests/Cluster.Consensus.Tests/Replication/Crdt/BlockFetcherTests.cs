@@ -20,9 +20,9 @@ public sealed class BlockFetcherTests : IAsyncLifetime
     public BlockFetcherTests() =>
         _fetcher = new BlockFetcher(_network, _peer.Set, _clock, NullLogger.Instance, input => Assert.True(_delivered.Writer.TryWrite(input)));
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _fetcher.DisposeAsync();
         await _peer.DisposeAsync();

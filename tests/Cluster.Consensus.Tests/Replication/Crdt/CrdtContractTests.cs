@@ -22,7 +22,7 @@ public sealed class CrdtContractTests : ConsensusContractTests
     public async Task A_reallocation_needs_no_support_of_other_members() =>
         Assert.True(await (await StartAsync(OperationKinds.Current, Earlier))[0].SupportsAsync(StateOperationKind.Reallocate, Timeout));
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         for (var i = 0; i < _keys.Length; i++)
             await StopAsync(i);

@@ -10,9 +10,9 @@ public sealed class DurabilityTests : IAsyncLifetime
     private readonly InMemoryCrdtNetwork _network = new();
     private readonly List<CrdtTestPeer> _peers = [];
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var peer in _peers)
             await peer.DisposeAsync();

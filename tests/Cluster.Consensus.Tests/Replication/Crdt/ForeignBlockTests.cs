@@ -12,14 +12,14 @@ public sealed class ForeignBlockTests : IAsyncLifetime
     private readonly CapturingLogger _log = new();
     private CrdtTestPeer _peer = null!;
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         _network.Join(TestPeer.Id(9), _foreign);
         _peer = new CrdtTestPeer(1, _network, logger: _log);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _peer.DisposeAsync();
 
     [Fact]
     public async Task Entries_that_are_no_pins_are_passed_over_and_logged()

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Cluster.Consensus.CrdtReplication;
 using Cluster.Consensus.Replication;
-using Xunit.Abstractions;
 
 namespace Cluster.Consensus.Tests.CrdtReplication;
 

@@ -24,7 +24,7 @@ public sealed class RaftContractTests : ConsensusContractTests
         Assert.All(await RelabelRemovedPinAsync(peers), Assert.True);
     }
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await _cluster.DisposeAsync();
         await base.DisposeAsync();

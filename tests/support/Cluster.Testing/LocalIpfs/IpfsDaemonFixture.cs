@@ -14,10 +14,10 @@ public class IpfsDaemonFixture : IAsyncLifetime
     protected virtual IpfsDaemonOptions Options { get; } = new();
 
     /// <inheritdoc/>
-    public async Task InitializeAsync() => _daemon = await IpfsDaemon.StartAsync(Options);
+    public async ValueTask InitializeAsync() => _daemon = await IpfsDaemon.StartAsync(Options);
 
     /// <inheritdoc/>
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_daemon != null)
             await _daemon.DisposeAsync();
