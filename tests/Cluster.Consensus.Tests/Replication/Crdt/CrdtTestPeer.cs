@@ -182,8 +182,8 @@ internal sealed class CrdtTestPeer : IAsyncDisposable
     /// <summary>Waits until all have the same heads and nothing is missing, then compares their pinsets byte for byte.</summary>
     public static async Task ConvergeAsync(params CrdtTestPeer[] peers)
     {
-        // All at the same moment: one may change while another is checked.
-        await peers[0].UntilAsync(() => peers.All(peer => peer.Heads.SequenceEqual(peers[0].Heads) && peer.Missing == 0));
+        // All are compared with the same heads, because one may receive a newer head, without its ancestors, while another is checked.
+        await peers[0].UntilAsync(() => peers[0].Heads.Keys.ToArray() is var heads && peers.All(peer => peer.HasMerged(heads)));
         foreach (var peer in peers)
         {
             await peer.PublishedAsync();
