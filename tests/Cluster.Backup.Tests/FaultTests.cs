@@ -85,7 +85,7 @@ public sealed class FaultTests : IAsyncLifetime
                 frozen.TrySetResult();
                 return thawed.Task;
             };
-            var running = Record.ExceptionAsync(() => RunAsync(location, first, view));
+            var running = Record.ExceptionAsync(() => RunAsync(location, first, view)).AsTask();
             await Task.WhenAny(frozen.Task, running);
             location.Clock.Advance(outlastsLock ? LockedStore.StaleAfter : TimeSpan.FromSeconds(1));
             var error = await Record.ExceptionAsync(() => RunAsync(location, second, location.Store));

@@ -41,7 +41,7 @@ public sealed class OutgoingHttpTests
         };
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        var serving = Record.ExceptionAsync(() => ServeAsync(listener, server, kind.EndsWith("omits") ? [] : [issuing]));
+        var serving = Record.ExceptionAsync(() => ServeAsync(listener, server, kind.EndsWith("omits") ? [] : [issuing])).AsTask();
         using var client = new HttpClient(OutgoingHttp.CreateHandler(new(_ => null), new([trusted])));
 
         var error = await Record.ExceptionAsync(() => client.GetAsync($"https://{listener.LocalEndpoint}"));
@@ -150,7 +150,7 @@ public sealed class OutgoingHttpTests
         var server = Issue("server", kind == "namesake" ? Issue("issuing", cross) : issuing, ForServers);
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        var serving = Record.ExceptionAsync(() => ServeAsync(listener, server, [issuing, cross]));
+        var serving = Record.ExceptionAsync(() => ServeAsync(listener, server, [issuing, cross])).AsTask();
         using var client = new HttpClient(OutgoingHttp.CreateHandler(new(_ => null), new([kind == "old root" ? oldRoot : issuing])));
 
         var error = await Record.ExceptionAsync(() => client.GetAsync($"https://{listener.LocalEndpoint}"));

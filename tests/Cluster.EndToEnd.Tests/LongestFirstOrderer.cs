@@ -1,4 +1,7 @@
-[assembly: TestCollectionOrderer("Cluster.EndToEnd.Tests.LongestFirstOrderer", "Cluster.EndToEnd.Tests")]
+using Xunit.Sdk;
+using Xunit.v3;
+
+[assembly: TestCollectionOrderer<Cluster.EndToEnd.Tests.LongestFirstOrderer>]
 
 namespace Cluster.EndToEnd.Tests;
 
@@ -13,6 +16,7 @@ public sealed class LongestFirstOrderer : ITestCollectionOrderer
         nameof(Recovery.RecoveryTests), nameof(Clusters.RaftTests), nameof(Histories.RaftHistoryTests),
     ];
 
-    public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) =>
-        testCollections.OrderBy(collection => Longest.TakeWhile(name => !collection.DisplayName.Contains(name)).Count());
+    public IReadOnlyCollection<T> OrderTestCollections<T>(IReadOnlyCollection<T> testCollections)
+        where T : ITestCollection =>
+        [.. testCollections.OrderBy(each => Longest.TakeWhile(name => !each.TestCollectionDisplayName.Contains(name)).Count())];
 }

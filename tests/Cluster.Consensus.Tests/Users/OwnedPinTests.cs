@@ -119,7 +119,7 @@ public sealed class OwnedPinTests : IAsyncLifetime
     public async Task Concurrent_pins_on_one_peer_fill_the_quota_exactly()
     {
         await _peer.ForceAsync((Alice with { MaxPins = 20 }).ToPin());
-        var calls = Enumerable.Range(0, 100).Select(i => Record.ExceptionAsync(() => Task.Run(() => Alice.PinAsync(_peer, i))));
+        var calls = Enumerable.Range(0, 100).Select(i => Record.ExceptionAsync(() => Task.Run(() => Alice.PinAsync(_peer, i))).AsTask());
         Assert.Equal(80, (await Task.WhenAll(calls)).Count(error => error is ClusterException { Kind: ClusterErrorKind.Denied }));
         Assert.Equal(20, _peer.State.Owners.GetUsage("alice").Pins);
     }

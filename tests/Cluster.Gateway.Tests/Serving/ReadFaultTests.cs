@@ -63,7 +63,7 @@ public sealed class ReadFaultTests : IDisposable
         (first.Break, first.ContinuesAfterBreak) = (_faultBegins.Task, fault == Fault.IsSlow);
         (first.CorruptAt, first.BreaksAfter) = fault == Fault.IsCorrupt ? (FaultAt, int.MaxValue) : (int.MaxValue, FaultAt);
 
-        var reading = Record.ExceptionAsync(() => port == "api" ? ReadFromApiAsync(content) : ReadFromGatewayAsync(content));
+        var reading = Record.ExceptionAsync(() => port == "api" ? ReadFromApiAsync(content) : ReadFromGatewayAsync(content)).AsTask();
         await _faultReached.Task;
         await CauseAsync(fault, content, reading, port);
         var error = await reading;

@@ -99,7 +99,8 @@ internal sealed partial class ScriptedScenario
         else
         {
             var errors = await Task.WhenAll(
-                Record.ExceptionAsync(() => HandOverAsync(near)), Record.ExceptionAsync(() => HandOverAsync(far, Bob, Ann)));
+                Record.ExceptionAsync(() => HandOverAsync(near)).AsTask(),
+                Record.ExceptionAsync(() => HandOverAsync(far, Bob, Ann)).AsTask());
             Assert.Contains(errors, error => error is RpcException refusal && refusal.Status.Detail.Contains("another handover"));
             await HandOverAsync(near);
             await HandOverAsync(far, Bob, Ann);
@@ -151,7 +152,7 @@ internal sealed partial class ScriptedScenario
 
         // While all members are connected, a removal leaves no record of the name.
         await users.DeleteUserAsync(Operator, new() { Name = Alice.User }, default);
-        Assert.False(Peer.Get<HeldNames>().Contains(Alice.User));
+        Assert.False(Peer.Get<ReservedNames>().Contains(Alice.User));
         await PassDaysAsync();
         Assert.Equal(2, cluster.Machines.Count(machine => machine.Repo.Keeps(Subject)));
         Assert.All(cluster.Machines, machine => Assert.Equal(2, machine.Replica!.State.Owners.GetUsage(Bob.User).Pins));
