@@ -94,7 +94,7 @@ internal sealed class CollectorBenchmark(int pins, int leavesPerPin, ulong leafC
     Task<NoteUploadsResponse> IPinsetReader.NoteUploadsAsync(NoteUploadsRequest request, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 
-    Task<string?> IPinsetReader.FindHoldAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
+    Task<string?> IPinsetReader.FindSpaceUseAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
 
     /// <summary>The digest only has to look random, and SHA-256 would take longer than the collection.</summary>
     private static Cid CreateCid(long number, ulong codec = Multicodec.DagPb)

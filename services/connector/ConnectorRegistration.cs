@@ -110,7 +110,7 @@ internal static class ConnectorRegistration
         var admission = new UploadAdmission(parts.GetRequiredService<UploadTracker>(), pins.Room, timeProvider)
         {
             PeerName = service.Configuration.Cluster.PeerName,
-            FindHoldAsync = pins.FindHoldAsync,
+            FindSpaceUseAsync = pins.FindSpaceUseAsync,
             Slots = new(MemoryBudget.Current, token => client.ConfigKeyAsync("Import", token), timeProvider, logger),
             MakesRoom = service.Configuration.Replicas.GcInterval.ToTimeSpan() > TimeSpan.Zero
                 && service.Context.Options.Variable(ServiceOptions.RepoGcClosedVariable) != "1",

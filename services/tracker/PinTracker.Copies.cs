@@ -101,7 +101,7 @@ public sealed partial class PinTracker
     /// <summary>Returns a page of the removed items in a state. Those in their grace come with the oldest first.</summary>
     /// <remarks>A tracker that is still catching up returns none. It unpins nothing, so a grace would be lost without any gain.</remarks>
     internal IReadOnlyList<TrackedPin> PageRemoved(TrackedPinState state, TrackedPin? after, int limit) => Apply((core, _) =>
-        core.Scheduler.UnpinsHeld ? []
+        core.Scheduler.UnpinsPaused ? []
         : state == TrackedPinState.InGrace ? _index.GetOldestInGrace(after, limit)
         : _index.Page(state, after?.Cid, limit)) ?? [];
 

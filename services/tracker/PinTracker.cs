@@ -67,7 +67,7 @@ public sealed partial class PinTracker : IDisposable
         _runningTimeOffset = index.RunningTime - time.GetElapsedTime(0);
         _timer = time.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Sequence.Advance(index.Position.Sequence);
-        _core.Scheduler.HoldUnpins();
+        _core.Scheduler.PauseUnpins();
         Changes = new ChangeApplier(this, _core, index, logger);
         ApplyInput(now => _core.Load(now));
     }

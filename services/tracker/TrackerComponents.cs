@@ -24,8 +24,8 @@ public sealed class TrackerComponents : IDisposable
     private readonly CheckScheduler _removals;
     private readonly CheckScheduler _moves;
     private readonly CopyVerifier _verifier;
-    private readonly HoldList _holds;
-    private readonly OldBlockOffer _offer;
+    private readonly SpaceUseList _holds;
+    private readonly UntrackedBlockOffer _offer;
     private readonly StoreCounter _counter;
     private readonly StalePins _stalePins;
     private readonly LostPinRestorer _lostPins;
@@ -43,21 +43,21 @@ public sealed class TrackerComponents : IDisposable
         index.SetPeer(peer.Id.Span);
         var space = index.ReadSpace() ?? new() { Origin = OriginRule.Upgrade(index.Position, index.Store, index.RunningTime, settings, time.GetUtcNow()) };
         Tracker = new PinTracker(index, settings, time, logger, operations);
-        _holds = new HoldList(Tracker, space, time);
+        _holds = new SpaceUseList(Tracker, space, time);
         _counter = new StoreCounter(Tracker, _holds, time, logger);
         _stalePins = new StalePins(Tracker, _holds, connector, time, logger);
         _lostPins = new LostPinRestorer(Tracker, connector, time, logger);
-        var oldBlocks = new OldBlocks(Tracker, _holds, _counter, new Connector.ConnectorClient(connector), time, logger);
-        _counter.MismatchFound += oldBlocks.Changed.Set;
+        var untrackedBlocks = new UntrackedBlocks(Tracker, _holds, _counter, new Connector.ConnectorClient(connector), time, logger);
+        _counter.MismatchFound += untrackedBlocks.Changed.Set;
         _counter.MismatchFound += _stalePins.Due.Set;
-        var holds = new HoldReport(Tracker, _holds, oldBlocks, peer, time);
+        var holds = new SpaceUseReport(Tracker, _holds, untrackedBlocks, peer, time);
         _link = new ConnectorConnection(Tracker, new Connector.ConnectorClient(connector), time, logger)
         {
-            InspectStoreAsync = oldBlocks.TryInspectAsync,
+            InspectStoreAsync = untrackedBlocks.TryInspectAsync,
             NoteCollection = _holds.NoteIpfsCollection,
         };
         var state = new Contracts.V1.State.StateClient(consensus);
-        Space = new SpaceApiService(_holds, oldBlocks, state, time);
+        Space = new SpaceApiService(_holds, untrackedBlocks, state, time);
         _unpins = new UnpinReporter(Tracker, state, time, logger);
         var comparison = new PinReconciler(Tracker, _link, time);
         _watcher = new StateWatcher(Tracker, state, peer, time, logger) { Observer = new LoadObserver(Tracker, comparison, time, logger) };
@@ -79,13 +79,13 @@ public sealed class TrackerComponents : IDisposable
             _watcher.Handled += _share.Changed.Set;
         }
 
-        KeptRoots = new KeptRootApiService(Tracker, comparison, oldBlocks, _stalePins, holds, state, time) { Share = _share };
+        KeptRoots = new KeptRootApiService(Tracker, comparison, untrackedBlocks, _stalePins, holds, state, time) { Share = _share };
         var findings = new FindingsReader(Tracker, _holds, consensus, connector, peer) { Share = _share };
-        _offer = new OldBlockOffer(Tracker, _holds, oldBlocks, _finder, findings, consensus, connector, peer, time, logger);
+        _offer = new UntrackedBlockOffer(Tracker, _holds, untrackedBlocks, _finder, findings, consensus, connector, peer, time, logger);
         _watcher.Handled += _offer.OnHandled;
         _removals = new CheckScheduler(Tracker, Tracker.Read(static core => core.Deletions.Removals)!, findings, time, logger);
         _moves = new CheckScheduler(Tracker, Tracker.Read(static core => core.Deletions.Moves)!, findings, time, logger);
-        var leftovers = new LeftoverPins(Tracker, oldBlocks, findings, new Connector.ConnectorClient(connector), time, _stopping.Token);
+        var leftovers = new LeftoverPins(Tracker, untrackedBlocks, findings, new Connector.ConnectorClient(connector), time, _stopping.Token);
         Spare = new SpareApiService(Tracker, findings, holds, leftovers, time);
         Copies = new CopyApiService(Tracker, _link, _verifier, time);
         Removed = new RemovedContent(Tracker, new Connector.ConnectorClient(connector), _link, new(consensus), time);

@@ -59,7 +59,7 @@ internal sealed class FakePinset : IPinsetReader
 
     public Task NoteCollectionAsync(string failure, CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task<string?> FindHoldAsync(CancellationToken cancellationToken) => Task.FromResult<string?>(null);
+    public Task<string?> FindSpaceUseAsync(CancellationToken cancellationToken) => Task.FromResult<string?>(null);
 
     public Task<IReadOnlyList<Cid>> JudgeAsync(JudgeUploadsRequest request, CancellationToken cancellationToken) =>
         Task.FromResult<IReadOnlyList<Cid>>(AllowsDeletion ? [.. request.Uploads.Select(static upload => upload.Root.ToCid())] : []);

@@ -77,7 +77,7 @@ public sealed class RequestTests : IDisposable
 
         using (var transaction = Store.Begin())
         {
-            Assert.True(transaction.Requests.TrySettle(content.Cid, GoTime.FromUnix(0), out var rest));
+            Assert.True(transaction.Requests.TryReview(content.Cid, GoTime.FromUnix(0), out var rest));
             Assert.Null(rest);
             transaction.Remove(content.Cid);
             transaction.Requests.Touch(content.Cid);
@@ -99,7 +99,7 @@ public sealed class RequestTests : IDisposable
         Remove(request);
 
         using var transaction = Store.Begin();
-        Assert.False(transaction.Requests.TrySettle(StoreFixture.Cid(5), GoTime.FromUnix(0), out _));
+        Assert.False(transaction.Requests.TryReview(StoreFixture.Cid(5), GoTime.FromUnix(0), out _));
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public sealed class RequestTests : IDisposable
             transaction.ComputesPins = false;
             transaction.Put(pin);
             transaction.Put(request.ToPin());
-            Assert.True(transaction.Requests.TrySettle(pin.Cid, GoTime.FromUnix(0), out kept));
+            Assert.True(transaction.Requests.TryReview(pin.Cid, GoTime.FromUnix(0), out kept));
             Assert.False(kept!.Options.HasExpiry);
             transaction.Put(kept);
             transaction.Commit(Durability.Buffered);
@@ -123,10 +123,10 @@ public sealed class RequestTests : IDisposable
         using var last = Store.Begin();
         last.ComputesPins = false;
         last.Remove(request.Id.ToEntryCid());
-        Assert.True(last.Requests.TrySettle(pin.Cid, GoTime.FromUnix(1_999_999_999), out var before));
+        Assert.True(last.Requests.TryReview(pin.Cid, GoTime.FromUnix(1_999_999_999), out var before));
         Assert.Equal(pin.Options.ExpireAt, before!.Options.ExpireAt);
         Assert.Equal(pin.Options.Metadata, before.Options.Metadata);
-        Assert.True(last.Requests.TrySettle(pin.Cid, GoTime.FromUnix(2_000_000_000), out var after));
+        Assert.True(last.Requests.TryReview(pin.Cid, GoTime.FromUnix(2_000_000_000), out var after));
         Assert.Null(after);
     }
 

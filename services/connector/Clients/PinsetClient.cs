@@ -80,9 +80,9 @@ internal sealed class PinsetClient(CallInvoker consensus, CallInvoker tracker, T
     }
 
     /// <inheritdoc/>
-    public async Task<string?> FindHoldAsync(CancellationToken cancellationToken) =>
+    public async Task<string?> FindSpaceUseAsync(CancellationToken cancellationToken) =>
         (await TryCallAsync(options => _tracker.QueueSizeAsync(new(), options), cancellationToken))?.Holds
-            .Where(HoldText.IsLasting).Select(HoldText.Advise).FirstOrDefault();
+            .Where(SpaceUseText.IsLasting).Select(SpaceUseText.Advise).FirstOrDefault();
 
     private async IAsyncEnumerable<(Cid Root, bool IfWhole)> ListRootsAsync(
         Func<Empty, CallOptions, AsyncServerStreamingCall<UnpinnedRoots>> list,

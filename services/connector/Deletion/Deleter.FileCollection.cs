@@ -196,7 +196,7 @@ public sealed partial class Deleter
             }
 
             using var withoutUploads = gap;
-            using var withoutNewFetches = _fetches.HoldNew();
+            using var withoutNewFetches = _fetches.PauseNew();
             try
             {
                 var began = _timeProvider.GetTimestamp();

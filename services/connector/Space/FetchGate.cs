@@ -73,7 +73,7 @@ public sealed class FetchGate
     }
 
     /// <summary>Lets no pin begin until the result is disposed. The running ones go on.</summary>
-    public Pause HoldNew()
+    public Pause PauseNew()
     {
         lock (_lock)
             _pauses++;

@@ -35,8 +35,8 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
     /// <summary>The name of this peer, for errors that reach the users of other peers.</summary>
     public string PeerName { get; init; } = "";
 
-    /// <inheritdoc cref="IPinsetReader.FindHoldAsync"/>
-    public Func<CancellationToken, Task<string?>> FindHoldAsync { get; init; } = static _ => Task.FromResult<string?>(null);
+    /// <inheritdoc cref="IPinsetReader.FindSpaceUseAsync"/>
+    public Func<CancellationToken, Task<string?>> FindSpaceUseAsync { get; init; } = static _ => Task.FromResult<string?>(null);
 
     /// <summary>Whether this peer collects garbage by itself. Otherwise no upload waits for room.</summary>
     public bool MakesRoom { get; init; }
@@ -77,7 +77,7 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
 
     /// <summary>Returns the error of this peer when it is full, with the advice that can help it.</summary>
     public async Task<RpcException> DescribeAsync(RepoStat stat, CancellationToken cancellationToken) =>
-        FullPeerError.Create(PeerName, stat, await FindHoldAsync(cancellationToken));
+        FullPeerError.Create(PeerName, stat, await FindSpaceUseAsync(cancellationToken));
 
     /// <summary>Fails the uploads that wait for room.</summary>
     public void RejectWaiting() => Interlocked.Increment(ref _rejections);

@@ -37,7 +37,7 @@ public interface IPinsetReader
     Task NoteCollectionAsync(string failure, CancellationToken cancellationToken);
 
     /// <summary>Returns what holds space and how to end it, for the error of a full peer. Null if nothing is known to.</summary>
-    Task<string?> FindHoldAsync(CancellationToken cancellationToken);
+    Task<string?> FindSpaceUseAsync(CancellationToken cancellationToken);
 }
 
 /// <summary>A record of the pinset.</summary>

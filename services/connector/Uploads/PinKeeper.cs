@@ -99,8 +99,8 @@ public sealed class PinKeeper(
         return AbandonAsync(uploadId, uploadId.IsEmpty ? [] : _journal.GetAll().Where(entry => entry.UploadId == id), cancellationToken);
     }
 
-    /// <inheritdoc cref="IPinsetReader.FindHoldAsync"/>
-    public Task<string?> FindHoldAsync(CancellationToken cancellationToken) => pinset.FindHoldAsync(cancellationToken);
+    /// <inheritdoc cref="IPinsetReader.FindSpaceUseAsync"/>
+    public Task<string?> FindSpaceUseAsync(CancellationToken cancellationToken) => pinset.FindSpaceUseAsync(cancellationToken);
 
     /// <summary>Pins those of some CIDs whose blocks are all stored, and also names the others whose root block is stored.</summary>
     public async Task<PinStoredResponse> PinStoredAsync(PinStoredRequest request, CancellationToken cancellationToken)

@@ -90,7 +90,7 @@ internal sealed class UploadPinSweeper(
 
     /// <summary>The hour counts from the settling, so that an operator can still pin an upload that a drain has given up.</summary>
     private bool IsOrphan(UploadPin entry) =>
-        entry.IsAbandoned || (_ages.TryGetValue(GetListKey(entry), out var age) ? age.Settled : GetAge(entry)) >= HoldLimits.OrphanTtl;
+        entry.IsAbandoned || (_ages.TryGetValue(GetListKey(entry), out var age) ? age.Settled : GetAge(entry)) >= SpaceUseLimits.OrphanTtl;
 
     private List<UploadPin> ListEnded() => [.. uploads.Journal.GetAll().Where(entry => !uploads.Gate.IsHeld(entry.Pin))];
 
@@ -98,7 +98,7 @@ internal sealed class UploadPinSweeper(
     private async Task NoteAsync(List<UploadPin> entries, bool needsAges, CancellationToken cancellationToken)
     {
         var request = new NoteUploadsRequest();
-        foreach (var entry in entries.OrderBy(static entry => entry.Since).DistinctBy(GetListKey).Take(HoldLimits.MaxUploads))
+        foreach (var entry in entries.OrderBy(static entry => entry.Since).DistinctBy(GetListKey).Take(SpaceUseLimits.MaxUploads))
         {
             var (root, arrival) = GetListKey(entry);
             request.Uploads.Add(new HeldUpload { Root = root.ToByteString(), Arrival = arrival });

@@ -36,7 +36,7 @@ public sealed class DeletionChecks(IPinIndex index, TrackerOptions settings, Ope
     public WaitingUploads Uploads { get; } = new();
 
     /// <summary>Whether checks must wait, because the tracker has not caught up with the pinset.</summary>
-    public bool AreHeld => operations.Scheduler.UnpinsHeld || operations.InSnapshot;
+    public bool AreHeld => operations.Scheduler.UnpinsPaused || operations.InSnapshot;
 
     /// <summary>Makes the check of a copy due, if it is spare.</summary>
     public void Enqueue(Cid cid)

@@ -12,7 +12,7 @@ using Ipld;
 namespace Cluster.Tracker.Deletion;
 
 /// <summary>Makes the calls of a check. The caller's token must have the deadline of the check. Thread-safe.</summary>
-public sealed class FindingsReader(PinTracker tracker, HoldList holds, CallInvoker consensus, CallInvoker connector, LocalPeer peer)
+public sealed class FindingsReader(PinTracker tracker, SpaceUseList holds, CallInvoker consensus, CallInvoker connector, LocalPeer peer)
 {
     private readonly Connector.ConnectorClient _connector = new(connector);
     private readonly RoundService.RoundServiceClient _rounds = new(consensus);

@@ -12,7 +12,7 @@ namespace Cluster.Tracker.Deletion;
 
 /// <summary>The contract <c>SpareService</c>.</summary>
 public sealed class SpareApiService(
-    PinTracker tracker, FindingsReader reader, HoldReport holds, LeftoverPins leftovers, TimeProvider timeProvider)
+    PinTracker tracker, FindingsReader reader, SpaceUseReport holds, LeftoverPins leftovers, TimeProvider timeProvider)
     : V1.SpareService.SpareServiceBase
 {
     private const int MaxCidBytes = 2 << 20;
@@ -83,7 +83,7 @@ public sealed class SpareApiService(
             if (!groups.TryGetValue(key, out var group))
             {
                 group = new() { Reason = obstacle.Reason, AwaitedPeer = obstacle.Peer, Message = obstacle.Detail, OldestTime = since };
-                group.Command = key.CanBePurged ? HoldReport.PurgeCommand : "";
+                group.Command = key.CanBePurged ? SpaceUseReport.PurgeCommand : "";
                 groups.Add(key, group);
             }
 

@@ -49,7 +49,7 @@ public sealed class LossDoubts(IPinIndex index, OperationTracker core)
             return LossDoubt.None;
 
         // A peer that is catching up may be a former holder with a new disk, which reads its own appointment again.
-        var joinsNow = wanted.AddsHolder && !core.Scheduler.UnpinsHeld && before is not { HasHadCopy: true };
+        var joinsNow = wanted.AddsHolder && !core.Scheduler.UnpinsPaused && before is not { HasHadCopy: true };
         return joinsNow ? LossDoubt.LateHolder : LossDoubt.MayBeLost;
     }
 

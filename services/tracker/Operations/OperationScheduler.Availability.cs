@@ -90,7 +90,7 @@ public sealed partial class OperationScheduler
         }
     }
 
-    private bool IsHeld(SlotGroup group) => UnpinsHeld && group is SlotGroup.Unpins or SlotGroup.Lookups;
+    private bool IsHeld(SlotGroup group) => UnpinsPaused && group is SlotGroup.Unpins or SlotGroup.Lookups;
 
     /// <summary>Starts one operation of each group whose time has come.</summary>
     private void StartProbes(DateTimeOffset now)

@@ -31,7 +31,7 @@ public sealed partial class OperationScheduler(
     private DateTimeOffset _nextBurstStart;
 
     /// <summary>Whether nothing is deleted, because the index or the pinset may be as old as a backup.</summary>
-    public bool UnpinsHeld { get; private set; }
+    public bool UnpinsPaused { get; private set; }
 
     /// <summary>The number of unpins that have passed their checks and wait for their turn.</summary>
     public int PermittedUnpins => QueuedOf(SlotGroup.Unpins);
@@ -73,12 +73,12 @@ public sealed partial class OperationScheduler(
     }
 
     /// <summary>Starts no further checks and unpins, because changes that are still to come may cancel them.</summary>
-    public void HoldUnpins() => UnpinsHeld = true;
+    public void PauseUnpins() => UnpinsPaused = true;
 
-    /// <summary>Ends <see cref="HoldUnpins"/>.</summary>
+    /// <summary>Ends <see cref="PauseUnpins"/>.</summary>
     public void ResumeUnpins(DateTimeOffset now)
     {
-        UnpinsHeld = false;
+        UnpinsPaused = false;
         StartNext(now);
     }
 

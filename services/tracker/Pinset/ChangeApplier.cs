@@ -62,7 +62,7 @@ public sealed class ChangeApplier(PinTracker tracker, OperationTracker core, Pin
         if (response.Reset || first)
             Begin(response);
         if (response.CatchingUp)
-            tracker.Commit(_ => core.Scheduler.HoldUnpins());
+            tracker.Commit(_ => core.Scheduler.PauseUnpins());
 
         // Only this class begins and ends a snapshot, so these need no lock.
         var (inSnapshot, generation) = (core.InSnapshot, core.Snapshot.Generation);
@@ -92,7 +92,7 @@ public sealed class ChangeApplier(PinTracker tracker, OperationTracker core, Pin
     {
         index.Commit(reached is null ? null : reached with { Confirmed = _confirmed });
         var position = index.Position;
-        if (_lastRemoval <= _confirmed || position.Sequence <= _confirmed || core.Scheduler.UnpinsHeld
+        if (_lastRemoval <= _confirmed || position.Sequence <= _confirmed || core.Scheduler.UnpinsPaused
             || tracker.Count(TrackedPinState.UnpinQueued) + tracker.Count(TrackedPinState.UnpinError) > 0)
         {
             return;
@@ -117,7 +117,7 @@ public sealed class ChangeApplier(PinTracker tracker, OperationTracker core, Pin
 
         // From here to the end of the snapshot a restart needs a snapshot again, but still knows which pinset the items are of.
         tracker.Sequence.Advance(0);
-        tracker.Commit(_ => core.Scheduler.HoldUnpins());
+        tracker.Commit(_ => core.Scheduler.PauseUnpins());
         tracker.Commit(_ => core.Snapshot.Begin(anotherLife: _resetReason != StateResetReason.LogTrimmed, response.Resumed));
         var load = response.Resumed ? known.Load : default;
         tracker.Commit(_ => _confirmed = 0, known with { Sequence = 0, Generation = core.Snapshot.Generation, Load = load });

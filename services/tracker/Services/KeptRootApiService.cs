@@ -14,7 +14,7 @@ namespace Cluster.Tracker.Services;
 
 /// <summary>Tells the connector what a garbage collection must spare, because the IPFS daemon can lose its pins. Thread-safe.</summary>
 public sealed class KeptRootApiService(
-    PinTracker tracker, PinReconciler reconciler, OldBlocks oldBlocks, StalePins stalePins, HoldReport holds, State.StateClient state,
+    PinTracker tracker, PinReconciler reconciler, UntrackedBlocks untrackedBlocks, StalePins stalePins, SpaceUseReport holds, State.StateClient state,
     TimeProvider timeProvider) : KeptRootService.KeptRootServiceBase
 {
     private const int CidsPerMessage = 512;
@@ -50,13 +50,13 @@ public sealed class KeptRootApiService(
         bool isOrdered, bool withPinned, IServerStreamWriter<UnpinnedRoots> responseStream, ServerCallContext context)
     {
         // A volunteer's wait ends with the catching up, and so may that of an order.
-        if (Share is null && (!isOrdered || oldBlocks is { Holding.Epoch.IsEmpty: false, NeedsNoPermission: false }))
+        if (Share is null && (!isOrdered || untrackedBlocks is { Holding.Epoch.IsEmpty: false, NeedsNoPermission: false }))
             ThrowIfBlocksAreOld(isOrdered);
         var pinset = await CatchUpAsync(context.CancellationToken);
-        oldBlocks.CompleteUpgrade(pinset.Source);
+        untrackedBlocks.CompleteUpgrade(pinset.Source);
         if (Share is null && isOrdered)
         {
-            await oldBlocks.OrderAsync(pinset, context.CancellationToken);
+            await untrackedBlocks.OrderAsync(pinset, context.CancellationToken);
             ThrowIfBlocksAreOld(isOrdered);
         }
 
@@ -75,17 +75,17 @@ public sealed class KeptRootApiService(
         }
 
         // The IPFS daemon or the pinset may have been exchanged a moment ago.
-        await oldBlocks.InspectAsync(pinset.Epoch, context.CancellationToken);
+        await untrackedBlocks.InspectAsync(pinset.Epoch, context.CancellationToken);
         ThrowIfBlocksAreOld(isOrdered);
         stalePins.ThrowIfPending();
     }
 
     private void ThrowIfBlocksAreOld(bool isOrdered)
     {
-        if (holds.FindOldBlocks() is not { } hold || (isOrdered && oldBlocks is { NeedsNoPermission: true, Holding.AdmitsOrders: true }))
+        if (holds.FindUntrackedBlocks() is not { } hold || (isOrdered && untrackedBlocks is { NeedsNoPermission: true, Holding.AdmitsOrders: true }))
             return;
-        oldBlocks.OnRefused();
-        throw new RpcException(new Status(StatusCode.FailedPrecondition, HoldText.Advise(hold)));
+        untrackedBlocks.OnRefused();
+        throw new RpcException(new Status(StatusCode.FailedPrecondition, SpaceUseText.Advise(hold)));
     }
 
     private async IAsyncEnumerable<(Cid Cid, bool IfWhole)> FindUnpinnedAsync([EnumeratorCancellation] CancellationToken cancellationToken)

@@ -14,7 +14,7 @@ namespace Cluster.Tracker.Services;
 /// instead of holding the stop up.</param>
 public sealed class TrackerService(
     PinTracker tracker, PinInfoFactory statuses, PinsetStatuses pinset, LocalStatusListing listing, PinStatusVerifier daemon,
-    CopyVerifier verifier, Space.HoldReport report, TimeProvider time, ILogger logger, CancellationToken stopping)
+    CopyVerifier verifier, Space.SpaceUseReport report, TimeProvider time, ILogger logger, CancellationToken stopping)
     : Contracts.V1.Tracker.TrackerBase
 {
     private const int RecoverPage = 256;

@@ -14,7 +14,7 @@ namespace Cluster.Tracker.Space;
 /// missed because their disk was absent. Only an operator can tell which, so they are reported and never marked as spare. Thread-safe.
 /// </summary>
 public sealed class LeftoverPins(
-    PinTracker tracker, OldBlocks oldBlocks, FindingsReader reader, V1.Connector.ConnectorClient connector, TimeProvider timeProvider,
+    PinTracker tracker, UntrackedBlocks untrackedBlocks, FindingsReader reader, V1.Connector.ConnectorClient connector, TimeProvider timeProvider,
     CancellationToken stopping)
 {
     private const int MaxListed = 10_000;
@@ -38,7 +38,7 @@ public sealed class LeftoverPins(
     public async Task<SpareGroup?> FindAsync(CancellationToken cancellationToken)
     {
         // Beside old blocks the pinset may be incomplete, and no operator must be told to remove what it lacks.
-        if (oldBlocks.Holding is not null)
+        if (untrackedBlocks.Holding is not null)
             return null;
         Task<SpareGroup?> search;
         lock (_lock)

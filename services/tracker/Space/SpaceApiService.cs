@@ -6,7 +6,7 @@ using Grpc.Core;
 namespace Cluster.Tracker.Space;
 
 /// <summary>The contract <c>SpaceService</c>.</summary>
-public sealed class SpaceApiService(HoldList holds, OldBlocks oldBlocks, State.StateClient state, TimeProvider timeProvider)
+public sealed class SpaceApiService(SpaceUseList holds, UntrackedBlocks untrackedBlocks, State.StateClient state, TimeProvider timeProvider)
     : SpaceService.SpaceServiceBase
 {
     private const int MaxObstacleLength = 1000;
@@ -25,7 +25,7 @@ public sealed class SpaceApiService(HoldList holds, OldBlocks oldBlocks, State.S
     /// <inheritdoc/>
     public override async Task<Empty> RecordOrigin(Empty request, ServerCallContext context)
     {
-        await oldBlocks.InspectAsync(ByteString.Empty, context.CancellationToken);
+        await untrackedBlocks.InspectAsync(ByteString.Empty, context.CancellationToken);
         return new();
     }
 
@@ -33,19 +33,19 @@ public sealed class SpaceApiService(HoldList holds, OldBlocks oldBlocks, State.S
     public override async Task<AllowCollectionsResponse> AllowCollections(AllowCollectionsRequest request, ServerCallContext context)
     {
         var called = timeProvider.GetTimestamp();
-        if (holds.Record.Origin is { IsProvisional: true } || oldBlocks.Holding is { IsAllowed: false })
+        if (holds.Record.Origin is { IsProvisional: true } || untrackedBlocks.Holding is { IsAllowed: false })
         {
             var source = await CatchUpAsync(context.CancellationToken);
-            oldBlocks.CompleteUpgrade(source);
-            if (oldBlocks.Allow(isPinsetComplete: request.Force || source == PinsetSource.Cluster) is { } refusal)
+            untrackedBlocks.CompleteUpgrade(source);
+            if (untrackedBlocks.Allow(isPinsetComplete: request.Force || source == PinsetSource.Cluster) is { } refusal)
                 return new() { Error = refusal };
         }
 
         var began = timeProvider.GetTimestamp();
         var wait = TimeSpan.FromTicks(Math.Min(OfferTimeout.Ticks, (CallTimeout - timeProvider.GetElapsedTime(called)).Ticks));
-        while (oldBlocks.Holding is not null && timeProvider.GetElapsedTime(began) < wait)
+        while (untrackedBlocks.Holding is not null && timeProvider.GetElapsedTime(began) < wait)
             await Task.Delay(OfferPollInterval, timeProvider, context.CancellationToken);
-        return new() { Offering = oldBlocks.Holding is not null };
+        return new() { Offering = untrackedBlocks.Holding is not null };
     }
 
     /// <inheritdoc/>

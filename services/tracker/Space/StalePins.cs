@@ -16,7 +16,7 @@ namespace Cluster.Tracker.Space;
 /// Removes the pins without content from a list of pins that is from another time than the blocks. Each of them would make every garbage
 /// collection fail, and would pass for a copy if its CID were pinned again. Thread-safe.
 /// </summary>
-public sealed class StalePins(PinTracker tracker, HoldList holds, CallInvoker connector, TimeProvider timeProvider, ILogger logger)
+public sealed class StalePins(PinTracker tracker, SpaceUseList holds, CallInvoker connector, TimeProvider timeProvider, ILogger logger)
 {
     private const int PinsPerCall = 512;
     private const int MaxPinsPerPass = 100_000;

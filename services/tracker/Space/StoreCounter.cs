@@ -6,7 +6,7 @@ namespace Cluster.Tracker.Space;
 /// Keeps one counter in the records, beside the blocks and beside Kubo's list of pins, and raises it whenever the copies have changed.
 /// A snapshot has the right mark, so only this counter tells it from the present state. Thread-safe.
 /// </summary>
-public sealed class StoreCounter(PinTracker tracker, HoldList holds, TimeProvider timeProvider, ILogger logger)
+public sealed class StoreCounter(PinTracker tracker, SpaceUseList holds, TimeProvider timeProvider, ILogger logger)
 {
     /// <summary>Each step syncs several files, so the steps take at most one part in so many of a disk's time.</summary>
     private const int RestFactor = 50;

@@ -24,7 +24,7 @@ public sealed class FolderAuthorTests : IAsyncLifetime
         var scope = PinScope.FromCaller(new() { User = user, Role = role, KeyId = "1eaked" });
         await _folders.AddAsync(folder, 1);
         await _folders.ChangeAsync(folder, 2);
-        var coordinator = _folders.Peer.Get<FolderCoordinator>();
+        var coordinator = _folders.Peer.Get<FolderRecorder>();
 
         await coordinator.CallAsync(folder, scope, new() { Rollback = new() { Id = FolderRecordCodec.CreateId("back") } }, default);
         await coordinator.CallAsync(folder, scope, new() { Limits = new() { KeepVersions = 1 } }, default);

@@ -114,7 +114,7 @@ internal sealed class FolderPeer : FakePeerCalls, IAsyncLifetime
         PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
     {
         if (request is V1.FolderCall call)
-            return new((TResponse)(object)await Peer.Get<FolderCoordinator>().HandleAsync(LocalPeer, call, cancellationToken));
+            return new((TResponse)(object)await Peer.Get<FolderRecorder>().HandleAsync(LocalPeer, call, cancellationToken));
         if (request is not V1.EndGraceRequest purge)
             return new(new PeerError(PeerFailure.Unsupported, "it only coordinates and purges"));
         lock (Purged)

@@ -148,7 +148,7 @@ public sealed class RemovalGateTests : IAsyncLifetime
         foreach (var (responds, factor) in new[] { (false, 3), (true, 1) })
         {
             Majority.Responds = responds;
-            await _peer.Create<PinSettlingWorker>().RunOnceAsync(default);
+            await _peer.Create<PinReviewWorker>().RunOnceAsync(default);
             Assert.Equal(factor, _peer.State.Find(Cid(1))!.Options.Replication.Minimum);
         }
     }
@@ -162,13 +162,13 @@ public sealed class RemovalGateTests : IAsyncLifetime
         Peerset.HasGap = true;
 
         Assert.Null(await Gate.TryGetPermitAsync(default));
-        await _peer.Create<PinSettlingWorker>().RunOnceAsync(default);
+        await _peer.Create<PinReviewWorker>().RunOnceAsync(default);
         Assert.Equal(3, _peer.State.Find(Cid(1))!.Options.Replication.Minimum);
         Reallocation repair = new(_peer.State.Find(Held.Cid)!, [Id(0), Id(1)]);
         Assert.Equal([repair], await _peer.Get<Reallocator>().CommitAsync([repair], default));
 
         Peerset.HasGap = false;
-        await _peer.Create<PinSettlingWorker>().RunOnceAsync(default);
+        await _peer.Create<PinReviewWorker>().RunOnceAsync(default);
         Assert.Equal(1, _peer.State.Find(Cid(1))!.Options.Replication.Minimum);
     }
 

@@ -184,10 +184,10 @@ public sealed class ReplicatedRequestTests : IAsyncLifetime
         Assert.True(_b.State.Contains(one.Cid));
     }
 
-    private static PinSettlingWorker SettlerOf(CrdtTestPeer peer) =>
+    private static PinReviewWorker SettlerOf(CrdtTestPeer peer) =>
         new(peer.Consensus, CreateSettlingPlanner(peer), Pinning.FakeMajority.CreateGate(peer.Consensus), Settings, new Random(1));
 
-    private static SettlingPlanner CreateSettlingPlanner(CrdtTestPeer peer)
+    private static ReviewPlanner CreateSettlingPlanner(CrdtTestPeer peer)
     {
         var allocator = new MetricAllocator(peer.Metrics, peer.Consensus, Settings, TimeProvider.System, new Random(1), NullLogger.Instance);
         var planner = new PinPlanner(peer.State, allocator, Settings, TimeProvider.System, NullLogger.Instance);

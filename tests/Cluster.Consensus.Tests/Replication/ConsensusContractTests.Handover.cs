@@ -14,7 +14,7 @@ public abstract partial class ConsensusContractTests
         const int Count = 700;
         var peers = await StartAsync(OperationKinds.Current, OperationKinds.Current, OperationKinds.Current);
         foreach (var peer in peers)
-            Assert.True(await peer.SupportsAsync(StateOperationKind.Hold, Timeout));
+            Assert.True(await peer.SupportsAsync(StateOperationKind.Strengthen, Timeout));
         var stopping = new PeerRpc.FakePeersetConsensus(peers[0], TestPeer.Self) { Kinds = OperationKinds.Current.Understood };
         await using TestPeer first = new(other: stopping), second = new(other: peers[1]);
         await first.ForceAsync(Alice.ToPin(), Bob.ToPin());

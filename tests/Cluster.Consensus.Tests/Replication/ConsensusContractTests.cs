@@ -89,7 +89,7 @@ public abstract partial class ConsensusContractTests : IAsyncLifetime
         {
             var held = RequestedContent.Mark(TestPeer.Request(number, TestPeer.Factors(1, 1) with { Name = "hers" }));
             var request = new PinningRequest { Id = PinningRequestId.Create(number), Cid = held.Cid, Owner = "ben", Name = "his" };
-            await peers[0].CommitAsync([StateOperation.Put(request.ToPin()), StateOperation.Hold(held)], Timeout);
+            await peers[0].CommitAsync([StateOperation.Put(request.ToPin()), StateOperation.Strengthen(held)], Timeout);
             labels.Add(StateOperation.Relabel(LabelRule.Relabel(peers[0].State.Find(held.Cid)!, [request])!));
         }
 
@@ -161,7 +161,7 @@ public abstract partial class ConsensusContractTests : IAsyncLifetime
         var peers = await StartAsync(OperationKinds.Current, OperationKinds.Current);
         var request = new PinningRequest { Id = PinningRequestId.Create(1), Cid = TestPeer.Cid(3), Owner = "ben" };
         var (user, held) = (Users.UserActions.Alice.ToPin(), RequestedContent.Mark(Put(3).Pin!));
-        StateOperation[] puts = [Put(1), StateOperation.Put(user), StateOperation.Put(request.ToPin()), StateOperation.Hold(held)];
+        StateOperation[] puts = [Put(1), StateOperation.Put(user), StateOperation.Put(request.ToPin()), StateOperation.Strengthen(held)];
         StateOperation[] removals = [Remove(1), StateOperation.Remove(user.Cid), StateOperation.Remove(request.ToPin().Cid), Settle(3)];
 
         await peers[0].CommitAsync([.. puts.Select(each => each with { Pin = each.Pin! with { Author = "ben" }, KeyId = "0a" })], Timeout);
@@ -269,24 +269,24 @@ public abstract partial class ConsensusContractTests : IAsyncLifetime
     {
         var peer = (await StartAsync(Later, Earlier))[0];
         Assert.True(await peer.SupportsAsync(StateOperationKind.Unpin, Timeout));
-        Assert.False(await peer.SupportsAsync(StateOperationKind.Settle, Timeout));
+        Assert.False(await peer.SupportsAsync(StateOperationKind.Review, Timeout));
         Assert.EndsWith($"Start or upgrade {GetId(1)}", (await RejectAsync(peer, Put(1), Settle(1))).Message);
 
         var upgraded = await RestartAsync(1, Later);
-        Assert.True(await peer.SupportsAsync(StateOperationKind.Settle, Timeout));
-        Assert.True(await upgraded.SupportsAsync(StateOperationKind.Settle, Timeout));
+        Assert.True(await peer.SupportsAsync(StateOperationKind.Review, Timeout));
+        Assert.True(await upgraded.SupportsAsync(StateOperationKind.Review, Timeout));
         await peer.CommitAsync([Put(2), Settle(2)], Timeout);
         await WaitAsync(upgraded, () => upgraded.State.Totals.Count > 0);
         Assert.Equal([2], GetPins(upgraded));
 
         await StopAsync(1);
-        Assert.True(await peer.SupportsAsync(StateOperationKind.Settle, Timeout));
+        Assert.True(await peer.SupportsAsync(StateOperationKind.Review, Timeout));
     }
 
     /// <summary>Commits new labels for a CID that is not in the pinset, and returns for each peer whether it is there afterwards.</summary>
     protected async Task<bool[]> RelabelRemovedPinAsync(IConsensus[] peers)
     {
-        Assert.True(await peers[0].SupportsAsync(StateOperationKind.Hold, Timeout));
+        Assert.True(await peers[0].SupportsAsync(StateOperationKind.Strengthen, Timeout));
         await peers[0].CommitAsync([StateOperation.Relabel(RequestedContent.Mark(TestPeer.Request(1))), Put(9)], Timeout);
         foreach (var peer in peers)
             await WaitAsync(peer, () => peer.State.Contains(TestPeer.Cid(9)));
@@ -306,11 +306,11 @@ public abstract partial class ConsensusContractTests : IAsyncLifetime
     private static StateOperation Put(int number, string name = "") =>
         StateOperation.Put(TestPeer.Request(number, new PinOptions { Name = name }));
 
-    private static StateOperation Hold(int number) => StateOperation.Hold(TestPeer.Request(number, TestPeer.Factors(-1, -1)));
+    private static StateOperation Hold(int number) => StateOperation.Strengthen(TestPeer.Request(number, TestPeer.Factors(-1, -1)));
 
     private static StateOperation Remove(int number) => StateOperation.Remove(TestPeer.Cid(number));
 
-    private static StateOperation Settle(int number) => StateOperation.Settle(TestPeer.Cid(number), GoTime.FromUnix(1_700_000_000));
+    private static StateOperation Settle(int number) => StateOperation.Review(TestPeer.Cid(number), GoTime.FromUnix(1_700_000_000));
 
     private static StateOperation Reallocate(int number, int holder)
     {

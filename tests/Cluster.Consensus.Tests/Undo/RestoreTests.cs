@@ -106,7 +106,7 @@ public sealed class RestoreTests
         await using var peer = new TestPeer();
         await PinAndUnpinAsync(peer, RequestedContent.Mark(Named(1, "requested")));
         await CreateRestorer(peer).RestoreAsync(PinScope.All, TestPeer.Cid(1), default);
-        await peer.Consensus.CommitAsync([StateOperation.Settle(TestPeer.Cid(1), GoTime.Now(peer.Clock))], default);
+        await peer.Consensus.CommitAsync([StateOperation.Review(TestPeer.Cid(1), GoTime.Now(peer.Clock))], default);
         Assert.False(RequestedContent.IsMarked(Find(peer, 1)));
     }
 

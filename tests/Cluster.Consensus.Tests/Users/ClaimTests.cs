@@ -59,7 +59,7 @@ public sealed class ClaimTests : IAsyncLifetime
 
         Assert.Equal(new(1, 1), Shown.Options.Replication);
         Assert.Equal(holders, Shown.Allocations);
-        Assert.Null(await _peer.Get<SettlingPlanner>().PlanAsync(Shown, _peer.State.Requests.GetTally(Cid(1)), default));
+        Assert.Null(await _peer.Get<ReviewPlanner>().PlanAsync(Shown, _peer.State.Requests.GetTally(Cid(1)), default));
     }
 
     [Fact]
@@ -78,7 +78,7 @@ public sealed class ClaimTests : IAsyncLifetime
         var (shown, lines) = (peer.State.Find(Cid(1))!, logger.Lines.Count);
 
         Assert.True(shown.IsOnAllPeers);
-        Assert.Null(await peer.Get<SettlingPlanner>().PlanAsync(shown, peer.State.Requests.GetTally(Cid(1)), default));
+        Assert.Null(await peer.Get<ReviewPlanner>().PlanAsync(shown, peer.State.Requests.GetTally(Cid(1)), default));
         Assert.Equal(lines, logger.Lines.Count);
     }
 
@@ -156,6 +156,6 @@ public sealed class ClaimTests : IAsyncLifetime
     {
         var allocator = new MetricAllocator(_peer.Metrics, _peer.Consensus, _peer.Settings, _peer.Clock, new(1), NullLogger.Instance);
         var lowering = new LoweringPlanner(allocator, _ => _peer.Tracker, _peer.Clock, NullLogger.Instance);
-        return _peer.Create<PinSettlingWorker>(new SettlingPlanner(_peer.Planner, lowering)).RunOnceAsync(default);
+        return _peer.Create<PinReviewWorker>(new ReviewPlanner(_peer.Planner, lowering)).RunOnceAsync(default);
     }
 }

@@ -22,7 +22,7 @@ public sealed class UserAdministrationTests : IAsyncLifetime
     {
         _peerset = new(_peer.Consensus, TestPeer.Self) { HasExplicitPeerset = true };
         var known = new KnownMembers(_peerset, _peer.Clock);
-        var (pending, held) = (_peer.Get<PendingRevocations>(), _peer.Get<HeldNames>());
+        var (pending, held) = (_peer.Get<PendingRevocations>(), _peer.Get<ReservedNames>());
         _users = new(
             _peer.Consensus, known, pending, held, _peer.Operations, _peer.Planner, _ => _checksKeys, _peer.Clock, NullLogger.Instance);
     }

@@ -44,7 +44,7 @@ internal sealed class ClaimPeer : TimeProvider, IPeerCalls, ICopyCensus, IPinTra
         var lowering = new LoweringPlanner(allocator, _ => this, this, logger);
 
         // Only paths and sharded files need an IPFS daemon, and only peers of older versions need a view of the network.
-        var settling = new SettlingPlanner(planner, lowering);
+        var settling = new ReviewPlanner(planner, lowering);
         var shards = new ShardPlanner(Replica.State, dags: null!, settling, this, logger);
         var unpins = new UnpinPlanner(Replica.State, shards, planner, logger);
         Pins = new PinOperations(Replica, planner, unpins, shards, daemon: null!, lowering, new UploadPlacement(allocator));
@@ -54,7 +54,7 @@ internal sealed class ClaimPeer : TimeProvider, IPeerCalls, ICopyCensus, IPinTra
         Requests = new PinningRequestOperations(Replica, Pins, planner);
         var gate = new RemovalGate(Replica, this, this, this, NullLogger.Instance);
         Reallocator = new Reallocator(Replica, gate);
-        Settler = new PinSettlingWorker(Replica, settling, gate, Settings, new Random(number));
+        Settler = new PinReviewWorker(Replica, settling, gate, Settings, new Random(number));
         RequestExpirer = new RequestExpirer(Replica, gate, this, Settings, this);
         PinExpirer = new PinExpirer(Replica, unpins, new ClosestPeerSelector(Replica.Id, Replica), Settings, this, gate, logger);
         Auditor = new RequestAuditor(Replica, gate, this, this, logger);
@@ -75,7 +75,7 @@ internal sealed class ClaimPeer : TimeProvider, IPeerCalls, ICopyCensus, IPinTra
 
     public Reallocator Reallocator { get; }
 
-    public PinSettlingWorker Settler { get; }
+    public PinReviewWorker Settler { get; }
 
     public RequestExpirer RequestExpirer { get; }
 

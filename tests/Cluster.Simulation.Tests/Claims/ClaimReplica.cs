@@ -134,7 +134,7 @@ internal sealed class ClaimReplica : IConsensus
         return ValueTask.CompletedTask;
     }
 
-    private StateOperation HoldAgain(StateOperation reallocation) => StateOperation.Hold(State.Find(reallocation.Cid)!);
+    private StateOperation HoldAgain(StateOperation reallocation) => StateOperation.Strengthen(State.Find(reallocation.Cid)!);
 
     private void Apply(IReadOnlyList<StateOperation> operations)
     {

@@ -191,7 +191,7 @@ internal sealed class ClaimScenario
         foreach (var content in _contents.Where(content => !state.Contains(content) && state.Requests.GetTally(content).Count > 0))
         {
             var pin = Pin.WithOptions(content, new PinOptions { Replication = new(1, 1) }) with { Allocations = [peer.LocalPeer] };
-            await peer.Replica.CommitAsync([StateOperation.Hold(ClaimRule.MarkAsRequested(pin))], default);
+            await peer.Replica.CommitAsync([StateOperation.Strengthen(ClaimRule.MarkAsRequested(pin))], default);
         }
     }
 

@@ -48,7 +48,7 @@ internal sealed class RecordTracer(SimCluster cluster)
     private static string Describe(Addition addition)
     {
         var kind = BasedOnCodec.Read(addition.Value) is { } basedOn ? $"on {Shorten(basedOn.Id)}"
-            : HoldCodec.IsHold(addition.Value) ? "hold"
+            : StrengtheningCodec.IsStrengthening(addition.Value) ? "hold"
             : "plain";
         return $"[{Shorten(addition.Node)} {kind} {(PinProtobuf.TryParse(addition.Value, out var pin, out _) ? Describe(pin!) : "?")}]";
     }

@@ -98,7 +98,7 @@ internal sealed class HistoryScenario(int seed, BrokenHistoryRule broken)
                 automatic.TryReallocate(AllocationChange.Create(seen, moved), nodes);
                 break;
             case 5:
-                automatic.Put(key, HoldCodec.Write(pin), nodes);
+                automatic.Put(key, StrengtheningCodec.Write(pin), nodes);
                 break;
             default:
                 automatic.Put(key, PinProtobuf.ToBytes(pin), nodes);

@@ -129,7 +129,7 @@ public sealed class LostCopyTests
     public void A_drain_raises_no_doubt_only_just_after_the_proof_that_there_was_no_copy(string doubt, bool expected)
     {
         if (doubt == "the peer was catching up")
-            _peer.Tracker.Scheduler.HoldUnpins();
+            _peer.Tracker.Scheduler.PauseUnpins();
         var moving = Wanted(1, Start.AddDays(-1)) with { IsMoving = true };
         _peer.Tracker.Track(moving with { AddsHolder = true }, _peer.Now);
         _peer.Tracker.Track(moving with { DropsHolder = doubt == "a holder was dropped before the proof" }, _peer.Now);

@@ -30,7 +30,7 @@ public sealed class MissedVersionTests
     public void It_stays_when_the_removal_is_seen_before_the_newest_version()
     {
         Hold(5);
-        _peer.Tracker.Scheduler.HoldUnpins();
+        _peer.Tracker.Scheduler.PauseUnpins();
         _peer.Untrack(5);
         Track(9);
         _peer.Tracker.Scheduler.ResumeUnpins(_peer.Now);

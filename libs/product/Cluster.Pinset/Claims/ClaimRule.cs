@@ -75,7 +75,7 @@ public static class ClaimRule
     public static bool IsAbandoned(Pin shown, RequestTally requests) => requests.Count == 0 && GetOwn(shown) is null;
 
     /// <summary>Returns whether a pin of the pinset needs a write, because its stored write is not what the claims add up to.</summary>
-    public static bool IsUnsettled(Pin shown, RequestTally requests)
+    public static bool NeedsReview(Pin shown, RequestTally requests)
     {
         var stored = GetStored(shown);
         if (GetWanted(stored, GetOwn(shown), requests) is not { } wanted || !HaveSameTerms(wanted, stored))
@@ -91,14 +91,14 @@ public static class ClaimRule
     /// </summary>
     /// <param name="shown">The pin in the pinset when the hold is carried out; null if there is none.</param>
     /// <param name="planned">The pin that one request would get alone.</param>
-    public static Pin Hold(Pin? shown, Pin planned)
+    public static Pin Strengthen(Pin? shown, Pin planned)
     {
         if (shown is null)
             return planned;
         var present = WithoutBasis(shown);
         if (present.Type == PinType.Shard && planned.Type == PinType.Shard)
-            return HoldRule.Merge(present with { Type = PinType.Data }, planned) with { Type = PinType.Shard, MaxDepth = present.MaxDepth };
-        var merged = HoldRule.Merge(present, planned);
+            return StrengtheningRule.Merge(present with { Type = PinType.Data }, planned) with { Type = PinType.Shard, MaxDepth = present.MaxDepth };
+        var merged = StrengtheningRule.Merge(present, planned);
 
         // As in v1.1.6, the newest request names the pin, unless that request comes from the role pin or the pin from an administrator.
         var (labels, metadata) = (planned.Options, planned.Options.Metadata ?? Metadata.Empty);
@@ -134,7 +134,7 @@ public static class ClaimRule
             return own is null ? null : WithPlacement(own, stored);
 
         // A request of an older version may rely on all the copies that the pin has.
-        var factors = requests.HasUnknownFactors ? HoldRule.Max(requests.Factors, stored.Options.Replication) : requests.Factors;
+        var factors = requests.HasUnknownFactors ? StrengtheningRule.Max(requests.Factors, stored.Options.Replication) : requests.Factors;
         var pin = own is null ? WithFactors(MarkAsRequested(stored), factors) : PostponeExpiry(own, stored);
         return Raise(pin, factors, pin.Type == PinType.Data ? PinDepth.Recursive : pin.MaxDepth);
     }
@@ -151,7 +151,7 @@ public static class ClaimRule
     /// <summary>Returns a pin with at least these factors, and with this depth if it is direct itself.</summary>
     private static Pin Raise(Pin pin, ReplicationFactors factors, int depth)
     {
-        var raised = WithFactors(pin, HoldRule.Max(pin.Options.Replication, factors));
+        var raised = WithFactors(pin, StrengtheningRule.Max(pin.Options.Replication, factors));
         return raised is { Type: PinType.Data, MaxDepth: 0 } && depth != 0
             ? raised with { MaxDepth = depth, Options = raised.Options with { Mode = PinDepth.ToMode(depth) } }
             : raised;

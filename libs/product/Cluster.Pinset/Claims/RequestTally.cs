@@ -38,7 +38,7 @@ public sealed record RequestTally
         {
             var factors = default(ReplicationFactors);
             foreach (var group in Groups)
-                factors = HoldRule.Max(factors, group.Factors);
+                factors = StrengtheningRule.Max(factors, group.Factors);
             return factors;
         }
     }

@@ -11,7 +11,7 @@ namespace Cluster.Pinset.CrdtStore;
 /// <summary>
 /// The rule that no automatic write undoes a user's. The set merges as in v1.1.6, where the highest addition wins. The pinset shows the
 /// highest that is, or is based on, the best user's addition. A key where the two differ is a conflict until a correcting write ends it.
-/// A hold is the best addition only if <see cref="HoldRule"/> lets it replace those below. For one transaction. Not thread-safe.
+/// A hold is the best addition only if <see cref="StrengtheningRule"/> lets it replace those below. For one transaction. Not thread-safe.
 /// </summary>
 /// <param name="set">The set.</param>
 /// <param name="pins">The pinset before the changes that are resolved. Without it, the stored values count as the pins.</param>
@@ -66,7 +66,7 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
         // Nodes arrive out of order. Until its base is merged, an automatic write is all that is known of that base.
         if (BasedOnCodec.Read(visible) is { } basedOn && _additions.IsAwaited(key, basedOn))
             return ReadOwn(key, visible);
-        return _additions.Read(key).Where(each => IsByUser(each) && !HoldCodec.IsHold(each.Value)).OrderDescending(Addition.Rank)
+        return _additions.Read(key).Where(each => IsByUser(each) && !StrengtheningCodec.IsStrengthening(each.Value)).OrderDescending(Addition.Rank)
             .Select(each => ReadOwn(key, each.Value)).FirstOrDefault(own => own is not null);
     }
 
@@ -76,7 +76,7 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
         Dictionary<string, int>? counts = null;
         for (var i = start; i < output.Changes.Count; i++)
         {
-            if (output.Changes[i].Value is { } value && MayBeHidden(value.Span) && !IsVisibleHold(output.Changes[i], value.Span))
+            if (output.Changes[i].Value is { } value && MayBeHidden(value.Span) && !IsVisibleStrengthening(output.Changes[i], value.Span))
                 output.Changes[i] = CreateChange(output.Changes[i].Key);
         }
 
@@ -90,7 +90,7 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
         output.Outranked.Clear();
 
         // Popular content has an addition for each request. A new highest one need only be compared with the visible pin.
-        bool IsVisibleHold(KeyChange change, ReadOnlySpan<byte> value)
+        bool IsVisibleStrengthening(KeyChange change, ReadOnlySpan<byte> value)
         {
             if (change.Restored || BasedOnCodec.Read(value) is not null)
                 return false;
@@ -98,7 +98,7 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
                 return true;
             counts ??= output.Changes.Skip(start).CountBy(each => each.Key).ToDictionary();
             return counts[change.Key] == 1 && CrdtPinEntry.TryRead(change.Key, value, out var cid, out var hold, out _)
-                && pins?.Find(cid) is { } visible && HoldRule.MayReplace(hold!, ClaimRule.GetStored(visible));
+                && pins?.Find(cid) is { } visible && StrengtheningRule.MayReplace(hold!, ClaimRule.GetStored(visible));
         }
     }
 
@@ -119,9 +119,9 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
         {
             earlier = earlier.Where(each => BasedOnCodec.Read(each.Value)?.Id == basedOn.Id);
         }
-        else if (HoldCodec.IsHold(value.Span))
+        else if (StrengtheningCodec.IsStrengthening(value.Span))
         {
-            var holds = earlier.Where(each => HoldCodec.IsHold(each.Value)).Take(MaxReplaced).Select(each => each.Node).ToHashSet();
+            var holds = earlier.Where(each => StrengtheningCodec.IsStrengthening(each.Value)).Take(MaxReplaced).Select(each => each.Node).ToHashSet();
             earlier = earlier.Where(each => holds.Contains(GetBase(each).Id));
         }
 
@@ -134,7 +134,7 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
     /// </summary>
     public void Withdraw(string key, ReadOnlyMemory<byte> value, DagNodeWriter nodes)
     {
-        var claims = _additions.Read(key).Where(each => IsByUser(each) && !HoldCodec.IsHold(each.Value));
+        var claims = _additions.Read(key).Where(each => IsByUser(each) && !StrengtheningCodec.IsStrengthening(each.Value));
         nodes.Replace(key, value, claims.Select(each => new NodeRef(each.Node, each.Stamp)));
     }
 
@@ -191,7 +191,7 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
     }
 
     /// <summary>Returns whether a value is a hold or an automatic write.</summary>
-    internal static bool MayBeHidden(ReadOnlySpan<byte> winner) => HoldCodec.IsHold(winner) || BasedOnCodec.Read(winner) is not null;
+    internal static bool MayBeHidden(ReadOnlySpan<byte> winner) => StrengtheningCodec.IsStrengthening(winner) || BasedOnCodec.Read(winner) is not null;
 
     private static Pin? ReadOwn(string key, ReadOnlySpan<byte> value) =>
         CrdtPinEntry.TryRead(key, value, out _, out var pin, out _) ? ClaimRule.ReadOwn(pin!) : null;
@@ -200,13 +200,13 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
     {
         // A pin replaces all below it, so only the holds above the highest one are compared.
         var byUsers = additions.Where(IsByUser);
-        var pin = byUsers.Where(each => !HoldCodec.IsHold(each.Value)).Max(Addition.Rank);
+        var pin = byUsers.Where(each => !StrengtheningCodec.IsStrengthening(each.Value)).Max(Addition.Rank);
         var holds = byUsers.Where(each => pin is null || Addition.Rank.Compare(each, pin) > 0).Order(Addition.Rank);
         return holds.Aggregate(pin, static (best, next) => MayReplace(next, best) ? next : best);
     }
 
     private static bool MayReplace(Addition next, Addition? best) => best is null || !PinProtobuf.TryParse(next.Value, out var hold, out _)
-        || !PinProtobuf.TryParse(best.Value, out var other, out _) || HoldRule.MayReplace(hold!, other!);
+        || !PinProtobuf.TryParse(best.Value, out var other, out _) || StrengtheningRule.MayReplace(hold!, other!);
 
     private static NodeRef GetBase(Addition addition) => BasedOnCodec.Read(addition.Value) ?? new(addition.Node, addition.Stamp);
 

@@ -114,7 +114,7 @@ public sealed class PinProjection
 
         // Popular content has an addition for each request. One more hold leaves the claim as it is, so they need not be read.
         var own = isClaim || writes is null || SystemRecordKinds.IsRecord(pin.Cid.Bytes) ? ClaimRule.ReadOwn(pin)
-            : !(outcome.IsSoleAddition && HoldCodec.IsHold(value)) ? writes.FindOwn(key, value)
+            : !(outcome.IsSoleAddition && StrengtheningCodec.IsStrengthening(value)) ? writes.FindOwn(key, value)
             : outcome.Existed && transaction.Find(pin.Cid) is { } shown ? ClaimRule.GetOwn(shown)
             : null;
 

@@ -18,21 +18,21 @@ public readonly record struct ConditionalWrite(bool Removes = false, Pin? Writte
     {
         if (operation.Kind == StateOperationKind.FailRequest)
             return new(Written: IsUnchanged(pins, operation.Pin!) ? operation.Pin : null);
-        if (operation.Kind is StateOperationKind.Settle or StateOperationKind.Recompute)
+        if (operation.Kind is StateOperationKind.Review or StateOperationKind.Recompute)
             pins.Requests.Touch(operation.Cid);
         if (pins.Find(operation.Cid) is not { } shown)
             return default;
         if (operation.Kind == StateOperationKind.Reallocate)
             return new(Written: operation.Change!.ApplyTo(shown));
         if (operation.OnlyRelabels)
-            return new(Written: LabelRule.AppliesTo(shown) ? ClaimRule.Hold(shown, operation.Pin!) : null);
+            return new(Written: LabelRule.AppliesTo(shown) ? ClaimRule.Strengthen(shown, operation.Pin!) : null);
 
         var requests = pins.Requests.GetTally(operation.Cid);
         return operation.Kind switch
         {
             StateOperationKind.Expire => new(Removes: requests.Count == 0 && shown.IsExpired(operation.Time)),
-            StateOperationKind.Settle or StateOperationKind.Recompute when ClaimRule.IsAbandoned(shown, requests) => new(Removes: true),
-            StateOperationKind.Settle => default,
+            StateOperationKind.Review or StateOperationKind.Recompute when ClaimRule.IsAbandoned(shown, requests) => new(Removes: true),
+            StateOperationKind.Review => default,
             StateOperationKind.Recompute => new(Written: Recompute(shown, requests, operation.Change!)),
             _ => throw OperationKinds.CreateUnknownError(operation.Kind),
         };

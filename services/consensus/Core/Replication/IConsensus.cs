@@ -133,15 +133,15 @@ public enum StateOperationKind
 
     /// <summary>
     /// Removes a pin that has no claim left. Decided when it is carried out, so that no concurrent request or pin is overlooked. A Raft
-    /// cluster before <see cref="UseClaims"/> does what <see cref="Pinset.SystemRecords.RequestWriter.TrySettle"/> finds.
+    /// cluster before <see cref="UseClaims"/> does what <see cref="Pinset.SystemRecords.RequestWriter.TryReview"/> finds.
     /// </summary>
-    Settle,
+    Review,
 
     /// <summary>Changes the allocations of a pin, unless its record has changed or is gone. It never undoes a user's write.</summary>
     Reallocate,
 
     /// <summary>Adds a pin for a request, or strengthens the present one when it is carried out. It is never the administrator's claim.</summary>
-    Hold,
+    Strengthen,
 
     /// <summary>
     /// Writes what the claims for a pin add up to, with the holders that were chosen for that, or removes a pin without claims. It has no
@@ -165,13 +165,13 @@ public enum StateOperationKind
 /// <param name="Pin">The pin; null for an unpin.</param>
 public readonly record struct StateOperation(StateOperationKind Kind, Cid Cid, Pin? Pin)
 {
-    /// <summary>Time of the request; of a <see cref="StateOperationKind.Settle"/> and an <see cref="StateOperationKind.Expire"/> only.</summary>
+    /// <summary>Time of the request; of a <see cref="StateOperationKind.Review"/> and an <see cref="StateOperationKind.Expire"/> only.</summary>
     public GoTime Time { get; private init; }
 
     /// <summary>The change of a <see cref="StateOperationKind.Reallocate"/> or a <see cref="StateOperationKind.Recompute"/>.</summary>
     public AllocationChange? Change { get; private init; }
 
-    /// <summary>The user behind an unpin or a <see cref="StateOperationKind.Settle"/>, if there is one.</summary>
+    /// <summary>The user behind an unpin or a <see cref="StateOperationKind.Review"/>, if there is one.</summary>
     public string? Remover { get; init; }
 
     /// <summary>The ID of the key that the author or the remover has used, if there is one.</summary>
@@ -184,7 +184,7 @@ public readonly record struct StateOperation(StateOperationKind Kind, Cid Cid, P
     /// Creates the write of a result of <see cref="Pinset.Claims.LabelRule"/>. It is a hold, because Raft members of release 2.4 know no
     /// other write that changes labels and spares an administrator's claim. In CRDT mode it is an automatic write, which undoes no unpin.
     /// </summary>
-    public static StateOperation Relabel(Pin pin) => Hold(pin) with { OnlyRelabels = true };
+    public static StateOperation Relabel(Pin pin) => Strengthen(pin) with { OnlyRelabels = true };
 
     /// <summary>Creates an automatic write.</summary>
     public static StateOperation Reallocate(AllocationChange change) => new(StateOperationKind.Reallocate, change.Cid, null) { Change = change };
@@ -193,7 +193,7 @@ public readonly record struct StateOperation(StateOperationKind Kind, Cid Cid, P
     public static StateOperation Put(Pin pin) => new(StateOperationKind.Pin, pin.Cid, pin);
 
     /// <summary>Creates the write of a content's pin that goes with every request.</summary>
-    public static StateOperation Hold(Pin pin) => new(StateOperationKind.Hold, pin.Cid, pin);
+    public static StateOperation Strengthen(Pin pin) => new(StateOperationKind.Strengthen, pin.Cid, pin);
 
     /// <summary>Creates an operation that removes a pin.</summary>
     public static StateOperation Remove(Cid cid) => new(StateOperationKind.Unpin, cid, null);
@@ -211,8 +211,8 @@ public readonly record struct StateOperation(StateOperationKind Kind, Cid Cid, P
     public static StateOperation UseClaims { get; } = new(StateOperationKind.UseClaims, Cid.FromBytes([0x01, 0x55, 0x00, 0x00]), null);
 
     /// <summary>Removes the pin of a content if it has no claim left. At the time in it, no member of an older version expires anything.</summary>
-    public static StateOperation Settle(Cid content) => Settle(content, GoTime.FromUnix(0));
+    public static StateOperation Review(Cid content) => Review(content, GoTime.FromUnix(0));
 
-    /// <summary>Creates a <see cref="StateOperationKind.Settle"/> with the time that the log of an older version has for it.</summary>
-    public static StateOperation Settle(Cid content, GoTime now) => new(StateOperationKind.Settle, content, null) { Time = now };
+    /// <summary>Creates a <see cref="StateOperationKind.Review"/> with the time that the log of an older version has for it.</summary>
+    public static StateOperation Review(Cid content, GoTime now) => new(StateOperationKind.Review, content, null) { Time = now };
 }

@@ -9,7 +9,7 @@ public sealed record OperationKinds(FrozenSet<StateOperationKind> Understood, Fr
 {
     /// <summary>The kinds of this version. The assumed ones are those of the first release: that list never grows.</summary>
     public static OperationKinds Current { get; } = new(
-        [.. Enum.GetValues<StateOperationKind>()], [StateOperationKind.Pin, StateOperationKind.Unpin, StateOperationKind.Settle]);
+        [.. Enum.GetValues<StateOperationKind>()], [StateOperationKind.Pin, StateOperationKind.Unpin, StateOperationKind.Review]);
 
     /// <summary>Whether it reads <see cref="StateOperation.OnlyRelabels"/> from the Raft log, which release 2.4 does not.</summary>
     public bool KnowsRelabeling { get; init; } = true;

@@ -56,7 +56,7 @@ internal sealed record MissingClaims(Api.RestoreResult Result)
         var factors = Requests.Select(static request => request.Replication)
             .Concat(new[] { IsClaim ? Pin : null, Existing }.OfType<Pin>().Select(static pin => pin.Options.Replication))
             .DefaultIfEmpty(Pin.Options.Replication)
-            .Aggregate(HoldRule.Max);
+            .Aggregate(StrengtheningRule.Max);
         var isRequested = Requests.Count > 0 || Dormant.Count > 0;
         var isDirect = (Existing is null || Existing.MaxDepth == 0) && !isRequested && (IsEmpty || (IsClaim && Pin.MaxDepth == 0));
         var depth = Pin.Type != PinType.Data ? Pin.MaxDepth : isDirect ? 0 : PinDepth.Recursive;
@@ -73,7 +73,7 @@ internal sealed record MissingClaims(Api.RestoreResult Result)
         if ((IsClaim ? Pin : renewal) is { } claim)
             operations.Add(StateOperation.Put(place(claim)));
         if (!IsClaim && !IsEmpty && ClaimRule.CanBeRequested(Pin.Type))
-            operations.Add(StateOperation.Hold(place(Combine())));
+            operations.Add(StateOperation.Strengthen(place(Combine())));
         return [.. operations, .. Versions.Select(StateOperation.Put)];
     }
 

@@ -53,7 +53,7 @@ internal sealed class SpareReporter(
             foreach (var group in report.Groups.Append(report.Garbage).OfType<SpareGroup>())
             {
                 advice.Correct(group, Ipld.Cid.TryParse(group.AwaitedCid, out var cid, out _) ? consensus.State.Find(cid) : null);
-                group.Message = HoldText.Describe(group, GetAwaitedName(group));
+                group.Message = SpaceUseText.Describe(group, GetAwaitedName(group));
             }
 
             return report;

@@ -135,7 +135,7 @@ internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinP
             if (snapshot.Uploads.FindAdopter(pin) is not { } adopter || consensus.State.Sites.Current.FindDenial(pin.Cid) is not null)
                 continue;
             var options = pin.Options with { Name = adopter.Name, Metadata = UploadPiece.RemoveFalseMark(adopter) };
-            var hold = StateOperation.Hold(RequestedContent.Mark(pin with { Options = options, Basis = null }));
+            var hold = StateOperation.Strengthen(RequestedContent.Mark(pin with { Options = options, Basis = null }));
             await pins.WriteAsync(PinScope.Background, pin.Cid, [hold], cancellationToken);
         }
     }

@@ -69,12 +69,12 @@ public sealed class PeerFiguresReader(
 
     // The texts of one peer must not make the response too large for all.
     /// <summary>A peer that is short of space cannot afford the hour after which a wait for another peer is reported anyway.</summary>
-    private static void WarnOfHolds(V1.QueueSizeResponse queue, V1.RepoStatResponse? space)
+    private static void WarnOfSpaceUse(V1.QueueSizeResponse queue, V1.RepoStatResponse? space)
     {
         var (size, max) = (long.CreateSaturating(space?.RepoSize ?? 0), long.CreateSaturating(space?.StorageMax ?? 0));
         if (new Space.RepoSpace(size, max).IsShort)
         {
-            var awaited = queue.Holds.Where(static hold => hold.AwaitedPeer.Length > 0 && Hosting.Stores.HoldText.IsLasting(hold));
+            var awaited = queue.Holds.Where(static hold => hold.AwaitedPeer.Length > 0 && Hosting.Stores.SpaceUseText.IsLasting(hold));
             queue.PeersDelayingDeletion.Add(awaited.Select(static hold => hold.AwaitedPeer));
         }
 
@@ -113,7 +113,7 @@ public sealed class PeerFiguresReader(
             (scrub.Error, scrub.Damage) = (Cut(scrub.Error), string.Empty);
         if (figures.Counts is { } counts)
         {
-            WarnOfHolds(counts.Queue, figures.Space);
+            WarnOfSpaceUse(counts.Queue, figures.Space);
             counts.CollectionObstacle = Cut(counts.CollectionObstacle);
             (counts.ClockJump, counts.IpfsReplacement) = (Cut(counts.ClockJump), Cut(counts.IpfsReplacement));
         }

@@ -39,7 +39,7 @@ public sealed class TrackerCountsHandler(
     public async Task<V1.TrackerCounts> HandleAsync(PeerId caller, V1.TrackerCountsRequest request, CancellationToken cancellationToken)
     {
         var queue = await tracker.QueueSizeAsync(new V1.Empty(), cancellationToken: cancellationToken);
-        var obstacle = queue.Holds.FirstOrDefault(static hold => hold.NeedsOperator && HoldText.StopsCollections(hold));
+        var obstacle = queue.Holds.FirstOrDefault(static hold => hold.NeedsOperator && SpaceUseText.StopsCollections(hold));
         var healingNote = TryReadAsync(options => healing.DescribeHealingAsync(new(), options), cancellationToken);
         var awaited = TryReadAsync(options => connector.ListAwaitedUploadsAsync(new(), options), cancellationToken);
         await Task.WhenAll(healingNote, awaited);
@@ -47,7 +47,7 @@ public sealed class TrackerCountsHandler(
         {
             Queue = queue,
             Scrub = await scrubs.ScrubAsync(new V1.ScrubRequest(), cancellationToken: cancellationToken),
-            CollectionObstacle = obstacle is null ? "" : HoldText.Advise(obstacle),
+            CollectionObstacle = obstacle is null ? "" : SpaceUseText.Advise(obstacle),
             ClockJump = Format(notices.ClockJump),
             IpfsReplacement = Format(notices.IpfsReplacement),
             HealingNote = (await healingNote)?.Note ?? "",

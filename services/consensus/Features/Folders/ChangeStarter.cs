@@ -12,7 +12,7 @@ namespace Cluster.Consensus.Folders;
 
 /// <summary>Gets a change its turn, and finds the version on which it builds. Thread-safe.</summary>
 internal sealed class ChangeStarter(
-    IConsensus consensus, FolderFinder finder, FolderCoordinator coordinator, ICopyCensus census, IPeerCalls calls,
+    IConsensus consensus, FolderFinder finder, FolderRecorder coordinator, ICopyCensus census, IPeerCalls calls,
     TimeProvider timeProvider)
 {
     private const int TurnSeconds = 5;

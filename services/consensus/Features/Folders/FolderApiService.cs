@@ -12,7 +12,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Folders;
 
 /// <summary>The methods of the public <c>FolderService</c> that read no blocks.</summary>
-internal sealed class FolderApiService(FolderFinder finder, FolderCoordinator coordinator, Random random)
+internal sealed class FolderApiService(FolderFinder finder, FolderRecorder coordinator, Random random)
     : Api.FolderService.FolderServiceBase
 {
     private const int DefaultPageSize = 100;

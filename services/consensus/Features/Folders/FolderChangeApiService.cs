@@ -12,7 +12,7 @@ namespace Cluster.Consensus.Folders;
 
 /// <summary>The contract <c>FolderChangeService</c>.</summary>
 internal sealed class FolderChangeApiService(
-    PinStore state, FolderFinder finder, ChangeStarter starter, VersionStager stager, FolderCoordinator coordinator, VersionPurger purger,
+    PinStore state, FolderFinder finder, ChangeStarter starter, VersionStager stager, FolderRecorder coordinator, VersionPurger purger,
     ClusterBlockReader blocks, Random random)
     : V1.FolderChangeService.FolderChangeServiceBase
 {

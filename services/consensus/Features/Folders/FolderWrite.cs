@@ -76,7 +76,7 @@ internal sealed class FolderWrite(StateSnapshot snapshot, FolderKey folder)
         // An administrator's unpin would override the requests, so only the administrator's own claim ends.
         var user = snapshot.Owned.GetOwners(cid).Order(StringComparer.Ordinal).FirstOrDefault();
         Keep(cid, $"{(user is null ? "a site or a request" : $"the user {user}")} keeps it too. 'pin rm {cid}' removes it for everybody");
-        return [StateOperation.Put(ClaimRule.MarkAsRequested(claim)), StateOperation.Settle(cid)];
+        return [StateOperation.Put(ClaimRule.MarkAsRequested(claim)), StateOperation.Review(cid)];
     }
 
     private StateOperation[] Keep(Cid cid, string reason)

@@ -15,16 +15,16 @@ internal static class FoldersRegistration
         services.AddSingleton<FolderFinder>();
         services.AddSingleton<FolderTurns>();
         services.AddSingleton<VersionCommitter>();
-        services.AddSingleton<FolderCoordinator>();
-        foreach (var method in new[] { FolderCoordinator.Method, FolderCoordinator.TurnMethod })
-            services.AddPeerHandler(method, static provider => provider.GetRequiredService<FolderCoordinator>().HandleAsync);
+        services.AddSingleton<FolderRecorder>();
+        foreach (var method in new[] { FolderRecorder.Method, FolderRecorder.TurnMethod })
+            services.AddPeerHandler(method, static provider => provider.GetRequiredService<FolderRecorder>().HandleAsync);
         services.AddSingleton<ChangeStarter>();
         services.AddSingleton<VersionStager>();
         services.AddSingleton<VersionPurger>();
 
         // Both are resolved at their use, because the coordinator itself needs the features that call them.
         services.AddSingleton<UpdateRecorder>(static provider => (folder, scope, source, target, token) =>
-            provider.GetRequiredService<FolderCoordinator>().CallAsync(
+            provider.GetRequiredService<FolderRecorder>().CallAsync(
                 folder, scope, new() { Update = new() { Base = source.ToByteString(), Root = target.ToByteString() } }, token));
         services.AddSingleton<PurgeRecorder>(
             static provider => (root, token) => provider.GetRequiredService<VersionPurger>().EraseAsync(root, token));

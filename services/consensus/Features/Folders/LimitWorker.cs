@@ -10,7 +10,7 @@ namespace Cluster.Consensus.Folders;
 /// cut off may not know that a limit was raised. Not thread-safe.
 /// </summary>
 internal sealed class LimitWorker(
-    PinStore state, FolderCoordinator coordinator, VersionCommitter committer, RemovalGate gate, TimeProvider timeProvider) : IWorker
+    PinStore state, FolderRecorder coordinator, VersionCommitter committer, RemovalGate gate, TimeProvider timeProvider) : IWorker
 {
     /// <summary>The ratio of a pause to the search before it, so that long histories leave the processor to the changes.</summary>
     private const int DelayFactor = 20;

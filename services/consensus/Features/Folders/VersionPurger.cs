@@ -11,7 +11,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Folders;
 
 /// <summary>Unpins and purges the versions in which the gateway has found a path. Thread-safe.</summary>
-internal sealed class VersionPurger(PinStore state, FolderCoordinator coordinator, PinPurger purger)
+internal sealed class VersionPurger(PinStore state, FolderRecorder coordinator, PinPurger purger)
 {
     private const int MaxListed = 10_000;
     private const int MaxWarnings = 20;

@@ -105,8 +105,8 @@ internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHa
         ContentCharge GetCharge(Cid content) => snapshot.Owned.GetCharge(owner, content);
 
         // All that the root links is paid for, so no holder has to count the bytes while it pins. Its table of blocks gives the size.
-        StateOperation AsUpdate(StateOperation operation) => operation is { Kind: StateOperationKind.Hold, Pin: { } hold }
-            ? StateOperation.Hold(
+        StateOperation AsUpdate(StateOperation operation) => operation is { Kind: StateOperationKind.Strengthen, Pin: { } hold }
+            ? StateOperation.Strengthen(
                 RequestedContent.Mark(RequestedContent.Unmark(hold with { Options = hold.Options with { PinUpdate = earlier } })))
             : operation;
     }

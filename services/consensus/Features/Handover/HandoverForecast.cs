@@ -39,7 +39,7 @@ internal sealed class HandoverForecast
         foreach (var (site, versions) in holdings.ListSites(sites))
         {
             forecast.Sites.Add(site.Name);
-            forecast.Replication = HoldRule.Max(forecast.Replication, site.Replication);
+            forecast.Replication = StrengtheningRule.Max(forecast.Replication, site.Replication);
             hidden.AddRange(versions);
         }
 
@@ -64,7 +64,7 @@ internal sealed class HandoverForecast
         Pins += given.Length;
         SharedPins += isShared ? given.Length : 0;
         Usage = Usage.Add(isShared && !_terms.KeepsBoth ? 0 : given.Length, 0);
-        Replication = given.Select(static request => request.Replication).Aggregate(Replication, HoldRule.Max);
+        Replication = given.Select(static request => request.Replication).Aggregate(Replication, StrengtheningRule.Max);
     }
 
     private void AddCharge(Cid content)

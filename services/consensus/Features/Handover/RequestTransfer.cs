@@ -68,17 +68,17 @@ internal static class RequestTransfer
     public static StateOperation[] Plan(IReadOnlyList<PinningRequest> requests, Pin? content)
     {
         var writes = requests.Select(static request => StateOperation.Put(request.ToPin()));
-        if (content is not { Type: PinType.Data } || !requests.Any(NeedsHold))
+        if (content is not { Type: PinType.Data } || !requests.Any(NeedsStrengthening))
             return [.. writes];
         var metadata = RequestedContent.MarkMetered(content.Options.Metadata, content.Cid);
         var held = content with { Basis = null, Options = content.Options with { Metadata = metadata, ExpireAt = GoTime.Zero } };
-        return [.. writes, StateOperation.Hold(held)];
+        return [.. writes, StateOperation.Strengthen(held)];
     }
 
     private static bool IsStronger(PinningRequest joined, PinningRequest own) =>
         joined.ExpireAt != own.ExpireAt || joined.Replication != own.Replication;
 
-    private static bool NeedsHold(PinningRequest request) => request.Failure.Length == 0 && !request.AwaitsSuccessor();
+    private static bool NeedsStrengthening(PinningRequest request) => request.Failure.Length == 0 && !request.AwaitsSuccessor();
 
     /// <summary>Returns a request with the later expiry and the higher factors of two, and with the labels that it lacks.</summary>
     private static PinningRequest Strengthen(PinningRequest request, PinningRequest other)
@@ -90,7 +90,7 @@ internal static class RequestTransfer
             Name = labels.Name,
             Meta = labels.Metadata ?? Metadata.Empty,
             Origins = labels.Origins ?? [],
-            Replication = HoldRule.Max(request.Replication, other.Replication),
+            Replication = StrengtheningRule.Max(request.Replication, other.Replication),
             ExpireAt = options.EndsBefore(others) ? other.ExpireAt : request.ExpireAt,
             Size = Math.Max(request.Size, other.Size),
             RetainedSize = Math.Max(request.RetainedSize, other.RetainedSize),

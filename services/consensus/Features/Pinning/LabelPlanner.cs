@@ -17,8 +17,8 @@ internal static class LabelPlanner
         {
             // A content whose only request ends leaves the pinset.
             var (kind, cid, _) = operations[i];
-            if (kind is StateOperationKind.Hold or StateOperationKind.Settle
-                && state.Requests.GetTally(cid).Count > (kind == StateOperationKind.Settle ? 1 : 0))
+            if (kind is StateOperationKind.Strengthen or StateOperationKind.Review
+                && state.Requests.GetTally(cid).Count > (kind == StateOperationKind.Review ? 1 : 0))
             {
                 (contents ??= []).Add(cid);
             }
@@ -30,7 +30,7 @@ internal static class LabelPlanner
     /// <summary>Returns the operations of a commit together with the changes of labels that follow from them.</summary>
     public static async ValueTask<IReadOnlyList<StateOperation>> AppendAsync(
         IConsensus consensus, IReadOnlyList<StateOperation> operations, CancellationToken cancellationToken) =>
-        Plan(consensus.State, operations) is [_, ..] labels && await consensus.SupportsAsync(StateOperationKind.Hold, cancellationToken)
+        Plan(consensus.State, operations) is [_, ..] labels && await consensus.SupportsAsync(StateOperationKind.Strengthen, cancellationToken)
             ? [.. operations, .. labels]
             : operations;
 

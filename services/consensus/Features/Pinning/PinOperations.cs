@@ -125,20 +125,20 @@ public sealed class PinOperations
     /// <summary>Returns a write whose holds also make the receivers of an upload holders of its content.</summary>
     public PlannedWrite KeepReceivers(PlannedWrite write, IReadOnlyList<PeerId>? receivers)
     {
-        if (receivers is not { Count: > 0 } || !Array.Exists(write.Operations, IsPlacedHold))
+        if (receivers is not { Count: > 0 } || !Array.Exists(write.Operations, IsPlacedStrengthening))
             return write;
 
         // A rule may not admit the receivers, so the batch alone adds them, as leaving peers if need be.
         if (_consensus.State.Find(write.Pin.Cid) is not { } existing || _pins.HasRule(existing))
             return write with { Receivers = receivers };
-        var operations = Array.ConvertAll(write.Operations, each => IsPlacedHold(each) ? Widen(each) : each);
+        var operations = Array.ConvertAll(write.Operations, each => IsPlacedStrengthening(each) ? Widen(each) : each);
         return write with { Receivers = receivers, Operations = operations };
 
-        bool IsPlacedHold(StateOperation operation) =>
-            operation is { Kind: StateOperationKind.Hold, Pin.IsOnAllPeers: false } && operation.Cid == write.Pin.Cid;
+        bool IsPlacedStrengthening(StateOperation operation) =>
+            operation is { Kind: StateOperationKind.Strengthen, Pin.IsOnAllPeers: false } && operation.Cid == write.Pin.Cid;
 
         // A hold adds only as many holders as it has more than the pin, and cannot name leaving ones. The batch does that afterwards.
-        StateOperation Widen(StateOperation hold) => StateOperation.Hold(hold.Pin! with
+        StateOperation Widen(StateOperation hold) => StateOperation.Strengthen(hold.Pin! with
         {
             Allocations = [.. (existing.Allocations ?? []).Union(_placement.Include(hold.Pin, existing, receivers).Allocations ?? [])],
             LeavingPeers = existing.LeavingPeers,

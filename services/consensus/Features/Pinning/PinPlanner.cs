@@ -67,11 +67,11 @@ public sealed partial class PinPlanner(
         return new ClaimPlan(pin, requests, isChosenHere && existing is not null && HasFewerHolders(pin, existing) ? existing : null);
     }
 
-    /// <summary>Plans the pin of a <see cref="StateOperationKind.Hold"/>. It has the holders of the existing pin, and more if it needs more.</summary>
-    internal Pin PlanHold(Pin requested, Pin? existing)
+    /// <summary>Plans the pin of a <see cref="StateOperationKind.Strengthen"/>. It has the holders of the existing pin, and more if it needs more.</summary>
+    internal Pin PlanStrengthening(Pin requested, Pin? existing)
     {
         ThrowIfNotPinnable(requested.Cid);
-        var factors = HoldRule.Max(requested.Options.Replication, (existing ?? requested).Options.Replication);
+        var factors = StrengtheningRule.Max(requested.Options.Replication, (existing ?? requested).Options.Replication);
         var pin = requested with { Options = requested.Options with { Replication = factors } };
         if (existing is not null)
             pin = factors == existing.Options.Replication ? pin with { Allocations = existing.Allocations, LeavingPeers = existing.LeavingPeers } : pin with { Allocations = [] };
@@ -133,7 +133,7 @@ public sealed partial class PinPlanner(
     /// <summary>Returns factors that get as many holders as the requests may need, but fail only for their own minimum.</summary>
     internal static ReplicationFactors WidenForRequests(ReplicationFactors own, RequestTally requests)
     {
-        var all = HoldRule.Max(own, requests.Factors);
+        var all = StrengtheningRule.Max(own, requests.Factors);
         return all.IsAllPeers ? own : own with { Maximum = all.Maximum };
     }
 

@@ -86,8 +86,8 @@ internal static class PinningRegistration
         services.AddWorker<ListIndexWorker>();
         services.AddSingleton<PinningRequestList>();
         services.AddSingleton<DelegateSelector>();
-        services.AddSingleton<SettlingPlanner>();
-        services.AddWorker<PinSettlingWorker>();
+        services.AddSingleton<ReviewPlanner>();
+        services.AddWorker<PinReviewWorker>();
         services.AddGrpcService<PinningApiService>();
     }
 

@@ -20,7 +20,7 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
     public static StateOperation[] PlanRemoval(IReadOnlyList<PinningRequest> requests) =>
     [
         .. requests.Select(request => StateOperation.Remove(request.Id.ToEntryCid())),
-        .. requests.Select(request => request.Cid).Distinct().Select(StateOperation.Settle),
+        .. requests.Select(request => request.Cid).Distinct().Select(StateOperation.Review),
     ];
 
     /// <summary>Creates the ID of a request that no client has named.</summary>
@@ -87,7 +87,7 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
                 BaseRule = lineage.BaseRule,
             },
         };
-        return CreateWrite(request, planner.PlanHold(isMetered ? content : RequestedContent.Mark(content), existing));
+        return CreateWrite(request, planner.PlanStrengthening(isMetered ? content : RequestedContent.Mark(content), existing));
     }
 
     /// <summary>
@@ -146,7 +146,7 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
 
     // The request comes first, so that the pin is computed once, with it.
     private static PlannedWrite CreateWrite(PinningRequest request, Pin content) =>
-        new(content, [StateOperation.Put(request.ToPin()), StateOperation.Hold(content)]);
+        new(content, [StateOperation.Put(request.ToPin()), StateOperation.Strengthen(content)]);
 
     /// <summary>Plans the end of the administrator's claim that a request replaces. The pin is then kept for requests alone.</summary>
     private StateOperation[] PlanReplacement(Pin old, PinningRequest successor)

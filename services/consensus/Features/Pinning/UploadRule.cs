@@ -19,7 +19,7 @@ public static class UploadRule
     {
         // Invalid factors must reach the validation as they were sent.
         var merged = uploaded.Replication.Validate() is null
-            ? uploaded with { Replication = HoldRule.Max(uploaded.Replication, existing.Replication) }
+            ? uploaded with { Replication = StrengtheningRule.Max(uploaded.Replication, existing.Replication) }
             : uploaded;
 
         // A pin that outlives the upload also keeps its labels. A lasting pin named "preview" would invite its removal.

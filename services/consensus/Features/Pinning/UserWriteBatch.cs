@@ -24,7 +24,7 @@ public sealed class UserWriteBatch
     private List<(Cid Content, IReadOnlyList<PeerId> Receivers)>? _uploads;
     private List<QuotaCharge>? _charges;
     private List<Func<CancellationToken, Task>>? _laterSteps;
-    private bool _hasHolds;
+    private bool _hasStrengthenings;
 
     internal UserWriteBatch(IConsensus consensus, QuotaGuard quotas, IUploadPlacement placement, PinPlanner planner) =>
         (_consensus, _quotas, _placement, _planner) = (consensus, quotas, placement, planner);
@@ -74,7 +74,7 @@ public sealed class UserWriteBatch
     /// <returns>The sequence number of the pinset's last change.</returns>
     public ValueTask<ulong> CommitAsync(CancellationToken cancellationToken)
     {
-        var committing = _hasHolds ? CommitToEndAsync() : CommitWithLabelsAsync(cancellationToken);
+        var committing = _hasStrengthenings ? CommitToEndAsync() : CommitWithLabelsAsync(cancellationToken);
         return _laterSteps is null ? committing : RunAfterAsync(committing, _laterSteps, cancellationToken);
     }
 
@@ -99,7 +99,7 @@ public sealed class UserWriteBatch
     {
         foreach (var (kind, cid, _) in operations)
         {
-            if (kind != StateOperationKind.Settle && !(kind == StateOperationKind.Unpin && PinningRequestId.IsEntry(cid.Bytes)))
+            if (kind != StateOperationKind.Review && !(kind == StateOperationKind.Unpin && PinningRequestId.IsEntry(cid.Bytes)))
                 return false;
         }
 
@@ -138,7 +138,7 @@ public sealed class UserWriteBatch
             return;
         foreach (var (kind, cid, _) in operations)
         {
-            if (cid == content && (kind == StateOperationKind.Hold || (kind == StateOperationKind.Pin && !_consensus.State.Contains(cid))))
+            if (cid == content && (kind == StateOperationKind.Strengthen || (kind == StateOperationKind.Pin && !_consensus.State.Contains(cid))))
             {
                 var text = $"{Denials.Forbidden}an administrator has denied the CID {cid}";
                 throw new ClusterException(ClusterErrorKind.Denied, ErrorCause.CidDenied, text);
@@ -151,7 +151,7 @@ public sealed class UserWriteBatch
         ChangeTraces.Set(content, traceContext);
         foreach (var operation in operations)
         {
-            _hasHolds |= operation.Kind == StateOperationKind.Hold;
+            _hasStrengthenings |= operation.Kind == StateOperationKind.Strengthen;
             var name = author ?? string.Empty;
 
             // A hold drops no holder.
@@ -170,8 +170,8 @@ public sealed class UserWriteBatch
     {
         try
         {
-            if (!await _consensus.SupportsAsync(StateOperationKind.Hold, CancellationToken.None))
-                await ReplaceHoldsAsync();
+            if (!await _consensus.SupportsAsync(StateOperationKind.Strengthen, CancellationToken.None))
+                await ReplaceStrengtheningsAsync();
             var sequence = await CommitWithLabelsAsync(CancellationToken.None);
             return _uploads is null ? sequence : await PlaceUploadsAsync(sequence);
         }
@@ -214,16 +214,16 @@ public sealed class UserWriteBatch
     }
 
     // Beside an older Raft member only plain pins can be written. Reading just before them leaves a race of one commit.
-    private async Task ReplaceHoldsAsync()
+    private async Task ReplaceStrengtheningsAsync()
     {
         await _consensus.SynchronizeAsync(CancellationToken.None);
         var written = new Dictionary<Cid, Model.Pin?>();
         for (var i = 0; i < _operations.Count; i++)
         {
             var (kind, cid, pin) = _operations[i];
-            if (kind == StateOperationKind.Hold)
-                _operations[i] = StateOperation.Put(HoldRule.Merge(written.GetValueOrDefault(cid, _consensus.State.Find(cid)), pin!));
-            if (kind != StateOperationKind.Settle)
+            if (kind == StateOperationKind.Strengthen)
+                _operations[i] = StateOperation.Put(StrengtheningRule.Merge(written.GetValueOrDefault(cid, _consensus.State.Find(cid)), pin!));
+            if (kind != StateOperationKind.Review)
                 written[cid] = _operations[i].Pin;
         }
     }

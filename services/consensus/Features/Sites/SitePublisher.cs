@@ -261,6 +261,6 @@ internal sealed class SitePublisher(
     private async Task EndUploadAsync(PinScope scope, Cid cid, StateOperation[] end)
     {
         if (end.Length > 0)
-            await pins.WriteAsync(scope, cid, [.. end, StateOperation.Settle(cid)], CancellationToken.None);
+            await pins.WriteAsync(scope, cid, [.. end, StateOperation.Review(cid)], CancellationToken.None);
     }
 }

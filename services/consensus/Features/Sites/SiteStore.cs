@@ -24,7 +24,7 @@ internal sealed class SiteStore(
     [
         .. versions.Select(static version => StateOperation.Remove(version.RecordCid)),
         .. versions.Select(static version => StateOperation.Remove(version.Id.ToEntryCid())),
-        .. versions.Select(static version => version.Cid).Distinct().Select(StateOperation.Settle),
+        .. versions.Select(static version => version.Cid).Distinct().Select(StateOperation.Review),
     ];
 
     /// <summary>Returns the site with a name or an ID. Another user's site looks like one that does not exist.</summary>

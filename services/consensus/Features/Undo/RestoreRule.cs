@@ -112,5 +112,5 @@ public sealed record RestorePlan(Pin Pin, bool IsClaim, IReadOnlyList<PinningReq
 
     /// <summary>Returns the operations to commit.</summary>
     public StateOperation[] ToOperations() =>
-        [.. Requests.Select(request => StateOperation.Put(request.ToPin())), IsClaim ? StateOperation.Put(Pin) : StateOperation.Hold(Pin)];
+        [.. Requests.Select(request => StateOperation.Put(request.ToPin())), IsClaim ? StateOperation.Put(Pin) : StateOperation.Strengthen(Pin)];
 }

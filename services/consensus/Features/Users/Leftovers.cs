@@ -79,7 +79,7 @@ internal sealed class Leftovers(IConsensus consensus, PinOperations pins)
     /// </summary>
     public async Task RelabelAsync(string user, CancellationToken cancellationToken)
     {
-        if (State.Requests.Totals.Requests == 0 || !await consensus.SupportsAsync(StateOperationKind.Hold, cancellationToken))
+        if (State.Requests.Totals.Requests == 0 || !await consensus.SupportsAsync(StateOperationKind.Strengthen, cancellationToken))
             return;
         var name = Encoding.UTF8.GetBytes(user);
         using var before = State.CreateSnapshot();

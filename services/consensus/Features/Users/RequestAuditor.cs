@@ -208,7 +208,7 @@ public sealed class RequestAuditor(IConsensus consensus, RemovalGate gate, ICopy
         StateOperation[] operations =
         [
             .. entries.Select(entry => isConditional ? StateOperation.FailRequest(entry) : StateOperation.Put(entry)),
-            .. failed.Select(request => StateOperation.Settle(request.Cid)),
+            .. failed.Select(request => StateOperation.Review(request.Cid)),
         ];
         if (await permit.TryCommitAsync(operations, cancellationToken))
             failed.ForEach(request => UsersLog.RequestFailed(logger, request.Owner, request.Cid, request.Failure));

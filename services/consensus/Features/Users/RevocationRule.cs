@@ -10,7 +10,7 @@ internal static class RevocationRule
     public static StateOperation[] Plan(AccessList access, ApiKey key, DateTimeOffset now)
     {
         var ended = access.Keys.Where(each => each.FirstId == key.FirstId).Concat(access.VoidKeys).Select(static each => each.ToPin());
-        var old = access.Revocations.Values.Where(each => HeldNames.HasLapsed(each, now));
+        var old = access.Revocations.Values.Where(each => ReservedNames.HasLapsed(each, now));
         return
         [
             .. ended.Concat(old.Select(static each => each.ToPin())).Select(static pin => StateOperation.Remove(pin.Cid)),

@@ -53,7 +53,7 @@ public sealed class Suspender(UserAdministration users, KeyUses uses, IPeerCalls
 
     /// <summary>Judges a peer as it was last seen. Keys and holds came with the same version.</summary>
     private bool AcceptsSuspendedKeys(PeerId peer) =>
-        network.HasAnnounced(peer, StateOperationKind.Hold) && !network.HasAnnounced(peer, KeyUses.Method.Protocol);
+        network.HasAnnounced(peer, StateOperationKind.Strengthen) && !network.HasAnnounced(peer, KeyUses.Method.Protocol);
 
     private void AddExpiring(Api.SuspendUserResponse response, CancellationToken cancellationToken)
     {

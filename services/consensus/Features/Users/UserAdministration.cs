@@ -17,7 +17,7 @@ public sealed class UserAdministration(
     IConsensus consensus,
     KnownMembers known,
     PendingRevocations pending,
-    HeldNames heldNames,
+    ReservedNames reservedNames,
     PinOperations pins,
     PinPlanner planner,
     Func<PeerId, bool> checksKeys,
@@ -55,7 +55,7 @@ public sealed class UserAdministration(
         // Outside the lock: a revocation must not wait for a peer that is off.
         planner.ThrowIfFollower();
         var scope = PinScope.FromCaller(caller);
-        var unconfirmed = request.AdoptPins ? [] : await heldNames.ReleaseAsync(scope, request.Name, cancellationToken);
+        var unconfirmed = request.AdoptPins ? [] : await reservedNames.ReleaseAsync(scope, request.Name, cancellationToken);
         return await ChangeAsync(caller, AddAsync, cancellationToken);
 
         async Task<Api.User> AddAsync()
@@ -129,7 +129,7 @@ public sealed class UserAdministration(
 
         // Outside the lock: a revocation must not wait for a million unpins.
         var scope = PinScope.FromCaller(caller);
-        await heldNames.ReleaseIfConnectedAsync(scope, request.Name, cancellationToken);
+        await reservedNames.ReleaseIfConnectedAsync(scope, request.Name, cancellationToken);
         await _leftovers.DiscardUploadsAsync(scope, request.Name, cancellationToken);
         var passed = await _leftovers.PassVersionsOnAsync(scope, request.Name, cancellationToken);
         if (!request.Unpin && owned > 0)
@@ -235,7 +235,7 @@ public sealed class UserAdministration(
                 .WithCause(ErrorCause.UserLeftContent, ("user", name), ("site", site.Name));
         }
 
-        if (heldNames.Contains(name))
+        if (reservedNames.Contains(name))
         {
             throw Rejected($"some peers may still accept the keys of a removed user named {name}, and the new user could read the pins "
                 + "that they take. Choose another name, or try again when every trusted peer is running or drained"
@@ -435,7 +435,7 @@ public sealed class UserAdministration(
             operations.Add(StateOperation.Remove(GetSuspension(user).Cid));
         if (request.OpenApis)
             operations.Add(StateOperation.Remove(AccessRecordCodec.CreateClosingPin().Cid));
-        operations.AddRange(await heldNames.PlanHoldAsync(user.Name, Now, cancellationToken));
+        operations.AddRange(await reservedNames.PlanReservationAsync(user.Name, Now, cancellationToken));
         await WriteAsync(caller, $"removed the user {user.Name}", [.. operations], cancellationToken);
         return owned;
     }

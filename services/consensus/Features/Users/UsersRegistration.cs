@@ -14,13 +14,13 @@ internal static class UsersRegistration
     {
         // Keys and holds came with the same version.
         services.AddSingleton(static provider => ActivatorUtilities.CreateInstance<UserAdministration>(
-            provider, (PeerId peer) => provider.GetRequiredService<INetworkView>().HasAnnounced(peer, StateOperationKind.Hold)));
+            provider, (PeerId peer) => provider.GetRequiredService<INetworkView>().HasAnnounced(peer, StateOperationKind.Strengthen)));
         services.AddSingleton<PendingRevocations>();
         services.AddSingleton<KeyUses>();
         services.AddSingleton<KeyCatchUp>();
         services.AddSingleton<Suspender>();
         services.AddSingleton<MemberExchange>();
-        services.AddSingleton<HeldNames>();
+        services.AddSingleton<ReservedNames>();
         services.AddPeerHandler(MemberExchange.Method, static provider => provider.GetRequiredService<MemberExchange>().HandleAsync);
         services.AddPeerHandler(KeyUses.Method, static provider => provider.GetRequiredService<KeyUses>().HandleAsync);
         services.AddGrpcService<AccessApiService>();

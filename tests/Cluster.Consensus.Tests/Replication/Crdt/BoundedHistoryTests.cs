@@ -126,7 +126,7 @@ public sealed class BoundedHistoryTests
         await using var source = await CrdtTestPeer.OnLoopback(5).StartAsync();
         await CommitAsync(source, Unpin(1), Pin(20));
         await using var peer = new CrdtTestPeer(1, new InMemoryCrdtNetwork(), Unlimited);
-        var settle = StateOperation.Settle(TestPeer.Cid(30), GoTime.FromUnix(1_700_000_000));
+        var settle = StateOperation.Review(TestPeer.Cid(30), GoTime.FromUnix(1_700_000_000));
         await peer.Consensus.CommitAsync([StateOperation.Put(RequestedContent.Mark(CrdtTestPeer.Pin(30)))], default);
         await peer.Consensus.ShutdownAsync(default);
         BeginMerge(peer.State, source.State);

@@ -24,7 +24,7 @@ public sealed class OlderPeerWriteTests
         Assert.False(IsMarked(PinProtobuf.ToBytes(marked)));
         Assert.False(IsMarked(PinProtobuf.ToBytes(postponed)));
         Assert.True(IsMarked(PinProtobuf.ToBytes(repinned)));
-        Assert.True(IsMarked(HoldCodec.Write(marked)));
+        Assert.True(IsMarked(StrengtheningCodec.Write(marked)));
         Assert.True(IsMarked(CopiedMarks.Vouch(PinProtobuf.ToBytes(marked))));
         Assert.Equal(PinProtobuf.ToBytes(Update), CopiedMarks.Vouch(PinProtobuf.ToBytes(Update)));
 
@@ -75,7 +75,7 @@ public sealed class OlderPeerWriteTests
             Assert.Null(state.Find(Cid(1)));
             Assert.Equal("new", state.Find(Cid(2))!.Options.Name);
             Assert.False(state.Find(Cid(3))!.Options.PinUpdate.IsDefined);
-            Assert.False(ClaimRule.IsUnsettled(state.Find(Cid(3))!, RequestTally.Empty));
+            Assert.False(ClaimRule.NeedsReview(state.Find(Cid(3))!, RequestTally.Empty));
         }
     }
 

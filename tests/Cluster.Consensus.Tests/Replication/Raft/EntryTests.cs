@@ -11,7 +11,7 @@ public sealed class EntryTests
     private static readonly StateOperation[] operations =
     [
         StateOperation.Put(TestPeer.Request(1, new PinOptions { Name = "<b>name</b>" })), StateOperation.Remove(TestPeer.Cid(2)),
-        StateOperation.Settle(TestPeer.Cid(3), GoTime.FromUnix(1_700_000_000, 5)),
+        StateOperation.Review(TestPeer.Cid(3), GoTime.FromUnix(1_700_000_000, 5)),
         StateOperation.Reallocate(AllocationChange.Create(TestPeer.Request(4), TestPeer.Request(4) with { Allocations = [TestPeer.Id(1)] })),
     ];
 

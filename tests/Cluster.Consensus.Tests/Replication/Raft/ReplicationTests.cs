@@ -124,7 +124,7 @@ public sealed class ReplicationTests
     {
         await using var cluster = await RaftTestCluster.StartAsync(3);
         await cluster[0].PinAsync(1);
-        await cluster[1].Consensus.CommitAsync([StateOperation.Settle(TestPeer.Cid(1), GoTime.FromUnix(1_700_000_000))], CancellationToken.None);
+        await cluster[1].Consensus.CommitAsync([StateOperation.Review(TestPeer.Cid(1), GoTime.FromUnix(1_700_000_000))], CancellationToken.None);
         await cluster[2].PinAsync(2);
         await cluster.HavePinsAsync(2);
     }

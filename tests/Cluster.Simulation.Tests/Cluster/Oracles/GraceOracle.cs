@@ -120,7 +120,7 @@ internal sealed class GraceOracle(SimCluster cluster)
     {
         cluster.Note("uploads without room", $"  {machine} ends an upload; {Describe(machine)}");
         var facts = GetFacts(machine);
-        if (machine.Process?.ListHolds() is not { } list || list.Groups.Any(HoldText.StopsCollections))
+        if (machine.Process?.ListHolds() is not { } list || list.Groups.Any(SpaceUseText.StopsCollections))
             return;
 
         // The grace is the one entry of the list that has to yield. Check 32 shows that the others end.

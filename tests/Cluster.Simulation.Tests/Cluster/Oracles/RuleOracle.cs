@@ -55,7 +55,7 @@ internal sealed class RuleOracle(SimCluster cluster)
         foreach (var operation in operations)
         {
             var before = writer.Replica!.State.Find(operation.Cid);
-            var after = operation.Kind == StateOperationKind.Hold ? ClaimRule.Hold(before, operation.Pin!)
+            var after = operation.Kind == StateOperationKind.Strengthen ? ClaimRule.Strengthen(before, operation.Pin!)
                 : operation.Kind == StateOperationKind.Reallocate ? operation.Change!.ApplyTo(before)
                 : operation.Pin;
             if (after is null || cluster.Contents.FirstOrDefault(each => each.Root.Cid == operation.Cid) is not { } content)

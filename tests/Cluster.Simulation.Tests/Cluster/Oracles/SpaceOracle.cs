@@ -74,7 +74,7 @@ internal sealed class SpaceOracle(SimCluster cluster)
                 if (machine.IsOlder || FindSurplus(machine, []) is null || AwaitsFirstPin(machine))
                     continue;
                 var list = await ReadListAsync(machine);
-                var groups = list.Groups.Where(group => endsWaits || HoldText.StopsCollections(group)).Append(list.Garbage);
+                var groups = list.Groups.Where(group => endsWaits || SpaceUseText.StopsCollections(group)).Append(list.Garbage);
                 foreach (var group in groups.OfType<SpareGroup>())
                 {
                     await RunCommandAsync(machine, group, giveUp);

@@ -218,13 +218,13 @@ internal static class BrokenFeatureRegistration
     private static object? TurnHoldsIntoPins(IConsensus inner, MethodInfo method, object?[]? arguments)
     {
         if (arguments is [IReadOnlyList<StateOperation> operations, ..])
-            arguments[0] = operations.Select(each => each.Kind == StateOperationKind.Hold ? StateOperation.Put(each.Pin!) : each).ToArray();
+            arguments[0] = operations.Select(each => each.Kind == StateOperationKind.Strengthen ? StateOperation.Put(each.Pin!) : each).ToArray();
         return method.Invoke(inner, arguments);
     }
 
     // Without holds the product falls back to the rule that it has beside an older Raft member.
     private static object? LackHolds(IConsensus inner, MethodInfo method, object?[]? arguments) =>
-        arguments is [StateOperationKind.Hold, ..] ? new ValueTask<bool>(false) : method.Invoke(inner, arguments);
+        arguments is [StateOperationKind.Strengthen, ..] ? new ValueTask<bool>(false) : method.Invoke(inner, arguments);
 
     private static object? TurnMovesIntoPins(IConsensus inner, MethodInfo method, object?[]? arguments)
     {
@@ -310,7 +310,7 @@ internal static class BrokenFeatureRegistration
             var missing = state.History.List(TimeSpan.MaxValue).SelectMany(page => page).Select(removed => removed.Pin)
                 .Where(pin => state.Requests.GetTally(pin.Cid).Count > 0).ToList();
             foreach (var pin in missing)
-                await consensus.CommitAsync([StateOperation.Hold(ClaimRule.MarkAsRequested(pin))], cancellationToken);
+                await consensus.CommitAsync([StateOperation.Strengthen(ClaimRule.MarkAsRequested(pin))], cancellationToken);
             return Pace.After(TimeSpan.FromSeconds(5));
         }
     }

@@ -73,7 +73,7 @@ internal sealed class RequestIndexBuilder(Database database, WriteBatch batch, b
         var pin = row is null ? null : PinRecord.Read(row.AsSpan(sizeof(ulong)));
         var isPinned = pin is not null && ClaimRule.CanBeRequested(pin.Type);
         _key.Begin(generation, RequestKeys.Unsettled).Add(content.Bytes);
-        if (isPinned && ClaimRule.IsUnsettled(pin!, tally))
+        if (isPinned && ClaimRule.NeedsReview(pin!, tally))
             batch.Put(_key.Span, default);
         else
             batch.Delete(_key.Span);

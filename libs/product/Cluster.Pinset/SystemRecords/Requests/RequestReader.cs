@@ -145,7 +145,7 @@ public readonly struct RequestReader(StateSnapshot snapshot)
         return new RequestCursor(Database.CreateCursor(CursorRange.Prefix(prefix), Native), prefix.Length);
     }
 
-    /// <summary>Contents whose pins may need a write, in the order of their bytes: see <see cref="ClaimRule.IsUnsettled"/>.</summary>
+    /// <summary>Contents whose pins may need a write, in the order of their bytes: see <see cref="ClaimRule.NeedsReview"/>.</summary>
     public IReadOnlyList<Cid> Unsettled(int max, Cid after = default)
     {
         var cids = new List<Cid>();

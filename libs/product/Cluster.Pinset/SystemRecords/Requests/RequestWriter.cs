@@ -50,7 +50,7 @@ public sealed class RequestWriter : ISystemRecordWriter
     /// <param name="content">The content.</param>
     /// <param name="now">The time, for pins that had an expiry before the first request.</param>
     /// <param name="pin">What is to be put in its place; null when it is to be removed.</param>
-    public bool TrySettle(Cid content, GoTime now, out Pin? pin)
+    public bool TryReview(Cid content, GoTime now, out Pin? pin)
     {
         pin = null;
         if (_transaction.Find(content) is not { Type: PinType.Data } present)
@@ -211,8 +211,8 @@ public sealed class RequestWriter : ISystemRecordWriter
     private void WriteUnsettled(Cid content, Pin? pin, bool mayBeListed)
     {
         var isUnsettled = pin is not null && (_transaction.ComputesPins
-            ? ClaimRule.CanBeRequested(pin.Type) && ClaimRule.IsUnsettled(pin, GetTally(content))
-            : TrySettle(content, GoTime.Zero, out _));
+            ? ClaimRule.CanBeRequested(pin.Type) && ClaimRule.NeedsReview(pin, GetTally(content))
+            : TryReview(content, GoTime.Zero, out _));
         _unsettled |= isUnsettled;
         _key.Begin(_generation, RequestKeys.Unsettled).Add(content.Bytes);
 

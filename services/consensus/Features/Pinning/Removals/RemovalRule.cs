@@ -14,7 +14,7 @@ internal static class RemovalRule
     public static bool TakesAway(StateOperation operation, PinStore state)
     {
         // The record of a job protects no content, and a job must be able to end on any side of a partition.
-        if (operation.Kind == StateOperationKind.Hold || ClusterJob.IsReserved(operation.Cid))
+        if (operation.Kind == StateOperationKind.Strengthen || ClusterJob.IsReserved(operation.Cid))
             return false;
         if (FindFailedRequest(operation) is not null)
             return true;
@@ -34,7 +34,7 @@ internal static class RemovalRule
 
     /// <summary>Returns whether the pinset checks the reason for an operation when it applies it, so that its plan may be old.</summary>
     public static bool IsConditional(StateOperation operation) =>
-        operation.Kind is StateOperationKind.Settle or StateOperationKind.Recompute or StateOperationKind.Reallocate;
+        operation.Kind is StateOperationKind.Review or StateOperationKind.Recompute or StateOperationKind.Reallocate;
 
     /// <summary>Returns the request that an operation gives up; null if it gives up none.</summary>
     public static PinningRequest? FindFailedRequest(StateOperation operation) =>

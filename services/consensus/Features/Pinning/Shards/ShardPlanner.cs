@@ -14,7 +14,7 @@ namespace Cluster.Consensus.Pinning;
 /// write its parts again too, because another peer can receive them before the root, and remove them together with another file.
 /// </remarks>
 public sealed class ShardPlanner(
-    PinStore state, IClusterDagReader dags, SettlingPlanner settling, TimeProvider timeProvider, ILogger logger)
+    PinStore state, IClusterDagReader dags, ReviewPlanner settling, TimeProvider timeProvider, ILogger logger)
 {
     /// <summary>A plan with fewer holders asks them for their copies.</summary>
     private const int MaxConcurrentPlans = 16;

@@ -27,7 +27,7 @@ public static class ShardRule
     /// <summary>Returns the first options with the higher factors and the later expiry of both.</summary>
     public static PinOptions Combine(PinOptions first, PinOptions second) => first with
     {
-        Replication = HoldRule.Max(first.Replication, second.Replication),
+        Replication = StrengtheningRule.Max(first.Replication, second.Replication),
         ExpireAt = first.HasExpiry && (!second.HasExpiry || first.ExpireAt < second.ExpireAt) ? second.ExpireAt : first.ExpireAt,
     };
 

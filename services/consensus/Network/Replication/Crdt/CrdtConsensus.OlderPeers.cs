@@ -11,5 +11,5 @@ public sealed partial class CrdtConsensus
 
     /// <inheritdoc/>
     public bool MayBeOlder(PeerId peer) =>
-        peer != _self && (_capabilities?.Announces(peer, StateOperationKind.Hold) == false || OlderPeers.Contains(peer));
+        peer != _self && (_capabilities?.Announces(peer, StateOperationKind.Strengthen) == false || OlderPeers.Contains(peer));
 }

@@ -230,7 +230,7 @@ public sealed partial class CrdtConsensus : IConsensus, ICrdtReplica
         var value = operation.Kind switch
         {
             StateOperationKind.Pin => KeyAttribution.AddToValue(CopiedMarks.Vouch(PinProtobuf.ToBytes(operation.Pin!)), operation.KeyId),
-            StateOperationKind.Unpin or StateOperationKind.Settle or StateOperationKind.Reallocate or StateOperationKind.Hold
+            StateOperationKind.Unpin or StateOperationKind.Review or StateOperationKind.Reallocate or StateOperationKind.Strengthen
                 or StateOperationKind.Recompute or StateOperationKind.FailRequest or StateOperationKind.Expire => [],
             _ => throw OperationKinds.CreateUnknownError(operation.Kind),
         };

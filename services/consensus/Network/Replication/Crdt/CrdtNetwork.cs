@@ -36,7 +36,7 @@ public sealed class CrdtNetwork : ICrdtNetwork, IHostObserver, IAsyncDisposable
         // Other peers receive a hold or an automatic write as a pin with a field that they may skip, and an expiry as an unpin.
         StateOperationKind[] readable =
         [
-            StateOperationKind.Reallocate, StateOperationKind.Hold, StateOperationKind.Recompute, StateOperationKind.FailRequest,
+            StateOperationKind.Reallocate, StateOperationKind.Strengthen, StateOperationKind.Recompute, StateOperationKind.FailRequest,
             StateOperationKind.Expire,
         ];
         Capabilities = new PeerCapabilities(network.Host, kinds with { Assumed = [.. kinds.Assumed, .. readable] });

@@ -32,7 +32,7 @@ internal sealed partial class CrdtWriter
     private static string GetNote(StateOperation removal) => KeyAttribution.CreateNote(removal.Remover, removal.KeyId);
 
     /// <summary>Writes the holds into the open node, which has their requests. The pinset must show the merges already.</summary>
-    private static void Hold(IReadOnlyList<CommitRequest> requests, LocalWrite write)
+    private static void Strengthen(IReadOnlyList<CommitRequest> requests, LocalWrite write)
     {
         var operations = requests.SelectMany(request => request.Operations).ToArray();
         var written = new Dictionary<Cid, (Pin? Pin, bool IsPlain)>();
@@ -42,7 +42,7 @@ internal sealed partial class CrdtWriter
                 written[cid] = (pin, IsPlain: pin is not null);
         }
 
-        foreach (var hold in operations.Where(each => each is { Kind: StateOperationKind.Hold, OnlyRelabels: false }))
+        foreach (var hold in operations.Where(each => each is { Kind: StateOperationKind.Strengthen, OnlyRelabels: false }))
         {
             var (_, cid, planned) = hold;
 
@@ -50,9 +50,9 @@ internal sealed partial class CrdtWriter
             var (present, isPlain) = written.TryGetValue(cid, out var earlier) ? earlier : (write.Pins.Find(cid), false);
             if (isPlain)
                 continue;
-            var pin = ClaimRule.Hold(present, planned!);
+            var pin = ClaimRule.Strengthen(present, planned!);
             written[cid] = (pin, IsPlain: false);
-            var value = KeyAttribution.AddToValue(HoldCodec.Write(pin), pin.Author == planned!.Author ? hold.KeyId : null);
+            var value = KeyAttribution.AddToValue(StrengtheningCodec.Write(pin), pin.Author == planned!.Author ? hold.KeyId : null);
             write.Automatic.Put(CrdtPinEntry.FromCid(cid), value, write.Nodes);
         }
     }
@@ -90,7 +90,7 @@ internal sealed partial class CrdtWriter
     /// stays unsettled or expired, and a worker tries again.
     /// </summary>
     private bool MustWaitForMerge(StateOperationKind kind) =>
-        kind is StateOperationKind.Recompute or StateOperationKind.Settle or StateOperationKind.Expire && _core.IsCatchingUp;
+        kind is StateOperationKind.Recompute or StateOperationKind.Review or StateOperationKind.Expire && _core.IsCatchingUp;
 
     /// <summary>
     /// Returns whether a request for a content may be in a node that could not be fetched. Its hold normally survives the removal of the

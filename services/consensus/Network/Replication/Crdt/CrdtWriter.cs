@@ -211,7 +211,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         var nodes = new DagNodeWriter(_core, set, output);
         var write = new LocalWrite(transaction, set, automatic, nodes, output);
         List<StateOperation>? conditional = null;
-        var holds = requests.Any(request => request.Operations.Any(operation => operation.Kind == StateOperationKind.Hold));
+        var holds = requests.Any(request => request.Operations.Any(operation => operation.Kind == StateOperationKind.Strengthen));
         if (holds)
             Project(write);
         foreach (var request in requests)
@@ -231,10 +231,10 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
                         automatic.Unpin(key, _core, nodes, GetNote(request.Operations[i]));
                         _removals.ApplyLocalRemoval(key, output.Changes);
                         break;
-                    case StateOperationKind.Hold when !request.Operations[i].OnlyRelabels:
+                    case StateOperationKind.Strengthen when !request.Operations[i].OnlyRelabels:
                         break;
-                    case StateOperationKind.Settle or StateOperationKind.Reallocate or StateOperationKind.Recompute
-                        or StateOperationKind.FailRequest or StateOperationKind.Expire or StateOperationKind.Hold:
+                    case StateOperationKind.Review or StateOperationKind.Reallocate or StateOperationKind.Recompute
+                        or StateOperationKind.FailRequest or StateOperationKind.Expire or StateOperationKind.Strengthen:
                         (conditional ??= []).Add(request.Operations[i]);
                         break;
                     default:
@@ -244,7 +244,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         }
 
         if (holds)
-            Hold(requests, write);
+            Strengthen(requests, write);
         Project(write);
         if (conditional is not null)
             Decide(conditional, write);

@@ -6,7 +6,7 @@ using Ipld;
 namespace Cluster.Consensus.RaftReplication;
 
 /// <summary>
-/// Carries the properties of operations for which the Raft log has no place. A mark is a <see cref="StateOperationKind.Settle"/> of a CID
+/// Carries the properties of operations for which the Raft log has no place. A mark is a <see cref="StateOperationKind.Review"/> of a CID
 /// that spells the value, so that members of earlier releases apply it without effect. A remover holds for the removals that follow its
 /// mark, a key for all operations that follow, and <see cref="StateOperation.OnlyRelabels"/> for the next one.
 /// </summary>
@@ -52,7 +52,7 @@ internal static class OperationMarks
             var (operation, text) = (operations[i], ReadMark(operations[i]));
             if (text is null)
             {
-                if (previous == Relabel && operation.Kind == StateOperationKind.Hold)
+                if (previous == Relabel && operation.Kind == StateOperationKind.Strengthen)
                     operation = StateOperation.Relabel(operation.Pin!);
                 operations[count++] = operation with { Remover = operation.Pin is null ? remover : null, KeyId = keyId };
             }
@@ -73,11 +73,11 @@ internal static class OperationMarks
 
     private static string? GetValue(string text, string prefix) => text.Length > prefix.Length ? text[prefix.Length..] : null;
 
-    private static string? ReadMark(StateOperation operation) => operation.Kind == StateOperationKind.Settle && operation.Time == MarkTime
+    private static string? ReadMark(StateOperation operation) => operation.Kind == StateOperationKind.Review && operation.Time == MarkTime
         && operation.Cid.Multihash.Digest.StartsWith("cluster-micro/"u8)
             ? Encoding.UTF8.GetString(operation.Cid.Multihash.Digest)
             : null;
 
-    private static StateOperation CreateMark(string text) => StateOperation.Settle(
+    private static StateOperation CreateMark(string text) => StateOperation.Review(
         Cid.FromBytes([0x01, 0x55, .. MultihashSum.Compute(MultihashCode.Identity, Encoding.UTF8.GetBytes(text)).Bytes]), MarkTime);
 }

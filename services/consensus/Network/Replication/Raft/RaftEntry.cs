@@ -24,11 +24,11 @@ public sealed record RaftEntry(PeerId Origin, RaftWriteId Id, IReadOnlyList<Stat
     {
         switch (operation.Kind)
         {
-            case StateOperationKind.Pin or StateOperationKind.Hold or StateOperationKind.FailRequest:
+            case StateOperationKind.Pin or StateOperationKind.Strengthen or StateOperationKind.FailRequest:
                 return [(byte)operation.Kind, .. PinRecord.ToBytes(operation.Pin!)];
             case StateOperationKind.Unpin:
                 return [(byte)StateOperationKind.Unpin, .. operation.Cid.Bytes];
-            case StateOperationKind.Settle or StateOperationKind.Expire:
+            case StateOperationKind.Review or StateOperationKind.Expire:
                 var bytes = new byte[17 + operation.Cid.Bytes.Length];
                 bytes[0] = (byte)operation.Kind;
                 BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(1), operation.Time.UnixSeconds);
@@ -104,15 +104,15 @@ public sealed record RaftEntry(PeerId Origin, RaftWriteId Id, IReadOnlyList<Stat
         {
             switch ((StateOperationKind)operation[0])
             {
-                case StateOperationKind.Pin or StateOperationKind.Hold or StateOperationKind.FailRequest:
+                case StateOperationKind.Pin or StateOperationKind.Strengthen or StateOperationKind.FailRequest:
                     var pin = PinRecord.Read(operation[1..]);
                     return pin.Cid.IsDefined ? new((StateOperationKind)operation[0], pin.Cid, pin) : throw new FormatException("a pin in the Raft log has no CID");
                 case StateOperationKind.Unpin:
                     return StateOperation.Remove(Cid.FromBytes(operation[1..]));
-                case StateOperationKind.Settle or StateOperationKind.Expire when operation.Length > 17:
+                case StateOperationKind.Review or StateOperationKind.Expire when operation.Length > 17:
                     var time = GoTime.FromUnix(BinaryPrimitives.ReadInt64LittleEndian(operation[1..]), BinaryPrimitives.ReadInt64LittleEndian(operation[9..]));
                     var cid = Cid.FromBytes(operation[17..]);
-                    return operation[0] == (byte)StateOperationKind.Settle ? StateOperation.Settle(cid, time) : StateOperation.Expire(cid, time);
+                    return operation[0] == (byte)StateOperationKind.Review ? StateOperation.Review(cid, time) : StateOperation.Expire(cid, time);
                 case StateOperationKind.Recompute:
                     return StateOperation.Recompute(AllocationChange.Parse(operation[1..]));
                 case StateOperationKind.UseClaims:

@@ -22,13 +22,13 @@ internal static partial class RaftLogMessages
                     continue;
                 switch (operations[i].Kind)
                 {
-                    case StateOperationKind.Pin or StateOperationKind.Hold:
+                    case StateOperationKind.Pin or StateOperationKind.Strengthen:
                         RaftPinned(logger, operations[i].Cid);
                         break;
                     case StateOperationKind.Unpin or StateOperationKind.Expire:
                         RaftUnpinned(logger, operations[i].Cid);
                         break;
-                    case StateOperationKind.Settle or StateOperationKind.Reallocate or StateOperationKind.Recompute or StateOperationKind.UseClaims:
+                    case StateOperationKind.Review or StateOperationKind.Reallocate or StateOperationKind.Recompute or StateOperationKind.UseClaims:
                         break;
                     default:
                         throw OperationKinds.CreateUnknownError(operations[i].Kind);

@@ -33,7 +33,7 @@ internal sealed class RaftOperationGate(PinStore state, PeerCapabilities capabil
 
         // Release 2.4 applies new labels as a plain hold, and all members must come to the same pinset.
         if (operations.Any(static operation => operation.OnlyRelabels) && !capabilities.AllKnowRelabeling(getMembers()))
-            operations = [.. operations.Select(static each => each.OnlyRelabels ? StateOperation.Hold(each.Pin!) : each)];
+            operations = [.. operations.Select(static each => each.OnlyRelabels ? StateOperation.Strengthen(each.Pin!) : each)];
         if (_usesClaims || !operations.Any(DependsOnSwitch) || UsesClaims)
             return operations;
         if (capabilities.IsKnownToAll(StateOperationKind.UseClaims, getMembers()))
@@ -45,7 +45,7 @@ internal sealed class RaftOperationGate(PinStore state, PeerCapabilities capabil
     /// <exception cref="ClusterException">A member is not known to understand one of the operations.</exception>
     public void ThrowIfUnsupported(IReadOnlyList<StateOperation> operations)
     {
-        var isBasic = operations.All(static operation => operation.Kind <= StateOperationKind.Settle);
+        var isBasic = operations.All(static operation => operation.Kind <= StateOperationKind.Review);
         if (isBasic || !UsesClaims || operations.Any(static operation => operation.Kind > StateOperationKind.UseClaims))
             capabilities.ThrowIfUnsupported(operations, getMembers);
     }
@@ -54,7 +54,7 @@ internal sealed class RaftOperationGate(PinStore state, PeerCapabilities capabil
         operation.Pin is { } entry && PinningRequest.TryFromPin(entry, out var request) ? request : null;
 
     private bool DependsOnSwitch(StateOperation operation) =>
-        state.Requests.Totals.Requests > 0 || operation.Kind >= StateOperationKind.Hold || ReadRequest(operation) is not null;
+        state.Requests.Totals.Requests > 0 || operation.Kind >= StateOperationKind.Strengthen || ReadRequest(operation) is not null;
 
     /// <summary>Before the switch a pin is stored as it is written, so it must carry the copies and the depth of its requests.</summary>
     private StateOperation RaiseToRequests(StateOperation operation, IEnumerable<PinningRequest> added)

@@ -143,19 +143,19 @@ internal sealed class RaftStateMachine
             case StateOperationKind.Unpin:
                 transaction.Remove(operation.Cid, operation.Remover);
                 break;
-            case StateOperationKind.Settle when !transaction.ComputesPins:
-                SettleWithoutClaims(transaction, operation);
+            case StateOperationKind.Review when !transaction.ComputesPins:
+                ReviewWithoutClaims(transaction, operation);
                 break;
-            case StateOperationKind.Hold when operation.OnlyRelabels && transaction.Find(operation.Cid) is null:
+            case StateOperationKind.Strengthen when operation.OnlyRelabels && transaction.Find(operation.Cid) is null:
                 break;
-            case StateOperationKind.Hold when !transaction.ComputesPins:
-                transaction.Put(HoldRule.Merge(transaction.Find(operation.Cid), operation.Pin!));
+            case StateOperationKind.Strengthen when !transaction.ComputesPins:
+                transaction.Put(StrengtheningRule.Merge(transaction.Find(operation.Cid), operation.Pin!));
                 break;
-            case StateOperationKind.Hold:
+            case StateOperationKind.Strengthen:
                 var shown = transaction.Find(operation.Cid);
-                transaction.Put(ClaimRule.Hold(shown, operation.Pin!), shown is null ? null : ClaimRule.GetOwn(shown));
+                transaction.Put(ClaimRule.Strengthen(shown, operation.Pin!), shown is null ? null : ClaimRule.GetOwn(shown));
                 break;
-            case StateOperationKind.Settle or StateOperationKind.Reallocate or StateOperationKind.Recompute or StateOperationKind.FailRequest
+            case StateOperationKind.Review or StateOperationKind.Reallocate or StateOperationKind.Recompute or StateOperationKind.FailRequest
                 or StateOperationKind.Expire:
                 Apply(transaction, operation, ConditionalWrite.Decide(transaction, operation));
                 break;
@@ -175,10 +175,10 @@ internal sealed class RaftStateMachine
             transaction.Put(pin, transaction.Find(operation.Cid) is { } shown ? ClaimRule.GetOwn(shown) : null);
     }
 
-    private static void SettleWithoutClaims(PinTransaction transaction, StateOperation operation)
+    private static void ReviewWithoutClaims(PinTransaction transaction, StateOperation operation)
     {
         transaction.Requests.Touch(operation.Cid);
-        if (!transaction.Requests.TrySettle(operation.Cid, operation.Time, out var pin))
+        if (!transaction.Requests.TryReview(operation.Cid, operation.Time, out var pin))
             return;
         if (pin is null)
             transaction.Remove(operation.Cid, operation.Remover);

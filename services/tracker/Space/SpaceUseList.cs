@@ -8,7 +8,7 @@ namespace Cluster.Tracker.Space;
 /// The stored list of what holds space on this peer, beside the rows of the spare copies. Its times are running time that survives a
 /// restart, because many machines are never up for a whole day and the time of day can be wrong. Thread-safe.
 /// </summary>
-public sealed class HoldList
+public sealed class SpaceUseList
 {
     private const int MaxWaits = 256;
 
@@ -25,7 +25,7 @@ public sealed class HoldList
     private volatile SpaceRecord _record;
 
     /// <summary>Opens the list, and stores it so that the index does not pass for that of an earlier release at the next start.</summary>
-    public HoldList(PinTracker tracker, SpaceRecord record, TimeProvider timeProvider)
+    public SpaceUseList(PinTracker tracker, SpaceRecord record, TimeProvider timeProvider)
     {
         (_tracker, _record, _timeProvider) = (tracker, record, timeProvider);
         _start = (timeProvider.GetTimestamp(), record.RunningMs);
@@ -129,7 +129,7 @@ public sealed class HoldList
         Update(record =>
         {
             var known = record.Uploads.ToLookup(static upload => (upload.Root, upload.Arrival));
-            foreach (var upload in uploads.Take(HoldLimits.MaxUploads))
+            foreach (var upload in uploads.Take(SpaceUseLimits.MaxUploads))
             {
                 var before = known[(upload.Root, upload.Arrival)].FirstOrDefault();
                 var isSettledNow = before is null || before.HasAwaitedPeer != upload.HasAwaitedPeer;

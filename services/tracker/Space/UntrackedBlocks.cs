@@ -10,8 +10,8 @@ namespace Cluster.Tracker.Space;
 /// blocks may be the only copy of anything, so nothing is collected until an operator allows it or, after a first start, orders it.
 /// Thread-safe.
 /// </summary>
-public sealed class OldBlocks(
-    PinTracker tracker, HoldList holds, StoreCounter counter, Connector.ConnectorClient connector, TimeProvider timeProvider,
+public sealed class UntrackedBlocks(
+    PinTracker tracker, SpaceUseList holds, StoreCounter counter, Connector.ConnectorClient connector, TimeProvider timeProvider,
     ILogger logger)
 {
     private static readonly TimeSpan InspectionTimeout = TimeSpan.FromSeconds(30);

@@ -18,8 +18,8 @@ namespace Cluster.Tracker.Space;
 /// becomes a copy that has moved away. It then counts, other peers can fetch it, and only the deletion rule gives it up. What cannot be
 /// pinned gets the row of a copy that has lost its pin, so that collections spare its blocks for just as long.
 /// </summary>
-internal sealed class OldBlockOffer(
-    PinTracker tracker, HoldList holds, OldBlocks oldBlocks, CopyFinder finder, FindingsReader reader, CallInvoker consensus,
+internal sealed class UntrackedBlockOffer(
+    PinTracker tracker, SpaceUseList holds, UntrackedBlocks untrackedBlocks, CopyFinder finder, FindingsReader reader, CallInvoker consensus,
     CallInvoker connector, LocalPeer peer, TimeProvider timeProvider, ILogger logger)
 {
     private const int PinsPerPage = 2048;
@@ -44,7 +44,7 @@ internal sealed class OldBlockOffer(
         if (epoch.Span.SequenceEqual(_epoch.Span))
             return;
         _epoch = epoch;
-        oldBlocks.Changed.Set();
+        untrackedBlocks.Changed.Set();
     }
 
     /// <summary>Runs until it is cancelled.</summary>
@@ -52,26 +52,26 @@ internal sealed class OldBlockOffer(
     {
         for (var rest = Timeout.InfiniteTimeSpan; ;)
         {
-            await oldBlocks.Changed.WhenSet.WaitAsync(rest, timeProvider, cancellationToken)
+            await untrackedBlocks.Changed.WhenSet.WaitAsync(rest, timeProvider, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
-            var (began, hasChanged) = (timeProvider.GetTimestamp(), oldBlocks.Changed.TryReset());
+            var (began, hasChanged) = (timeProvider.GetTimestamp(), untrackedBlocks.Changed.TryReset());
             try
             {
-                await StepAsync(mustInspect: hasChanged || oldBlocks.OfferError is not null, cancellationToken);
-                oldBlocks.OfferError = null;
+                await StepAsync(mustInspect: hasChanged || untrackedBlocks.OfferError is not null, cancellationToken);
+                untrackedBlocks.OfferError = null;
             }
             catch (Exception error) when (error is RpcException or OperationCanceledException)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                oldBlocks.OfferError = (error as RpcException)?.Status.Detail ?? "a service has not answered in time";
-                SpaceLog.OfferFailed(logger, oldBlocks.OfferError);
+                untrackedBlocks.OfferError = (error as RpcException)?.Status.Detail ?? "a service has not answered in time";
+                SpaceLog.OfferFailed(logger, untrackedBlocks.OfferError);
             }
 
             var ticks = Math.Clamp(timeProvider.GetElapsedTime(began).Ticks * RestFactor, MinRest.Ticks, MaxRest.Ticks);
             var isUrgent = holds.Record.Origin is not { HasOldBlocks: true } origin || OriginRule.IsLastOfferDue(origin);
-            rest = oldBlocks.OfferError is not null && isUrgent ? MinRest
-                : oldBlocks.Holding is null or { AdmitsOrders: true } ? Timeout.InfiniteTimeSpan
+            rest = untrackedBlocks.OfferError is not null && isUrgent ? MinRest
+                : untrackedBlocks.Holding is null or { AdmitsOrders: true } ? Timeout.InfiniteTimeSpan
                 : TimeSpan.FromTicks(ticks);
         }
     }
@@ -81,18 +81,18 @@ internal sealed class OldBlockOffer(
         if (holds.Record.Origin is { IsProvisional: true })
         {
             var caughtUp = await CallAsync(token => _state.CatchUpAsync(new(), cancellationToken: token).ResponseAsync, cancellationToken);
-            oldBlocks.CompleteUpgrade(caughtUp.Source);
+            untrackedBlocks.CompleteUpgrade(caughtUp.Source);
         }
 
         // The pinset has caught up before the permission or the order was stored.
-        var isLast = oldBlocks.Holding is { } held && OriginRule.IsLastOfferDue(held);
+        var isLast = untrackedBlocks.Holding is { } held && OriginRule.IsLastOfferDue(held);
         var pinset = await CallAsync(token => _state.InfoAsync(new(), cancellationToken: token).ResponseAsync, cancellationToken);
-        oldBlocks.NoteStart(pinset);
+        untrackedBlocks.NoteStart(pinset);
         if (mustInspect)
-            await oldBlocks.InspectAsync(pinset.Epoch, cancellationToken);
+            await untrackedBlocks.InspectAsync(pinset.Epoch, cancellationToken);
 
         // A volunteer chooses its share again, and finds the blocks by itself.
-        if (oldBlocks.Holding is not { } origin || tracker.IsVolunteer || OriginRule.IsLastOfferDue(origin) != isLast
+        if (untrackedBlocks.Holding is not { } origin || tracker.IsVolunteer || OriginRule.IsLastOfferDue(origin) != isLast
             || (!isLast && (origin.AdmitsOrders || pinset.Sequence <= origin.OfferedSequence)))
         {
             return;

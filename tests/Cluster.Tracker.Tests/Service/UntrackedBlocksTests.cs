@@ -8,7 +8,7 @@ using SpareReason = Cluster.Contracts.Api.V1.SpareReason;
 
 namespace Cluster.Tracker.Tests.Service;
 
-public sealed class OldBlocksTests
+public sealed class UntrackedBlocksTests
 {
     private static readonly ByteString Epoch = ByteString.CopyFromUtf8("epoch");
 
@@ -29,7 +29,7 @@ public sealed class OldBlocksTests
 
         var holds = (await peer.Client.QueueSizeAsync(new())).Holds;
         Assert.Equal(beginsEmpty ? [] : [(SpareReason.OldBlocks, true)], holds.Select(static hold => (hold.Reason, hold.NeedsOperator)));
-        Assert.All(holds, static hold => Assert.Contains("ipfs-cluster-ctl ipfs allow-gc", HoldText.Advise(hold)));
+        Assert.All(holds, static hold => Assert.Contains("ipfs-cluster-ctl ipfs allow-gc", SpaceUseText.Advise(hold)));
     }
 
     [Theory]

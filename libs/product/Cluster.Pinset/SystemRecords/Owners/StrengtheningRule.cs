@@ -5,7 +5,7 @@ namespace Cluster.Pinset.SystemRecords;
 
 /// <summary>The rule that a user with the role <c>pin</c> can only strengthen the pin of a content. No I/O.</summary>
 /// <remarks>Raft members apply <see cref="Merge"/> each on its own: a change of its result needs a new kind of operation.</remarks>
-public static class HoldRule
+public static class StrengtheningRule
 {
     private const int MaxOrigins = 10;
 

@@ -12,8 +12,8 @@ namespace Cluster.Consensus.PinningService;
 /// several peers have met. It removes a pin without claims and rewrites any other. It reads no clock. Without a majority it only makes
 /// pins stronger, and the others stay on its list.
 /// </summary>
-public sealed class PinSettlingWorker(
-    IConsensus consensus, SettlingPlanner planner, RemovalGate gate, ClusterOptions settings, Random random) : IWorker
+public sealed class PinReviewWorker(
+    IConsensus consensus, ReviewPlanner planner, RemovalGate gate, ClusterOptions settings, Random random) : IWorker
 {
     private const int PageSize = 256;
 
@@ -61,7 +61,7 @@ public sealed class PinSettlingWorker(
         {
             var planned = await Task.WhenAll(chunk.Select(async each => usesClaims && each.Pin is { } pin
                 ? await planner.PlanAsync(pin, each.Requests, cancellationToken)
-                : StateOperation.Settle(each.Cid)));
+                : StateOperation.Review(each.Cid)));
             operations.AddRange(planned.OfType<StateOperation>());
         }
 

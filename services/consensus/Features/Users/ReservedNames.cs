@@ -10,18 +10,18 @@ namespace Cluster.Consensus.Users;
 /// Keeps the name of a removed user taken until every trusted member knows of the removal. A member that is cut off still accepts the
 /// user's keys, and the pins that it takes would belong to a new user of that name. Thread-safe.
 /// </summary>
-public sealed class HeldNames(IConsensus consensus, MemberExchange exchange, PinOperations pins)
+public sealed class ReservedNames(IConsensus consensus, MemberExchange exchange, PinOperations pins)
 {
-    private static readonly TimeSpan HoldTtl = TimeSpan.FromDays(90);
+    private static readonly TimeSpan ReservationTtl = TimeSpan.FromDays(90);
 
     /// <summary>Returns whether a record is the hold of a name, and so old that it may be removed.</summary>
     public static bool HasLapsed(KeyRevocation record, DateTimeOffset now) =>
-        record.FirstId == GetId(record.User) && now - record.Created > HoldTtl;
+        record.FirstId == GetId(record.User) && now - record.Created > ReservationTtl;
 
     public bool Contains(string name) => consensus.State.Access.Current.Revocations.ContainsKey(GetId(name));
 
     /// <summary>Returns the write that belongs in the commit which removes a user, if one is needed.</summary>
-    public async Task<StateOperation[]> PlanHoldAsync(string name, DateTimeOffset now, CancellationToken cancellationToken) =>
+    public async Task<StateOperation[]> PlanReservationAsync(string name, DateTimeOffset now, CancellationToken cancellationToken) =>
         await exchange.IsNeededAsync(cancellationToken) ? [StateOperation.Put(CreateRecord(name, now))]
         : Contains(name) ? [StateOperation.Remove(CreateRecord(name, now).Cid)]
         : [];

@@ -16,7 +16,7 @@ namespace Cluster.Consensus.Folders;
 /// Both sides of the calls to the one peer that writes the records of folders. That is the Raft leader, or else the connected trusted
 /// peer with the lowest ID, as far as it has the protocol. Two coordinators lose nothing, but can give a folder two heads. Thread-safe.
 /// </summary>
-internal sealed class FolderCoordinator(
+internal sealed class FolderRecorder(
     IPeerCalls calls, IConsensus consensus, VersionCommitter committer, FolderTurns turns, SharedCatchUp catchUp, PinPlanner planner,
     Readiness readiness, ClusterOptions options, TimeProvider timeProvider, ILogger logger)
 {

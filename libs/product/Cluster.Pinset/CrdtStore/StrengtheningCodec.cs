@@ -6,11 +6,11 @@ namespace Cluster.Pinset.CrdtStore;
 /// The field <c>hold</c> (104) of a value that was written for a user with the role <c>pin</c>. It is the first field, so that it is
 /// recognized without parsing.
 /// </summary>
-public static class HoldCodec
+public static class StrengtheningCodec
 {
     private static ReadOnlySpan<byte> Field => [0xC0, 0x06, 1];
 
-    public static bool IsHold(ReadOnlySpan<byte> value) => value.StartsWith(Field);
+    public static bool IsStrengthening(ReadOnlySpan<byte> value) => value.StartsWith(Field);
 
     public static byte[] Write(Pin pin) => [.. Field, .. PinProtobuf.ToBytes(pin)];
 }

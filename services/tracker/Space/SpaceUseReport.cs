@@ -9,8 +9,8 @@ using Google.Protobuf.WellKnownTypes;
 
 namespace Cluster.Tracker.Space;
 
-/// <summary>Reads the <see cref="HoldList"/>, and gives each entry the time or the command that ends it. Thread-safe.</summary>
-public sealed class HoldReport(PinTracker tracker, HoldList holds, OldBlocks oldBlocks, LocalPeer peer, TimeProvider timeProvider)
+/// <summary>Reads the <see cref="SpaceUseList"/>, and gives each entry the time or the command that ends it. Thread-safe.</summary>
+public sealed class SpaceUseReport(PinTracker tracker, SpaceUseList holds, UntrackedBlocks untrackedBlocks, LocalPeer peer, TimeProvider timeProvider)
 {
     internal const string PurgeCommand = $"{Program} pin purge CID";
 
@@ -46,7 +46,7 @@ public sealed class HoldReport(PinTracker tracker, HoldList holds, OldBlocks old
             var since = timeProvider.GetUtcNow() - holds.GetAge(upload.ListedMs);
             yield return upload.HasAwaitedPeer
                 ? new(root, since, 0, new(SpareReason.Upload, upload.AwaitedPeer))
-                : new(root, since, 0, new(SpareReason.NoRecord)) { Remaining = HoldLimits.OrphanTtl - holds.GetAge(upload.SettledMs) };
+                : new(root, since, 0, new(SpareReason.NoRecord)) { Remaining = SpaceUseLimits.OrphanTtl - holds.GetAge(upload.SettledMs) };
         }
     }
 
@@ -56,7 +56,7 @@ public sealed class HoldReport(PinTracker tracker, HoldList holds, OldBlocks old
         holds.ListAwaitedPeers();
         var counted = copies.OrderBy(static group => group.Reason).Select(AddEnd);
         var report = new PeerSpareCopies { Groups = { counted, ListCollectionHolds() } };
-        if (report.Groups.Any(HoldText.StopsCollections))
+        if (report.Groups.Any(SpaceUseText.StopsCollections))
             return report;
         report.Garbage = Create(SpareReason.Garbage, holds.Record.CollectedMs, $"{Program} ipfs gc");
         if (tracker.Settings.GcInterval > TimeSpan.Zero)
@@ -69,22 +69,22 @@ public sealed class HoldReport(PinTracker tracker, HoldList holds, OldBlocks old
     }
 
     /// <summary>Returns the entry for the blocks that are older than the records; null if there are none.</summary>
-    public SpareGroup? FindOldBlocks()
+    public SpareGroup? FindUntrackedBlocks()
     {
-        if (oldBlocks.Holding is not { } origin)
+        if (untrackedBlocks.Holding is not { } origin)
             return null;
         var isManual = !tracker.IsVolunteer && !origin.IsAllowed;
         var hold = Create(SpareReason.OldBlocks, origin.FoundMs, isManual ? $"{Program} ipfs allow-gc {LocalId}" : "");
 
         // A peer that never collects loses nothing by the wait.
         hold.NeedsOperator = isManual && (origin.HasRefused || tracker.Settings.GcInterval > TimeSpan.Zero);
-        if (oldBlocks.GetRemainingRetention(origin) > TimeSpan.Zero)
+        if (untrackedBlocks.GetRemainingRetention(origin) > TimeSpan.Zero)
             (hold.Message, hold.NeedsOperator) = ("it keeps them until it has run for its replicas.min_retention", false);
         else if (tracker.IsVolunteer)
             hold.Message = "it waits for the pinset";
         else if (OriginRule.IsLastOfferDue(origin))
-            hold.Message = "it is still pinning those of listed pins" + (oldBlocks.OfferError is { } error ? $": {error}" : "");
-        else if (oldBlocks.NeedsNoPermission)
+            hold.Message = "it is still pinning those of listed pins" + (untrackedBlocks.OfferError is { } error ? $": {error}" : "");
+        else if (untrackedBlocks.NeedsNoPermission)
             hold.Message = "only \"ipfs gc\" collects" + (origin.AdmitsOrders ? "" : ", once the peer has the pinset of those it names");
         return hold;
     }
@@ -93,7 +93,7 @@ public sealed class HoldReport(PinTracker tracker, HoldList holds, OldBlocks old
 
     private IEnumerable<SpareGroup> ListCollectionHolds()
     {
-        if (FindOldBlocks() is { } old)
+        if (FindUntrackedBlocks() is { } old)
         {
             yield return old;
         }

@@ -3,7 +3,7 @@ using Cluster.Contracts.Api.V1;
 namespace Cluster.Hosting.Stores;
 
 /// <summary>Puts the entries of a peer's list of what holds space into words, so that all reports say the same.</summary>
-public static class HoldText
+public static class SpaceUseText
 {
     /// <summary>Returns whether an entry keeps the peer from collecting any garbage.</summary>
     public static bool StopsCollections(SpareGroup hold) => hold.Reason is SpareReason.OldBlocks or SpareReason.Collection;
