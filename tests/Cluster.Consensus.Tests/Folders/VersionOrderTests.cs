@@ -49,28 +49,20 @@ public sealed class VersionOrderTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("", new[] { 3, 4 }, 4)]
-    [InlineData("", new[] { 3 }, 3)]
-    [InlineData("", new[] { 4 }, 4)]
-    [InlineData("", new int[0], 2)]
-    [InlineData("alice", new[] { 3, 4 }, 4)]
-    [InlineData("alice", new int[0], 2)]
-    public async Task A_change_builds_on_those_of_an_older_peer_but_not_on_a_staged_pin(string owner, int[] older, int expected)
+    [InlineData("")]
+    [InlineData("alice")]
+    public async Task A_change_does_not_build_on_a_staged_pin(string owner)
     {
         var folder = Docs with { Owner = owner };
         await _folders.AddAsync(folder, 1);
         foreach (var number in (int[])[2, 3, 4])
             await _folders.ChangeAsync(folder, number);
         foreach (var version in _folders.GetHistory(folder).Versions.Take(2))
-        {
             await _folders.Peer.Consensus.CommitAsync([StateOperation.Remove(version.RecordCid)], default);
-            if (older.Contains((int)version.Number))
-                await _folders.Peer.ForceAsync(_folders.Peer.State.Find(version.Cid)! with { Ancestry = null });
-        }
 
         var begun = await _folders.Peer.Get<ChangeStarter>().BeginAsync(GetScope(folder), new() { Folder = "docs", Id = "next" }, default);
 
-        Assert.Equal((TestPeer.Cid(expected), expected), (begun.Cid.ToCid(), begun.Head.Number));
+        Assert.Equal((TestPeer.Cid(2), 2), (begun.Cid.ToCid(), begun.Head.Number));
     }
 
     [Fact]

@@ -8,7 +8,6 @@ using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Reach;
 using Cluster.Consensus.Serving;
-using Cluster.Consensus.Sites;
 using Cluster.Consensus.Space;
 using Cluster.Consensus.Tests.PeerRpc;
 using Cluster.Consensus.Undo;
@@ -39,7 +38,6 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         ["counts"] = ("00", "08 0a020805 12020807", "00"),
         ["allow-gc"] = ("00", "02 0801", "26 1224'it does not trust the contacted peer'"),
         ["gc-turn"] = ("00", "00", "00"),
-        ["site-styles"] = ("00", "00", "00"),
         ["key-uses"] = ("05 0a03'ann'", "00", "02 1001"),
         ["exchange"] = ("0b 0a0400000000 1203'ann'", "08 0801 120400000000", "02 1801"),
         ["handover-turn"] = ("00", "00", "00"),
@@ -172,7 +170,6 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         await CheckAsync("block", StoredBlocksHandler.SingleMethod, new() { Cid = cid, Pin = cid }, null);
         await CheckAsync("counts", TrackerCountsHandler.Method, new(), PeerFailure.NotTrusted);
         await CheckAsync("gc-turn", CollectionTurn.Method, new(), null);
-        await CheckAsync("site-styles", SiteStylesHandler.Method, new(), null);
         await CheckAsync("key-uses", KeyUses.Method, new() { User = "ann" }, PeerFailure.NotTrusted);
         var exchange = new V1.ExchangeRequest { Position = ByteString.CopyFrom(new byte[4]), RemovedUser = "ann" };
         await CheckAsync("exchange", MemberExchange.Method, exchange, PeerFailure.NotTrusted);

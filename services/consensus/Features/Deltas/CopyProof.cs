@@ -32,7 +32,7 @@ internal sealed record CopyProof(ProofStage Stage, string Reason = "")
     /// <summary>The copy as it was when its hash was requested; null before that.</summary>
     public PeerCopy? Requested { get; init; }
 
-    /// <summary>The time of that request by the holder's clock. Release 2.1 does not tell it, and then it is the start of 1970.</summary>
+    /// <summary>The time of that request by the holder's clock.</summary>
     public DateTimeOffset RequestedAt { get; init; }
 
     /// <summary>Whether the holder waits only for the pins of other uploads, each of which makes progress or gives up its slot.</summary>

@@ -91,7 +91,7 @@ internal sealed class DeltaPlanner(
         }
     }
 
-    /// <summary>An older peer would charge each version whole, and could give up the request at the quota.</summary>
+    /// <summary>A peer of v1.1.6 would charge each version whole, and could give up the request at the quota.</summary>
     private async Task ThrowIfAnyPeerIsOlderAsync(CancellationToken cancellationToken)
     {
         var peers = (await consensus.PeersAsync(cancellationToken))

@@ -125,7 +125,7 @@ internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinP
 
     /// <summary>
     /// Takes the mark off pieces that are content too, so that they have statuses, events and a grace. A request does that itself, unless
-    /// its peer had not heard of the piece or runs an older release.
+    /// its peer had not heard of the piece.
     /// </summary>
     public async Task UnmarkAdoptedAsync(IEnumerable<PinningRequest> pieces, CancellationToken cancellationToken)
     {

@@ -39,14 +39,6 @@ internal sealed class ChangeStarter(
             cancellationToken.ThrowIfCancellationRequested();
         try
         {
-            // The turn keeps out the staged pins of other changes, which lose their ancestry if an older peer leads Raft.
-            var missed = await finder.ReadAsync(snapshot => VersionPins.ListOlderPeersChanges(snapshot, folder), cancellationToken);
-            foreach (var (source, root) in missed)
-            {
-                var update = new V1.NewVersion { Base = source.ToByteString(), Root = root.ToByteString() };
-                await coordinator.CallAsync(folder, scope, new() { Update = update }, cancellationToken);
-            }
-
             var current = await finder.ReadAsync(snapshot => Find(snapshot, scope, request), cancellationToken);
             return current.Head is not null ? current : throw FolderErrors.Conflict(first.Name);
         }

@@ -54,38 +54,6 @@ internal static class VersionPins
         }
     }
 
-    /// <summary>
-    /// Returns the changes that peers without folders have made to the only head, each as its base and its result. Such a peer writes
-    /// only a pin with the name, which unlike ours has no <see cref="Pin.Ancestry"/>.
-    /// </summary>
-    public static List<(Cid Base, Cid Root)> ListOlderPeersChanges(StateSnapshot snapshot, FolderKey folder)
-    {
-        if (snapshot.Folders.Find(folder) is not { Heads: [var head] })
-            return [];
-        var outside = FolderNames.ListPins(snapshot, folder)
-            .Where(pin => pin.OrderTime >= head.Created.ToUnixTimeSeconds() && !snapshot.Folders.ListKeepers(folder.Owner, pin.Cid).Any())
-            .DistinctBy(static pin => pin.Cid)
-            .ToList();
-        var bases = outside.ToDictionary(static pin => pin.Cid, GetBase);
-        var older = outside.FindAll(pin => snapshot.Find(pin.Cid) is { Ancestry: null });
-        foreach (var last in older.ExceptBy(older.Select(GetBase), static pin => pin.Cid).OrderByDescending(static pin => pin.OrderTime))
-        {
-            // Such a peer builds on the newest pin, which may be the staged one of a change that has failed.
-            List<(Cid Base, Cid Root)> changes = [];
-            for (var cid = last.Cid; bases.Remove(cid, out var source); cid = source)
-                changes.Add((source, cid));
-            changes.Reverse();
-            if (changes is [var first, ..] && first.Base == head.Cid)
-                return changes;
-        }
-
-        return [];
-
-        Cid GetBase(Pin pin) => folder.Owner.Length == 0 ? pin.Options.PinUpdate
-            : snapshot.Owned.FindNewest(folder.Owner, pin.Cid)?.Lineage?.Ancestors is [var parent, ..] ? parent.Cid
-            : default;
-    }
-
     /// <summary>Returns the head of a history if it has no record yet; otherwise null.</summary>
     public static FolderVersion? FindUnrecorded(StateSnapshot snapshot, FolderHistory history) =>
         snapshot.Folders.Find(history.Key)?.FindById(history.Heads[0].Id) is null ? history.Heads[0] : null;

@@ -1,4 +1,3 @@
-using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Serving;
 using Cluster.Hosting;
 using Cluster.Hosting.Workers;
@@ -16,7 +15,6 @@ internal static class SitesRegistration
         services.AddSingleton<SiteMapper>();
         services.AddSingleton<VersionCopies>();
         services.AddSingleton<VersionChecker>();
-        services.AddPeerHandler(SiteStylesHandler.Method, static _ => SiteStylesHandler.HandleAsync);
         services.AddSingleton<PromotionWorker>();
         services.AddSingleton<DenialAdministration>();
         services.AddSingleton<IServedNames, ServedSites>();
