@@ -27,6 +27,9 @@ internal sealed class FakePeersetConsensus(IConsensus inner, PeerId self) : ICon
     /// <summary>Awaited before each commit.</summary>
     public Func<CancellationToken, Task> BeforeCommit { get; set; } = static _ => Task.CompletedTask;
 
+    /// <summary>Receives the operations of each commit.</summary>
+    public Action<IReadOnlyList<StateOperation>>? Committing { get; init; }
+
     /// <summary>Completes when no merge of states is due.</summary>
     public Task StateMerged { get; set; } = Task.CompletedTask;
 
@@ -48,6 +51,7 @@ internal sealed class FakePeersetConsensus(IConsensus inner, PeerId self) : ICon
     public async ValueTask<ulong> CommitAsync(IReadOnlyList<StateOperation> operations, CancellationToken cancellationToken)
     {
         await BeforeCommit(cancellationToken);
+        Committing?.Invoke(operations);
         return await inner.CommitAsync(operations, cancellationToken);
     }
 
