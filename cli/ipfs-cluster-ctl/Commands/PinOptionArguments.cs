@@ -79,7 +79,7 @@ internal static class PinOptionArguments
             var copies = pinned.Replication.IsAllPeers ? "a copy on every peer" : $"{minimum} to {maximum} copies";
             await invocation.NoteAsync($"the pin keeps {copies}, more than you asked for, {Reason}");
         }
-        else if (asked.HasExpiry && !pinned.HasExpiry && pinned.Metadata?.ContainsKey(Model.PinningService.RequestedContent.Key) == true)
+        else if (asked.HasExpiry && !pinned.HasExpiry && Model.PinningService.MarkCodec.IsIn(pinned.Metadata))
         {
             await invocation.NoteAsync($"the pin does not expire for now, {Reason}");
         }

@@ -49,7 +49,7 @@ internal sealed class PinCommands(ServiceClients peer)
         if (existing is null) return Model.PinOptions.Default;
         PinOptions stored = existing.Options.Clone();
         // With this mark the pin would end with the last request of the Pinning Service API.
-        stored.Metadata.Remove(Model.PinningService.RequestedContent.Key);
+        Model.PinningService.MarkCodec.Remove(stored.Metadata);
         Model.PinOptions options = stored.ToModel();
         return options with
         {

@@ -82,10 +82,10 @@ internal static class JsonFields
     /// <summary>Metadata of a pin without the mark that the Pinning Service API sets; <c>null</c> or an empty object when nothing is left.</summary>
     public static void Metadata(ref GoJsonWriter json, MapField<string, string> metadata, bool nullWhenEmpty)
     {
-        if (metadata.ContainsKey(RequestedContent.Key))
+        if (MarkCodec.IsIn(metadata))
         {
             metadata = metadata.Clone();
-            metadata.Remove(RequestedContent.Key);
+            MarkCodec.Remove(metadata);
         }
 
         if (metadata.Count > 0 || !nullWhenEmpty) Map(ref json, metadata);

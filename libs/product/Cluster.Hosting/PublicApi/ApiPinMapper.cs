@@ -15,7 +15,7 @@ public static class ApiPinMapper
     {
         Cid = ApiFields.FormatCid(pin.Cid),
         Name = pin.Options.Name,
-        Metadata = { pin.Options.Metadata.Where(static entry => entry.Key != Model.PinningService.RequestedContent.Key).ToDictionary() },
+        Metadata = { Model.PinningService.MarkCodec.Omit(pin.Options.Metadata).ToDictionary() },
         CreateTime = ToStored(pin.Timestamp),
         ExpireTime = ToStored(pin.Options.ExpireAt),
         MinCopies = pin.Options.ReplicationFactorMin,

@@ -65,7 +65,7 @@ internal sealed class JsonPin
                 : throw PinListItem.CreateError(_line, "the expiry is not a time such as 2026-11-30T12:00:00Z"),
 
             // The cluster marks the pins of users' requests with a key of its own, which must not be written back.
-            Metadata = [.. entries.Where(entry => entry.Name is not ("" or RequestedContent.Key)).Select(ToEntry)],
+            Metadata = [.. entries.Where(entry => entry.Name.Length > 0 && !MarkCodec.IsKey(entry.Name)).Select(ToEntry)],
             Origins = Find("origins") is { } origins ? [.. origins.EnumerateArray().Select(origin => origin.GetString() ?? "")] : [],
         };
 

@@ -37,8 +37,7 @@ public static class UploadPiece
     /// <remarks>An administrator may use any key, so the mark counts only on a pin that exists for requests alone.</remarks>
     public static bool IsPiece(IReadOnlyDictionary<string, string>? metadata) =>
         metadata is not null && metadata.ContainsKey(Key)
-        && metadata.GetValueOrDefault(RequestedContent.Key)?.Split(' ') is ([_] or [_, "0"]) and [var content, ..]
-        && Cid.TryParse(content, out _, out _);
+        && MarkCodec.Read(metadata) is PinMark.Requested or PinMark.Metered { Content.IsDefined: true };
 
     /// <summary>Returns false for nearly every encoded pin or status that is not of a piece, which saves decoding it.</summary>
     public static bool MayBeIn(ReadOnlySpan<byte> message) => message.IndexOf(KeyBytes) >= 0;

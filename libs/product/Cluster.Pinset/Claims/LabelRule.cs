@@ -48,5 +48,5 @@ public static class LabelRule
     private static int GetRank(PinningRequest request) => !request.IsHidden ? 2 : request.KeepsContent() ? 1 : 0;
 
     private static Metadata SelectLabels(Metadata metadata) =>
-        Metadata.From(metadata.Where(static entry => entry.Key != RequestedContent.Key && !PlacementKeys.IsRuleEntry(entry)));
+        Metadata.From(MarkCodec.Omit(metadata).Where(static entry => !PlacementKeys.IsRuleEntry(entry)));
 }

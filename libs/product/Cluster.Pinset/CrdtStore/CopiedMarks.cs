@@ -1,4 +1,3 @@
-using System.Text;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 
@@ -16,8 +15,6 @@ public static class CopiedMarks
 {
     private const int FirstOwnField = 100;
 
-    private static readonly byte[] MarkKey = Encoding.UTF8.GetBytes(RequestedContent.Key);
-
     private static ReadOnlySpan<byte> OwnMarkField => [0x80, 0x07, 1];
 
     /// <summary>Returns the value to write for a serialized pin whose mark, if it has one, is meant.</summary>
@@ -28,7 +25,7 @@ public static class CopiedMarks
     internal static Pin Remove(Pin pin, ReadOnlySpan<byte> value) => IsCopy(pin, value) ? RequestedContent.Unmark(pin) : pin;
 
     /// <summary>Returns false if a value has no mark, without parsing it.</summary>
-    internal static bool MayBeMarked(ReadOnlySpan<byte> value) => value.IndexOf(MarkKey) >= 0;
+    internal static bool MayBeMarked(ReadOnlySpan<byte> value) => MarkCodec.MayBeIn(value);
 
     private static bool IsCopy(Pin pin, ReadOnlySpan<byte> value)
     {

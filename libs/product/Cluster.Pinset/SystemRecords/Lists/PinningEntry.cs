@@ -39,8 +39,7 @@ public sealed class PinningEntry
     public string Name => Request?.Name ?? Pin!.Options.Name;
 
     /// <summary>The metadata, without our own mark.</summary>
-    public Metadata Meta => Request?.Meta
-        ?? Metadata.From((Pin!.Options.Metadata ?? Metadata.Empty).Where(static entry => entry.Key != RequestedContent.Key));
+    public Metadata Meta => Request?.Meta ?? Metadata.From(MarkCodec.Omit(Pin!.Options.Metadata));
 
     /// <summary>Time of creation, in microseconds since 1970.</summary>
     public long Microseconds => _microseconds;

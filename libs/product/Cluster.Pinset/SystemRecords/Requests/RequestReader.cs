@@ -1,4 +1,3 @@
-using System.Text;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Claims;
@@ -12,8 +11,6 @@ namespace Cluster.Pinset.SystemRecords;
 /// <summary>The requests of the Pinning Service API in a snapshot.</summary>
 public readonly struct RequestReader(StateSnapshot snapshot)
 {
-    private static readonly byte[] MarkKey = Encoding.UTF8.GetBytes(RequestedContent.Key);
-
     /// <summary>Numbers of the requests.</summary>
     public RequestTotals Totals => RequestTotals.Read(Database, Generation, Native);
 
@@ -60,7 +57,7 @@ public readonly struct RequestReader(StateSnapshot snapshot)
 
     /// <summary>Does the same for a record. One that no request keeps is not parsed.</summary>
     public ReadOnlySpan<byte> ShowExpiry(ReadOnlySpan<byte> record) =>
-        record.IndexOf(MarkKey) >= 0 && ShowExpiry(PinRecord.Read(record)) is { Options.HasExpiry: true } pin
+        MarkCodec.MayBeIn(record) && ShowExpiry(PinRecord.Read(record)) is { Options.HasExpiry: true } pin
             ? PinRecord.ToBytes(pin)
             : record;
 

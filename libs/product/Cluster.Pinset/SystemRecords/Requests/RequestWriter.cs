@@ -128,7 +128,7 @@ public sealed class RequestWriter : ISystemRecordWriter
         var isData = pin is not null && ClaimRule.CanBeRequested(pin.Type);
         var count = GetTally(content, wasData).Count;
         var isComputed = count > 0 || pin?.Basis is not null
-            || (isData && pin!.Options.Metadata?.ContainsKey(RequestedContent.Key) == true);
+            || (isData && MarkCodec.IsIn(pin!.Options.Metadata));
         if (!isComputed && !_touchedContents.ContainsKey(content))
             return;
         var touched = _touchedContents.TryGetValue(content, out var earlier) ? earlier : new TouchedContent(MayBeListed: wasData);
