@@ -85,17 +85,17 @@ public sealed class DeltaCommitTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Another_pin_costs_its_whole_size_and_keeps_its_base_through_an_unpin()
+    public async Task A_delta_costs_its_new_bytes_and_keeps_its_base_through_an_unpin()
     {
         await Alice.UploadAsync(_peer, 1, 72);
         await CommitAsync(Alice.GetScope(), 2, size: 1, earlier: 1);
         await Alice.UnpinAsync(_peer, 1);
 
         Assert.True(_peer.State.Contains(TestPeer.Cid(1)));
-        Assert.Equal(72 + 73, Usage);
+        Assert.Equal(72 + 1, Usage);
         var pinning = new FetchState(HasCopy: false, IsCertain: true, Bytes: 73);
         Assert.Null(pinning.FindFailure(Alice.FindRequest(_peer, 2)!, 73, Alice with { MaxBytes = 1 }, 145, default));
-        await AssertFailsAsync(ClusterErrorKind.Denied, "this needs 74 B", CommitAsync(Alice.GetScope(), 3, size: 1, earlier: 2));
+        await AssertFailsAsync(ClusterErrorKind.Denied, "this needs 128 B", CommitAsync(Alice.GetScope(), 3, size: 128, earlier: 2));
     }
 
     [Fact]

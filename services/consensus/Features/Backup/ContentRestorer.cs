@@ -77,7 +77,11 @@ internal sealed class ContentRestorer(
             ? await PlanRenewalAsync(existing, cancellationToken)
             : null;
         if (claims.ToOperations(Place, renewal) is [_, ..] operations)
-            await pins.WriteAsync(scope, pins.KeepReceivers(new(combined, operations), holders), cancellationToken);
+        {
+            var intent = new PinIntent(scope, combined with { Allocations = holders }, new IntentPurpose.Restore(operations));
+            await pins.WriteAsync(intent, cancellationToken);
+        }
+
         return claims.Result;
 
         Pin Place(Pin pin)

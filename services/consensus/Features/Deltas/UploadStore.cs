@@ -58,7 +58,7 @@ internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinP
     public async Task AddPieceAsync(
         PinScope scope, string upload, Pin uploaded, long size, Metadata notes, CancellationToken cancellationToken)
     {
-        var parent = upload.Length > 0 ? GetKey(scope, upload).Cid : throw CreateKeyError();
+        var key = upload.Length > 0 ? GetKey(scope, upload) : throw CreateKeyError();
         var sender = GetSender(scope);
         var date = await clock.GetDateAsync(cancellationToken);
         using (var snapshot = consensus.State.CreateSnapshot())
@@ -77,20 +77,9 @@ internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinP
         if (ruled.Options.Replication != uploaded.Options.Replication)
             uploaded = uploaded with { Options = uploaded.Options with { Replication = new(1, uploaded.Allocations.Count) } };
         var mark = UnfinishedUpload.CreatePieceMetadata(size, date, consensus.State.Access.Current.Users.GetValueOrDefault(sender.Name));
-        var piece = new PinningRequest
-        {
-            Id = pins.Requests.CreateId(),
-            Cid = uploaded.Cid,
-            Name = PinName,
-            Meta = Metadata.From([.. mark, .. notes]),
-            Replication = uploaded.Options.Replication.WithDefaults(planner.DefaultReplication),
-            Parent = parent,
-        };
-        var pin = uploaded with { Options = new() { Name = PinName, Metadata = piece.Meta, Replication = uploaded.Options.Replication } };
-        var write = scope.Owner is { } owner
-            ? pins.Owned.PlanHidden(owner, piece.Id, pin, parent, size)
-            : pins.Requests.Plan(piece, pin, consensus.State.Find(pin.Cid), oldVersion: null);
-        await pins.WriteAsync(scope, write, cancellationToken);
+        var metadata = Metadata.From([.. mark, .. notes]);
+        var pin = uploaded with { Options = new() { Name = PinName, Metadata = metadata, Replication = uploaded.Options.Replication } };
+        await pins.WriteAsync(new PinIntent(scope, pin, new IntentPurpose.Piece(key, size)), cancellationToken);
     }
 
     /// <summary>Sets one entry in the metadata of a piece of the caller, which changes no charge.</summary>

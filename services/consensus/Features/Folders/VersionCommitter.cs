@@ -244,7 +244,8 @@ internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins,
     {
         var options = VersionPins.Inherit(model, step.Folder.Name);
         VersionPins.ThrowIfUnrelated(claim, options);
-        step.Pin = await pins.PlanPinAsync(step.Scope, Pin.WithOptions(claim.Cid, options), uploadedBytes: null, cancellationToken);
+        var intent = new PinIntent(step.Scope, Pin.WithOptions(claim.Cid, options), new IntentPurpose.Renewal());
+        step.Pin = await pins.PlanAsync(intent, cancellationToken);
     }
 
     /// <summary>It cannot be cancelled, because the next call must see its result.</summary>

@@ -4,10 +4,8 @@ using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Hosting.Telemetry;
 using Cluster.Model;
-using Cluster.Model.PinningService;
 using Cluster.Pinset;
 using Cluster.Pinset.SystemRecords;
-using Ipld;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Folders;
@@ -43,10 +41,18 @@ internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHa
                 batch.Add(scope.ForCheckedRecord(), first.RecordCid, null, StateOperation.Put(first.ToPin()));
             if (existing is null)
             {
-                var write = scope.Owner is { } owner
-                    ? PlanRequest(snapshot, owner, pin, request, isSound)
-                    : await PlanClaimAsync(scope, pin, request.Size, isSound, cancellationToken);
-                batch.Add(scope, write, Tracing.CurrentContext);
+                var intent = new PinIntent(scope, pin, new IntentPurpose.Change(request.Size))
+                {
+                    Sources = new()
+                    {
+                        Base = earlier,
+                        IsBaseSound = isSound,
+                        Links = [.. request.Sources.Select(static source => source.ToCid())],
+                        IsMerge = version.Parents.Count > 1,
+                    },
+                    Credit = scope.Owner is null ? null : GetCredit(snapshot, folder, request),
+                };
+                batch.Add(scope, await pins.PlanAsync(intent, cancellationToken), Tracing.CurrentContext);
             }
 
             if (first is not null || existing is null)
@@ -59,55 +65,18 @@ internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHa
         }
     }
 
-    /// <summary>Without a sound base, the holders must read every block instead of pinning by Kubo's <c>pin/update</c>.</summary>
-    private async Task<PlannedWrite> PlanClaimAsync(PinScope scope, Pin pin, long size, bool isSound, CancellationToken cancellationToken)
+    /// <summary>Returns what the commit of a user's change will unpin.</summary>
+    private static QuotaCredit GetCredit(StateSnapshot snapshot, FolderKey folder, V1.StageVersionRequest request)
     {
-        var write = await pins.PlanPinAsync(scope, pin, size, cancellationToken);
-        var (claim, earlier) = (write.Operations.Single().Pin!, pin.Options.Base);
-        var metadata = isSound ? claim.Options.Metadata : RequestedContent.RecordBase(claim.Options.Metadata, new(earlier, size));
-        var options = claim.Options with { PinUpdate = earlier, Metadata = metadata };
-        return write with { Operations = [StateOperation.Put(claim with { Options = options })] };
-    }
-
-    private PlannedWrite PlanRequest(StateSnapshot snapshot, string owner, Pin pin, V1.StageVersionRequest request, bool isSound)
-    {
-        // The sizes in links can be forged, so a linked pin counts whole. No version costs more than its own measured size.
-        var (version, earlier) = (request.Version, pin.Options.Base);
-        var linkedBytes = request.Sources.Sum(source => GetCharge(source.ToCid()).WholeBytes);
-        var upload = new DeltaUpload(pin, Math.Max(1, request.Size) + linkedBytes, earlier, Pieces: [], ResentBytes: null);
-        var delta = upload.GetCharge(isVersion: true, GetCharge);
-        if (version.Parents.Count > 1 && request.Sources is [var other])
-        {
-            var lineage = SharedCharge.AddCommonAncestors(delta.Lineage!, earlier, other.ToCid(), Math.Max(1, request.Size), GetCharge);
-            delta = delta with { Lineage = lineage, Growth = SharedCharge.GetCost(delta.EstimatedBytes, lineage, GetCharge) };
-        }
-
-        var planned = pins.Owned.PlanPin(owner, pin, Math.Max(1, request.Size), delta);
-        var write = pins.KeepReceivers(planned, pin.Allocations);
-
-        // What the commit will unpin counts for this pin already, so that a full quota does not prevent its own cure.
-        var guard = new FolderWrite(snapshot, new(owner, version.Name));
+        var version = request.Version;
+        var earlier = version.Base.ToCid();
+        var guard = new FolderWrite(snapshot, folder);
         var freed = version.UnpinnedSources.Select(static source => source.ToCid())
-            .Where(source => source != earlier && guard.WouldUnpin(source, []) && GetCharge(source).Requests == 1).ToList();
+            .Where(source => source != earlier && guard.WouldUnpin(source, []))
+            .Select(source => snapshot.Owned.GetCharge(folder.Owner, source))
+            .Where(static charge => charge.Requests == 1)
+            .ToList();
         var replaces = version.Unpin && guard.WouldUnpin(earlier, version.Parents);
-        var (charge, shrinks) = (write.Charge!, replaces && request.OnlyRemoves);
-        var growth = charge.Growth with
-        {
-            Pins = replaces || freed.Count > 0 ? 0 : charge.Growth.Pins,
-            Bytes = shrinks ? 0 : charge.Growth.Bytes - freed.Sum(source => GetCharge(source).Bytes),
-        };
-        return write with
-        {
-            Charge = charge with { Growth = growth, IsNewContent = charge.IsNewContent && !shrinks },
-            Operations = isSound && snapshot.Find(pin.Cid) is null ? Array.ConvertAll(write.Operations, AsUpdate) : write.Operations,
-        };
-
-        ContentCharge GetCharge(Cid content) => snapshot.Owned.GetCharge(owner, content);
-
-        // All that the root links is paid for, so no holder has to count the bytes while it pins. Its table of blocks gives the size.
-        StateOperation AsUpdate(StateOperation operation) => operation is { Kind: StateOperationKind.Strengthen, Pin: { } hold }
-            ? StateOperation.Strengthen(
-                RequestedContent.Mark(RequestedContent.Unmark(hold with { Options = hold.Options with { PinUpdate = earlier } })))
-            : operation;
+        return new(replaces || freed.Count > 0, freed.Sum(static charge => charge.Bytes), OnlyShrinks: replaces && request.OnlyRemoves);
     }
 }

@@ -39,10 +39,8 @@ public sealed class PinEditor(PinOperations operations)
             // A pin that names its holders is not allocated again, so a rename moves nothing and works while a holder is down.
             var keepsHolders = scope.Owner is null && options.Replication == pin.Options.Replication;
             pin = keepsHolders ? pin : pin with { Allocations = [], LeavingPeers = [] };
-            var write = await operations.PlanPinAsync(scope, pin with { Options = options }, uploadedBytes: null, cancellationToken);
-
-            // A user's request keeps its ID, which holds the time.
-            return await operations.WriteAsync(scope, scope.Owner is null ? KeepTime(write, pin.Timestamp) : write, cancellationToken);
+            var intent = new PinIntent(scope, pin with { Options = options }, new IntentPurpose.Edit(pin.Timestamp));
+            return await operations.WriteAsync(intent, cancellationToken);
         }
         finally
         {
@@ -62,13 +60,6 @@ public sealed class PinEditor(PinOperations operations)
 
     private static Metadata ChangeKeys(Metadata old, V1.EditPinRequest request) => Metadata.From(
         old.ExceptBy(request.RemoveMetadata.Concat(request.SetMetadata.Keys), static entry => entry.Key).Concat(request.SetMetadata));
-
-    private static PlannedWrite KeepTime(PlannedWrite write, GoTime time) => write with
-    {
-        Pin = write.Pin with { Timestamp = time },
-        Operations = Array.ConvertAll(write.Operations, operation =>
-            operation.Pin is { } pin && pin.Cid == write.Pin.Cid ? operation with { Pin = pin with { Timestamp = time } } : operation),
-    };
 
     private static bool IsPart(Pin pin) => pin.Type is PinType.Shard or PinType.ClusterDag;
 

@@ -24,7 +24,7 @@ public sealed class PinOperations
     private readonly UnpinPlanner _unpins;
     private readonly ShardPlanner _shards;
     private readonly IIpfsConnector _daemon;
-    private readonly LoweringPlanner _lowering;
+    private readonly IntentPlanner _intents;
     private readonly QuotaGuard _quotas;
     private readonly IUploadPlacement _placement;
     private readonly UpdateRecorder? _recordUpdate;
@@ -33,11 +33,17 @@ public sealed class PinOperations
         IConsensus consensus, PinPlanner pins, UnpinPlanner unpins, ShardPlanner shards, IIpfsConnector daemon, LoweringPlanner lowering,
         IUploadPlacement placement, UpdateRecorder? recordUpdate = null)
     {
-        (_consensus, _pins, _unpins, _shards, _daemon, _lowering) = (consensus, pins, unpins, shards, daemon, lowering);
-        (_placement, _recordUpdate) = (placement, recordUpdate);
+        _consensus = consensus;
+        _pins = pins;
+        _unpins = unpins;
+        _shards = shards;
+        _daemon = daemon;
+        _placement = placement;
+        _recordUpdate = recordUpdate;
         _quotas = new QuotaGuard(consensus.State);
         Requests = new RequestPlanner(consensus.State, pins);
         Owned = new OwnedPinPlanner(consensus.State, pins, Requests, _quotas);
+        _intents = new IntentPlanner(consensus.State, pins, Requests, Owned, shards, lowering, placement);
     }
 
     /// <summary>The planner of requests.</summary>
@@ -66,19 +72,32 @@ public sealed class PinOperations
         return write.Pin;
     }
 
+    /// <summary>Plans and commits one intent, and returns the pin that its caller is shown.</summary>
+    public async ValueTask<Pin> WriteAsync(PinIntent intent, CancellationToken cancellationToken) =>
+        await WriteAsync(intent.Scope, await PlanAsync(intent, cancellationToken), cancellationToken);
+
     /// <summary>
-    /// Plans a pin, for batches and single calls alike. Completes at once, unless it lowers the number of holders: those are asked for
+    /// Plans an intent, for batches and single calls alike. Completes at once, unless it lowers the number of holders: those are asked for
     /// their copies.
     /// </summary>
+    /// <exception cref="ClusterException">The intent is refused.</exception>
+    public ValueTask<PlannedWrite> PlanAsync(in PinIntent intent, CancellationToken cancellationToken)
+    {
+        var planning = _intents.PlanAsync(intent, cancellationToken);
+        return intent is { Purpose: IntentPurpose.ByCid, Root.Options.PinUpdate: { IsDefined: true } source }
+            ? AddVersionAsync(intent.Scope, source, planning)
+            : planning;
+    }
+
+    /// <summary>Plans the intent of a pin that has no sources.</summary>
     /// <param name="scope">The caller.</param>
     /// <param name="requested">The pin.</param>
     /// <param name="uploadedBytes">Null for a pin by CID. For the root of an upload its bytes, or 0 if they were not counted.</param>
     /// <param name="cancellationToken">Cancels the requests to the holders.</param>
-    public ValueTask<PlannedWrite> PlanPinAsync(PinScope scope, Pin requested, long? uploadedBytes, CancellationToken cancellationToken)
-    {
-        var planning = PlanOwnPinAsync(scope, requested, uploadedBytes, cancellationToken);
-        return requested.Options.PinUpdate is { IsDefined: true } source ? AddVersionAsync(scope, source, planning) : planning;
-    }
+    public ValueTask<PlannedWrite> PlanPinAsync(PinScope scope, Pin requested, long? uploadedBytes, CancellationToken cancellationToken) =>
+        PlanAsync(
+            uploadedBytes is { } bytes ? new(scope, requested, new IntentPurpose.Upload(bytes)) : PinIntent.ForCid(scope, requested),
+            cancellationToken);
 
     /// <summary>Returns whether an upload with a name may become a version, because the caller has used that name.</summary>
     public bool IsNameUsed(PinScope scope, string name)
@@ -101,19 +120,6 @@ public sealed class PinOperations
         return write with { AfterCommit = token => _recordUpdate(folder, scope, source, write.Pin.Cid, token) };
     }
 
-    private ValueTask<PlannedWrite> PlanOwnPinAsync(PinScope scope, Pin requested, long? uploadedBytes, CancellationToken cancellationToken)
-    {
-        var receivers = uploadedBytes is null ? null : requested.Allocations;
-        if (scope.Owner is { } owner)
-            return new(KeepReceivers(Owned.PlanPin(owner, requested, uploadedBytes), receivers));
-        var plan = _pins.PlanClaim(requested, isUpload: uploadedBytes is not null);
-        if (scope.Author is { } author)
-            plan = plan with { Claim = plan.Claim with { Author = author } };
-        if (plan.Claim.Type == PinType.Meta)
-            return PlanShardedAsync(scope, CreatePut(plan), isUpload: uploadedBytes is not null, cancellationToken);
-        return plan.Lowered is null ? new(CreatePut(plan, receivers)) : PlanLoweringAsync(plan, receivers, cancellationToken);
-    }
-
     /// <summary>Returns the holders and factors of a record, which decide whether its upload is acknowledged; null without one.</summary>
     public Pin? FindPlacement(Cid cid) => _consensus.State.Find(cid) is { } pin
         ? new Pin { Cid = pin.Cid, Allocations = pin.Allocations, Options = new() { Replication = pin.Options.Replication } }
@@ -121,29 +127,6 @@ public sealed class PinOperations
 
     /// <inheritdoc cref="Pinset.SystemRecords.ClusterJobState.GetDraining"/>
     public IReadOnlyList<PeerId> GetDraining() => _consensus.State.Jobs.GetDraining(_pins.TimeProvider);
-
-    /// <summary>Returns a write whose holds also make the receivers of an upload holders of its content.</summary>
-    public PlannedWrite KeepReceivers(PlannedWrite write, IReadOnlyList<PeerId>? receivers)
-    {
-        if (receivers is not { Count: > 0 } || !Array.Exists(write.Operations, IsPlacedStrengthening))
-            return write;
-
-        // A rule may not admit the receivers, so the batch alone adds them, as leaving peers if need be.
-        if (_consensus.State.Find(write.Pin.Cid) is not { } existing || _pins.HasRule(existing))
-            return write with { Receivers = receivers };
-        var operations = Array.ConvertAll(write.Operations, each => IsPlacedStrengthening(each) ? Widen(each) : each);
-        return write with { Receivers = receivers, Operations = operations };
-
-        bool IsPlacedStrengthening(StateOperation operation) =>
-            operation is { Kind: StateOperationKind.Strengthen, Pin.IsOnAllPeers: false } && operation.Cid == write.Pin.Cid;
-
-        // A hold adds only as many holders as it has more than the pin, and cannot name leaving ones. The batch does that afterwards.
-        StateOperation Widen(StateOperation hold) => StateOperation.Strengthen(hold.Pin! with
-        {
-            Allocations = [.. (existing.Allocations ?? []).Union(_placement.Include(hold.Pin, existing, receivers).Allocations ?? [])],
-            LeavingPeers = existing.LeavingPeers,
-        });
-    }
 
     /// <summary>Pins the roots of one upload. All are planned and charged before the first commit, so a refusal leaves none.</summary>
     public async Task PinRootsAsync(PinScope scope, IReadOnlyList<(Pin Pin, long Bytes)> roots, CancellationToken cancellationToken)
@@ -241,46 +224,6 @@ public sealed class PinOperations
     /// <summary>Returns the CID of a path; a path that is only a CID needs no request.</summary>
     public ValueTask<Cid> ResolveAsync(string path, CancellationToken cancellationToken) =>
         TryImmutable(path, out var cid) ? new(cid) : _daemon.ResolveAsync(path, cancellationToken);
-
-    private static PlannedWrite CreatePut(in ClaimPlan plan) => new(plan.Shown, [StateOperation.Put(plan.Claim)]);
-
-    private static bool ChangesShards(Pin before, Pin root) => before.Reference != root.Reference
-        || before.Options.Replication != root.Options.Replication || before.Options.ExpireAt != root.Options.ExpireAt;
-
-    /// <summary>Adds the writes that keep the parts of a root, and give them its replication factors and its expiry.</summary>
-    private async ValueTask<PlannedWrite> PlanShardedAsync(
-        PinScope scope, PlannedWrite root, bool isUpload, CancellationToken cancellationToken)
-    {
-        List<StateOperation> operations = [];
-        if (_consensus.State.Find(root.Pin.Cid) is { } before && (!isUpload || ChangesShards(before, root.Pin)))
-        {
-            operations = await _shards.PlanChangeAsync(
-                root.Pin, isUpload, part => PlanPinAsync(scope, part, uploadedBytes: null, cancellationToken), cancellationToken);
-        }
-        else if (isUpload || _consensus.State.Totals.CountOf(PinType.Meta) > 0)
-        {
-            // An add commits its shards first. A change of another root, which this peer may not know, can lower or remove them.
-            operations = await _shards.PlanEntryAsync(root.Pin, isUpload, cancellationToken);
-        }
-
-        return root with { Operations = [.. operations, .. root.Operations] };
-    }
-
-    /// <summary>A claim has other holders than the receivers of its upload if requests or an earlier claim need more copies.</summary>
-    private PlannedWrite CreatePut(in ClaimPlan plan, IReadOnlyList<PeerId>? receivers)
-    {
-        if (receivers is not { Count: > 0 } || ReferenceEquals(receivers, plan.Claim.Allocations) || plan.Shown.IsOnAllPeers)
-            return CreatePut(plan);
-        var placed = _placement.Include(plan.Shown, _consensus.State.Find(plan.Claim.Cid), receivers);
-        return CreatePut(plan with { Claim = ClaimRule.WithPlacement(plan.Claim, placed) });
-    }
-
-    private async ValueTask<PlannedWrite> PlanLoweringAsync(
-        ClaimPlan plan, IReadOnlyList<PeerId>? receivers, CancellationToken cancellationToken)
-    {
-        var placed = await _lowering.PlanAsync(plan.Shown, plan.Lowered!, cancellationToken);
-        return CreatePut(plan with { Claim = ClaimRule.WithPlacement(plan.Claim, placed) }, receivers);
-    }
 
     private async ValueTask<Pin?> FindAfterAsync(ValueTask<bool> synchronizing, PinScope scope, Cid cid)
     {

@@ -17,4 +17,7 @@ public readonly record struct PlannedWrite(Pin Pin, StateOperation[] Operations)
 
     /// <summary>A step that must follow the commit before the write is acknowledged; null if there is none.</summary>
     public Func<CancellationToken, Task>? AfterCommit { get; init; }
+
+    /// <summary>Returns the write with further operations in the same commit.</summary>
+    public PlannedWrite Append(params ReadOnlySpan<StateOperation> operations) => this with { Operations = [.. Operations, .. operations] };
 }

@@ -12,6 +12,9 @@ public static class UploadRule
     /// <summary>The beginning of the names of a site's pins, and of the uploads for its next version.</summary>
     public const string SitePrefix = "site ";
 
+    /// <summary>Returns whether options are those that clients are told to give the upload of a site's next version.</summary>
+    public static bool IsForSite(PinOptions options) => options.HasExpiry && options.Name.StartsWith(SitePrefix, StringComparison.Ordinal);
+
     /// <summary>Returns the options of an upload with the later expiry and the higher factors of itself and the sender's pin.</summary>
     /// <param name="uploaded">The options of the upload, with the default factors applied.</param>
     /// <param name="existing">The options that the same party has given the CID before.</param>
@@ -27,9 +30,7 @@ public static class UploadRule
             return merged with { ExpireAt = existing.ExpireAt, Name = existing.Name, Metadata = existing.Metadata };
 
         // A refused publication removes the pin that has the name of its upload, so an earlier pin must not get that name.
-        return uploaded.HasExpiry && uploaded.Name.StartsWith(SitePrefix, StringComparison.Ordinal)
-            ? merged with { Name = existing.Name }
-            : merged;
+        return IsForSite(uploaded) ? merged with { Name = existing.Name } : merged;
     }
 
     /// <summary>Applies <see cref="PinOptions.KeepsLabels"/>: returns the options with the labels that they do not set.</summary>

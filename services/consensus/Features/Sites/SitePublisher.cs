@@ -2,7 +2,6 @@ using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model;
-using Cluster.Model.PinningService;
 using Cluster.Pinset;
 using Cluster.Pinset.Claims;
 using Cluster.Pinset.SystemRecords;
@@ -184,9 +183,11 @@ internal sealed class SitePublisher(
         }
 
         ThrowIfFull(versions, draft.IsPreview);
-        var write = PlanRequest(site, version);
-        write = write with { Operations = [.. write.Operations, .. endOfUpload, StateOperation.Put(version.ToPin())] };
-        await pins.WriteAsync(scope, write, CancellationToken.None);
+        var factors = SiteSettingsRule.GetFactors(site, planner.DefaultReplication);
+        var options = new PinOptions { Name = GetPinName(site), Replication = factors };
+        var intent = new PinIntent(scope, Pin.WithOptions(version.Cid, options), new IntentPurpose.SiteVersion(site, version.Id));
+        var write = await pins.PlanAsync(intent, CancellationToken.None);
+        await pins.WriteAsync(scope, write.Append([.. endOfUpload, StateOperation.Put(version.ToPin())]), CancellationToken.None);
         promotion.Watch(version);
         return new(version, IsUnchanged: false);
     }
@@ -201,36 +202,6 @@ internal sealed class SitePublisher(
         using var snapshot = state.CreateSnapshot();
         return sites.Catalog.FindDenial(version.Cid) is null && snapshot.Requests.FindRequest(version.Id) is { } request
             && request.Owner == site.Owner && (factors == default || request.Replication == factors);
-    }
-
-    private PlannedWrite PlanRequest(Site site, SiteVersion version)
-    {
-        var factors = SiteSettingsRule.GetFactors(site, planner.DefaultReplication);
-        var pin = Pin.WithOptions(version.Cid, new PinOptions { Name = GetPinName(site), Replication = factors });
-        if (site.Owner.Length > 0)
-            return PlanOwnedRequest(site, version, pin);
-        var request = new PinningRequest
-        {
-            Id = version.Id,
-            Cid = version.Cid,
-            Name = pin.Options.Name,
-            Replication = factors.WithDefaults(planner.DefaultReplication),
-            Parent = site.RecordCid,
-        };
-        return pins.Requests.Plan(request, pin, state.Find(version.Cid), oldVersion: null);
-    }
-
-    /// <summary>An owner's upload has its charge already. An administrator's has none, but its pin names the base.</summary>
-    private PlannedWrite PlanOwnedRequest(Site site, SiteVersion version, Pin pin)
-    {
-        var uploaded = state.Find(version.Cid) is { } shown ? ClaimRule.GetOwn(shown) : null;
-        if (RequestedContent.FindBase(uploaded?.Options.Metadata) is not { } parent || GetCharge(parent.Cid).Requests == 0)
-            return pins.Owned.PlanHidden(site.Owner, version.Id, pin, site.RecordCid);
-        var estimate = GetCharge(parent.Cid).WholeBytes + parent.AddedBytes;
-        var charge = new DeltaCharge(estimate, SharedCharge.Derive([parent], GetCharge), parent.AddedBytes);
-        return pins.Owned.PlanHidden(site.Owner, version.Id, pin, site.RecordCid, parent.AddedBytes, charge);
-
-        ContentCharge GetCharge(Cid content) => state.Owners.GetCharge(site.Owner, content);
     }
 
     /// <summary>Plans the end of the caller's own claim if it is short-lived. An upload never shortens an earlier claim.</summary>

@@ -3,7 +3,6 @@ using Cluster.Consensus.Pinning;
 using Cluster.Contracts;
 using Cluster.Hosting.Clocks;
 using Cluster.Model;
-using Cluster.Model.PinningService;
 using Cluster.Pinset;
 using Ipld;
 
@@ -72,40 +71,21 @@ public sealed class PinRestorer(PinStore state, RemovedPinReader reader, PinOper
         return lacksHolders ? plan with { Pin = planner.Place(plan.Pin, existing: null) } : plan;
     }
 
-    private void Add(UserWriteBatch batch, PinScope scope, RestorePlan plan)
-    {
-        if (!scope.IsConfined)
-        {
-            batch.Add(scope, plan.Pin.Cid, null, plan.ToOperations());
-            return;
-        }
-
-        // The last record may be that of another party, whose content the holders would pin without measuring it.
-        if (plan.Pin.Options is var options && !RequestedContent.IsMetered(options.Metadata ?? Metadata.Empty))
-        {
-            var metadata = RequestedContent.MarkMetered(options.Metadata, plan.Pin.Cid);
-            plan = plan with { Pin = plan.Pin with { Options = options with { Metadata = metadata, PinUpdate = default } } };
-        }
-
-        // Content that was pinned by its CID may never arrive, and the peers would keep its earlier versions for it without a charge.
-        if (plan.Requests.All(static request => request.Size == 0))
-            plan = plan with { Pin = plan.Pin with { Ancestry = null } };
-        var charge = pins.Owned.ChargeRestore(scope.Owner!, plan.Requests);
-        batch.Add(scope, new PlannedWrite(plan.Pin, plan.ToOperations()) { Charge = charge }, null);
-    }
-
     /// <summary>Writes a page. What exceeds a user's limits is added to the skipped items, and is an error without such a list.</summary>
     private async Task<IReadOnlyList<Restoration>> CommitAsync(
         PinScope scope, List<Restoration> page, List<Restoration>? skipped, CancellationToken cancellationToken)
     {
-        var (batch, written) = (pins.BeginBatch(), new List<Restoration>());
+        var batch = pins.BeginBatch();
+        var written = new List<Restoration>();
         try
         {
             foreach (var each in page)
             {
                 try
                 {
-                    Add(batch, scope, Prepare(each));
+                    var plan = Prepare(each);
+                    var intent = new PinIntent(scope, plan.Pin, new IntentPurpose.Undo(plan.Requests, plan.IsClaim));
+                    batch.Add(scope, await pins.PlanAsync(intent, cancellationToken), null);
                     written.Add(each);
                 }
                 catch (ClusterException error) when (skipped is not null && error.Cause == ErrorCause.QuotaExceeded)

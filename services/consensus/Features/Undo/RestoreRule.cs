@@ -1,4 +1,3 @@
-using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Claims;
@@ -109,8 +108,4 @@ public sealed record RestorePlan(Pin Pin, bool IsClaim, IReadOnlyList<PinningReq
 
     /// <summary>The requests that have stayed although the pin was removed. They get their content back too.</summary>
     public IReadOnlyList<PinningRequest> Waiting { get; init; } = [];
-
-    /// <summary>Returns the operations to commit.</summary>
-    public StateOperation[] ToOperations() =>
-        [.. Requests.Select(request => StateOperation.Put(request.ToPin())), IsClaim ? StateOperation.Put(Pin) : StateOperation.Strengthen(Pin)];
 }

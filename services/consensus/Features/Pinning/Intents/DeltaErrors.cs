@@ -1,6 +1,6 @@
 using Cluster.Contracts;
 
-namespace Cluster.Consensus.Deltas;
+namespace Cluster.Consensus.Pinning;
 
 /// <summary>The errors after which a client sends more than it has tried to.</summary>
 internal static class DeltaErrors
