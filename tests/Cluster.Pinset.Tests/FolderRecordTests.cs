@@ -15,6 +15,7 @@ public sealed class FolderRecordTests
         var version = Create("b", Create("a")) with
         {
             Paths = ["a b/ü.jpg", "line\nbreak"],
+            Requests = ["one", "two"],
             Author = "ann",
             Created = DateTimeOffset.FromUnixTimeMilliseconds(1_800_000_000_123),
             Message = "first\nsecond",
@@ -24,7 +25,8 @@ public sealed class FolderRecordTests
         var read = FolderRecordCodec.ReadVersion(PinRecord.Read(PinRecord.ToBytes(version.ToPin())))!;
         Assert.Equal(version.Paths, read.Paths);
         Assert.Equal(version.Parents, read.Parents);
-        Assert.Equal(version, read with { Paths = version.Paths, Parents = version.Parents });
+        Assert.Equal(version.Requests, read.Requests);
+        Assert.Equal(version, read with { Paths = version.Paths, Parents = version.Parents, Requests = version.Requests });
         Assert.Equal([""], FolderRecordCodec.ReadVersion(Create("a").ToPin())!.Paths);
 
         var limits = new FolderLimits(Photos, 3, TimeSpan.FromDays(2));

@@ -14,6 +14,7 @@ namespace Cluster.Ctl.Commands;
 internal static class CidArgument
 {
     /// <summary>Returns the pin and the path of an argument that may also begin with <c>NAME</c> or <c>NAME@VERSION</c>.</summary>
+    /// <remarks>The command must have the option <see cref="Folders.FolderOptions.Owner"/>.</remarks>
     /// <returns>The name is empty if the argument has a CID.</returns>
     /// <exception cref="CommandException">The text names no content.</exception>
     public static async Task<(Cid Cid, string Path, string Name)> FindAsync(
@@ -29,7 +30,8 @@ internal static class CidArgument
         var context = CtlContext.Get(invocation);
         try
         {
-            var found = await context.Client.CallAsync<ResolvedName>(new ResolveNameRequest { Name = text }, cancellationToken);
+            var request = new ResolveNameRequest { Name = text, Owner = invocation.Text("owner") };
+            var found = await context.Client.CallAsync<ResolvedName>(request, cancellationToken);
             await Folders.FolderChange.NoteAsync(invocation, found.Warnings);
             return (Cid.Parse(found.Cid), found.Path, found.Name);
         }

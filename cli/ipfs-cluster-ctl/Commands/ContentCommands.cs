@@ -25,7 +25,7 @@ internal static class ContentCommands
               ipfs-cluster-ctl get photos@3/2026/beach.jpg
             """,
         Arguments = "<CID|NAME[@VERSION]>[/path]",
-        Options = [Option.Text("Save under this `PATH`, or in it if it is a directory", "output", "o")],
+        Options = [Option.Text("Save under this `PATH`, or in it if it is a directory", "output", "o"), Folders.FolderOptions.Owner],
         Action = CtlContext.Command(GetAsync),
     };
 
@@ -39,6 +39,7 @@ internal static class ContentCommands
               ipfs-cluster-ctl cat bafy.../notes.txt
             """,
         Arguments = "<CID|NAME[@VERSION]>[/path]...",
+        Options = [Folders.FolderOptions.Owner],
         Action = CtlContext.Command(CatAsync, writesContent: true),
     };
 

@@ -23,6 +23,7 @@ internal static class LinkCommand
         [
             Option.Duration("End the link after this time; 24h by default, and a year at most", "expire-in"),
             Option.Text("The file name under which the reader saves a whole pin", "name"),
+            Folders.FolderOptions.Owner,
         ],
         Action = CtlContext.Command(RunAsync),
     };

@@ -39,6 +39,7 @@ internal static class ListCommand
             Option.Text("Print only the entries whose name has this `TEXT`", "search"),
             Option.Integer("Print at most this many entries", "limit"),
             Option.Text("Continue after a page that --limit has ended", "page-token"),
+            Folders.FolderOptions.Owner,
         ],
         Action = CtlContext.Command(RunAsync),
     };

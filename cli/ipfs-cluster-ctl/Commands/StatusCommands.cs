@@ -15,10 +15,12 @@ internal static class StatusCommands
     {
         Description = HelpTexts.Status,
         Arguments = "[CID1] [CID2]...",
-        Options = [Local, Option.Text("Statuses to show, with commas", "filter")],
+        Options = [Local, Option.Text("Statuses to show, with commas", "filter"), Folders.FolderOptions.Owner],
         Action = CtlContext.Command(async (invocation, session, cancel) =>
         {
             var local = invocation.Boolean("local");
+            if (invocation.IsGiven("owner") && invocation.Arguments.Count == 0)
+                throw new CommandException("parsing arguments", "--owner applies to the name of a folder, so give one");
             var cids = new List<Ipld.Cid>();
             foreach (var text in invocation.Arguments)
             {

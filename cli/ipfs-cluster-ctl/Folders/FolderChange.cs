@@ -49,7 +49,7 @@ internal sealed class FolderChange(Invocation invocation, FolderPath target, Fol
     {
         try
         {
-            var request = new GetContentInfoRequest { Cid = target.Folder, Path = target.Path };
+            var request = new GetContentInfoRequest { Cid = target.Cid, Path = target.Path };
             return target.Path.Length == 0
                 || (await CtlContext.Get(invocation).Client.CallAsync<ContentInfo>(request, cancellationToken)).Type == EntryType.Directory;
         }
@@ -82,6 +82,7 @@ internal sealed class FolderChange(Invocation invocation, FolderPath target, Fol
         var request = new ChangeFolderRequest
         {
             Folder = target.Folder,
+            Owner = invocation.Text("owner"),
             Steps = { steps },
             ExpectedVersion = target.Version,
             Unpin = invocation.Boolean("unpin"),

@@ -12,9 +12,11 @@ internal static class FolderOptions
 
     public static Option Message { get; } = Option.Text("A note of up to 1,000 characters for the list of versions", "message", "m");
 
-    public static Option Owner { get; } = Option.Text("For an administrator: mean the folder of this user", "owner");
+    public static Option Owner { get; } = Option.Text("Mean the folder of this `USER`, instead of your own", "owner");
 
-    public static Option[] Change { get; } = [Unpin, Message, ProfileOption.Option];
+    public static Option NoClobber { get; } = Option.Boolean("Fail and change nothing if a file would be replaced", "no-clobber", "n");
+
+    public static Option[] Change { get; } = [Unpin, Message, Owner, ProfileOption.Option];
 
     public static string GetName(Invocation invocation) => ApiCommand.GetArgument(invocation, "the name of one folder; see \"folder ls\"");
 

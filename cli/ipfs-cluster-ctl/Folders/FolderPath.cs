@@ -17,7 +17,7 @@ internal sealed record FolderPath(string Folder, string Cid, string Path)
 
     /// <summary>Only the peer can tell where the name ends, because a name may contain slashes.</summary>
     /// <exception cref="CommandException">The text leads upwards.</exception>
-    public static async Task<FolderPath> ResolveAsync(Invocation invocation, string text, string owner, CancellationToken cancellationToken)
+    public static async Task<FolderPath> ResolveAsync(Invocation invocation, string text, CancellationToken cancellationToken)
     {
         if (text.Length == 0 || text.Split('/').Contains(".."))
             throw new CommandException("", $"\"{text}\" must begin with the name or the CID of a pin, and must not contain \"..\".");
@@ -25,7 +25,7 @@ internal sealed record FolderPath(string Folder, string Cid, string Path)
         // Only a link is decoded. In any other path, spaces and percent signs belong to the names.
         var isLink = (text.StartsWith('/') || text.Contains("://", StringComparison.Ordinal)) && CidArgument.IsContent(text);
         var name = isLink && CidArgument.ParseContent(text) is var (cid, path) ? $"{cid}/{path}" : text;
-        var request = new ResolveNameRequest { Name = name, Owner = owner };
+        var request = new ResolveNameRequest { Name = name, Owner = invocation.Text("owner") };
         var found = await CtlContext.Get(invocation).Client.CallAsync<ResolvedName>(request, cancellationToken);
         return new(found.Name.Length > 0 ? found.Name : found.Cid, found.Cid, Join(found.Path))
         {
@@ -36,15 +36,18 @@ internal sealed record FolderPath(string Folder, string Cid, string Path)
 
     /// <summary>Resolves the arguments of a command, which must lie in one folder.</summary>
     /// <exception cref="CommandException">They do not, or there is none.</exception>
-    public static async Task<List<FolderPath>> ResolveAllAsync(Invocation invocation, string owner, CancellationToken cancellationToken)
+    public static async Task<List<FolderPath>> ResolveAllAsync(Invocation invocation, CancellationToken cancellationToken)
     {
         List<FolderPath> paths = [];
         foreach (var argument in invocation.Arguments)
-            paths.Add(await ResolveAsync(invocation, argument, owner, cancellationToken));
-        return paths.DistinctBy(static path => (path.Folder, path.Version)).Count() == 1
+            paths.Add(await ResolveAsync(invocation, argument, cancellationToken));
+        return paths.Count > 0 && paths.TrueForAll(paths[0].HasSameFolder)
             ? paths
             : throw new CommandException("parsing arguments", "give paths within one folder, such as photos/old.jpg");
     }
+
+    /// <summary>Returns whether another argument gives the same folder, and the same version of it or none.</summary>
+    public bool HasSameFolder(FolderPath other) => Folder == other.Folder && Version == other.Version;
 
     /// <summary>Joins paths, and drops their empty names and dots.</summary>
     public static string Join(params IEnumerable<string> paths) =>

@@ -34,7 +34,7 @@ internal static class PurgeCommand
     private static async Task RunAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
         var format = FolderOptions.ReadProfile(invocation);
-        var paths = await FolderCommands.ResolveEntriesAsync(invocation, invocation.Text("owner"), cancellationToken);
+        var paths = await FolderCommands.ResolveEntriesAsync(invocation, cancellationToken);
         var request = new PurgeFolderPathsRequest
         {
             Folder = paths[0].Folder,

@@ -34,6 +34,7 @@ internal static class PutCommand
         [
             Option.Boolean("Copy directories too, and merge them with those that exist", "recursive", "r"),
             Option.Boolean("With -r, also upload names that start with a dot", "hidden", "H"),
+            FolderOptions.NoClobber,
             .. UploadFilter.Options,
             .. FolderOptions.Change,
             Option.Text("Cut files into blocks by size-BYTES or rabin-MIN-AVG-MAX", "chunker", "s") with { Default = "size-262144" },
@@ -61,7 +62,9 @@ internal static class PutCommand
         var filter = UploadFilter.FromOptions(invocation);
         var sources = UploadSources.Open(paths, invocation.Boolean("recursive"), filter, context.Endpoints, input);
         RequireDistinct(sources.Names);
-        var target = await FolderPath.ResolveAsync(invocation, invocation.Arguments[^1], owner: "", cancellationToken);
+        var target = await FolderPath.ResolveAsync(invocation, invocation.Arguments[^1], cancellationToken);
+        var owner = invocation.Text("owner");
+        var noReplace = invocation.Boolean("no-clobber");
         var change = new FolderChange(invocation, target, format);
 
         // As with cp, "DIR/." stands for the contents of a directory.
@@ -71,20 +74,24 @@ internal static class PutCommand
             : sources.HasDirectory ? !await change.IsDirectoryAsync(cancellationToken) : null;
         if (await TryReadAsync(sources, target, cancellationToken) is { } entries)
         {
-            await ChangeAsync(isRenamed => entries.Select(entry => CreateStep(Place(entry.Part.Name, isRenamed), entry.Part, entry.Data)));
+            await ChangeAsync(isRenamed =>
+                entries.Select(entry => CreateStep(Place(entry.Part.Name, isRenamed), entry.Part, entry.Data, noReplace)));
         }
         else
         {
             await using var upload = new FolderUploader(invocation, context, sources);
-            var uploaded = await upload.SendAsync(new() { Folder = target.Folder, Format = format }, cancellationToken);
+            var uploaded = await upload.SendAsync(new() { Folder = target.Folder, Owner = owner, Format = format }, cancellationToken);
             await ChangeAsync(isRenamed => [CreateLink(isRenamed ? $"{uploaded}/{sources.Names.Single()}" : uploaded)]);
-            upload.IsUnpinned = true;
+
+            // A change ends only pins of the folder's owner.
+            upload.IsUnpinned = owner.Length == 0;
         }
 
         foreach (var note in sources.GetNotes(context.Json))
             await invocation.NoteAsync(note);
 
-        FolderStep CreateLink(string source) => new() { Link = new() { Path = target.Path, Source = source, UnpinSource = true } };
+        FolderStep CreateLink(string source) =>
+            new() { Link = new() { Path = target.Path, Source = source, UnpinSource = true, NoReplace = noReplace } };
 
         string Place(string name, bool isRenamed) => FolderPath.Join([target.Path, .. name.Split('/').Skip(isRenamed ? 1 : 0)]);
 
@@ -105,9 +112,13 @@ internal static class PutCommand
         };
     }
 
-    private static FolderStep CreateStep(string path, UploadPart part, ByteString data) => part.ContentType == MultipartUpload.FolderType
-        ? new() { MakeDirectory = new() { Path = path } }
-        : new() { Put = new() { Path = path, Data = data, Symlink = part.ContentType == MultipartUpload.SymlinkType } };
+    private static FolderStep CreateStep(string path, UploadPart part, ByteString data, bool noReplace)
+    {
+        if (part.ContentType == MultipartUpload.FolderType)
+            return new() { MakeDirectory = new() { Path = path } };
+        var isSymlink = part.ContentType == MultipartUpload.SymlinkType;
+        return new() { Put = new() { Path = path, Data = data, Symlink = isSymlink, NoReplace = noReplace } };
+    }
 
     /// <summary>Reads all sources; null if they may not fit into one request. A pipe or a URL has no known size.</summary>
     private static async Task<List<(UploadPart Part, ByteString Data)>?> TryReadAsync(

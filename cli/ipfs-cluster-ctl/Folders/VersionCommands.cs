@@ -54,6 +54,7 @@ internal static class VersionCommands
             """,
         Arguments = "[OLD] <NEW>",
         MaxArguments = 2,
+        Options = [FolderOptions.Owner],
         Action = CtlContext.Command(DiffAsync),
     };
 
@@ -71,6 +72,7 @@ internal static class VersionCommands
         Options =
         [
             Option.Text("The `VERSION` to return to; by default the newest pinned one with other content", "to"),
+            Option.Texts("Fail if the folder has another head than this `VERSION`; repeat it for several heads", "expect"),
             FolderOptions.Message,
             FolderOptions.Owner,
         ],
@@ -122,7 +124,8 @@ internal static class VersionCommands
     {
         if (Array.Find(["unsorted", "recursive", "search", "limit", "page-token"], invocation.IsGiven) is { } option)
             throw new CommandException("parsing arguments", $"--{option} applies to the entries of a folder, so name one");
-        var (request, all) = (new ListFoldersRequest { PageSize = PageSize }, new ListFoldersResponse());
+        var request = new ListFoldersRequest { PageSize = PageSize, Owner = invocation.Text("owner") };
+        var all = new ListFoldersResponse();
         do
         {
             var page = await context.Client.CallAsync<ListFoldersResponse>(request, cancellationToken);
@@ -162,6 +165,7 @@ internal static class VersionCommands
             [var to] => new DiffFolderRequest { To = to },
             _ => throw new CommandException("parsing arguments", "give one or two versions, such as photos@3 photos"),
         };
+        request.Owner = invocation.Text("owner");
         await foreach (var difference in context.Client.CallStreamAsync<FolderDifference>(request, cancellationToken))
             await ApiCommand.PrintAsync(invocation, context, difference, FolderOutput.Format(difference));
     }
@@ -173,6 +177,7 @@ internal static class VersionCommands
             Folder = FolderOptions.GetName(invocation),
             Owner = invocation.Text("owner"),
             Version = invocation.Text("to"),
+            ExpectedHeads = { invocation.GetStrings("expect") },
             Message = invocation.Text("message"),
         };
         await FolderChange.PrintAsync(invocation, await context.Client.CallAsync<ChangeFolderResponse>(request, cancellationToken));

@@ -21,26 +21,28 @@ internal sealed class FolderApi(ServiceClients peer, ILogger logger) : FolderSer
     public override async Task<ChangeFolderResponse> ChangeFolder(ChangeFolderRequest request, ServerCallContext context)
     {
         await context.GetRequest().BeginReadAsync();
+        CurrentCaller.Value = GetCaller(request.Owner);
         return await _changer.ChangeAsync(request, context.CancellationToken);
     }
 
     public override async Task<MergeFolderResponse> MergeFolder(MergeFolderRequest request, ServerCallContext context)
     {
         await context.GetRequest().BeginListAsync();
-        CurrentCaller.Value = await GetCallerAsync(request.Folder, request.Owner, context.CancellationToken);
+        CurrentCaller.Value = GetCaller(request.Owner);
         return await FolderInput.RunAsync(() => new FolderMerger(peer, request, logger).MergeAsync(context.CancellationToken));
     }
 
     public override async Task<PurgeFolderPathsResponse> PurgeFolderPaths(PurgeFolderPathsRequest request, ServerCallContext context)
     {
         await context.GetRequest().BeginListAsync();
-        CurrentCaller.Value = await GetCallerAsync(request.Folder, request.Owner, context.CancellationToken);
+        CurrentCaller.Value = GetCaller(request.Owner);
         return await FolderInput.RunAsync(() => new PathPurger(peer, _changer, request).PurgeAsync(context.CancellationToken));
     }
 
     public override async Task<FolderUpload> PlanFolderUpload(PlanFolderUploadRequest request, ServerCallContext context)
     {
         await context.GetRequest().BeginReadAsync();
+        CurrentCaller.Value = GetCaller(request.Owner);
         return await PlanAsync(request, file: null, context.CancellationToken);
     }
 
@@ -75,7 +77,9 @@ internal sealed class FolderApi(ServiceClients peer, ILogger logger) : FolderSer
         FolderInput.RunAsync(async () =>
         {
             await context.GetRequest().BeginListAsync();
-            var (blocks, token) = (new FolderBlocks(peer), context.CancellationToken);
+            CurrentCaller.Value = GetCaller(request.Owner);
+            var blocks = new FolderBlocks(peer);
+            var token = context.CancellationToken;
             var (current, mayLag) = await FindDirectoryAsync(blocks, request.To, isParent: false, token);
             var isParent = request.From.Length == 0;
             var (old, _) = await FindDirectoryAsync(blocks, isParent ? request.To : request.From, isParent, token);
@@ -118,14 +122,17 @@ internal sealed class FolderApi(ServiceClients peer, ILogger logger) : FolderSer
         };
 
     /// <summary>Returns the caller for the rest of a request. An administrator who names an owner acts with that user's pins.</summary>
-    private async Task<V1.Caller?> GetCallerAsync(string folder, string owner, CancellationToken cancellationToken)
+    private static V1.Caller? GetCaller(string owner)
     {
         var caller = CurrentCaller.Value;
         if (owner.Length == 0 || owner == CurrentCaller.Owner)
             return caller;
+        if (CurrentCaller.Owner is not null)
+        {
+            var text = $"{Denials.Forbidden}the role pin has only its own folders";
+            throw ApiStatus.Create(StatusCode.PermissionDenied, ErrorCause.Forbidden, text);
+        }
 
-        // Consensus refuses this call if the caller may not name another owner.
-        await _calls.ListAsync(new() { Folder = folder, Owner = owner, PageSize = 1 }, cancellationToken);
         return new() { User = owner, Role = V1.Role.Pin, Administrator = caller?.User ?? "", KeyId = caller?.KeyId ?? "" };
     }
 

@@ -18,6 +18,9 @@ internal sealed class FolderCalls(ServiceClients peer)
     public async Task<bool> IsDamagedAsync(Ipld.Cid root, CancellationToken cancellationToken) =>
         (await FindAsync(new() { Name = $"{root}", ChecksDamage = true }, cancellationToken)).IsDamaged;
 
+    public Task<RepeatedChanges> FindRepeatedAsync(FindRepeatedRequest request, CancellationToken cancellationToken) =>
+        peer.SendAsync(_changes.FindRepeatedAsync, request, cancellationToken);
+
     /// <summary>Begins one attempt at a change, under a new ID.</summary>
     public Task<FolderBase> BeginAsync(BeginChangeRequest request, CancellationToken cancellationToken) =>
         WaitAsync(_changes.BeginChangeAsync, new BeginChangeRequest(request) { Id = $"{peer.CreateId():N}" }, cancellationToken);

@@ -10,7 +10,8 @@ namespace Cluster.Gateway.Folders;
 
 /// <summary>
 /// Makes the changes that clients send to this peer. Those of one caller that wait for the same folder share a version, because a version
-/// takes several round trips to its holders however small it is. Thread-safe.
+/// takes several round trips to its holders however small it is. They must touch different paths, or a file that one of them replaces
+/// would be in no version at all. Thread-safe.
 /// </summary>
 internal sealed class FolderChanger(ServiceClients peer, ILogger logger)
 {
@@ -24,7 +25,7 @@ internal sealed class FolderChanger(ServiceClients peer, ILogger logger)
 
     /// <summary>Makes a change for the current caller.</summary>
     /// <exception cref="RpcException">The change has failed.</exception>
-    public Task<ChangeFolderResponse> ChangeAsync(ChangeFolderRequest request, CancellationToken cancellationToken)
+    public async Task<ChangeFolderResponse> ChangeAsync(ChangeFolderRequest request, CancellationToken cancellationToken)
     {
         ApiLimits.CheckFolderMessage(request.Message);
         if (request.Folder.Length == 0)
@@ -47,8 +48,23 @@ internal sealed class FolderChanger(ServiceClients peer, ILogger logger)
         // The line runs as the caller that its key names, and reports every error to its changes.
         if (created is not null)
             _ = ServeAsync(key, created);
-        return change.Result.Task.WaitAsync(cancellationToken);
+        try
+        {
+            return await change.Result.Task.WaitAsync(cancellationToken);
+        }
+        catch (RpcException error) when (change.Key.Length > 0 && MayFollowOwnVersion(error.GetCause()))
+        {
+            var query = new V1.FindRepeatedRequest { Folder = request.Folder, RequestKeys = { change.Key } };
+            var repeated = await _calls.FindRepeatedAsync(query, cancellationToken);
+            if (!repeated.Results.TryGetValue(change.Key, out var result))
+                throw;
+            return result;
+        }
     }
+
+    /// <summary>Returns whether a refusal may only mean that the folder has moved on since the first call with an ID.</summary>
+    private static bool MayFollowOwnVersion(ErrorCause cause) =>
+        cause is ErrorCause.VersionConflict or ErrorCause.FolderDiverged or ErrorCause.NotPinned or ErrorCause.VersionUnpinned;
 
     /// <summary>Returns whether the error of a shared version may be due to only one of its changes.</summary>
     private static bool MayConcernOne(Exception error) =>
@@ -78,12 +94,20 @@ internal sealed class FolderChanger(ServiceClients peer, ILogger logger)
     {
         using var abandoned = new CancellationTokenSource();
         List<CancellationTokenRegistration> watches = [];
+        var touched = new ChangedPaths(changes[0].Paths);
+        var separatePinNote = string.Empty;
         try
         {
             Watch(changes[0]);
             var request = changes[0].Request;
             var begin = new V1.BeginChangeRequest { Folder = request.Folder, ExpectedVersion = request.ExpectedVersion };
             var response = await _writer.WriteAsync(begin, request.Unpin, JoinAndDraftAsync, abandoned.Token);
+            if (response is not null && separatePinNote.Length > 0 && response.Cid != response.Base)
+            {
+                response.SeparatePin = true;
+                response.Warnings.Add(separatePinNote);
+            }
+
             changes.ForEach(change => change.Result.TrySetResult(response!));
         }
         catch (Exception error) when (changes.Count(static change => change.IsOpen) > 1 && MayConcernOne(error))
@@ -112,13 +136,15 @@ internal sealed class FolderChanger(ServiceClients peer, ILogger logger)
         Task<FolderDraft?> JoinAndDraftAsync(V1.FolderBase start)
         {
             abandoned.Token.ThrowIfCancellationRequested();
+            separatePinNote = start.SeparatePinNote;
             var known = changes.Count;
             lock (_lock)
             {
                 while (changes.Count < MaxChangesPerVersion && changes.Sum(static each => each.Bytes) < MaxBytesPerVersion
-                    && line?.TryDequeue(out var next) == true)
+                    && line?.TryPeek(out var next) == true && !next.Paths.Exists(touched.Touches))
                 {
-                    changes.Add(next);
+                    changes.Add(line.Dequeue());
+                    touched.Add(next.Paths);
                 }
             }
 
@@ -130,6 +156,7 @@ internal sealed class FolderChanger(ServiceClients peer, ILogger logger)
     /// <summary>Applies the changes. One that fails gets its error, and the others are applied again without it.</summary>
     private async Task<FolderDraft?> DraftAsync(V1.FolderBase start, List<Change> changes, CancellationToken cancellationToken)
     {
+        await AnswerRepeatedAsync(changes, cancellationToken);
         var blocks = new FolderBlocks(peer);
         while (changes.FindAll(static change => change.IsOpen) is [var first, ..] open)
         {
@@ -142,6 +169,20 @@ internal sealed class FolderChanger(ServiceClients peer, ILogger logger)
         return null;
     }
 
+    /// <summary>A first call that commits after this check makes the base outdated, so the check is then made again.</summary>
+    private async Task AnswerRepeatedAsync(List<Change> changes, CancellationToken cancellationToken)
+    {
+        if (changes.FindAll(static change => change.Key.Length > 0) is not [var first, ..] keyed)
+            return;
+        var query = new V1.FindRepeatedRequest { Folder = first.Request.Folder, RequestKeys = { keyed.Select(static each => each.Key) } };
+        var repeated = await _calls.FindRepeatedAsync(query, cancellationToken);
+        foreach (var change in keyed)
+        {
+            if (repeated.Results.TryGetValue(change.Key, out var result))
+                change.Result.TrySetResult(result);
+        }
+    }
+
     private static async Task<bool> TryApplyAsync(FolderDraft draft, List<Change> changes, CancellationToken cancellationToken)
     {
         foreach (var change in changes)
@@ -151,6 +192,8 @@ internal sealed class FolderChanger(ServiceClients peer, ILogger logger)
                 foreach (var step in change.Request.Steps)
                     await draft.ApplyAsync(step, cancellationToken);
                 draft.Messages.Add(change.Request.Message);
+                if (change.Key.Length > 0)
+                    draft.RequestKeys.Add(change.Key);
             }
             catch (Exception error) when (
                 !cancellationToken.IsCancellationRequested && !(MayConcernOne(error) && changes.Count > 1)
@@ -171,6 +214,10 @@ internal sealed class FolderChanger(ServiceClients peer, ILogger logger)
         public ChangeFolderRequest Request => request;
 
         public CancellationToken Cancelled => cancelled;
+
+        public string Key { get; } = RequestKeys.Create(request.RequestId, request);
+
+        public List<string> Paths { get; } = [.. request.Steps.SelectMany(ChangedPaths.List)];
 
         public int Bytes { get; } = request.CalculateSize();
 

@@ -25,6 +25,9 @@ internal sealed class FolderDraft(FolderCalls calls, FolderBlocks blocks, Folder
 
     public List<string> Messages { get; } = [];
 
+    /// <summary>The keys of those changes that have a request ID.</summary>
+    public List<string> RequestKeys { get; } = [];
+
     /// <summary>The other pins of which the version has blocks.</summary>
     public HashSet<Cid> Sources { get; } = [];
 
@@ -42,6 +45,8 @@ internal sealed class FolderDraft(FolderCalls calls, FolderBlocks blocks, Folder
 
     public async Task ApplyAsync(FolderStep step, CancellationToken cancellationToken)
     {
+        foreach (var condition in step.Conditions)
+            await CheckAsync(condition, cancellationToken);
         OnlyRemoves &= step.Remove is not null;
         await (step switch
         {
@@ -68,6 +73,29 @@ internal sealed class FolderDraft(FolderCalls calls, FolderBlocks blocks, Folder
         isDirectory ? ErrorCause.IsDirectory : ErrorCause.Unspecified,
         $"\"{string.Join('/', path)}\" is a {(isDirectory ? "directory" : "file")} in the folder. Remove it first, or choose another name");
 
+    private async Task CheckAsync(PathCondition condition, CancellationToken cancellationToken)
+    {
+        var path = FolderInput.ParsePath(condition.Path, "conditions.path");
+        var entry = await editor.FindAsync(path, cancellationToken);
+        var isMet = condition switch
+        {
+            { Free: true } => entry is null,
+            { Directory: true } => await editor.IsDirectoryAsync(path, cancellationToken) == true,
+            _ when Cid.TryParse(condition.Cid, out var expected, out _) => entry?.Cid.ToV1() == expected.ToV1(),
+            _ => throw ApiStatus.InvalidArgument("conditions", "each needs a valid cid, or true in free or directory"),
+        };
+        if (isMet)
+            return;
+        var state = entry is null ? "is not in the folder" : condition.Free ? "exists already" : "is not what the change expects";
+        throw FolderInput.CreateConflictError(path, entry, $"{state}, so nothing was changed. Look at the folder again");
+    }
+
+    private async Task ThrowIfTakenAsync(string[] path, CancellationToken cancellationToken)
+    {
+        if (await editor.FindAsync(path, cancellationToken) is { } entry)
+            throw FolderInput.CreateConflictError(path, entry, "is a file in the folder. Remove it first, or choose another name");
+    }
+
     private async Task PutAsync(PutStep step, CancellationToken cancellationToken)
     {
         var path = FolderInput.ParsePath(step.Path, "put.path", mayBeRoot: true);
@@ -75,6 +103,9 @@ internal sealed class FolderDraft(FolderCalls calls, FolderBlocks blocks, Folder
         {
             case true:
                 throw CreateObstacleError(path, isDirectory: true);
+            case false when step.NoReplace:
+                await ThrowIfTakenAsync(path, cancellationToken);
+                break;
             case false when await IsUnreadableAsync(path, cancellationToken):
                 await editor.RemoveAsync(path, cancellationToken);
                 break;
@@ -113,11 +144,13 @@ internal sealed class FolderDraft(FolderCalls calls, FolderBlocks blocks, Folder
         if (removes && to.AsSpan().StartsWith(from))
             throw ApiStatus.InvalidArgument("to", $"\"{step.From}\" cannot be moved into itself");
         if (await IsDirectoryAsync(to, cancellationToken) is { } isDirectory
-            && (isDirectory || step.NoReplace || await IsDirectoryAsync(from, cancellationToken) == true))
+            && (isDirectory || await IsDirectoryAsync(from, cancellationToken) == true))
         {
             throw CreateObstacleError(to, isDirectory);
         }
 
+        if (step.NoReplace)
+            await ThrowIfTakenAsync(to, cancellationToken);
         if (removes)
             await ReplaceAsync(from, entry: null, cancellationToken);
         await ReplaceAsync(to, entry, cancellationToken);
@@ -134,28 +167,32 @@ internal sealed class FolderDraft(FolderCalls calls, FolderBlocks blocks, Folder
             Sources.Add(pin);
         if (step.UnpinSource)
             UnpinnedSources.Add(pin);
-        await MergeAsync(path, entry, cancellationToken);
+        await MergeAsync(path, entry, step.NoReplace, cancellationToken);
     }
 
     /// <summary>Copies an entry as <c>cp -r</c> does.</summary>
-    private async Task MergeAsync(string[] path, FolderEntry entry, CancellationToken cancellationToken)
+    private async Task MergeAsync(string[] path, FolderEntry entry, bool noReplace, CancellationToken cancellationToken)
     {
         var wasDirectory = await IsDirectoryAsync(path, cancellationToken);
         if (wasDirectory is { } present && present != await blocks.Reader.IsDirectoryAsync(entry, cancellationToken))
             throw CreateObstacleError(path, present);
         if (wasDirectory != true)
         {
+            if (noReplace)
+                await ThrowIfTakenAsync(path, cancellationToken);
             await ReplaceAsync(path, entry, cancellationToken);
             return;
         }
 
         if (++_mergedDirectories > MaxMergedDirectories)
             throw ApiStatus.InvalidArgument("link.source", $"a change can merge at most {MaxMergedDirectories} directories");
-        var current = path.Length > 0 ? (await editor.FindAsync(path, cancellationToken))!.Value.Cid : default;
+
+        // The comparison skips equal files, which count as taken too.
+        var current = path.Length > 0 && !noReplace ? (await editor.FindAsync(path, cancellationToken))!.Value.Cid : default;
         foreach (var (name, _, child) in await blocks.Reader.CompareAsync(current, entry.Cid, cancellationToken))
         {
             if (child is { } added)
-                await MergeAsync([.. path, name], added, cancellationToken);
+                await MergeAsync([.. path, name], added, noReplace, cancellationToken);
         }
     }
 

@@ -44,6 +44,16 @@ internal static class FolderInput
     public static RpcException CreateMissingError(IEnumerable<string> path) =>
         ApiStatus.Create(StatusCode.NotFound, ErrorCause.PathNotFound, $"the folder has no entry \"{string.Join('/', path)}\"");
 
+    /// <summary>Returns the error for a path that is not as a step requires.</summary>
+    public static RpcException CreateConflictError(IEnumerable<string> path, FolderEntry? present, string text)
+    {
+        var facts = new Dictionary<string, string> { ["path"] = string.Join('/', path) };
+        if (present is { } entry)
+            facts["cid"] = $"{entry.Cid}";
+        var status = new Status(StatusCode.FailedPrecondition, $"\"{facts["path"]}\" {text}");
+        return ApiStatus.WithDetails(status.ToException(ErrorCause.PathConflict).WithFacts(facts));
+    }
+
     public static RpcException CreateDirectoryError(IEnumerable<string> path) => ApiStatus.Create(
         StatusCode.FailedPrecondition,
         ErrorCause.IsDirectory,

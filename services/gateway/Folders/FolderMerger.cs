@@ -84,13 +84,4 @@ internal sealed class FolderMerger(ServiceClients peer, MergeFolderRequest reque
                 await draft.ReplaceAsync(names, otherEntry, token);
         }
     }
-
-    private sealed class ChangedPaths(IReadOnlyList<string> paths)
-    {
-        private readonly HashSet<string> _paths = new(paths, StringComparer.Ordinal);
-        private readonly HashSet<string> _above = new(paths.SelectMany(FolderPaths.ListWithParents), StringComparer.Ordinal);
-
-        /// <summary>Returns whether the entry at a path may have changed, by itself, with a directory above it, or inside.</summary>
-        public bool Touches(string path) => _above.Contains(path) || FolderPaths.ListWithParents(path).Any(_paths.Contains);
-    }
 }

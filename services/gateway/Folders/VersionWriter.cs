@@ -55,6 +55,7 @@ internal sealed partial class VersionWriter(ServiceClients peer, ILogger logger)
     {
         version.Parents.Add(new[] { start.Head?.Id, start.Merged?.Id }.OfType<string>());
         version.Paths.Add(FolderPaths.Shorten(draft.Paths, MaxPathsLength));
+        version.RequestKeys.Add(draft.RequestKeys);
         version.UnpinnedSources.Add(draft.UnpinnedSources.Select(static source => source.ToByteString()));
         var length = 0;
         var messages = draft.Messages.Where(static message => message.Length > 0).Distinct();

@@ -111,6 +111,7 @@ internal sealed class ChangeStarter(
             ByName = !isCid,
             Options = VersionPins.Inherit(model, name).ToMessage(),
             Holders = { holders.Select(static peer => peer.ToByteString()) },
+            SeparatePinNote = OtherOwners.DescribeSeparatePin(snapshot, scope, pin.Cid, name),
             HeadCount = history?.Heads.Count ?? 0,
             Merged = other is null ? null : DescribeMerge(snapshot, history!, head!, other),
         };

@@ -23,7 +23,9 @@ internal sealed class FolderApiService(FolderFinder finder, FolderRecorder coord
         Api.ResolveNameRequest request, ServerCallContext context) => finder.ReadLocallyAsync(
         (snapshot, mayLag) =>
         {
-            var found = FolderNames.Resolve(snapshot, GetOwner(request.Owner, context), request.Name);
+            var owner = GetOwner(request.Owner, context);
+            var found = OtherOwners.Explain(
+                snapshot, context.GetScope(), owner, request.Name, () => FolderNames.Resolve(snapshot, owner, request.Name));
             var history = found.Version is { } version ? snapshot.Folders.Find(version.Folder) : null;
             var resolved = new Api.ResolvedName { Cid = $"{found.Cid}", Path = found.Path, Name = found.Version?.Folder.Name ?? "" };
             resolved.Version = history?.FindById(found.Version!.Id)?.ToMessage(isPinned: true);
@@ -37,7 +39,8 @@ internal sealed class FolderApiService(FolderFinder finder, FolderRecorder coord
         Api.ListFoldersRequest request, ServerCallContext context) => finder.ReadLocallyAsync(
         (snapshot, mayLag) =>
         {
-            var (owner, after) = (context.GetScope().Owner, ReadToken(request.PageToken));
+            var owner = context.GetScope().ForOwner(request.Owner).Owner;
+            var after = ReadToken(request.PageToken);
             var folders = snapshot.Folders.Histories.Values
                 .Where(history => (owner is null || history.Key.Owner == owner) && FolderKey.Order.Compare(history.Key, after) > 0)
                 .Where(history => history.Versions.Any(each => !each.IsDropped && FolderNames.FindClaim(snapshot, each) is not null));
@@ -52,7 +55,7 @@ internal sealed class FolderApiService(FolderFinder finder, FolderRecorder coord
     {
         var folder = GetKey(request.Folder, request.Owner, context);
         return finder.ReadLocallyAsync(
-            (snapshot, mayLag) => ListVersions(snapshot, FolderNames.GetHistory(snapshot, folder), request).WithLag(mayLag),
+            (snapshot, mayLag) => ListVersions(snapshot, GetHistory(snapshot, folder, context), request).WithLag(mayLag),
             context.CancellationToken);
     }
 
@@ -64,7 +67,16 @@ internal sealed class FolderApiService(FolderFinder finder, FolderRecorder coord
             Id = FolderRecordCodec.CreateId($"{random.NextInt64()}"),
             Version = request.Version,
             Message = ApiLimits.CheckFolderMessage(request.Message),
+            ExpectedHeads = { request.ExpectedHeads },
+            RequestKey = RequestKeys.Create(request.RequestId, request),
         };
+        ApiLimits.ThrowIfTooMany(request.ExpectedHeads.Count, "expected_heads");
+
+        // The coordinator decides, but one of release 2.5 knows no conditions.
+        var repeated = await finder.ReadAsync(
+            snapshot => RepeatRule.CheckRollback(snapshot, GetHistory(snapshot, folder, context), rollback), context.CancellationToken);
+        if (repeated is not null)
+            return repeated;
         return (await coordinator.CallAsync(folder, context.GetScope(), new() { Rollback = rollback }, context.CancellationToken)).Result;
     }
 
@@ -86,6 +98,9 @@ internal sealed class FolderApiService(FolderFinder finder, FolderRecorder coord
             await finder.ReadAsync(snapshot => FolderNames.GetHistory(snapshot, folder).ToMessage(snapshot), context.CancellationToken);
         return response;
     }
+
+    private static FolderHistory GetHistory(StateSnapshot snapshot, FolderKey folder, ServerCallContext context) =>
+        OtherOwners.Explain(snapshot, context.GetScope(), folder.Owner, folder.Name, () => FolderNames.GetHistory(snapshot, folder));
 
     private static FolderKey GetKey(string name, string owner, ServerCallContext context) =>
         name.Length > 0 ? new(GetOwner(owner, context), name) : throw ApiStatus.InvalidArgument("folder", "give the name of a folder");

@@ -25,6 +25,9 @@ internal sealed class FolderChangeApiService(
         return found;
     }
 
+    public override Task<V1.RepeatedChanges> FindRepeated(V1.FindRepeatedRequest request, ServerCallContext context) =>
+        finder.ReadAsync(snapshot => RepeatRule.FindChanges(snapshot, context.GetScope().Owner ?? "", request), context.CancellationToken);
+
     public override Task<V1.FolderBase> BeginChange(V1.BeginChangeRequest request, ServerCallContext context) => starter.BeginAsync(
         context.GetScope(), new(request) { Id = FolderRecordCodec.CreateId(request.Id) }, context.CancellationToken);
 
@@ -65,7 +68,11 @@ internal sealed class FolderChangeApiService(
 
     private V1.FoundContent Find(StateSnapshot snapshot, PinScope scope, V1.FindContentRequest request, bool mayLag)
     {
-        var named = FolderNames.Resolve(snapshot, scope.Owner, request.Name);
+        var named = OtherOwners.Explain(snapshot, scope, "", request.Name, () => FolderNames.Resolve(snapshot, scope.Owner, request.Name));
+
+        // An administrator who acts on a user's folder uploads large files as a pin of the administrators.
+        if (scope.IsDelegated && named.Version is null && FolderNames.FindClaim(snapshot, "", named.Cid) is not null)
+            scope = scope.ForCheckedRecord();
         var pin = VersionPins.GetWhole(state, snapshot, scope, request.Parent ? GetParent(snapshot, named.Version) : named.Cid);
         return new() { Cid = pin.Cid.ToByteString(), Path = named.Path, MayLag = mayLag };
     }

@@ -159,6 +159,7 @@ internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins,
         var version = Create(step, request.Id, root, parents.Length > 1 ? FolderVersionKind.Merge : FolderVersionKind.Change, parents) with
         {
             Paths = [.. request.Paths],
+            Requests = [.. request.RequestKeys],
             Message = request.Message,
             WasPinned = !request.IsStaged && keepers.Count == 0,
         };
@@ -204,6 +205,8 @@ internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins,
         var head = history.Heads[0];
         if (history.FindById(request.Id) is { } repeated)
             return Answer(history.FindById(repeated.Parents[0])?.Cid ?? head.Cid, repeated);
+        if (RepeatRule.CheckRollback(snapshot, history, request) is { } made)
+            return new() { Result = made };
         var target = request.Version.Length > 0 ? FolderNames.GetVersion(history, request.Version)
             : history.Heads.Count > 1 ? throw FolderErrors.Diverged(history)
             : HistoryRule.FindPrevious(history, version => FolderNames.FindClaim(snapshot, version) is not null)
@@ -215,7 +218,11 @@ internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins,
 
         var model = history.Heads.Contains(target) ? claim : FolderNames.FindClaim(snapshot, head) ?? claim;
         await RenewPinAsync(step, claim, model, cancellationToken);
-        var version = Create(step, request.Id, target.Cid, FolderVersionKind.Rollback, history.Heads) with { Message = request.Message };
+        var version = Create(step, request.Id, target.Cid, FolderVersionKind.Rollback, history.Heads) with
+        {
+            Message = request.Message,
+            Requests = request.RequestKey.Length > 0 ? [request.RequestKey] : [],
+        };
         step.Write.Put(version);
         return Answer(head.Cid, version);
     }

@@ -23,7 +23,12 @@ public sealed record FolderHistory(FolderKey Key)
 
     private ImmutableDictionary<string, int> ChildCounts { get; init; } = [];
 
+    private ImmutableDictionary<string, string> IdsByRequest { get; init; } = [];
+
     public FolderVersion? FindById(string id) => ById.GetValueOrDefault(id);
+
+    /// <summary>Returns the version that has a key among its <see cref="FolderVersion.Requests"/>; null if there is none.</summary>
+    public FolderVersion? FindByRequest(string key) => IdsByRequest.TryGetValue(key, out var id) ? FindById(id) : null;
 
     /// <summary>Returns whether a text is the ID, the number or the CID of a version.</summary>
     public static bool Matches(FolderVersion version, string text) => CreateMatcher(text)(version);
@@ -36,12 +41,17 @@ public sealed record FolderHistory(FolderKey Key)
     {
         Versions = Versions.Add(version),
         ById = ById.Add(version.Id, version),
+        IdsByRequest = IdsByRequest.SetItems(version.Requests.Select(key => KeyValuePair.Create(key, version.Id))),
         Heads = ChildCounts.ContainsKey(version.Id) ? Heads : Heads.Add(version),
     }).CountAsChild(version, 1);
 
-    internal FolderHistory Without(FolderVersion version) =>
-        (this with { Versions = Versions.Remove(version), ById = ById.Remove(version.Id), Heads = Heads.Remove(version) })
-            .CountAsChild(version, -1);
+    internal FolderHistory Without(FolderVersion version) => (this with
+    {
+        Versions = Versions.Remove(version),
+        ById = ById.Remove(version.Id),
+        IdsByRequest = IdsByRequest.RemoveRange(version.Requests.Where(key => IdsByRequest.GetValueOrDefault(key) == version.Id)),
+        Heads = Heads.Remove(version),
+    }).CountAsChild(version, -1);
 
     private static Func<FolderVersion, bool> CreateMatcher(string text)
     {

@@ -39,6 +39,7 @@ public static class FolderRecordCodec
         ("number", version.Number),
         ("parents", string.Join(' ', version.Parents)),
         ("paths", version.Paths.Contains("") ? "/" : string.Join(PathSeparator, version.Paths)),
+        ("requests", string.Join(' ', version.Requests)),
         ("author", version.Author),
         ("message", version.Message),
         ("dropped", version.IsDropped ? 1 : 0),
@@ -64,6 +65,7 @@ public static class FolderRecordCodec
                 Paths = ReadText(pin, "paths") is not "/" and var paths
                     ? paths.Split(PathSeparator, StringSplitOptions.RemoveEmptyEntries)
                     : [""],
+                Requests = ReadText(pin, "requests") is { Length: > 0 } keys ? keys.Split(' ') : [],
                 Author = ReadText(pin, "author"),
                 Created = since,
                 Message = ReadText(pin, "message"),

@@ -33,6 +33,9 @@ public sealed record FolderVersion(FolderKey Folder, string Id, Cid Cid, FolderV
     /// <summary>The paths that it has changed. A directory stands for all that is in it, and an empty path for the whole folder.</summary>
     public IReadOnlyList<string> Paths { get; init; } = [""];
 
+    /// <summary>The keys of the requests with an ID that have made it, by which their repetitions are recognized.</summary>
+    public IReadOnlyList<string> Requests { get; init; } = [];
+
     public string Author { get; init; } = string.Empty;
 
     public DateTimeOffset Created { get; init; }
