@@ -161,6 +161,10 @@ internal sealed class CrdtTestPeer : IAsyncDisposable
     /// </summary>
     public bool HasMerged(IEnumerable<BlockId> heads) => Heads.Keys.SequenceEqual(heads.Order()) && Missing == 0;
 
+    /// <summary>Returns whether the peer has merged these heads, and has no correction of a conflict left to write.</summary>
+    private bool IsAtRest(BlockId[] heads) => HasMerged(heads) && !Set.Scan(new[] { AutomaticWrites.ConflictPrefix })
+        .Any(row => new AutomaticWrites(Set).IsInConflict(System.Text.Encoding.UTF8.GetString(row.Key.AsSpan(1)))) && HasMerged(heads);
+
     /// <summary>Waits for a condition, and then until the changes so far are published.</summary>
     public async Task UntilAsync(Func<bool> holds)
     {
@@ -179,11 +183,11 @@ internal sealed class CrdtTestPeer : IAsyncDisposable
             await State.WaitForChangeAsync(told, patience.Token);
     }
 
-    /// <summary>Waits until all have the same heads and nothing is missing, then compares their pinsets byte for byte.</summary>
+    /// <summary>Waits until all are at rest on the same heads, then compares their pinsets byte for byte.</summary>
     public static async Task ConvergeAsync(params CrdtTestPeer[] peers)
     {
         // All are compared with the same heads, because one may receive a newer head, without its ancestors, while another is checked.
-        await peers[0].UntilAsync(() => peers[0].Heads.Keys.ToArray() is var heads && peers.All(peer => peer.HasMerged(heads)));
+        await peers[0].UntilAsync(() => peers[0].Heads.Keys.ToArray() is var heads && peers.All(peer => peer.IsAtRest(heads)));
         foreach (var peer in peers)
         {
             await peer.PublishedAsync();
