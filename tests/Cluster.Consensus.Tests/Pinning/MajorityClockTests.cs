@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Cluster.Consensus.Census;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Tests.PeerRpc;
@@ -23,7 +24,7 @@ public sealed class MajorityClockTests
         peer.Clock.Advance(TimeSpan.FromHours(3));
         var response = new byte[sizeof(long)];
         BinaryPrimitives.WriteInt64BigEndian(response, rightTime);
-        var clock = peer.Create<MajorityClock>(new FakeClockCalls(isConnected, [.. response, .. peer.Consensus.GetPosition()]));
+        var clock = CreateClock(peer, new FakeClockCalls(isConnected, [.. response, .. peer.Consensus.GetPosition()]));
 
         var agreed = await clock.GetAgreedTimeAsync(default).WaitAsync(TimeSpan.FromMinutes(1));
 
@@ -40,7 +41,7 @@ public sealed class MajorityClockTests
             wrap: static inner => new FakePeersetConsensus(inner, Self) { Members = { Id(1) }, Trusted = { Id(1) } });
         var wall = new ShiftedTimeProvider(peer.Clock);
         var guard = new ClockGuard(wall);
-        var clock = peer.Create<MajorityClock>(new FakeClockCalls(isConnected, Encode(daysOfOther)), wall, guard);
+        var clock = CreateClock(peer, new FakeClockCalls(isConnected, Encode(daysOfOther)), wall, guard);
         wall.Shift = TimeSpan.FromDays(8);
 
         await peer.Create<ClockJumpWorker>(guard, clock).StepAsync(default);
@@ -61,7 +62,7 @@ public sealed class MajorityClockTests
     {
         await using var peer = new TestPeer();
         var wall = new ShiftedTimeProvider(peer.Clock);
-        var clock = peer.Create<MajorityClock>(new FakeClockCalls(false, []), wall, new ClockGuard(wall));
+        var clock = CreateClock(peer, new FakeClockCalls(false, []), wall, new ClockGuard(wall));
         wall.Shift = TimeSpan.FromDays(8);
 
         Assert.Equal(GoTime.Now(peer.Clock).UnixSeconds, (await clock.GetAgreedTimeAsync(default))?.UnixSeconds);
@@ -84,13 +85,16 @@ public sealed class MajorityClockTests
     {
         await using var peer = new TestPeer(
             wrap: static inner => new FakePeersetConsensus(inner, Self) { Members = { Id(1) }, Trusted = { Id(1) } });
-        var clock = peer.Create<MajorityClock>(new FakeClockCalls(answers, [.. new byte[sizeof(long)], .. peer.Consensus.GetPosition()]));
+        var clock = CreateClock(peer, new FakeClockCalls(answers, [.. new byte[sizeof(long)], .. peer.Consensus.GetPosition()]));
 
         var round = await peer.Create<RoundApiService>(clock).MakeRoundAsync(default);
 
         Assert.Equal(answers, round.HasMajority);
         Assert.Equal(answers ? [] : [Id(1)], round.Missing.Select(member => PeerId.FromBytes(member.Peer.Span)));
     }
+
+    private static MajorityClock CreateClock(TestPeer peer, FakeClockCalls calls, params object[] others) =>
+        peer.Create<MajorityClock>([calls, peer.Create<MemberPoll>(calls), .. others]);
 
     private sealed class FakeClockCalls(bool isConnected, byte[] response) : FakePeerCalls
     {

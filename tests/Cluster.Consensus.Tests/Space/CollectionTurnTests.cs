@@ -25,7 +25,8 @@ public sealed class CollectionTurnTests : IAsyncLifetime
             Consensus.Trust(id);
             var ping = new Metric { Name = "ping", Peer = id, Value = """{"ipfs_id":"ipfs"}""", Valid = true, Expire = long.MaxValue };
             _peer.Metrics.Update([ping], []);
-            _turns[id] = new CollectionTurn(new FakeTurnCalls(id, this), Consensus, _peer.Metrics);
+            var calls = new FakeTurnCalls(id, this);
+            _turns[id] = new CollectionTurn(calls, new(Consensus, calls, _peer.Clock), Consensus, _peer.Metrics);
         }
 
         return ValueTask.CompletedTask;

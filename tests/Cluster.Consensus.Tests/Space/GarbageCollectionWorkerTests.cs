@@ -22,7 +22,7 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
     public GarbageCollectionWorkerTests() => _worker = new(
         new ClusterOptions { GcInterval = Day },
         new SpaceReader(TestPeer.Self, _peer.Consensus, new(_services), _peer.Clock),
-        new CollectionTurn(new FakeLonePeerCalls(), _peer.Consensus, _peer.Metrics),
+        new CollectionTurn(new FakeLonePeerCalls(), _peer.Get<Consensus.Census.MemberPoll>(), _peer.Consensus, _peer.Metrics),
         new CollectionRunner(new(_services), new(_services), new(_services), _peer.Clock, NullLogger.Instance),
         new RoomMaker(new(_services), new(_services), new(_services), new(_services), _peer.Clock, NullLogger.Instance),
         _peer.Clock, new Random(1), NullLogger.Instance);

@@ -50,7 +50,7 @@ internal sealed class ClaimPeer : TimeProvider, IPeerCalls, ICopyCensus, IPinTra
         Pins = new PinOperations(Replica, planner, unpins, shards, daemon: null!, lowering, new UploadPlacement(allocator));
         Restorer = new PinRestorer(Replica.State, new RemovedPinReader(Replica.State, dags: null!), Pins, planner, new(this));
         Members = new KnownMembers(Replica, this);
-        Majority = new MajorityClock(Replica, this, Members, metrics, network: null!, this);
+        Majority = new MajorityClock(Replica, this, new(Replica, this, this), Members, metrics, network: null!, this);
         Requests = new PinningRequestOperations(Replica, Pins, planner);
         var gate = new RemovalGate(Replica, this, this, this, NullLogger.Instance);
         Reallocator = new Reallocator(Replica, gate);

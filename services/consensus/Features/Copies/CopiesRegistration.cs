@@ -23,6 +23,7 @@ internal static class CopiesRegistration
 
     private static void AddSampling(IServiceCollection services, ClusterOptions options)
     {
+        services.AddSingleton<MemberPoll>();
         services.AddSingleton<SampleMisses>();
         services.AddSingleton<PassedSamples>();
         services.AddSingleton<FollowerSampler>();

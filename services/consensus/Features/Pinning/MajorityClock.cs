@@ -12,8 +12,8 @@ namespace Cluster.Consensus.Pinning;
 
 /// <summary>Asks the known members for their clocks and for the position of their pinsets, and answers them in turn. Thread-safe.</summary>
 public sealed class MajorityClock(
-    IConsensus consensus, IPeerCalls calls, KnownMembers known, MetricCache metrics, INetworkView network, TimeProvider timeProvider,
-    ClockGuard? guard = null) : IExpiryClock
+    IConsensus consensus, IPeerCalls calls, MemberPoll poll, KnownMembers known, MetricCache metrics, INetworkView network,
+    TimeProvider timeProvider, ClockGuard? guard = null) : IExpiryClock
 {
     private const int MaxWitnesses = 8;
 
@@ -109,17 +109,18 @@ public sealed class MajorityClock(
     {
         if (peer == calls.LocalPeer)
             return LocalVote;
-        var result = await calls.CallAsync(peer, Method, [], cancellationToken);
-        if (result.Value is { Length: >= sizeof(long) } response)
+        return await poll.MergeAsync(peer, Method, [], ReadPosition, PositionWaiter.Timeout, cancellationToken) switch
         {
-            var isMerged = await consensus.TryReachAsync(peer, response.AsMemory(sizeof(long)), timeProvider, cancellationToken);
-            return isMerged ? BinaryPrimitives.ReadInt64BigEndian(response) : null;
-        }
+            Responded<byte[]>(var response) => BinaryPrimitives.ReadInt64BigEndian(response),
+            OlderMember<byte[]> => sendsPings ? EstimateFromPings() : null,
+            Unmerged<byte[]> or Distrusting<byte[]> or Silent<byte[]> => null,
+        };
 
-        // A peer of an older version has been reached, and sends its heads unasked. Its pings are all that tells its time.
-        var isOlder = result.Error?.Kind == PeerFailure.Unsupported && sendsPings;
-        return isOlder
-            ? Math.Min(LocalVote, GoTime.Now(timeProvider).Add(GoDuration.FromTimeSpan(-network.ClockLead)).UnixNanoseconds)
-            : null;
+        static ReadOnlyMemory<byte>? ReadPosition(byte[] response) =>
+            response.Length >= sizeof(long) ? new ReadOnlyMemory<byte>?(response.AsMemory(sizeof(long))) : default;
     }
+
+    /// <summary>The pings of an older member are all that tells its time.</summary>
+    private long EstimateFromPings() =>
+        Math.Min(LocalVote, GoTime.Now(timeProvider).Add(GoDuration.FromTimeSpan(-network.ClockLead)).UnixNanoseconds);
 }

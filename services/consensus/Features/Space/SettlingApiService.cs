@@ -14,8 +14,8 @@ namespace Cluster.Consensus.Space;
 
 /// <summary>Fetches the report of a sender on its uploads for the local connector, and reports to other peers. Thread-safe.</summary>
 public sealed class SettlingApiService(
-    IConsensus consensus, IPeerCalls calls, RoundApiService rounds, V1.OpenUploadService.OpenUploadServiceClient gateway,
-    UploadRecoverer recoverer, MetricCache metrics, TimeProvider timeProvider) : V1.SettlingService.SettlingServiceBase
+    IConsensus consensus, MemberPoll poll, RoundApiService rounds, V1.OpenUploadService.OpenUploadServiceClient gateway,
+    UploadRecoverer recoverer, MetricCache metrics) : V1.SettlingService.SettlingServiceBase
 {
     /// <summary>Any peer may call, because followers receive uploads too.</summary>
     public static PeerMethod<V1.SettleUploadsRequest, V1.OpenUploads> Method { get; } = new()
@@ -61,16 +61,22 @@ public sealed class SettlingApiService(
     private async Task<V1.OpenUploads> FetchReportAsync(V1.SettleUploadsRequest request, CancellationToken cancellationToken)
     {
         var sender = request.Peer.ToPeerId();
-        var result = await calls.CallAsync(sender, Method, request, cancellationToken);
-        if (result.Succeeded && await consensus.TryReachAsync(sender, result.Value.Position.Memory, timeProvider, cancellationToken))
-            return result.Value;
+        var answer = await poll.MergeAsync(
+            sender, Method, request, static report => report.Position.Memory, PositionWaiter.Timeout, cancellationToken);
+        return answer switch
+        {
+            Responded<V1.OpenUploads>(var report) => report,
 
-        // A peer that lacks the protocol cannot confirm a mark.
-        if (result.Error?.Kind == PeerFailure.Unsupported)
-            return new() { MayLackRecords = request.Marks.Count > 0 };
-        if (await HasLeftAsync(sender, cancellationToken))
-            return new() { MayLackRecords = true };
-        throw new ClusterException(ClusterErrorKind.Unavailable, result.Error?.Message ?? "its changes have not arrived yet");
+            // A peer that lacks the protocol cannot confirm a mark.
+            OlderMember<V1.OpenUploads> => new() { MayLackRecords = request.Marks.Count > 0 },
+            Unmerged<V1.OpenUploads> => await ReportUnheardAsync("its changes have not arrived yet"),
+            Distrusting<V1.OpenUploads>(var error) => await ReportUnheardAsync(error.Message),
+            Silent<V1.OpenUploads>(var error) => await ReportUnheardAsync(error.Message),
+        };
+
+        async Task<V1.OpenUploads> ReportUnheardAsync(string reason) => await HasLeftAsync(sender, cancellationToken)
+            ? new() { MayLackRecords = true }
+            : throw new ClusterException(ClusterErrorKind.Unavailable, reason);
     }
 
     private async Task<bool> HasLeftAsync(PeerId peer, CancellationToken cancellationToken)

@@ -11,7 +11,7 @@ namespace Cluster.Consensus.Users;
 /// Fetches the revocations and suspensions that a peer has missed while it was down. In CRDT mode a single member may know of them, and
 /// the first one to answer may have been down too, so the peer waits for each member that it knows.
 /// </summary>
-public sealed class KeyCatchUp(IConsensus consensus, KeyUses uses, IPeerCalls calls, TimeProvider timeProvider, ILogger logger)
+public sealed class KeyCatchUp(IConsensus consensus, KeyUses uses, MemberPoll poll, TimeProvider timeProvider, ILogger logger)
 {
     /// <summary>A peer whose members are off must become usable. After this time its stored keys apply.</summary>
     private static readonly TimeSpan MemberTimeout = TimeSpan.FromSeconds(10);
@@ -38,43 +38,45 @@ public sealed class KeyCatchUp(IConsensus consensus, KeyUses uses, IPeerCalls ca
         var members = consensus.HasExplicitPeerset ? [] : await uses.ListOthersAsync(cancellationToken);
         var asking = Task.WhenAll(members.Select(peer => AskAsync(peer, cancellationToken)));
         var contact = await consensus.CatchUpWithPeersAsync(cancellationToken);
-        var answers = members.Zip(await asking).ToList();
-        var unheard = answers.Where(static each => MayAnswerLater(each.Second)).Select(static each => each.First).ToList();
-        var positions = answers.FindAll(static each => each.Second.Succeeded);
-        foreach (var (peer, answer) in positions)
+        var answers = await asking;
+        List<PeerId> unheard = [];
+        foreach (var (peer, answer) in members.Zip(answers))
         {
-            if (!await TryReachAsync(peer, answer.Value!.Position.Memory, cancellationToken))
+            var isHeard = answer switch
+            {
+                Responded<V1.KeyUsesResponse>(var response) => await TryReachAsync(peer, response.Position.Memory, cancellationToken),
+                OlderMember<V1.KeyUsesResponse> or Distrusting<V1.KeyUsesResponse> => true,
+                Silent<V1.KeyUsesResponse> or Unmerged<V1.KeyUsesResponse> => false,
+            };
+            if (!isHeard)
                 unheard.Add(peer);
         }
 
         // This also waits for the removals among those changes, which reach the pinset last.
-        if (positions.Count > 0)
+        if (answers.OfType<Responded<V1.KeyUsesResponse>>().Any())
             contact = await consensus.CatchUpWithPeersAsync(cancellationToken);
         return contact != PeerContact.Current ? "no other peer responds"
             : unheard.Count > 0 ? $"these peers do not respond: {string.Join(", ", unheard)}"
             : null;
     }
 
-    private static bool MayAnswerLater(PeerResult<V1.KeyUsesResponse> result) =>
-        result.Error is { Kind: not (PeerFailure.Unsupported or PeerFailure.NotTrusted) };
-
     /// <summary>Asks again and again, because the network may come up after the peer, or the member may have to dial it.</summary>
-    private async Task<PeerResult<V1.KeyUsesResponse>> AskAsync(PeerId peer, CancellationToken cancellationToken)
+    private async Task<MemberAnswer<V1.KeyUsesResponse>> AskAsync(PeerId peer, CancellationToken cancellationToken)
     {
         using var deadline = new Deadline(MemberTimeout, timeProvider, cancellationToken);
         try
         {
             while (true)
             {
-                var result = await calls.CallAsync(peer, KeyUses.Method, new() { WithPosition = true }, deadline.Token);
-                if (!MayAnswerLater(result))
-                    return result;
+                var answer = await poll.AskAsync(peer, KeyUses.Method, new() { WithPosition = true }, deadline.Token);
+                if (answer is not Silent<V1.KeyUsesResponse>)
+                    return answer;
                 await Task.Delay(RetryDelay, timeProvider, deadline.Token);
             }
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return new(PeerError.TimedOut);
+            return new Silent<V1.KeyUsesResponse>(PeerError.TimedOut);
         }
     }
 

@@ -11,7 +11,7 @@ namespace Cluster.Consensus.Users;
 /// Makes sure that every trusted member has the changes of this peer, and that this peer has everything that the member wrote before it
 /// got them. Afterwards no write can arrive that was made without knowing these changes. Thread-safe.
 /// </summary>
-public sealed class MemberExchange(IConsensus consensus, KeyUses uses, IPeerCalls calls, TimeProvider timeProvider)
+public sealed class MemberExchange(IConsensus consensus, KeyUses uses, IPeerCalls calls, MemberPoll poll, TimeProvider timeProvider)
 {
     private static readonly TimeSpan MergeTimeout = TimeSpan.FromSeconds(15);
 
@@ -37,24 +37,24 @@ public sealed class MemberExchange(IConsensus consensus, KeyUses uses, IPeerCall
     public async Task<PeerId[]> RunAsync(string removedUser, CancellationToken cancellationToken)
     {
         var request = new V1.ExchangeRequest { Position = ByteString.CopyFrom(consensus.GetPosition()), RemovedUser = removedUser };
-        var results = await calls.CallAllAsync(await ListAsync(cancellationToken), Method, request, cancellationToken);
-        var merged = await Task.WhenAll(results.Select(async each => each.Result.Value is { } answer
-            ? answer.Merged && await TryReachAsync(each.Peer, answer.Position, cancellationToken)
-            : each.Result.Error is { Kind: PeerFailure.Unsupported }));
-        return [.. results.Where((_, index) => !merged[index]).Select(static each => each.Peer)];
+        var members = await ListAsync(cancellationToken);
+        var answers = await Task.WhenAll(
+            members.Select(peer => poll.MergeAsync(peer, Method, request, ReadPosition, MergeTimeout, cancellationToken)));
+        return [.. members.Where((_, index) => answers[index] is not (Responded<V1.ExchangeResponse> or OlderMember<V1.ExchangeResponse>))];
+
+        // The position of a member that lacks the changes of this peer proves nothing.
+        static ReadOnlyMemory<byte>? ReadPosition(V1.ExchangeResponse response) =>
+            response.Merged ? response.Position.Memory : default(ReadOnlyMemory<byte>?);
     }
 
     public async Task<V1.ExchangeResponse> HandleAsync(PeerId caller, V1.ExchangeRequest request, CancellationToken cancellationToken)
     {
         // A removal can take effect later than the change that carries it, so the position alone does not show it.
-        var merged = await TryReachAsync(caller, request.Position, cancellationToken)
+        var merged = await consensus.TryReachAsync(caller, request.Position.Memory, MergeTimeout, timeProvider, cancellationToken)
             && !consensus.State.Access.Current.Users.ContainsKey(request.RemovedUser);
         return new() { Merged = merged, Position = ByteString.CopyFrom(consensus.GetPosition()) };
     }
 
     private async Task<PeerId[]> ListAsync(CancellationToken cancellationToken) =>
         consensus.HasExplicitPeerset ? [] : await uses.ListOthersAsync(cancellationToken);
-
-    private Task<bool> TryReachAsync(PeerId peer, ByteString position, CancellationToken cancellationToken) =>
-        consensus.TryReachAsync(peer, position.Memory, MergeTimeout, timeProvider, cancellationToken);
 }

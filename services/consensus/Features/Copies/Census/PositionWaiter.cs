@@ -6,7 +6,8 @@ namespace Cluster.Consensus.Census;
 /// <summary>Gives changes that are on their way the time to arrive, so that a busy peer is not taken for a lagging one.</summary>
 internal static class PositionWaiter
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan QuestionInterval = TimeSpan.FromSeconds(1);
 
