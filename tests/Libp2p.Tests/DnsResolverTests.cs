@@ -24,7 +24,7 @@ public sealed class DnsResolverTests
         await using var failing = new FakeNameServer(_ => (code, []));
         await using var next = new FakeNameServer(_ => (0, ["found"]));
         var error = await Assert.ThrowsAsync<IOException>(() => ResolveAsync(failing));
-        Assert.Contains($"{Name}: {failing.EndPoint}", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"{Name}: {(System.Net.DnsResponseCode)code}", error.Message, StringComparison.Ordinal);
         Assert.Equal(["found"], await ResolveAsync(failing, next));
     }
 
@@ -73,7 +73,7 @@ public sealed class DnsResolverTests
         await Assert.ThrowsAsync<IOException>(() => host.ResolveAsync(broken, TestHosts.Deadline()));
         Assert.Equal([remote.Address()], await host.ResolveAsync(Multiaddr.Parse("/dnsaddr/cluster.test"), TestHosts.Deadline()));
         var error = await Assert.ThrowsAsync<DialException>(async () => await host.DialAsync(remote.Id, [broken], TestHosts.Deadline()));
-        Assert.Contains("Server Failure", error.Message, StringComparison.Ordinal);
+        Assert.Contains("ServerFailure", error.Message, StringComparison.Ordinal);
         Assert.NotNull(await host.DialAsync(remote.Id, [broken, remote.ListenAddresses[0]], TestHosts.Deadline()));
     }
 
