@@ -31,7 +31,7 @@ internal sealed class IpfsSupervisor(IpfsStartInfo start, TimeProvider timeProvi
     /// <exception cref="StartupException">Kubo ended before it listened.</exception>
     public async Task<int> RunAsync(Func<Task<int>> runServices, CancellationToken cancellationToken)
     {
-        var first = Start() ?? throw new StartupException(Operation, "the programs setsid and sh must be in the PATH");
+        var first = Start() ?? throw new StartupException(Operation, "the program sh must be in the PATH");
         using var stopping = new CancellationTokenSource();
         var restarting = Task.CompletedTask;
         try
@@ -66,8 +66,8 @@ internal sealed class IpfsSupervisor(IpfsStartInfo start, TimeProvider timeProvi
     {
         try
         {
-            string[] arguments = ["sh", "-c", Launcher, start.Binary, .. start.Arguments];
-            var process = ServiceProcess.Start("setsid", arguments, start.Environment, readsErrors: true);
+            string[] arguments = ["-c", Launcher, start.Binary, .. start.Arguments];
+            var process = ServiceProcess.StartDetached("sh", arguments, start.Environment);
             _relaying = RelayErrorsAsync(process.Errors);
             SupervisorLog.IpfsStarted(logger, process.Id);
             return _process = process;

@@ -36,10 +36,26 @@ internal sealed class ServiceProcess
 
     /// <summary>Starts any program that ends with its standard input.</summary>
     /// <exception cref="System.ComponentModel.Win32Exception">The program is missing or cannot run.</exception>
-    public static ServiceProcess Start(
-        string program, string[] arguments, IReadOnlyDictionary<string, string> environment, bool readsErrors = false)
+    public static ServiceProcess Start(string program, string[] arguments, IReadOnlyDictionary<string, string> environment) =>
+        Start(new ProcessStartInfo(program, arguments), environment);
+
+    /// <summary>Starts a program in a session of its own, which Ctrl-C does not reach. The caller reads its <see cref="Errors"/>.</summary>
+    /// <exception cref="System.ComponentModel.Win32Exception">The program is missing or cannot run.</exception>
+    public static ServiceProcess StartDetached(string program, string[] arguments, IReadOnlyDictionary<string, string> environment)
     {
-        var start = new ProcessStartInfo(program, arguments) { RedirectStandardInput = true, RedirectStandardError = readsErrors };
+        using var output = Console.OpenStandardOutputHandle();
+        var start = new ProcessStartInfo(program, arguments)
+        {
+            StartDetached = true,
+            StandardOutputHandle = output,
+            RedirectStandardError = true,
+        };
+        return Start(start, environment);
+    }
+
+    private static ServiceProcess Start(ProcessStartInfo start, IReadOnlyDictionary<string, string> environment)
+    {
+        start.RedirectStandardInput = true;
         foreach (var (name, value) in environment)
             start.Environment[name] = value;
         return new ServiceProcess(PeerOwner.WithLowPorts(() => Process.Start(start)!));

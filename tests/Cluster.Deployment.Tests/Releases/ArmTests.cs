@@ -27,8 +27,7 @@ public sealed class ArmTests(Containers containers)
         await machines.RunAsUserAsync("pi", UnpackImage + "\ndpkg-deb -x /release/cluster-micro_*_arm64.deb package");
 
         Assert.Equal("arm64\n", await machines.RunAsync("pi", "dpkg-deb -f cluster-micro_*_arm64.deb Architecture"));
-        Assert.Equal("ok\n", await machines.RunAsUserAsync(
-            "pi", $"{Qemu} system/usr/bin/setsid --version >&2 && {Qemu} system/usr/bin/sh -c 'echo ok'"));
+        Assert.Equal("ok\n", await machines.RunAsUserAsync("pi", $"{Qemu} system/usr/bin/sh -c 'echo ok'"));
 
         // The package depends on the system's OpenSSL, which the image keeps beside its programs.
         foreach (var (root, options) in new[] { ("system", ""), ("package", "-E LD_LIBRARY_PATH=system/usr/lib/ipfs-cluster") })
