@@ -34,7 +34,7 @@ internal static class ListCommand
                 session.Print(
                     string.Empty,
                     ("id", backup.Id),
-                    ("time", FormatTime(manifest)),
+                    ("time", HumanReadable.Time(manifest.Time)),
                     ("pins", manifest.Pins),
                     ("records", manifest.Records),
                     ("failed", manifest.Failed),
@@ -59,7 +59,7 @@ internal static class ListCommand
     private static string[] GetCells(StoredBackup backup) =>
     [
         backup.Id,
-        FormatTime(backup.Manifest),
+        HumanReadable.Time(backup.Manifest.Time),
         $"{backup.Manifest.Pins}",
         $"{backup.Manifest.Failed}",
         $"{backup.Manifest.Pending}",
@@ -105,6 +105,4 @@ internal static class ListCommand
     }
 
     private static int GetWidth(BackupSession session) => session.Ctl.GetTableWidth(session.Invocation) ?? short.MaxValue;
-
-    private static string FormatTime(Manifest manifest) => manifest.Time.UtcDateTime.ToString("s", CultureInfo.InvariantCulture) + "Z";
 }

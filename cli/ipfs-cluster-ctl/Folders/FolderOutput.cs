@@ -53,7 +53,7 @@ internal static class FolderOutput
         return [folder.Name, $"{head.Number}", head.Cid, FormatDate(head), limits.Length > 0 ? limits : "all", folder.Owner];
     }
 
-    private static string FormatDate(FolderVersion version) => version.CreateTime is { } time ? FormatTime(time) : "-";
+    private static string FormatDate(FolderVersion version) => version.CreateTime is { } time ? HumanReadable.Time(time) : "-";
 
     private static string Describe(FolderVersion version) => version switch
     {

@@ -1,10 +1,17 @@
+using System.Globalization;
 using Cluster.Model;
+using Google.Protobuf.WellKnownTypes;
 
 namespace Cluster.Ctl.Output;
 
 /// <summary>Formats sizes and time spans for people.</summary>
 internal static class HumanReadable
 {
+    /// <summary>UTC to the second: <c>2026-03-01T12:00:00Z</c>.</summary>
+    public static string Time(DateTimeOffset time) => time.UtcDateTime.ToString("s", CultureInfo.InvariantCulture) + "Z";
+
+    public static string Time(Timestamp time) => Time(time.ToDateTimeOffset());
+
     /// <summary>Decimal units: <c>8.2 GB</c>, <c>52 GB</c>, <c>7 B</c>.</summary>
     public static string Bytes(ulong bytes) => Contracts.SizeText.Format(bytes);
 

@@ -35,9 +35,9 @@ internal sealed class ProgressBar(TextWriter terminal, TimeProvider timeProvider
 
         // A job may have run before this command, so only the progress seen here gives its rate.
         if (secondsLeft > 0)
-            line += $", {FormatTime(secondsLeft)} left";
+            line += $", {FormatDuration(secondsLeft)} left";
         else if (done > start && done < total)
-            line += $", {FormatTime(timeProvider.GetElapsedTime(first.At, now).TotalSeconds * (total - done) / (done - start))} left";
+            line += $", {FormatDuration(timeProvider.GetElapsedTime(first.At, now).TotalSeconds * (total - done) / (done - start))} left";
         else if (stage is not null)
             line += ", " + stage;
         Show(line, now);
@@ -72,7 +72,7 @@ internal sealed class ProgressBar(TextWriter terminal, TimeProvider timeProvider
 
     private static string FormatBytes(long bytes) => HumanReadable.Bytes((ulong)Math.Max(0, bytes));
 
-    private static string FormatTime(double seconds) => (long)Math.Ceiling(seconds) switch
+    private static string FormatDuration(double seconds) => (long)Math.Ceiling(seconds) switch
     {
         < 60 and var left => $"{left}s",
         < 3600 and var left => $"{left / 60}m{left % 60:00}s",

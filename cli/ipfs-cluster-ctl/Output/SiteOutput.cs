@@ -56,7 +56,7 @@ internal static class SiteOutput
 
     public static string Format(IEnumerable<Denial> denials) => FormatTable(
         ["CID", "DENIED", "BY", "REASON"],
-        denials.Select(string[] (denial) => [denial.Cid, FormatTime(denial.CreateTime), OrDash(denial.Author), denial.Reason]));
+        denials.Select(string[] (denial) => [denial.Cid, HumanReadable.Time(denial.CreateTime), OrDash(denial.Author), denial.Reason]));
 
     private static string[] GetCells(Site site) =>
     [
@@ -81,7 +81,7 @@ internal static class SiteOutput
             _ => version.State.ToString().ToLowerInvariant(),
         },
         version.Cid,
-        FormatTime(version.CreateTime),
+        HumanReadable.Time(version.CreateTime),
         OrDash(version.Author),
         string.Join("; ", new[] { GetNote(version, all), version.PreviewName, version.Message.Split('\n')[0] }.Except([""])),
     ];
@@ -124,8 +124,6 @@ internal static class SiteOutput
         string.Concat(lines.Select(static line => TerminalText.Escape(line) + "\n"));
 
     public static string OrDash(string text) => text.Length > 0 ? text : "-";
-
-    public static string FormatTime(Timestamp time) => time.ToDateTime().ToString("s", CultureInfo.InvariantCulture) + "Z";
 
     public static string FormatTable(string[] titles, IEnumerable<string[]> rows) =>
         new Table(ushort.MaxValue, [.. titles.Select((title, i) => new Table.Column(title) { IsOptional = i == titles.Length - 1 })])

@@ -31,7 +31,7 @@ internal static class UserOutput
         FormatBytes(user.UsedBytes) + (user.Limits.MaxBytes > 0 ? $" of {FormatBytes(user.Limits.MaxBytes)}" : "");
 
     private static string[] GetCells(ExpiringPin pin) =>
-        [FormatTime(pin.ExpireTime), TerminalText.Escape(pin.Cid), TerminalText.Escape(pin.Name)];
+        [HumanReadable.Time(pin.ExpireTime), TerminalText.Escape(pin.Cid), TerminalText.Escape(pin.Name)];
 
     private static string[] GetCells(PendingUpload upload) =>
     [
@@ -39,7 +39,7 @@ internal static class UserOutput
         upload.Owner.Length > 0 ? TerminalText.Escape(upload.Owner) : "-",
         $"{upload.PieceCount}",
         FormatBytes(upload.SizeBytes),
-        FormatTime(upload.UpdateTime),
+        HumanReadable.Time(upload.UpdateTime),
     ];
 
     private static string[] GetCells(User user) =>
@@ -57,15 +57,13 @@ internal static class UserOutput
     [
         TerminalText.Escape(key.Id),
         TerminalText.Escape(key.User),
-        FormatTime(key.CreateTime),
-        key.ExpireTime is not { } end ? "never" : end.ToDateTimeOffset() <= now ? "expired" : FormatTime(end),
-        key.LastUseTime is { } used ? FormatTime(used) : "-",
+        HumanReadable.Time(key.CreateTime),
+        key.ExpireTime is not { } end ? "never" : end.ToDateTimeOffset() <= now ? "expired" : HumanReadable.Time(end),
+        key.LastUseTime is { } used ? HumanReadable.Time(used) : "-",
         TerminalText.Escape(key.Label),
     ];
 
     private static string FormatBytes(long bytes) => HumanReadable.Bytes((ulong)bytes);
-
-    private static string FormatTime(Timestamp time) => time.ToDateTime().ToString("s", CultureInfo.InvariantCulture) + "Z";
 
     private static string FormatTable(string[][] rows)
     {

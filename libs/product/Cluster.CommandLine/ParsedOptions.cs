@@ -1,4 +1,5 @@
 using Cluster.Model;
+using Ipld;
 
 namespace Cluster.CommandLine;
 

@@ -14,7 +14,7 @@ public static class ContentPath
             return Cleaned(path);
         var below = "/ipfs/" + path;
         return Validate(below) is { } wrong
-            ? throw new InvalidRequestException($"invalid path {Cluster.Model.GoQuote.Quote(below)}: {wrong}")
+            ? throw new InvalidRequestException($"invalid path {GoQuote.Quote(below)}: {wrong}")
             : Cleaned(below);
     }
 
@@ -27,7 +27,7 @@ public static class ContentPath
         {
             "ipns" => null,
             "ipfs" or "ipld" => Cid.TryParse(parts[2], out _, out var error) ? null : error,
-            _ => "unknown namespace " + Cluster.Model.GoQuote.Quote(parts[1]),
+            _ => "unknown namespace " + GoQuote.Quote(parts[1]),
         };
     }
 

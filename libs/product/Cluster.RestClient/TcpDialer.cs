@@ -34,11 +34,15 @@ internal static class TcpDialer
     public static string FormatHost(string host) => host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host;
 
     /// <summary>Returns the first connection that succeeds, or throws the error of the last attempt.</summary>
+    /// <remarks>
+    /// <see cref="ConnectAlgorithm.Parallel"/> races only IPv4 against IPv6, so one silent address would hold up the others of its family.
+    /// </remarks>
     internal static async Task<Socket> ConnectToAnyAsync(
         IPAddress[] addresses, int port, TimeProvider timeProvider, CancellationToken cancellationToken)
     {
         using var race = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var (waiting, running) = (new Queue<IPAddress>(addresses), new List<Task<Socket>>());
+        var waiting = new Queue<IPAddress>(addresses);
+        var running = new List<Task<Socket>>();
         try
         {
             while (waiting.Count + running.Count > 0)

@@ -44,7 +44,7 @@ public static class DagCbor
             if (!int.TryParse(key, System.Globalization.NumberStyles.None, System.Globalization.CultureInfo.InvariantCulture, out var index)
                 || index >= links.Length || links[index].IsDefined)
             {
-                throw new IpldDecodeException($"unexpected key {GoQuote.Text(key)} in a shard");
+                throw new IpldDecodeException($"unexpected key {GoQuote.Quote(key)} in a shard");
             }
 
             links[index] = reader.ReadLink();

@@ -78,12 +78,12 @@ internal static class ChunkerSpecification
         var digits = text.StartsWith('-') || text.StartsWith('+') ? text.AsSpan(1) : text;
         if (digits.IsEmpty || digits.ContainsAnyExceptInRange('0', '9'))
         {
-            throw ImportException.InvalidOption($"strconv.Atoi: parsing {GoQuote.Text(text)}: invalid syntax");
+            throw ImportException.InvalidOption($"strconv.Atoi: parsing {GoQuote.Quote(text)}: invalid syntax");
         }
 
         return long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value)
             ? value
-            : throw ImportException.InvalidOption($"strconv.Atoi: parsing {GoQuote.Text(text)}: value out of range");
+            : throw ImportException.InvalidOption($"strconv.Atoi: parsing {GoQuote.Quote(text)}: value out of range");
     }
 
     private static void ThrowIf(bool condition, string message)

@@ -4,7 +4,7 @@ using System.Text;
 namespace Ipld;
 
 /// <summary>Formats characters as Go's <c>%q</c> and <c>%#U</c> do, for error messages of v1.1.6.</summary>
-internal static class GoQuote
+public static class GoQuote
 {
     /// <summary><c>%q</c> of a rune: in single quotes, escaped where it cannot be printed.</summary>
     public static string Rune(Rune rune)
@@ -29,7 +29,7 @@ internal static class GoQuote
     }
 
     /// <summary><c>%q</c> of a text: in double quotes.</summary>
-    public static string Text(string text)
+    public static string Quote(ReadOnlySpan<char> text)
     {
         var quoted = new StringBuilder("\"");
         foreach (var rune in text.EnumerateRunes())
@@ -40,6 +40,29 @@ internal static class GoQuote
                 '\'' => "'",
                 _ => Rune(rune)[1..^1],
             });
+        }
+
+        return quoted.Append('"').ToString();
+    }
+
+    /// <summary>Quotes like package <c>time</c>: bytes outside printable ASCII become <c>\xHH</c>.</summary>
+    public static string QuoteForTime(ReadOnlySpan<char> text)
+    {
+        var quoted = new StringBuilder(text.Length + 2).Append('"');
+        Span<byte> utf8 = stackalloc byte[4];
+        foreach (var rune in text.EnumerateRunes())
+        {
+            if (rune.Value is >= ' ' and < 0x80)
+            {
+                if (rune.Value is '"' or '\\')
+                    quoted.Append('\\');
+                quoted.Append((char)rune.Value);
+                continue;
+            }
+
+            var length = rune.EncodeToUtf8(utf8);
+            foreach (var octet in utf8[..length])
+                quoted.Append("\\x").Append(Convert.ToHexStringLower([octet]));
         }
 
         return quoted.Append('"').ToString();

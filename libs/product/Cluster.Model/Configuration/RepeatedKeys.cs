@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Ipld;
 
 namespace Cluster.Model.Configuration;
 

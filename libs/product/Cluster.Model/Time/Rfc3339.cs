@@ -1,3 +1,5 @@
+using Ipld;
+
 namespace Cluster.Model;
 
 /// <summary>Parses the layout <c>2006-01-02T15:04:05Z07:00</c> of Go's package <c>time</c> with its error texts, and converts dates.</summary>

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text.Unicode;
+using Cluster.Gateway.Content.Responses;
 
 namespace Cluster.Gateway.PublicApi.Content;
 
@@ -20,29 +21,18 @@ internal static class MediaTypes
     private static readonly SearchValues<byte> BinaryBytes =
         SearchValues.Create([.. Enumerable.Range(0, 32).Except([9, 10, 12, 13, 27]).Select(value => (byte)value)]);
 
-    /// <summary>Returns the type for the extension of a name; null if the content must decide.</summary>
-    public static string? FindByName(string name) => Path.GetExtension(name).ToUpperInvariant() switch
+    private static readonly HashSet<string> TrustedExtensions = new(StringComparer.OrdinalIgnoreCase)
     {
-        ".HTML" or ".HTM" => "text/html; charset=utf-8",
-        ".JSON" => "application/json",
-        ".PDF" => "application/pdf",
-        ".PNG" => "image/png",
-        ".JPG" or ".JPEG" => "image/jpeg",
-        ".GIF" => "image/gif",
-        ".WEBP" => "image/webp",
-        ".AVIF" => "image/avif",
-        ".BMP" => "image/bmp",
-        ".ICO" => "image/x-icon",
-        ".SVG" => "image/svg+xml",
-        ".MP4" or ".M4V" => "video/mp4",
-        ".WEBM" => "video/webm",
-        ".MP3" => "audio/mpeg",
-        ".M4A" => "audio/mp4",
-        ".OGG" or ".OPUS" => "audio/ogg",
-        ".WAV" => "audio/wav",
-        ".FLAC" => "audio/flac",
-        _ => null,
+        ".html", ".htm", ".json", ".pdf", ".png", ".jpg", ".jpeg", ".gif", ".webp", ".avif", ".bmp", ".ico",
+        ".svg", ".mp4", ".m4v", ".webm", ".mp3", ".m4a", ".ogg", ".opus", ".wav", ".flac",
     };
+
+    /// <summary>Returns the type for the extension of a name; null if the content must decide.</summary>
+    public static string? FindByName(string name)
+    {
+        var type = TrustedExtensions.Contains(Path.GetExtension(name)) ? ExtensionTypes.Find(name) : null;
+        return type == "text/html" ? "text/html; charset=utf-8" : type;
+    }
 
     /// <summary>Returns the type that the first bytes of a file suggest.</summary>
     public static string Guess(ReadOnlySpan<byte> start) => start switch

@@ -1,3 +1,4 @@
+using Ipld;
 using Libp2p;
 using static System.FormattableString;
 

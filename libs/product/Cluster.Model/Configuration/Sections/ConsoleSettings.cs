@@ -1,3 +1,4 @@
+using Ipld;
 using static Cluster.Model.Configuration.SettingTypes;
 
 namespace Cluster.Model.Configuration;

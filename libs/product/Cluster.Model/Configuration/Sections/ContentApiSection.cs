@@ -1,4 +1,5 @@
 using System.Text;
+using Ipld;
 using Libp2p;
 using static Cluster.Model.Configuration.SettingTypes;
 

@@ -1,3 +1,5 @@
+using Ipld;
+
 namespace Cluster.Model.Configuration;
 
 /// <summary>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ipld;
 
 namespace Cluster.Model.Configuration;
 
