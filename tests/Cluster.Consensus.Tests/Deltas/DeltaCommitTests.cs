@@ -439,7 +439,7 @@ public sealed class DeltaCommitTests : IAsyncLifetime
         var saved = BackupLines.Write(snapshot).SelectMany(BackupLines.Read).ToList();
         Assert.Contains(saved, line => line.Cid == TestPeer.Cid(number));
         var requests = saved.Select(line => PinningRequest.TryFromPin(line, out var request) ? request : null).OfType<PinningRequest>();
-        Assert.Equal(RequestPurpose.Pin, Assert.Single(requests).GetPurpose());
+        Assert.IsType<RequestPurpose.Pin>(Assert.Single(requests).GetPurpose());
     }
 
     private bool IsStatusHidden(int number)

@@ -17,7 +17,7 @@ internal static class RequestTransfer
     {
         Owner = terms.Receiver,
         IsHandedOver = true,
-        Name = request.GetPurpose() == RequestPurpose.SiteVersion ? request.Name : terms.GetName(request.Name),
+        Name = request.GetPurpose() is RequestPurpose.SiteVersion ? request.Name : terms.GetName(request.Name),
     };
 
     /// <summary>

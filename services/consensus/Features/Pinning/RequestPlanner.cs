@@ -121,7 +121,7 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
         using var snapshot = state.CreateSnapshot();
         List<StateOperation> copies = [];
         var parent = successor.Id.ToEntryCid();
-        var versions = snapshot.Requests.ListEarlier(source).Where(static each => each.GetPurpose() == RequestPurpose.Replaced);
+        var versions = snapshot.Requests.ListEarlier(source).Where(static each => each.GetPurpose() is RequestPurpose.Replaced);
         foreach (var version in versions.Prepend(source).Where(each => HasContent(snapshot, each)).DistinctBy(static each => each.Cid))
         {
             var copy = version with { Id = CreateId() };

@@ -157,7 +157,7 @@ public sealed class RequestAuditor(IConsensus consensus, RemovalGate gate, ICopy
     /// <summary>Returns the contents of those requests that keep a version of a site which has had its copies.</summary>
     private HashSet<Cid> ListPublished(PinningRequest[] requests)
     {
-        var ids = requests.Where(request => request.GetPurpose() == RequestPurpose.SiteVersion).Select(request => request.Id).ToHashSet();
+        var ids = requests.Where(request => request.GetPurpose() is RequestPurpose.SiteVersion).Select(request => request.Id).ToHashSet();
         var versions = ids.Count > 0 ? consensus.State.Sites.Current.Versions.Values.SelectMany(ofSite => ofSite) : [];
         return [.. versions.Where(version => version.HadCopies && ids.Contains(version.Id)).Select(version => version.Cid)];
     }

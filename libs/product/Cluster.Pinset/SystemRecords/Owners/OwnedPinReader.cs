@@ -41,7 +41,7 @@ public sealed class OwnedPinReader(StateSnapshot snapshot)
     public PinningRequest? FindKept(string owner, Cid cid) => !cid.IsDefined || GetCharge(owner, cid).Requests == 0
         ? null
         : Read(new KeyBuilder().Begin(Generation, RequestKeys.ByContent).AddContent(cid.Bytes).Span.ToArray(), descending: true)
-            .FirstOrDefault(request => request.Owner == owner && request.GetPurpose() == RequestPurpose.Replaced);
+            .FirstOrDefault(request => request.Owner == owner && request.GetPurpose() is RequestPurpose.Replaced);
 
     /// <summary>Lists the pins of a user in the order of their CIDs' bytes.</summary>
     public IEnumerable<Pin> List(string owner)

@@ -1,23 +1,24 @@
 namespace Cluster.Pinset.SystemRecords;
 
 /// <summary>The reason for which a request keeps its content. <see cref="RequestRules"/> says what follows from it.</summary>
-public enum RequestPurpose
+/// <remarks>The type is closed, so a new purpose does not compile until every rule handles it.</remarks>
+public closed record RequestPurpose
 {
     /// <summary>A pin that its sender can see.</summary>
-    Pin,
+    public sealed record Pin : RequestPurpose;
 
     /// <summary>A shard that is kept for the root of its file.</summary>
-    Shard,
+    public sealed record Shard : RequestPurpose;
 
     /// <summary>A version of a site.</summary>
-    SiteVersion,
+    public sealed record SiteVersion : RequestPurpose;
 
     /// <summary>A pin that is kept until its successor has its copies.</summary>
-    Replaced,
+    public sealed record Replaced : RequestPurpose;
 
     /// <summary>A piece of an <see cref="UnfinishedUpload"/>.</summary>
-    UploadPiece,
+    public sealed record UploadPiece(UploadKey Upload) : RequestPurpose;
 
     /// <summary>The base of an <see cref="UnfinishedUpload"/>.</summary>
-    UploadBase,
+    public sealed record UploadBase(UploadKey Upload) : RequestPurpose;
 }

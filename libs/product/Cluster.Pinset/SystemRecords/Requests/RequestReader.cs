@@ -84,7 +84,7 @@ public readonly struct RequestReader(StateSnapshot snapshot)
     {
         var state = snapshot;
         return ListEarlier(successor)
-            .Where(each => each.GetPurpose() == RequestPurpose.Replaced && each.Cid != successor.Cid)
+            .Where(each => each.GetPurpose() is RequestPurpose.Replaced && each.Cid != successor.Cid)
             .Where(each => state.Find(each.HeldCid) is not null)
             .DistinctBy(static each => each.Cid);
     }

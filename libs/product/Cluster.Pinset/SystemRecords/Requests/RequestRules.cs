@@ -1,8 +1,5 @@
 using Cluster.Model.PinningService;
 
-// No switch here has a default, so a new purpose does not compile until every rule handles it. Unnamed values cannot occur.
-#pragma warning disable CS8524
-
 namespace Cluster.Pinset.SystemRecords;
 
 /// <summary>The rules that depend on the purpose of a request. No I/O.</summary>
@@ -11,12 +8,12 @@ public static class RequestRules
     /// <summary>Returns the purpose of a request, which its parent states in a form that older peers keep.</summary>
     public static RequestPurpose GetPurpose(this PinningRequest request) => request switch
     {
-        { IsHidden: false } => RequestPurpose.Pin,
-        { Upload.IsDefined: true } => RequestPurpose.UploadBase,
-        _ when UploadPiece.IsPiece(request) => RequestPurpose.UploadPiece,
-        _ when PinningRequestId.IsEntry(request.Parent.Bytes) => RequestPurpose.Replaced,
-        _ when SiteRecordCodec.IsSite(request.Parent) => RequestPurpose.SiteVersion,
-        _ => RequestPurpose.Shard,
+        { IsHidden: false } => new RequestPurpose.Pin(),
+        { Upload.IsDefined: true } => new RequestPurpose.UploadBase(new(request.Upload)),
+        _ when UploadPiece.IsPiece(request) => new RequestPurpose.UploadPiece(new(request.Parent)),
+        _ when PinningRequestId.IsEntry(request.Parent.Bytes) => new RequestPurpose.Replaced(),
+        _ when SiteRecordCodec.IsSite(request.Parent) => new RequestPurpose.SiteVersion(),
+        _ => new RequestPurpose.Shard(),
     };
 
     /// <summary>Returns whether the request makes its CID content, whose copies are counted, repaired and drained.</summary>
@@ -44,8 +41,8 @@ public static class RequestRules
     /// <summary>Returns the key of the unfinished upload with which the request ends; null if it belongs to none.</summary>
     public static UploadKey? GetUpload(this PinningRequest request) => request.GetPurpose() switch
     {
-        RequestPurpose.UploadPiece => new UploadKey(request.Parent),
-        RequestPurpose.UploadBase => new UploadKey(request.Upload),
+        RequestPurpose.UploadPiece piece => piece.Upload,
+        RequestPurpose.UploadBase uploadBase => uploadBase.Upload,
         RequestPurpose.Pin or RequestPurpose.Shard or RequestPurpose.SiteVersion or RequestPurpose.Replaced => null,
     };
 }

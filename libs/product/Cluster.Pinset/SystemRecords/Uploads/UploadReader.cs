@@ -62,7 +62,7 @@ public sealed class UploadReader(StateSnapshot snapshot)
         return null;
     }
 
-    private static bool IsBase(PinningRequest request) => request.GetPurpose() == RequestPurpose.UploadBase;
+    private static bool IsBase(PinningRequest request) => request.GetPurpose() is RequestPurpose.UploadBase;
 
     private UploadSender GetSender(PinningRequest part) =>
         part.Owner.Length > 0 ? new(part.Owner, IsCharged: true) : new(snapshot.Requests.Find(part.Id)!.Author, IsCharged: false);
