@@ -31,7 +31,7 @@ public abstract class ClusterTurn<TResponse>(MemberPoll poll, PeerMethod<V1.Empt
     /// <summary>Returns the other peers whose turn counts.</summary>
     protected abstract Task<IEnumerable<PeerId>> ListOthersAsync(CancellationToken cancellationToken);
 
-    /// <summary>Takes the turn for as long as the work runs. The work gets the answers of the others, and decides whether to go on.</summary>
+    /// <summary>Takes the turn while the work runs. The work gets the answers of the others, and decides whether to go on.</summary>
     protected async Task<T> TakeAsync<T>(
         Func<(PeerId Peer, MemberAnswer<TResponse> Answer)[], Task<T>> work, CancellationToken cancellationToken)
     {
