@@ -54,7 +54,7 @@ public sealed class IndexRewriteTests
     {
         List<string> keys = [];
         byte[] kinds =
-            [StateKeys.ByName, StateKeys.ByNameBytes, StateKeys.ByExpiry, StateKeys.ByType, StateKeys.ByCreation, StateKeys.ByAllocation];
+            [StateKeys.ByName, StateKeys.ByExpiry, StateKeys.ByType, StateKeys.ByCreation, StateKeys.ByAllocation];
         foreach (var kind in kinds)
         {
             using var cursor = fixture.Database.CreateCursor(

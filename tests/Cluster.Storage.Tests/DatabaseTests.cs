@@ -275,22 +275,6 @@ public sealed class DatabaseTests : IDisposable
         Assert.Equal(StorageErrorKind.Corruption, error.Kind);
     }
 
-    [Theory]
-    [InlineData("test", 2)]
-    [InlineData("other", 1)]
-    public void An_unknown_format_stops_the_start_with_advice(string name, int version)
-    {
-        using (Open())
-        {
-        }
-
-        var error = Assert.Throws<StorageException>(
-            () => Database.Open(_folder.Database, new DatabaseOptions { Format = new FormatVersion(name, version) }));
-        Assert.Equal(StorageErrorKind.UnknownFormat, error.Kind);
-        Assert.Contains("'test 1'", error.Message, StringComparison.Ordinal);
-        Assert.Contains("export", error.Message, StringComparison.Ordinal);
-    }
-
     [Fact]
     public void A_database_can_be_destroyed_and_created_again()
     {

@@ -99,7 +99,6 @@ public sealed partial class PinReplacement : IDisposable
         var bytes = new byte[StateMetadata.Size];
         totals.Write(bytes);
         _batch.Put(StateKeys.Totals, bytes);
-        _batch.Put(StateKeys.IndexedTotals, bytes);
         lock (_store.WriteLock)
         {
             var journaled = _store.Journal.Stage(_batch, new JournalEntry(JournalKind.Replaced, default));

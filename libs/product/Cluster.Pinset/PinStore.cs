@@ -22,7 +22,11 @@ namespace Cluster.Pinset;
 public sealed class PinStore
 {
     /// <summary>The format of a database that holds a pinset; see <see cref="DatabaseOptions.Format"/>.</summary>
-    public static readonly FormatVersion Format = new("consensus", 2) { MinVersion = 1 };
+    public static readonly FormatVersion Format = new("consensus", 3)
+    {
+        Migrations = [new(Version: 3, NameIndexMigration.Run)],
+        OldestReadable = 1,
+    };
 
     /// <summary>Name of the folder of the database.</summary>
     public const string FolderName = "consensus";
@@ -131,14 +135,12 @@ public sealed class PinStore
             // The epoch must be on disk before it is published.
             var bytes = new byte[StateMetadata.Size];
             totals.Write(bytes);
-            database.Put(StateKeys.IndexedTotals, bytes, Durability.Buffered);
             database.Put(StateKeys.Totals, bytes, Durability.Synced);
         }
 
         var store = new PinStore(database, options ?? new PinStoreOptions(), totals);
         CrdtMigration.Run(database, store.DagKeyPrefix);
         store.OpenSystemRecords();
-        NameIndexMigration.Run(database, store.Totals.Generation);
         ClaimMigration.Run(store);
         return store;
     }

@@ -145,7 +145,6 @@ public sealed class PinTransaction : IDisposable
         Span<byte> bytes = stackalloc byte[StateMetadata.Size];
         totals.Write(bytes);
         Batch.Put(StateKeys.Totals, bytes);
-        Batch.Put(StateKeys.IndexedTotals, bytes);
         foreach (var records in _systemRecords)
             records.Prepare();
         var journaled = _store.Journal.Stage(Batch, CollectionsMarshal.AsSpan(Events));

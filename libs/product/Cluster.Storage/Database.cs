@@ -1,6 +1,4 @@
-using System.Globalization;
 using System.Runtime.InteropServices;
-using System.Text;
 using Cluster.Storage.Native;
 
 namespace Cluster.Storage;
@@ -20,8 +18,6 @@ public enum Durability
 /// </summary>
 public sealed partial class Database : IDisposable
 {
-    private static readonly byte[] FormatKey = "\0format"u8.ToArray();
-
     private readonly DatabaseHandle _handle;
     private readonly long _writeBufferBytes;
     private SyncMark? _mark;
@@ -267,44 +263,5 @@ public sealed partial class Database : IDisposable
         {
             throw new StorageException(StorageErrorKind.IOError, $"cannot create the database directory: {e.Message}", e);
         }
-    }
-
-    private void CheckFormat(DatabaseOptions options)
-    {
-        var expected = string.Create(CultureInfo.InvariantCulture, $"{options.Format.Name} {options.Format.Version}");
-        var stored = GetBytes(FormatKey);
-        if (stored is null)
-        {
-            using var cursor = CreateCursor(CursorRange.All);
-            if (options.ReadOnly || cursor.MoveNext())
-                throw new StorageException(
-                    StorageErrorKind.UnknownFormat,
-                    $"{Path} is a database without a format version, this program did not write it; move it away or choose another folder");
-            Put(FormatKey, Encoding.UTF8.GetBytes(expected), Durability.Synced);
-            return;
-        }
-
-        var found = Encoding.UTF8.GetString(stored);
-        for (var older = 1; older < options.Format.Version; older++)
-        {
-            if (found != string.Create(CultureInfo.InvariantCulture, $"{options.Format.Name} {older}"))
-                continue;
-            if (older < options.Format.MinVersion)
-            {
-                if (options is not { Migrate: { } migrate, ReadOnly: false })
-                    break;
-                migrate(this, older);
-            }
-
-            if (!options.ReadOnly)
-                Put(FormatKey, Encoding.UTF8.GetBytes(expected), Durability.Synced);
-            return;
-        }
-
-        if (found != expected)
-            throw new StorageException(
-                StorageErrorKind.UnknownFormat,
-                $"{Path} has the format '{found}', this program knows '{expected}'; run the version that wrote it, export there, "
-                + "then move the folder away and import here");
     }
 }

@@ -16,23 +16,11 @@ public enum Compression
     Zstd = 7,
 }
 
-/// <summary>Format of the stored data; stored with it and checked at every open.</summary>
-/// <param name="Name">Kind of data, such as "pinset".</param>
-/// <param name="Version">Increased with every change that older programs cannot read.</param>
-public sealed record FormatVersion(string Name, int Version)
-{
-    /// <summary>The oldest version that the owner reads, or converts itself. An open for writing raises it, to keep older programs out.</summary>
-    public int MinVersion { get; init; } = Version;
-}
-
 /// <summary>Options of a database. The defaults need about 16 MiB of memory during writes, and half of it when idle.</summary>
 public sealed record DatabaseOptions
 {
     /// <summary>Format of the data.</summary>
     public required FormatVersion Format { get; init; }
-
-    /// <summary>Converts the data of an older version, which it gets as argument. After a crash it runs again.</summary>
-    public Action<Database, int>? Migrate { get; init; }
 
     /// <summary>Make a new database when there is none; otherwise that is <see cref="StorageErrorKind.NotFound"/>.</summary>
     public bool CreateIfMissing { get; init; } = true;

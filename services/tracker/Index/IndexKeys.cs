@@ -20,6 +20,8 @@ internal static class IndexKeys
 
     public const int ScrubHead = 10;
 
+    public static ReadOnlySpan<byte> Rows => "p"u8;
+
     public static ReadOnlySpan<byte> Retries => "r"u8;
 
     public static ReadOnlySpan<byte> Pieces => "i"u8;

@@ -5,7 +5,7 @@ using Ipld;
 
 namespace Cluster.Tracker.Index;
 
-// Hashes are stored because a drain may need millions of them. They have keys of their own, so that earlier releases can read the rows.
+// Hashes are stored because a drain may need millions of them. They have keys of their own, because few copies have one.
 public sealed partial class PinIndex
 {
     private const int NumbersLength = 3 * sizeof(long);

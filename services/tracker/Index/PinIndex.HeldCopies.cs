@@ -3,7 +3,6 @@ using Ipld;
 
 namespace Cluster.Tracker.Index;
 
-// These have keys of their own, which earlier releases ignore. Whatever such a release does to a copy changes its row, and so ends it here.
 public sealed partial class PinIndex
 {
     private const long NoTable = long.MinValue;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Cluster.Storage;
 using Cluster.Tracker.Operations;
 
 namespace Cluster.Tracker.Index;
@@ -25,25 +24,6 @@ public sealed partial class PinIndex
     }
 
     private static ReadOnlySpan<byte> OmissionsKey => "momissions"u8;
-
-    /// <summary>Drops the rows that version 1 of the format has for all pins of other peers.</summary>
-    private static void DropRemoteRows(Database database)
-    {
-        var index = new PinIndex(database);
-        using var batch = index._batch;
-        using var reader = index.Read([TrackedPinState.Remote]);
-        while (reader.MoveNext())
-        {
-            if (reader.Current is not { NeededVersions: [] } pin)
-                continue;
-            index.Omissions = new Omissions(HasAny: true, pin.MayBePinned ? 0 : index.Omissions.UncheckedFrom);
-            index.Replace(pin, null);
-            if (index._pending.Count == CopiesPerCommit)
-                index.Commit();
-        }
-
-        index.Commit();
-    }
 
     private Omissions ReadOmissions() => _database.GetBytes(OmissionsKey) is { } bytes
         ? new Omissions(bytes[0] != 0, bytes.Length > 1 ? BinaryPrimitives.ReadUInt64LittleEndian(bytes.AsSpan(1)) : null)

@@ -35,8 +35,7 @@ public sealed partial class PinIndex
         using var cursor = _database.CreateCursor(CursorRange.Prefix(IndexKeys.Pieces));
         while (cursor.MoveNext())
         {
-            // An older release changes rows without these keys.
-            if (TryGetCommitted(Cid.FromBytes(cursor.Key[IndexKeys.Pieces.Length..]), out var pin) && PieceStatus.IsPiece(pin.Details.Span))
+            if (TryGetCommitted(Cid.FromBytes(cursor.Key[IndexKeys.Pieces.Length..]), out var pin))
                 _pieces[pin.Cid] = pin;
         }
     }

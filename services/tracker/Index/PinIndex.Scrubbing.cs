@@ -6,8 +6,6 @@ namespace Cluster.Tracker.Index;
 
 public sealed partial class PinIndex
 {
-    private const int CopiesPerCommit = 4096;
-
     // False while an index without scrub queues is migrated. The stored totals mark the end of that.
     private readonly bool _hasCopyTotals;
 
@@ -32,28 +30,6 @@ public sealed partial class PinIndex
         }
 
         return page;
-    }
-
-    /// <summary>Builds the scrub queues of an index that was written without them.</summary>
-    private static void IndexCopies(Database database)
-    {
-        var index = new PinIndex(database);
-        using var batch = index._batch;
-        if (index._hasCopyTotals)
-            return;
-        using var reader = index.Read([TrackedPinState.Pinned, TrackedPinState.Retained]);
-        for (var count = 1; reader.MoveNext(); count++)
-        {
-            var pin = reader.Current;
-            index.ReplaceCopy(new byte[IndexKeys.Length(pin.Cid)], null, pin);
-            if (count % CopiesPerCommit != 0)
-                continue;
-            database.Write(batch, Durability.Buffered);
-            batch.Clear();
-        }
-
-        index.WriteCopyTotals();
-        database.Write(batch, Durability.Buffered);
     }
 
     private void ReplaceCopy(Span<byte> buffer, TrackedPin? before, TrackedPin? after)

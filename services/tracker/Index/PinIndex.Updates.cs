@@ -27,21 +27,6 @@ public sealed partial class PinIndex
         return updates;
     }
 
-    /// <summary>Notes the versions that unfinished updates need, which version 1 of the format lacks.</summary>
-    private static void IndexUpdates(Database database)
-    {
-        var index = new PinIndex(database);
-        using var batch = index._batch;
-        using var reader = index.Read([TrackedPinState.PinQueued, TrackedPinState.PinError, TrackedPinState.Remote]);
-        while (reader.MoveNext())
-        {
-            if (reader.Current is not { PinUpdate: { } source } pin)
-                continue;
-            index.Replace(pin, pin with { NeededVersions = [source] });
-            index.Commit();
-        }
-    }
-
     private void ReplaceUpdates(Cid cid, IReadOnlyList<Cid> before, IReadOnlyList<Cid> after)
     {
         _hasPendingUpdates |= after.Count > 0;

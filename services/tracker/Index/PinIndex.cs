@@ -38,7 +38,7 @@ public sealed record WatchPosition(ulong Sequence, ReadOnlyMemory<byte> Epoch, u
 public sealed partial class PinIndex : IPinIndex, IDisposable
 {
     /// <summary>The format of the rows and keys.</summary>
-    public static readonly FormatVersion Format = new("tracker-index", 2);
+    public static readonly FormatVersion Format = new("tracker-index", 3) { Migrations = Migrations };
 
     private const int States = 14;
 
@@ -79,11 +79,6 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
         var database = Database.Open(folder, new DatabaseOptions
         {
             Format = Format,
-            Migrate = static (old, _) =>
-            {
-                IndexUpdates(old);
-                DropRemoteRows(old);
-            },
             // A tracker is small: most of what it reads it reads in order.
             WriteBufferBytes = 2 << 20,
             BlockCacheBytes = 2 << 20,
@@ -92,7 +87,6 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
         });
         try
         {
-            IndexCopies(database);
             return new PinIndex(database);
         }
         catch

@@ -1,6 +1,4 @@
 using System.Buffers;
-using System.Buffers.Binary;
-using System.Text;
 using Cluster.Model;
 using Cluster.Tracker.Operations;
 using Ipld;
@@ -9,118 +7,89 @@ using FetchRoute = Cluster.Contracts.V1.FetchRoute;
 namespace Cluster.Tracker.Index;
 
 /// <summary>
-/// Rows of the index as bytes: state, flags, kind, then the times (ticks, UTC), the small numbers as varints, the optional parts that
-/// the flags announce, the error, and the details up to the end. A change of this layout needs a new <see cref="PinIndex.Format"/>.
+/// Rows of the index as bytes: a marker of the layout, the values that every row has, the optional parts that its flags announce, and
+/// the details up to the end. Another layout needs a new marker, a new <see cref="PinIndex.Format"/> and a migration.
 /// </summary>
 internal static class TrackedPinCodec
 {
-    // Rows of earlier releases may have the flag 2, so it must not get a new meaning.
-    private const byte PriorityFlag = 1;
-    private const byte MayHoldFlag = 4;
-    private const byte RetryFlag = 8;
-    private const byte UpdateFlag = 16;
-    private const byte VerificationFlag = 32;
-    private const byte VersionsFlag = 64;
-    private const byte CopyFlag = 128;
-    private const byte UrgentCopyFlag = 1;
-    private const byte LostCopyFlag = 2;
-    private const byte NoSpaceCopyFlag = 4;
+    /// <summary>The first byte of a row since version 3 of the format. Earlier rows begin with their state, which is below 0x80.</summary>
+    private const byte Marker = 0x83;
 
-    // The flags are used up, so the ancestry is an inline CID with this private code in the list of versions. The last release takes it
-    // for a version that it does not hold, and so a peer can go back to that release.
-    private const ulong AncestryCodec = 0x300001;
+    [Flags]
+    private enum RowFlags : uint
+    {
+        HasSize = 1 << 0,
+        HasCheckedAt = 1 << 1,
+        HasVerification = 1 << 2,
+        HasAncestry = 1 << 3,
+        HasUpdate = 1 << 4,
+        HasRetry = 1 << 5,
+        HasQueueing = 1 << 6,
+        HasVersions = 1 << 7,
+        Priority = 1 << 8,
+        MayBePinned = 1 << 9,
+        MayBeLost = 1 << 10,
+        IsCheckUrgent = 1 << 11,
+        LacksSpace = 1 << 12,
+    }
 
-    // The facts of the queue are stored in the same way: the owner, the source, the time of the search, a byte of flags,
-    // the bytes of a paused fetch, and any further owners.
-    private const ulong QueueingCodec = 0x300010;
-    private const int QueueingLength = 8 + 4 + 8 + 1 + 8;
-    private const byte RepairFlag = 1;
-    private const byte BetweenSearchesFlag = 2;
-    private const byte LateHolderFlag = 4;
-    private const byte MovingFlag = 8;
+    [Flags]
+    private enum QueueFlags : uint
+    {
+        IsRepair = 1 << 0,
+        IsBetweenSearches = 1 << 1,
+        IsLateHolder = 1 << 2,
+        IsMoving = 1 << 3,
+    }
 
-    // The route and the stage each take two bits of the copy's flags, which earlier releases ignore.
-    private const int RouteShift = 3;
-    private const int RouteMask = 3;
-    private const int StageShift = 6;
-    private const int CopyLength = 8 + 8 + 1;
-    private const int FixedLength = 3 + 8 + 8;
-
-    /// <summary>Maximum length of a stored error message in bytes: an IPFS daemon may return a whole page.</summary>
-    private const int MaxErrorBytes = 4096;
+    /// <summary>Returns whether a row has the present layout.</summary>
+    public static bool IsCurrent(ReadOnlySpan<byte> row) => row is [Marker, ..];
 
     /// <summary>The state of a row, without reading the rest.</summary>
-    public static TrackedPinState StateOf(ReadOnlySpan<byte> row) => (TrackedPinState)row[0];
+    public static TrackedPinState StateOf(ReadOnlySpan<byte> row) => (TrackedPinState)row[1];
 
     /// <summary>Appends a row.</summary>
     public static void Write(TrackedPin pin, ArrayBufferWriter<byte> target)
     {
-        var versions = pin.Ancestry is { } ancestry
-            ? [.. pin.NeededVersions, Cid.CreateV1(AncestryCodec, Multihash.Create(MultihashCode.Identity, ancestry.ToBytes()))]
-            : pin.NeededVersions;
-        if (pin.State is TrackedPinState.PinQueued or TrackedPinState.PinError && pin.Queueing != default)
-            versions = [.. versions, WriteQueueing(pin.Queueing)];
-        byte flags = 0;
-        if (pin.Priority)
-            flags |= PriorityFlag;
-        if (pin.MayBePinned)
-            flags |= MayHoldFlag;
-        if (pin.RetryAt is not null)
-            flags |= RetryFlag;
-        if (pin.PinUpdate is not null)
-            flags |= UpdateFlag;
-        if (pin.Verification is not null)
-            flags |= VerificationFlag;
-        if (versions.Count > 0)
-            flags |= VersionsFlag;
-        if (pin.Size > 0 || pin.CheckedAt is not null || pin.IsCheckUrgent || pin.MayBeLost || pin.LacksSpace || pin.Route != default)
-            flags |= CopyFlag;
-        if (pin.Stage != SpareStage.None)
-            flags |= CopyFlag;
-
-        var head = target.GetSpan(FixedLength);
-        head[0] = (byte)pin.State;
-        head[1] = flags;
-        head[2] = (byte)pin.Kind;
-        BinaryPrimitives.WriteInt64LittleEndian(head[3..], pin.Since.UtcTicks);
-        BinaryPrimitives.WriteInt64LittleEndian(head[11..], pin.Created.UtcTicks);
-        target.Advance(FixedLength);
-        WriteVarint(target, (uint)(pin.MaxDepth << 1 ^ pin.MaxDepth >> 31));
-        WriteVarint(target, (uint)pin.Attempts);
-        WriteVarint(target, pin.Generation);
-        if (pin.RetryAt is { } retryAt)
-        {
-            BinaryPrimitives.WriteInt64LittleEndian(target.GetSpan(8), retryAt.UtcTicks);
-            target.Advance(8);
-        }
-
-        if (pin.PinUpdate is { } update)
-            WriteBytes(target, update.Bytes);
-        if (versions.Count > 0)
-        {
-            WriteVarint(target, (uint)versions.Count);
-            foreach (var version in versions)
-                WriteBytes(target, version.Bytes);
-        }
-
+        var flags = GetFlags(pin);
+        var row = new RowWriter(target);
+        row.WriteByte(Marker);
+        row.WriteByte((byte)pin.State);
+        row.WriteVarint((uint)flags);
+        row.WriteByte((byte)pin.Kind);
+        row.WriteByte((byte)pin.Stage);
+        row.WriteByte((byte)pin.Route);
+        row.WriteTime(pin.Since);
+        row.WriteTime(pin.Created);
+        row.WriteSigned(pin.MaxDepth);
+        row.WriteVarint((uint)pin.Attempts);
+        row.WriteVarint(pin.Generation);
+        row.WriteText(pin.Error);
+        if (flags.HasFlag(RowFlags.HasSize))
+            row.WriteInt64(pin.Size);
+        if (pin.CheckedAt is { } checkedAt)
+            row.WriteTime(checkedAt);
         if (pin.Verification is { } verification)
         {
-            BinaryPrimitives.WriteInt64LittleEndian(target.GetSpan(8), verification.StartedAt.UtcTicks);
-            target.Advance(8);
-            WriteError(target, verification.Damage);
+            row.WriteTime(verification.StartedAt);
+            row.WriteText(verification.Damage);
         }
 
-        if ((flags & CopyFlag) != 0)
+        if (pin.Ancestry is { } ancestry)
+            row.WriteBytes(ancestry.ToBytes());
+        if (pin.PinUpdate is { } update)
+            row.WriteBytes(update.Bytes);
+        if (pin.RetryAt is { } retryAt)
+            row.WriteTime(retryAt);
+        if (flags.HasFlag(RowFlags.HasQueueing))
+            WriteQueueing(row, pin.Queueing);
+        if (flags.HasFlag(RowFlags.HasVersions))
         {
-            var copy = target.GetSpan(CopyLength);
-            BinaryPrimitives.WriteInt64LittleEndian(copy, pin.Size);
-            BinaryPrimitives.WriteInt64LittleEndian(copy[8..], pin.CheckedAt?.UtcTicks ?? 0);
-            copy[16] = (byte)((pin.IsCheckUrgent ? UrgentCopyFlag : 0) | (pin.MayBeLost ? LostCopyFlag : 0)
-                | (pin.LacksSpace ? NoSpaceCopyFlag : 0) | (((int)pin.Route & RouteMask) << RouteShift) | ((int)pin.Stage << StageShift));
-            target.Advance(CopyLength);
+            row.WriteVarint((uint)pin.NeededVersions.Count);
+            foreach (var version in pin.NeededVersions)
+                row.WriteBytes(version.Bytes);
         }
 
-        WriteError(target, pin.Error);
         target.Write(pin.Details.Span);
     }
 
@@ -130,9 +99,9 @@ internal static class TrackedPinCodec
     {
         try
         {
-            return ReadRow(cid, row);
+            return ReadRow(cid, new RowReader(row));
         }
-        catch (Exception e) when (e is IndexOutOfRangeException or ArgumentOutOfRangeException or FormatException)
+        catch (Exception e) when (IsDamage(e))
         {
             throw new InvalidDataException(
                 $"the tracker's row of {cid} is damaged; stop the peer and remove the folder tracker in its configuration folder: "
@@ -140,163 +109,120 @@ internal static class TrackedPinCodec
         }
     }
 
-    private static TrackedPin ReadRow(Cid cid, ReadOnlySpan<byte> row)
+    /// <summary>Returns whether an exception is one that the bytes of a damaged row can cause.</summary>
+    public static bool IsDamage(Exception e) => e is IndexOutOfRangeException or ArgumentOutOfRangeException or FormatException;
+
+    /// <exception cref="FormatException">No stored row has this state.</exception>
+    public static TrackedPinState ReadState(ref RowReader row)
     {
-        if (StateOf(row) is TrackedPinState.Unpinned or TrackedPinState.Pinning or TrackedPinState.Unpinning or > TrackedPinState.InGrace)
-            throw new FormatException("unknown state");
-        var flags = row[1];
-        var at = FixedLength;
-        var depth = ReadVarint(row, ref at);
-        var attempts = (int)ReadVarint(row, ref at);
-        var generation = ReadVarint(row, ref at);
-        DateTimeOffset? retryAt = null;
-        if ((flags & RetryFlag) != 0)
-        {
-            retryAt = Time(row[at..]);
-            at += 8;
-        }
+        var state = (TrackedPinState)row.ReadByte();
+        return state is TrackedPinState.Unpinned or TrackedPinState.Pinning or TrackedPinState.Unpinning or > TrackedPinState.InGrace
+            ? throw new FormatException("unknown state")
+            : state;
+    }
 
-        Cid? update = (flags & UpdateFlag) != 0 ? Cid.FromBytes(ReadBytes(row, ref at)) : null;
-        PinAncestry? ancestry = null;
-        QueueFacts queueing = default;
-        Cid[] versions = [];
-        for (var count = (flags & VersionsFlag) != 0 ? ReadVarint(row, ref at) : 0; count > 0; count--)
-        {
-            var version = Cid.FromBytes(ReadBytes(row, ref at));
-            if (version.Codec == AncestryCodec)
-                ancestry = PinAncestry.Read(version.Multihash.Digest);
-            else if (version.Codec == QueueingCodec)
-                queueing = ReadQueueing(version.Multihash.Digest);
-            else
-                versions = [.. versions, version];
-        }
+    private static RowFlags GetFlags(TrackedPin pin)
+    {
+        var isQueued = pin.State is TrackedPinState.PinQueued or TrackedPinState.PinError;
+        return (pin.Size != 0 ? RowFlags.HasSize : 0)
+            | (pin.CheckedAt is not null ? RowFlags.HasCheckedAt : 0)
+            | (pin.Verification is not null ? RowFlags.HasVerification : 0)
+            | (pin.Ancestry is not null ? RowFlags.HasAncestry : 0)
+            | (pin.PinUpdate is not null ? RowFlags.HasUpdate : 0)
+            | (pin.RetryAt is not null ? RowFlags.HasRetry : 0)
+            | (isQueued && pin.Queueing != default ? RowFlags.HasQueueing : 0)
+            | (pin.NeededVersions.Count > 0 ? RowFlags.HasVersions : 0)
+            | (pin.Priority ? RowFlags.Priority : 0)
+            | (pin.MayBePinned ? RowFlags.MayBePinned : 0)
+            | (pin.MayBeLost ? RowFlags.MayBeLost : 0)
+            | (pin.IsCheckUrgent ? RowFlags.IsCheckUrgent : 0)
+            | (pin.LacksSpace ? RowFlags.LacksSpace : 0);
+    }
 
-        Verification? verification = null;
-        if ((flags & VerificationFlag) != 0)
-        {
-            var startedAt = Time(row[at..]);
-            at += 8;
-            verification = new Verification(startedAt, Encoding.UTF8.GetString(ReadBytes(row, ref at)));
-        }
+    private static TrackedPin ReadRow(Cid cid, RowReader row)
+    {
+        if (row.ReadByte() != Marker)
+            throw new FormatException("unknown layout");
+        var state = ReadState(ref row);
+        var flags = (RowFlags)row.ReadVarint();
 
-        var copy = row.Slice(at, (flags & CopyFlag) != 0 ? CopyLength : 0);
-        at += copy.Length;
-        var error = ReadBytes(row, ref at);
+        // The initializers run in the order of the stored values.
         return new TrackedPin
         {
             Cid = cid,
-            State = (TrackedPinState)row[0],
-            Kind = (PinsetEntryType)row[2],
-            Since = Time(row[3..]),
-            Created = Time(row[11..]),
-            Priority = (flags & PriorityFlag) != 0,
-            MayBePinned = (flags & MayHoldFlag) != 0,
-            MaxDepth = (int)(depth >> 1) ^ -(int)(depth & 1),
-            Attempts = attempts,
-            Generation = generation,
-            RetryAt = retryAt,
-            PinUpdate = update,
-            Ancestry = ancestry,
-            Queueing = queueing,
-            NeededVersions = versions,
-            Verification = verification,
-            Size = copy.IsEmpty ? 0 : BinaryPrimitives.ReadInt64LittleEndian(copy),
-            CheckedAt = !copy.IsEmpty && Time(copy[8..]) is { UtcTicks: > 0 } checkedAt ? checkedAt : null,
-            IsCheckUrgent = !copy.IsEmpty && (copy[16] & UrgentCopyFlag) != 0,
-            MayBeLost = !copy.IsEmpty && (copy[16] & LostCopyFlag) != 0,
-            LacksSpace = !copy.IsEmpty && (copy[16] & NoSpaceCopyFlag) != 0,
-            Route = copy.IsEmpty ? default : (FetchRoute)((copy[16] >> RouteShift) & RouteMask),
-            Stage = copy.IsEmpty ? default : (SpareStage)(copy[16] >> StageShift),
-            Error = error.IsEmpty ? string.Empty : Encoding.UTF8.GetString(error),
-            Details = row[at..].ToArray(),
+            State = state,
+            Priority = flags.HasFlag(RowFlags.Priority),
+            MayBePinned = flags.HasFlag(RowFlags.MayBePinned),
+            MayBeLost = flags.HasFlag(RowFlags.MayBeLost),
+            IsCheckUrgent = flags.HasFlag(RowFlags.IsCheckUrgent),
+            LacksSpace = flags.HasFlag(RowFlags.LacksSpace),
+            Kind = (PinsetEntryType)row.ReadByte(),
+            Stage = (SpareStage)row.ReadByte(),
+            Route = (FetchRoute)row.ReadByte(),
+            Since = row.ReadTime(),
+            Created = row.ReadTime(),
+            MaxDepth = row.ReadSigned(),
+            Attempts = (int)row.ReadVarint(),
+            Generation = row.ReadVarint(),
+            Error = row.ReadText(),
+            Size = flags.HasFlag(RowFlags.HasSize) ? row.ReadInt64() : 0,
+            CheckedAt = flags.HasFlag(RowFlags.HasCheckedAt) ? row.ReadTime() : null,
+            Verification = flags.HasFlag(RowFlags.HasVerification) ? new Verification(row.ReadTime(), row.ReadText()) : null,
+            Ancestry = flags.HasFlag(RowFlags.HasAncestry) ? PinAncestry.Read(row.ReadBytes()) : null,
+            PinUpdate = flags.HasFlag(RowFlags.HasUpdate) ? row.ReadCid() : null,
+            RetryAt = flags.HasFlag(RowFlags.HasRetry) ? row.ReadTime() : null,
+            Queueing = flags.HasFlag(RowFlags.HasQueueing) ? ReadQueueing(ref row) : default,
+            NeededVersions = flags.HasFlag(RowFlags.HasVersions) ? ReadVersions(ref row) : Array.Empty<Cid>(),
+            Details = row.Rest.ToArray(),
         };
     }
 
-    private static Cid WriteQueueing(QueueFacts facts)
+    private static List<Cid> ReadVersions(ref RowReader row)
     {
-        Span<byte> bytes = stackalloc byte[QueueingLength + (facts.OtherOwners.Count * sizeof(ulong))];
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes, facts.Owner);
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes[8..], facts.Source);
-        BinaryPrimitives.WriteInt64LittleEndian(bytes[12..], facts.SearchTime.Ticks);
-        bytes[20] = (byte)((facts.IsRepair ? RepairFlag : 0) | (facts.IsBetweenSearches ? BetweenSearchesFlag : 0)
-            | (facts.IsLateHolder ? LateHolderFlag : 0) | (facts.IsMoving ? MovingFlag : 0));
-        BinaryPrimitives.WriteInt64LittleEndian(bytes[21..], facts.PausedBytes);
-        for (var i = 0; i < facts.OtherOwners.Count; i++)
-            BinaryPrimitives.WriteUInt64LittleEndian(bytes[(QueueingLength + (i * sizeof(ulong)))..], facts.OtherOwners[i]);
-        return Cid.CreateV1(QueueingCodec, Multihash.Create(MultihashCode.Identity, bytes));
+        var versions = new List<Cid>(1);
+        for (var count = row.ReadVarint(); count > 0; count--)
+            versions.Add(row.ReadCid());
+        return versions;
     }
 
-    private static QueueFacts ReadQueueing(ReadOnlySpan<byte> bytes) => new()
+    private static void WriteQueueing(RowWriter row, QueueFacts facts)
     {
-        Owner = BinaryPrimitives.ReadUInt64LittleEndian(bytes),
-        Source = BinaryPrimitives.ReadUInt32LittleEndian(bytes[8..]),
-        SearchTime = TimeSpan.FromTicks(BinaryPrimitives.ReadInt64LittleEndian(bytes[12..])),
-        IsRepair = (bytes[20] & RepairFlag) != 0,
-        IsBetweenSearches = (bytes[20] & BetweenSearchesFlag) != 0,
-        PausedBytes = BinaryPrimitives.ReadInt64LittleEndian(bytes[21..]),
-        IsLateHolder = (bytes[20] & LateHolderFlag) != 0,
-        IsMoving = (bytes[20] & MovingFlag) != 0,
-        OtherOwners = ReadOwners(bytes[QueueingLength..]),
-    };
+        var flags = (facts.IsRepair ? QueueFlags.IsRepair : 0)
+            | (facts.IsBetweenSearches ? QueueFlags.IsBetweenSearches : 0)
+            | (facts.IsLateHolder ? QueueFlags.IsLateHolder : 0)
+            | (facts.IsMoving ? QueueFlags.IsMoving : 0);
+        row.WriteVarint((uint)flags);
+        row.WriteInt64((long)facts.Owner);
+        row.WriteVarint(facts.Source);
+        row.WriteInt64(facts.SearchTime.Ticks);
+        row.WriteInt64(facts.PausedBytes);
+        row.WriteVarint((uint)facts.OtherOwners.Count);
+        foreach (var owner in facts.OtherOwners)
+            row.WriteInt64((long)owner);
+    }
 
-    private static ulong[] ReadOwners(ReadOnlySpan<byte> bytes)
+    private static QueueFacts ReadQueueing(ref RowReader row)
     {
-        var owners = bytes.IsEmpty ? [] : new ulong[bytes.Length / sizeof(ulong)];
-        for (var i = 0; i < owners.Length; i++)
-            owners[i] = BinaryPrimitives.ReadUInt64LittleEndian(bytes[(i * sizeof(ulong))..]);
+        var flags = (QueueFlags)row.ReadVarint();
+        return new QueueFacts
+        {
+            IsRepair = flags.HasFlag(QueueFlags.IsRepair),
+            IsBetweenSearches = flags.HasFlag(QueueFlags.IsBetweenSearches),
+            IsLateHolder = flags.HasFlag(QueueFlags.IsLateHolder),
+            IsMoving = flags.HasFlag(QueueFlags.IsMoving),
+            Owner = (ulong)row.ReadInt64(),
+            Source = row.ReadVarint(),
+            SearchTime = TimeSpan.FromTicks(row.ReadInt64()),
+            PausedBytes = row.ReadInt64(),
+            OtherOwners = ReadOwners(ref row),
+        };
+    }
+
+    private static List<ulong> ReadOwners(ref RowReader row)
+    {
+        var owners = new List<ulong>();
+        for (var count = row.ReadVarint(); count > 0; count--)
+            owners.Add((ulong)row.ReadInt64());
         return owners;
-    }
-
-    private static DateTimeOffset Time(ReadOnlySpan<byte> bytes) => new(BinaryPrimitives.ReadInt64LittleEndian(bytes), TimeSpan.Zero);
-
-    private static void WriteError(ArrayBufferWriter<byte> target, string error)
-    {
-        if (error.Length == 0)
-        {
-            WriteVarint(target, 0);
-            return;
-        }
-
-        Span<byte> text = stackalloc byte[MaxErrorBytes];
-        Encoding.UTF8.GetEncoder().Convert(error, text, flush: true, out _, out var length, out _);
-        WriteBytes(target, text[..length]);
-    }
-
-    private static void WriteBytes(ArrayBufferWriter<byte> target, ReadOnlySpan<byte> bytes)
-    {
-        WriteVarint(target, (uint)bytes.Length);
-        target.Write(bytes);
-    }
-
-    private static ReadOnlySpan<byte> ReadBytes(ReadOnlySpan<byte> row, ref int at)
-    {
-        var length = (int)ReadVarint(row, ref at);
-        var bytes = row.Slice(at, length);
-        at += length;
-        return bytes;
-    }
-
-    private static void WriteVarint(ArrayBufferWriter<byte> target, uint value)
-    {
-        var span = target.GetSpan(5);
-        var length = 0;
-        for (; value >= 0x80; value >>= 7)
-            span[length++] = (byte)(value | 0x80);
-        span[length++] = (byte)value;
-        target.Advance(length);
-    }
-
-    private static uint ReadVarint(ReadOnlySpan<byte> row, ref int at)
-    {
-        uint value = 0;
-        for (var shift = 0; shift < 35; shift += 7)
-        {
-            var next = row[at++];
-            value |= (uint)(next & 0x7f) << shift;
-            if (next < 0x80)
-                return value;
-        }
-
-        throw new FormatException("overlong number");
     }
 }

@@ -69,7 +69,7 @@ public sealed class PinIndexTests : IDisposable
             var bytes = writer.WrittenSpan.ToArray();
             // The details have no length: only a cut before them can be noticed.
             var cut = Enumerable.Range(0, bytes.Length - row.Details.Length).Select(length => bytes[..length]);
-            byte[][] unknownStates = [[0, .. bytes[1..]], [255, .. bytes[1..]]];
+            byte[][] unknownStates = [[0, .. bytes[1..]], [bytes[0], 0, .. bytes[2..]], [bytes[0], 255, .. bytes[2..]]];
             Assert.All(cut.Concat(unknownStates), damaged => Assert.Contains(
                 $"{row.Cid} is damaged", Assert.Throws<InvalidDataException>(() => TrackedPinCodec.Read(row.Cid, damaged)).Message));
         }
@@ -166,18 +166,68 @@ public sealed class PinIndexTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("tracker-index 2")]
+    [InlineData("tracker-index 2 to 3")]
+    public void Rows_of_version_2_keep_every_fact_also_if_their_migration_was_killed(string format)
+    {
+        var random = new Random(2);
+        var rows = Enumerable.Range(0, 3000).Select(i => Random(random, i)).ToArray();
+        using (var old = Database.Open(Folder, new DatabaseOptions { Format = new(PinIndex.Format.Name, 2) }))
+        {
+            foreach (var (i, row) in rows.Index())
+            {
+                var converted = new System.Buffers.ArrayBufferWriter<byte>();
+                TrackedPinCodec.Write(row, converted);
+                var isConverted = format.Contains(" to ", StringComparison.Ordinal) && i % 2 == 0;
+                var bytes = isConverted ? converted.WrittenSpan : ReleasedRows.Write(row);
+                old.Put(IndexKeys.Row(new byte[64], row.Cid), bytes, Durability.Buffered);
+            }
+
+            old.Put(IndexKeys.Piece(rows[0].Cid), default, Durability.Buffered);
+            old.Put("\0format"u8, System.Text.Encoding.UTF8.GetBytes(format), Durability.Buffered);
+        }
+
+        using var index = PinIndex.Open(Folder);
+        foreach (var row in rows)
+        {
+            Assert.True(index.TryGet(row.Cid, out var read));
+            AssertSame(row, read);
+        }
+
+        Assert.Equal(0, index.CountPieces(static _ => true));
+    }
+
+    [Fact]
+    public void A_damaged_row_of_version_2_is_migrated_or_reported_as_corruption()
+    {
+        var random = new Random(5);
+        using var old = Database.Open(Folder, new DatabaseOptions { Format = new(PinIndex.Format.Name, 2) });
+        var key = IndexKeys.Row(new byte[64], OperationTrackerFixture.CidOf(1)).ToArray();
+        var errors = new List<Exception?>();
+        for (var i = 0; i < 1000; i++)
+        {
+            var bytes = ReleasedRows.Write(Random(random, i));
+            bytes[random.Next(bytes.Length)] = (byte)random.Next(256);
+            old.Put(key, bytes.AsSpan(0, i % 2 == 0 ? bytes.Length : random.Next(bytes.Length)), Durability.Buffered);
+            errors.Add(Record.Exception(() => RowMigration.Run(old)));
+        }
+
+        var kinds = errors.OfType<Exception>().Select(error => Assert.IsType<StorageException>(error).Kind);
+        Assert.Equal([StorageErrorKind.Corruption], kinds.Distinct());
+    }
+
     [Fact]
     public void An_unfinished_update_in_an_index_of_version_1_keeps_its_source()
     {
         var source = OperationTrackerFixture.CidOf(1);
         var update = Row(2, TrackedPinState.PinQueued) with { PinUpdate = source };
-        using (var old = Database.Open(Folder, new DatabaseOptions { Format = PinIndex.Format with { Version = 1 } }))
+        using (var old = Database.Open(Folder, new DatabaseOptions { Format = new(PinIndex.Format.Name, 1) }))
         {
-            var row = new System.Buffers.ArrayBufferWriter<byte>();
-            TrackedPinCodec.Write(update, row);
+            var row = ReleasedRows.Write(update);
             var counts = new byte[11 * 8];
             counts[(int)update.State * 8] = 1;
-            old.Put(IndexKeys.Row(new byte[64], update.Cid), row.WrittenSpan, Durability.Buffered);
+            old.Put(IndexKeys.Row(new byte[64], update.Cid), row, Durability.Buffered);
             old.Put(IndexKeys.InState(new byte[64], update.State, update.Cid), default, Durability.Buffered);
             old.Put("mcounts"u8, counts, Durability.Buffered);
         }
@@ -220,13 +270,12 @@ public sealed class PinIndexTests : IDisposable
     public void The_pins_of_an_index_of_version_1_are_scrubbed()
     {
         var pin = Row(2, TrackedPinState.Pinned);
-        using (var old = Database.Open(Folder, new DatabaseOptions { Format = PinIndex.Format with { Version = 1 } }))
+        using (var old = Database.Open(Folder, new DatabaseOptions { Format = new(PinIndex.Format.Name, 1) }))
         {
-            var row = new System.Buffers.ArrayBufferWriter<byte>();
-            TrackedPinCodec.Write(pin, row);
+            var row = ReleasedRows.Write(pin);
             var counts = new byte[11 * 8];
             counts[(int)pin.State * 8] = 1;
-            old.Put(IndexKeys.Row(new byte[64], pin.Cid), row.WrittenSpan, Durability.Buffered);
+            old.Put(IndexKeys.Row(new byte[64], pin.Cid), row, Durability.Buffered);
             old.Put(IndexKeys.InState(new byte[64], pin.State, pin.Cid), default, Durability.Buffered);
             old.Put("mcounts"u8, counts, Durability.Buffered);
         }
@@ -245,11 +294,10 @@ public sealed class PinIndexTests : IDisposable
         var pin = Row(2, TrackedPinState.Remote) with { MayBePinned = mayBePinned };
         using (var old = Database.Open(Folder, new DatabaseOptions { Format = new(PinIndex.Format.Name, 1) }))
         {
-            var row = new System.Buffers.ArrayBufferWriter<byte>();
-            TrackedPinCodec.Write(pin, row);
+            var row = ReleasedRows.Write(pin);
             var counts = new byte[11 * 8];
             counts[(int)pin.State * 8] = 1;
-            old.Put(IndexKeys.Row(new byte[64], pin.Cid), row.WrittenSpan, Durability.Buffered);
+            old.Put(IndexKeys.Row(new byte[64], pin.Cid), row, Durability.Buffered);
             old.Put("mcounts"u8, counts, Durability.Buffered);
         }
 
@@ -313,6 +361,8 @@ public sealed class PinIndexTests : IDisposable
             Verification = random.Next(3) == 0 ? new(OperationTrackerFixture.Start.AddSeconds(number), new string('x', random.Next(3))) : null,
             Since = OperationTrackerFixture.Start.AddTicks(random.NextInt64(1L << 40)),
             Attempts = random.Next(300),
+            Stage = (SpareStage)(number % 3),
+            Route = (Contracts.V1.FetchRoute)(number / 3 % 3),
             Size = random.Next(2) * random.NextInt64(1L << 40),
             CheckedAt = random.Next(2) == 0 ? OperationTrackerFixture.Start.AddSeconds(random.Next(20)) : null,
             IsCheckUrgent = random.Next(2) == 0,

@@ -6,7 +6,7 @@ namespace Cluster.Pinset.Journal;
 
 /// <summary>
 /// The peers of a <see cref="JournalKind.Moved"/> entry, which the new record alone does not show. They are further fields of the entry's
-/// record, which earlier releases skip.
+/// record.
 /// </summary>
 /// <param name="Sources">The holders that begin to leave, or that have gone.</param>
 /// <param name="Targets">The new holders.</param>

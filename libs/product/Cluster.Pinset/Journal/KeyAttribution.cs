@@ -21,7 +21,7 @@ public static class KeyAttribution
     /// <summary>Returns a value of the replicated set with the ID of a key. The field of a base must follow it.</summary>
     public static byte[] AddToValue(byte[] value, string? keyId) => Add(value, ValueField, keyId);
 
-    /// <summary>Returns the note of a tombstone. Release 2.4 reads only the name from it.</summary>
+    /// <summary>Returns the note of a tombstone.</summary>
     public static string CreateNote(string? remover, string? keyId) => keyId is null ? remover ?? string.Empty : $"{remover}\0{keyId}";
 
     /// <summary>Reads a result of <see cref="CreateNote"/>.</summary>

@@ -10,8 +10,7 @@ internal sealed class IndexWriter(WriteBatch batch)
     private readonly KeyBuilder _key = new();
     private KeyBuilder? _earlierKey;
 
-    private static ReadOnlySpan<byte> Kinds =>
-        [StateKeys.ByName, StateKeys.ByNameBytes, StateKeys.ByExpiry, StateKeys.ByType, StateKeys.ByCreation];
+    private static ReadOnlySpan<byte> Kinds => [StateKeys.ByName, StateKeys.ByExpiry, StateKeys.ByType, StateKeys.ByCreation];
 
     internal void Add(byte generation, PinRecordView pin, IRowWriter rows)
     {
@@ -58,7 +57,6 @@ internal sealed class IndexWriter(WriteBatch batch)
     private static ReadOnlySpan<byte> GetKey(KeyBuilder key, byte generation, byte kind, PinRecordView pin) => kind switch
     {
         StateKeys.ByName when !pin.Name.IsEmpty => key.Begin(generation, kind).AddPinName(pin.Name).Add(pin.Cid).Span,
-        StateKeys.ByNameBytes when !pin.Name.IsEmpty => key.Begin(generation, kind).AddName(pin.Name).Add(pin.Cid).Span,
         StateKeys.ByExpiry when pin.HasExpiry => key.Begin(generation, kind).AddTime(pin.ExpireAt).Add(pin.Cid).Span,
         StateKeys.ByType when pin.Type != PinType.Data => key.Begin(generation, kind).Add((byte)pin.Type.ToStoredIndex()).Add(pin.Cid).Span,
         StateKeys.ByCreation => key.Begin(generation, kind).AddTime(pin.Created).Add(pin.Cid).Span,

@@ -34,9 +34,6 @@ internal static class StateKeys
     /// <summary>name (see <see cref="KeyBuilder.AddPinName"/>), cid → nothing.</summary>
     internal const byte ByName = (byte)'O';
 
-    /// <summary>name, end mark, cid → nothing. Only 2.4.0 reads this index, and it is kept so that a peer can go back.</summary>
-    internal const byte ByNameBytes = (byte)'n';
-
     /// <summary>expiry, cid → nothing.</summary>
     internal const byte ByExpiry = (byte)'e';
 
@@ -57,9 +54,6 @@ internal static class StateKeys
 
     /// <summary>The totals, see <see cref="StateMetadata"/>.</summary>
     internal static ReadOnlySpan<byte> Totals => [0x0F, (byte)'m'];
-
-    /// <summary>The totals as of the last commit that has kept <see cref="ByName"/> up to date.</summary>
-    internal static ReadOnlySpan<byte> IndexedTotals => [0x0F, (byte)'n'];
 
     /// <summary>See <see cref="Changes.RunHistory"/>.</summary>
     internal static ReadOnlySpan<byte> Runs => [0x0F, (byte)'r'];
@@ -146,7 +140,4 @@ internal sealed class KeyBuilder
     }
 
     internal KeyBuilder AddPeer(ReadOnlySpan<byte> peer) => Add((byte)peer.Length).Add(peer);
-
-    internal static long ReadTime(ReadOnlySpan<byte> bytes) =>
-        unchecked((long)(BinaryPrimitives.ReadUInt64BigEndian(bytes) ^ (1UL << 63)));
 }

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Text;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Claims;
 using Cluster.Pinset.History;
@@ -162,12 +161,6 @@ internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte
         {
             if (index.AddKey(index.BeginOwned(_key, generation, request.Owner), pin) is { } key)
                 Write(key.AddId(request.Id).Span, change);
-        }
-
-        if (pin.Options.Name.Length > 0)
-        {
-            _key.BeginOrder(generation, StateKeys.ByNameBytes, request.Owner).AddName(Encoding.UTF8.GetBytes(pin.Options.Name));
-            Write(_key.Add(pin.Cid.Bytes).AddId(request.Id).Span, change);
         }
     }
 

@@ -19,10 +19,6 @@ public readonly record struct RequestTotals(long Requests, long Contents, long U
         database.GetBytes([(byte)(StateKeys.Generation0 + generation), RequestKeys.Totals]) is { } row
         && (row.Length < Size || row[Size - 1] != OwnerIndexVersion);
 
-    /// <summary>Returns whether 2.4.0 has written the last request. It leaves out the byte that follows the version.</summary>
-    internal static bool LacksSortedNames(Database database, byte generation) =>
-        database.GetBytes([(byte)(StateKeys.Generation0 + generation), RequestKeys.Totals]) is { Length: Size };
-
     internal static RequestTotals Read(Database database, byte generation, Snapshot? snapshot = null)
     {
         ReadOnlySpan<byte> key = [(byte)(StateKeys.Generation0 + generation), RequestKeys.Totals];
@@ -37,12 +33,11 @@ public readonly record struct RequestTotals(long Requests, long Contents, long U
 
     internal void Write(WriteBatch batch, byte generation)
     {
-        Span<byte> value = stackalloc byte[Size + 1];
+        Span<byte> value = stackalloc byte[Size];
         BinaryPrimitives.WriteInt64LittleEndian(value, Requests);
         BinaryPrimitives.WriteInt64LittleEndian(value[8..], Contents);
         BinaryPrimitives.WriteInt64LittleEndian(value[16..], Unpinned);
         value[Size - 1] = OwnerIndexVersion;
-        value[Size] = 1;
         batch.Put([(byte)(StateKeys.Generation0 + generation), RequestKeys.Totals], value);
     }
 }

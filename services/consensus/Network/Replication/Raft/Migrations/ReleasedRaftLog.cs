@@ -8,15 +8,12 @@ using DurableFiles;
 namespace Cluster.Consensus.RaftReplication;
 
 /// <summary>
-/// Moves the log that earlier versions wrote with the Raft library into the database of the pinset, and term and vote into a folder of their own. After a kill at any
-/// moment the next start does the rest.
+/// Moves the log that earlier versions wrote with the Raft library into the database of the pinset, and term and vote into a
+/// folder of their own. After a kill at any moment the next start does the rest.
 /// </summary>
 internal static class ReleasedRaftLog
 {
     private const long BytesPerBatch = 4 << 20;
-
-    /// <summary>A version of the library's checkpoint that no version of it knows: earlier versions of this program would continue without the log.</summary>
-    private const uint Moved = uint.MaxValue;
 
     private static readonly string[] Pages = ["data", "metadata"];
 
@@ -33,6 +30,8 @@ internal static class ReleasedRaftLog
         {
             using var batch = new WriteBatch();
             RaftLogRows.Delete(batch, 0, long.MaxValue - 1);
+
+            // Releases up to 2.5.0 leave a checkpoint of four bytes in place of a log that they have moved.
             if (new FileInfo(checkpoint) is { Exists: true, Length: > sizeof(uint) })
                 await CopyAsync(folder, database, batch, start, cancellationToken);
             RaftLogRows.WriteVersion(batch);
@@ -45,7 +44,7 @@ internal static class ReleasedRaftLog
             DirectorySync.FlushFileSystem(votes);
         }
 
-        File.WriteAllBytes(checkpoint, BitConverter.GetBytes(Moved));
+        File.Delete(checkpoint);
         foreach (var pages in Pages.Select(name => Path.Combine(folder, name)).Where(Directory.Exists))
             Directory.Delete(pages, recursive: true);
         return votes;
