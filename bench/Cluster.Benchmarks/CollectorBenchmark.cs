@@ -159,7 +159,7 @@ internal sealed class CollectorBenchmark(int pins, int leavesPerPin, ulong leafC
     private async Task MeasureJobAsync(string name, Deleter deleter, CollectRequest? automatic, TextWriter output)
     {
         deleter.Garbage!.Add(CreateCid(_firstPin++ * BlocksPerPin));
-        var uploads = new UploadTracker(static (_, _) => Task.FromResult(true), TimeProvider.System);
+        var uploads = new UploadTracker(TimeProvider.System);
         var order = new CollectionOrder(uploads, static _ => Task.CompletedTask) { Automatic = automatic };
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         var (before, peak, longestWait, gone) = (ReadMemory(), 0L, TimeSpan.Zero, _gone.Count);

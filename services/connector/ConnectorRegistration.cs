@@ -91,7 +91,7 @@ internal static class ConnectorRegistration
         service.MapGrpc<IpnsApiService>();
         service.MapGrpc<ExposureApiService>();
         service.MapGrpc<ConnectorService>();
-        service.Services.AddSingleton(parts => new UploadTracker(parts.GetRequiredService<KuboClient>().IsPinnedAsync, parts.GetRequiredService<TimeProvider>()));
+        service.Services.AddSingleton(parts => new UploadTracker(parts.GetRequiredService<TimeProvider>()));
         service.Services.AddSingleton(parts => new ConnectorService(
             parts.GetRequiredService<KuboClient>(),
             parts.GetRequiredService<IpfsHealthWatcher>(),

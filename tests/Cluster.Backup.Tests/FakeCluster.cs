@@ -32,7 +32,7 @@ internal sealed class FakeCluster : IBackupSource, IRestoreTarget
     /// <summary>Returns the result of a scrub, before or after the pin was sent.</summary>
     public Func<Cid, bool, CopyCheck> Checks { get; set; } = static (_, _) => new();
 
-    /// <summary>Whether it confirms pins with a base, as a peer before 2.5 does not.</summary>
+    /// <summary>Whether it confirms pins with a base.</summary>
     public bool CompletesVersions { get; set; } = true;
 
     /// <summary>The base of each attempt to restore a pin that has one.</summary>

@@ -57,7 +57,7 @@ internal sealed class ConnectorFixture : IAsyncDisposable
         var journal = Directory.CreateTempSubdirectory("uploads-").FullName;
         var parts = new KeeperFixture(kubo, journal);
         pins ??= parts.CreateKeeper();
-        var uploads = new UploadTracker(kubo.IsPinnedAsync, TimeProvider.System);
+        var uploads = new UploadTracker(TimeProvider.System);
         var keeper = new UploadKeeper(new(uploads, pins.Room, TimeProvider.System), pins, stopping.Token)
         {
             Healer = heals ? CreateHealer(kubo, new(kubo, uploads, parts.Deleter), journal, meter).HealAsync : null,

@@ -24,7 +24,7 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
     private readonly Dictionary<Cid, byte[]> _blocks = [];
     private readonly HashSet<Cid> _withoutSource = [];
     private readonly FetchGate _fetches = new();
-    private readonly UploadTracker _uploads = new(static (_, _) => Task.FromResult(true), TimeProvider.System);
+    private readonly UploadTracker _uploads = new(TimeProvider.System);
     private KuboClient _kubo = null!;
     private KuboBlockRepository _repository = null!;
     private KeeperFixture _parts = null!;

@@ -124,7 +124,7 @@ public sealed class OverwritingTests : IAsyncLifetime
 
     private KuboBlockRepository CreateRepository(bool isOwn) => new(
         _kubo,
-        new UploadTracker(static (_, _) => Task.FromResult(true), TimeProvider.System),
+        new UploadTracker(TimeProvider.System),
         new KeeperFixture(_kubo, Path.Combine(_folder, "uploads")).Deleter,
         isOwn ? _blocks : null);
 

@@ -270,7 +270,7 @@ public sealed class PinResumerTests : IAsyncLifetime, IResumingKubo, IProgress<K
         var table = new BlockTable(Path.Combine(_folder, "table"), time, logger);
         var records = new UploadRecords(Path.Combine(_folder, "uploads"), time, logger);
         var deleter = new Deleter(_kubo, new(_kubo, table), records, new(), time, logger);
-        var repository = new KuboBlockRepository(_kubo, new(_kubo.IsPinnedAsync, time), deleter, _files);
+        var repository = new KuboBlockRepository(_kubo, new(time), deleter, _files);
         var suspender = new PinSuspender(repository, new HealingJournal(Path.Combine(_folder, "healing"), logger));
         var healer = new ContentHealer(repository, suspender, GetFromPeersAsync);
         _parts.AddRange([healer, suspender, records, table]);

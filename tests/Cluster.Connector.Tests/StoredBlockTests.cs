@@ -129,7 +129,7 @@ public sealed class StoredBlockTests
     private static string Format(KuboBlock block) => Convert.ToHexString(block.Data.Span);
 
     private static KuboBlockRepository CreateRepository(KuboClient kubo) =>
-        new(kubo, new(kubo.IsPinnedAsync, TimeProvider.System), new KeeperFixture(kubo, "no uploads").Deleter);
+        new(kubo, new(TimeProvider.System), new KeeperFixture(kubo, "no uploads").Deleter);
 
     private static async Task<string[]> ReadAsync(KuboClient kubo, KuboBlock[] blocks, bool expected = false)
     {

@@ -19,7 +19,7 @@ public sealed class UploadAdmissionTests
 
     public UploadAdmissionTests()
     {
-        _uploads = new UploadTracker(_repository.IsPinnedAsync, _timeProvider);
+        _uploads = new UploadTracker(_timeProvider);
         _room = new RoomGuard(_repository, _timeProvider, NullLogger.Instance);
     }
 

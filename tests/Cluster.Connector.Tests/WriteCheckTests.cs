@@ -27,7 +27,7 @@ public sealed class WriteCheckTests
             _room.OnWriteFailed();
 
         Assert.Equal((0UL, error), await MeasureAsync());
-        var admission = new UploadAdmission(new UploadTracker(_repository.IsPinnedAsync, _timeProvider), _room, _timeProvider)
+        var admission = new UploadAdmission(new UploadTracker(_timeProvider), _room, _timeProvider)
         {
             PeerName = "two",
             MakesRoom = true,

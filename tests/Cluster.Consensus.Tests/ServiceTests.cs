@@ -297,9 +297,8 @@ public sealed class ServiceTests : IAsyncLifetime
         Assert.True(await peers.ResponseStream.MoveNext(Limit));
         Assert.Equal(id, Assert.Single(peers.ResponseStream.Current.Peers));
 
-        var gc = await _served.Cluster.RepoGcAsync(new V1.ClusterRepoGcRequest(), cancellationToken: Limit);
-        Assert.Equal("connection refused", Assert.Single(gc.Peers).Error);
-        await Assert.ThrowsAsync<RpcException>(async () => await _served.Cluster.RepoGcAsync(new V1.ClusterRepoGcRequest { Local = true }, cancellationToken: Limit));
+        Assert.Equal("connection refused", Assert.Single(await CollectAsync(local: false)).Error);
+        await Assert.ThrowsAsync<RpcException>(() => CollectAsync(local: true));
 
         var graph = await _served.Cluster.ConnectGraphAsync(new V1.Empty(), cancellationToken: Limit);
         Assert.Empty(graph.IpfsLinks);
@@ -309,8 +308,13 @@ public sealed class ServiceTests : IAsyncLifetime
         Assert.True(graph.ClusterTrustLinks[TestPeer.Self.ToString()]);
         Assert.Empty(graph.ClusterLinks[TestPeer.Self.ToString()].To);
         Assert.Equal(["12D3KooWOther"], graph.IpfsLinks["12D3KooWDaemon"].To);
-        gc = await _served.Cluster.RepoGcAsync(new V1.ClusterRepoGcRequest(), cancellationToken: Limit);
-        Assert.Single(Assert.Single(gc.Peers).Keys);
+        Assert.Single((await CollectAsync(local: false)).SelectMany(static part => part.Keys));
+
+        async Task<List<V1.RepoGc>> CollectAsync(bool local)
+        {
+            using var call = _served.Cluster.StreamRepoGc(new() { Local = local }, cancellationToken: Limit);
+            return await call.ResponseStream.ReadAllAsync(Limit).ToListAsync(Limit);
+        }
     }
 
     [Fact]
@@ -348,68 +352,14 @@ public sealed class ServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_network_service_of_a_single_peer_serves_itself_without_dialling()
-    {
-        await _served.Network.PublishMetricsAsync(new V1.NetworkMetrics(), cancellationToken: Limit);
-        var self = new V1.PeerRequest { Peer = ByteString.CopyFrom(TestPeer.Self.Bytes) };
-        var other = new V1.PeerRequest { Peer = ByteString.CopyFrom(TestPeer.Id(3).Bytes) };
-        Assert.Equal("peer1", (await _served.Network.IdAsync(self, cancellationToken: Limit)).PeerName);
-        Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(async () => await _served.Network.IdAsync(other, cancellationToken: Limit))).StatusCode);
-        Assert.Equal(
-            StatusCode.InvalidArgument,
-            (await Assert.ThrowsAsync<RpcException>(async () => await _served.Network.ConnectAsync(new V1.ConnectRequest(), cancellationToken: Limit))).StatusCode);
-        Assert.Empty((await _served.Network.ConnectedAsync(new V1.Empty(), cancellationToken: Limit)).Peers);
-    }
-
-    [Fact]
-    public async Task Metrics_go_out_and_come_in_through_the_network_service()
+    public async Task The_traffic_of_each_protocol_is_reported()
     {
         await using var other = await PeeringTestPeer.StartAsync();
-        await _served.Network.ConnectAsync(new V1.ConnectRequest { Address = ByteString.CopyFrom(other.Address.ToBytes()) }, cancellationToken: Limit);
-        using var received = _served.Network.ReceiveMetrics(new V1.Empty(), cancellationToken: Limit);
-        other.Peering.Metrics.Publish([MetricTests.Metric(other, "freespace", "77")]);
-        Assert.True(await received.ResponseStream.MoveNext(Limit));
-        var metric = received.ResponseStream.Current.Metrics[0];
-        Assert.Equal(("freespace", "77", true), (metric.Name, metric.Value, metric.Valid));
-        Assert.Equal(other.Id.ToBytes(), metric.Peer.ToByteArray());
-
-        using var reader = other.Peering.Metrics.Read();
-        await _served.Network.PublishMetricsAsync(
-            new V1.NetworkMetrics { Metrics = { new V1.Metric { Name = "pinqueue", Value = "5", Valid = true, Expire = metric.Expire, Peer = ByteString.CopyFrom(_served.Peering.Network.Host.Id.Bytes) } } },
-            cancellationToken: Limit);
-        Assert.Contains(await reader.Batches.ReadAsync(Limit), m => m is { Name: "pinqueue", Value: "5" });
-    }
-
-    [Fact]
-    public async Task Connections_and_traffic_are_reported()
-    {
-        await using var other = await PeeringTestPeer.StartAsync();
-        var address = ByteString.CopyFrom(other.Address.ToBytes());
-        await _served.Network.ConnectAsync(new V1.ConnectRequest { Address = address }, cancellationToken: Limit);
-        var connected = Assert.Single((await _served.Network.ConnectedAsync(new V1.Empty(), cancellationToken: Limit)).Peers);
-        Assert.Equal(other.Id.ToBytes(), connected.Id.ToByteArray());
-        Assert.Contains(address, connected.Addresses);
-
+        await _served.Peering.Network.Host.DialAsync(other.Address, Limit);
         await _served.Peering.Network.Host.PingAsync(other.Id, Limit);
         var bandwidth = await _served.Cluster.BandwidthAsync(new V1.Empty(), cancellationToken: Limit);
         Assert.True(bandwidth.Measured);
         Assert.Equal((32, 32), (bandwidth.Protocols["/ipfs/ping/1.0.0"].TotalIn, bandwidth.Protocols["/ipfs/ping/1.0.0"].TotalOut));
-
-        var nobody = Libp2p.Multiaddr.Parse("/ip4/127.0.0.1/tcp/1").WithPeer(TestPeer.Id(9));
-        var failure = await Assert.ThrowsAsync<RpcException>(async () =>
-            await _served.Network.ConnectAsync(new V1.ConnectRequest { Address = ByteString.CopyFrom(nobody.ToBytes()) }, cancellationToken: Limit));
-        Assert.Equal(StatusCode.Unavailable, failure.StatusCode);
-        Assert.StartsWith("failed to dial", failure.Status.Detail, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task A_join_to_an_unreachable_peer_fails_with_the_reason()
-    {
-        var nobody = Libp2p.Multiaddr.Parse("/ip4/127.0.0.1/tcp/1").WithPeer(TestPeer.Id(9));
-        var failure = await Assert.ThrowsAsync<RpcException>(async () =>
-            await _served.Cluster.JoinAsync(new V1.JoinRequest { Address = ByteString.CopyFrom(nobody.ToBytes()) }, cancellationToken: Limit));
-        Assert.Equal(StatusCode.Unavailable, failure.StatusCode);
-        Assert.Contains("connection refused", failure.Status.Detail, StringComparison.Ordinal);
     }
 
     private static ByteString Bytes(int number) => ByteString.CopyFrom(TestPeer.Cid(number).Bytes);

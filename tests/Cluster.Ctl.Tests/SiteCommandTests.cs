@@ -104,26 +104,15 @@ public sealed class SiteCommandTests : IDisposable
         Assert.Contains("\"preview\": true, \"message\": \"New prices\"", peer.Requests.ElementAt(3));
     }
 
-    [Theory]
-    [InlineData("a message has at most 2000 characters", false)]
-    [InlineData("validateOnly: unknown field; known are: name", true)]
-    public async Task A_message_is_checked_before_the_upload_unless_the_peer_is_older(string error, bool isOlder)
+    [Fact]
+    public async Task A_message_is_checked_before_the_upload()
     {
         await File.WriteAllTextAsync(Path.Combine(_folder, "index.html"), "text");
-        var refusal = Json($$"""{"code":400,"message":"{{error}}"}""", 400);
-        await using var peer = new StubPeer(Json(Site), refusal, Stream([Added("site")]), Version("LIVE", """ "served":true, """));
+        var refusal = Json("""{"code":400,"message":"a message has at most 2000 characters"}""", 400);
+        await using var peer = new StubPeer(Json(Site), refusal);
         var result = await CtlResult.OfAsync("-l", peer.Host, "sites", "publish", "-m", "New prices", "docs", _folder);
-        Assert.Equal((isOlder, isOlder ? 4 : 2), (result.Exit == 0, peer.Requests.Count));
+        Assert.Equal((false, 2), (result.Exit == 0, peer.Requests.Count));
         Assert.Contains("\"validateOnly\": true", peer.Requests.ElementAt(1));
-    }
-
-    [Fact]
-    public async Task A_preview_is_not_sent_to_a_peer_that_would_make_it_live()
-    {
-        await using var peer = new StubPeer(Json(Site));
-        var result = await CtlResult.OfAsync("-l", peer.Host, "sites", "publish", "--preview", "docs", Cid);
-        Assert.Equal((1, 1), (result.Exit, peer.Requests.Count));
-        Assert.Contains("has no previews", result.Error);
     }
 
     [Fact]

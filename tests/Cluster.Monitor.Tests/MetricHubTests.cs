@@ -28,12 +28,10 @@ public sealed class MetricHubTests
     }
 
     [Theory]
-    [InlineData(6, false, true)]
-    [InlineData(8, false, false)]
-    [InlineData(8, true, true)]
-    public void The_alerts_about_a_silent_peer_end_after_a_week_unless_it_is_a_member(int days, bool isMember, bool goOn)
+    [InlineData(6, true)]
+    [InlineData(8, false)]
+    public void The_alerts_about_a_silent_peer_end_after_a_week(int days, bool goOn)
     {
-        _hub.SetMembers(isMember ? [Peer(1)] : []);
         _hub.Receive([Metric(1, "ping", _time, TimeSpan.FromSeconds(30))]);
         _time.Advance(TimeSpan.FromDays(days));
 
@@ -79,16 +77,6 @@ public sealed class MetricHubTests
         for (var alert = 0; alert < 3; alert++)
             Assert.True(watch.TryRead(out _));
         Assert.False(watch.TryRead(out _));
-    }
-
-    [Fact]
-    public void With_members_only_they_count()
-    {
-        _hub.Receive([Metric(1, "ping", _time, TimeSpan.FromSeconds(30)), Metric(2, "ping", _time, TimeSpan.FromSeconds(30))]);
-        _hub.SetMembers([Peer(2)]);
-        Assert.Equal([Peer(2)], _hub.Latest("").Select(metric => metric.Peer));
-        _time.Advance(TimeSpan.FromSeconds(31));
-        Assert.Equal([Peer(2)], _hub.Check().Select(alert => alert.Metric.Peer));
     }
 
     [Fact]

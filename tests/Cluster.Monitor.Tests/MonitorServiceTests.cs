@@ -181,7 +181,8 @@ public sealed class MonitorServiceTests : IAsyncLifetime
     [Fact]
     public async Task Bytes_that_are_no_peer_are_refused()
     {
-        var failure = await Assert.ThrowsAsync<RpcException>(async () => await _client.ForgetAsync(new ForgetRequest { Peer = ByteString.CopyFromUtf8("no") }));
+        var request = new PublishRequest { Metrics = { new Contracts.V1.Metric { Name = "ping", Peer = ByteString.CopyFromUtf8("no") } } };
+        var failure = await Assert.ThrowsAsync<RpcException>(async () => await _client.PublishAsync(request));
         Assert.Equal(StatusCode.InvalidArgument, failure.StatusCode);
     }
 

@@ -100,39 +100,22 @@ internal static class SitePublishCommands
             throw;
         }
 
-        // A service that does not know previews would ignore the field, and make the version live.
-        var isPreview = invocation.Boolean("preview") || invocation.IsGiven("preview-name");
-        if (isPreview && site.Style == SiteStyle.Unspecified)
-            throw new CommandException(string.Empty, "this peer's release has no previews. Upgrade it, or publish through another peer.");
         var request = new PublishSiteRequest
         {
             Name = site.Id,
             EndUpload = isUpload,
-            Preview = isPreview,
+            Preview = invocation.Boolean("preview") || invocation.IsGiven("preview-name"),
             PreviewName = invocation.Text("preview-name"),
             Message = invocation.Text("message"),
             SkipBadRules = invocation.Boolean("skip-bad-rules"),
         };
+
+        // The peer checks the texts first, so that a refusal comes before the upload.
         if (isUpload && request.Message.Length + request.PreviewName.Length > 0)
-            await ValidateAsync(context, request, cancellationToken);
+            await context.Client.CallAsync<SiteVersion>(new PublishSiteRequest(request) { ValidateOnly = true }, cancellationToken);
         request.Cid = (isUpload ? await SiteUploader.UploadAsync(invocation, context, site, source, cancellationToken) : cid).ToString();
         var version = await context.Client.CallAsync<SiteVersion>(request, cancellationToken);
-        if (version.PreviewName != request.PreviewName)
-            await invocation.NoteAsync("this peer's release has no named previews, so the preview has only an address of its own");
         await FinishAsync(invocation, context, site, version, cancellationToken);
-    }
-
-    /// <summary>Has the peer check the texts of a version, so that a refusal comes before the upload.</summary>
-    private static async Task ValidateAsync(CtlContext context, PublishSiteRequest request, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await context.Client.CallAsync<SiteVersion>(new PublishSiteRequest(request) { ValidateOnly = true }, cancellationToken);
-        }
-        catch (RestClient.ClusterApiException error) when (error.Cause == Contracts.ErrorCause.UnknownField)
-        {
-            // An older peer checks the texts only when the version is published.
-        }
     }
 
     private static async Task PromoteAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)

@@ -55,7 +55,7 @@ internal static class SuspensionCommands
         {
             await invocation.NoteAsync($"these peers have not confirmed the suspension: {string.Join(", ", response.UnconfirmedPeers)}. "
                 + $"Each accepts the keys, links and upload URLs of {name} until it reaches a peer that knows of it, even after a restart. "
-                + "One that runs 2.4.0 or v1.1.6 ignores the suspension until it is upgraded.");
+                + "One that runs v1.1.6 ignores the suspension until it is upgraded.");
         }
     }
 

@@ -1,5 +1,3 @@
-using Grpc.Core;
-
 namespace Cluster.Contracts;
 
 /// <summary>The texts of a PERMISSION_DENIED about the caller. Clients recognize it by the beginnings, which must stay.</summary>
@@ -13,13 +11,4 @@ public static class Denials
 
     /// <summary>End of the text if the limit is one of pins, or one of bytes and the user has no site.</summary>
     public const string BytesAdvice = "remove pins, or ask an administrator for more";
-
-    /// <summary>Returns whether the text of a status is a denial. Prefer <see cref="ErrorCauses.GetCause(Exception)"/>.</summary>
-    public static bool IsDenial(Status status) => Recognize(status).IsDenial();
-
-    /// <summary>Returns whether the text of a status is about a limit. Prefer <see cref="ErrorCauses.GetCause(Exception)"/>.</summary>
-    public static bool IsQuotaExceeded(Status status) => Recognize(status) == ErrorCause.QuotaExceeded;
-
-    private static ErrorCause Recognize(Status status) =>
-        status.StatusCode == StatusCode.PermissionDenied ? OlderPeerErrors.Recognize(status.Detail) : ErrorCause.Unspecified;
 }

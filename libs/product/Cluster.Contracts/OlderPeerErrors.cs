@@ -3,9 +3,9 @@ using System.Text.RegularExpressions;
 namespace Cluster.Contracts;
 
 /// <summary>
-/// Reads the error texts of IPFS Cluster v1.1.6 and of our releases up to 2.0, which send no cause. The statuses of copies and peers have
-/// none either, because they travel in the format of v1.1.6. No other code may match these texts. They are copies on purpose: older peers
-/// keep their wording when ours changes.
+/// Reads the error texts of IPFS Cluster v1.1.6, which sends no cause. The statuses of copies and peers have none either, because they
+/// travel in the format of v1.1.6. No other code may match these texts. They are copies on purpose: older peers keep their wording when
+/// ours changes.
 /// </summary>
 public static partial class OlderPeerErrors
 {
@@ -43,7 +43,6 @@ public static partial class OlderPeerErrors
         ("no link named", ErrorCause.PathNotFound),
         (" is full: its IPFS daemon uses ", ErrorCause.PeerFull),
         (" is damaged, and is not fully healed: ", ErrorCause.CopyNotHealed),
-        (": unknown field; known are: ", ErrorCause.UnknownField),
         ("failed to dial", ErrorCause.PeerUnreachable),
         ("failed to find any peer in table", ErrorCause.PeerUnreachable),
     ];
@@ -61,7 +60,7 @@ public static partial class OlderPeerErrors
 
     private static readonly string[] FullDisk = ["no space left on device", "disk quota exceeded", "not enough space", "ENOSPC"];
 
-    /// <summary>Returns the cause for which a destination has failed an upload. Releases up to 2.1 send none for that.</summary>
+    /// <summary>Returns the cause for which a destination has failed an upload. v1.1.6 sends none for that.</summary>
     public static ErrorCause RecognizeUpload(string error) =>
         Array.Exists(FullDisk, part => error.Contains(part, StringComparison.OrdinalIgnoreCase)) ? ErrorCause.DiskFull : Recognize(error);
 

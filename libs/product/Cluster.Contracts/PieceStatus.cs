@@ -8,7 +8,4 @@ public static class PieceStatus
     /// <summary>Returns whether an encoded <c>PinInfo</c> is that of a piece.</summary>
     public static bool IsPiece(ReadOnlySpan<byte> pinInfo) =>
         UploadPiece.MayBeIn(pinInfo) && UploadPiece.IsPiece(V1.PinInfo.Parser.ParseFrom(pinInfo).Metadata);
-
-    /// <summary>Returns the purpose of the pin of an encoded <c>PinInfo</c>.</summary>
-    public static PinPurpose GetPurpose(ReadOnlySpan<byte> pinInfo) => IsPiece(pinInfo) ? PinPurpose.UploadPiece : PinPurpose.Content;
 }

@@ -88,7 +88,7 @@ public sealed partial class ClusterClient
     {
         var error = ApiJsonReader.ReadApiError(json);
 
-        // The first detail is the ErrorInfo. Older peers name only the status code in it.
+        // The first detail is the ErrorInfo.
         var named = json is { ValueKind: JsonValueKind.Object } && json.TryGetProperty("details", out var details)
             && details.ValueKind == JsonValueKind.Array && details.GetArrayLength() > 0
             && details[0].ValueKind == JsonValueKind.Object && details[0].TryGetProperty("reason", out var reason)

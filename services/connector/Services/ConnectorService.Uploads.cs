@@ -75,31 +75,6 @@ public sealed partial class ConnectorService
         return EmptyResponse;
     });
 
-    /// <inheritdoc/>
-    public override Task TrackUpload(
-        IAsyncStreamReader<UploadReport> requestStream, IServerStreamWriter<Empty> responseStream,
-        ServerCallContext context) => CallAsync(context, async cancelled =>
-    {
-        using var upload = await uploads.BeginAsync(cancelled);
-        observer.BlockStreamOpened();
-        try
-        {
-            await responseStream.WriteAsync(EmptyResponse, CancellationToken.None);
-            await foreach (var report in requestStream.ReadAllAsync(cancelled))
-            {
-                observer.BlocksWritten(report.Blocks, (long)report.Bytes);
-                if (!report.UnpinnedRoot.IsEmpty)
-                    upload.Add(report.UnpinnedRoot.ToCid());
-            }
-        }
-        finally
-        {
-            observer.BlockStreamEnded();
-        }
-
-        return EmptyResponse;
-    });
-
     private static async Task<KeepUploadResponse> RunStepAsync(
         IAdmittedUpload upload, KeepUploadRequest request, CancellationToken cancellationToken)
     {

@@ -67,7 +67,7 @@ public sealed class FileApiService(
 
             Task SendAsync(ListFilesResponse entry)
             {
-                // An older peer sends no query, and would take a sign of life for an entry.
+                // A caller without a query would take a sign of life for an entry.
                 if (entry.Cid.IsEmpty && request.Query is null)
                     return Task.CompletedTask;
                 responseStream.WriteOptions = entry.Cid.IsEmpty || sent++ % EntriesPerFlush == 0 ? null : Buffered;

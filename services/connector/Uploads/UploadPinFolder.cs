@@ -10,7 +10,7 @@ namespace Cluster.Connector.Uploads;
 /// </summary>
 /// <remarks>
 /// The tracker takes the pin of a root over within moments, so a new entry of a root gets a slot in the <see cref="UploadPinTable"/>. An
-/// anchor, a changed entry, and one for which the table has no room get a file each. Earlier releases read and write only these files.
+/// anchor, a changed entry, and one for which the table has no room get a file each.
 /// </remarks>
 internal sealed class UploadPinFolder(string path, ILogger logger) : IDisposable
 {

@@ -1,23 +1,13 @@
 using Cluster.Hosting.Workers;
-using Ipld;
-using KuboRpc;
 
 namespace Cluster.Connector.Uploads;
 
 /// <summary>
-/// Keeps the garbage collection of this peer away from blocks that are not pinned yet: it waits until no upload is open, and until the roots of those that ended
-/// are pinned. Uploads in turn wait while garbage is collected. Thread-safe.
+/// Keeps the garbage collection of this peer away from blocks that are not pinned yet: it waits until no upload is open. Uploads in turn
+/// wait while garbage is collected. Thread-safe.
 /// </summary>
-/// <param name="isPinnedAsync">Whether a CID is pinned on the IPFS daemon, in any way.</param>
-/// <param name="time">Source of the time.</param>
-public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPinnedAsync, TimeProvider time)
+public sealed class UploadTracker(TimeProvider time)
 {
-    /// <summary>
-    /// Time after which the blocks of an upload count as abandoned: an add that failed, or one without a pin on this peer. A user may be waiting for the
-    /// garbage collection.
-    /// </summary>
-    public static readonly TimeSpan PinDelay = TimeSpan.FromSeconds(30);
-
     /// <summary>
     /// Time for which a collection waits for a moment without uploads. On a busy peer they overlap without end, so it then holds
     /// new ones back for <see cref="DrainTimeout"/>. If a long upload outlasts that, they go on until the next attempt.
@@ -34,16 +24,7 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
     /// <summary>Time for which a paused upload lets a collection wait for other uploads, which may be unable to pause.</summary>
     private static readonly TimeSpan YieldTimeout = TimeSpan.FromMinutes(1);
 
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
-
-    // The oldest are forgotten first. They have been pinned long ago, unless thousands of uploads a minute are never pinned.
-    private const int MaxUnpinned = 16 * 1024;
-    private const int MaxRoots = 16;
-
-    private sealed record UnpinnedUpload(IReadOnlyCollection<Cid> Roots, long Ended);
-
     private readonly Lock _lock = new();
-    private readonly Queue<UnpinnedUpload> _unpinned = new();
     private readonly LinkedList<long> _openSince = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _collections;
@@ -105,7 +86,7 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
         return await BeginAsync(cancellationToken);
     }
 
-    /// <summary>Waits until all uploaded blocks are pinned or abandoned. Uploads wait until the result is disposed.</summary>
+    /// <summary>Waits until no upload is open. Uploads wait until the result is disposed.</summary>
     public Task<IDisposable> BeginCollectionAsync(CancellationToken cancellationToken) =>
         BeginCollectionAsync(isBatch: false, cancellationToken);
 
@@ -159,29 +140,20 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
         var (interval, timeout) = isBatch ? (BatchDrainInterval, BatchDrainTimeout) : (DrainInterval, DrainTimeout);
         while (true)
         {
-            UnpinnedUpload? unpinned = null;
             lock (_lock)
             {
-                while (_unpinned.TryPeek(out unpinned) && time.GetElapsedTime(unpinned.Ended) >= PinDelay)
-                    _unpinned.Dequeue();
-                if (_openSince.Count == 0 && unpinned == null)
+                if (_openSince.Count == 0)
                 {
                     _collections++;
                     return new Collection(this);
                 }
             }
-            if (unpinned == null)
-            {
-                if (await WaitUntilNoneIsOpenAsync(interval, cancellationToken) || (isBatch && HasLongUpload()))
-                    continue;
-                if (await TryDrainAsync(timeout, cancellationToken) is { } drained)
-                    return drained;
-                timeout = timeout * 2 < DrainTimeout ? timeout * 2 : DrainTimeout;
-            }
-            else if (await IsPinnedAsync(unpinned, cancellationToken))
-                Forget(unpinned);
-            else
-                await Task.Delay(CheckInterval, time, cancellationToken);
+
+            if (await WaitUntilNoneIsOpenAsync(interval, cancellationToken) || (isBatch && HasLongUpload()))
+                continue;
+            if (await TryDrainAsync(timeout, cancellationToken) is { } drained)
+                return drained;
+            timeout = timeout * 2 < DrainTimeout ? timeout * 2 : DrainTimeout;
         }
     }
 
@@ -192,17 +164,17 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
     }
 
     /// <summary>
-    /// Holds new uploads back for a moment. Returns the collection if all others have ended by then and left nothing unpinned.
+    /// Holds new uploads back for a moment. Returns the collection if all others have ended by then.
     /// </summary>
     private async Task<IDisposable?> TryDrainAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         lock (_lock)
             _collections++;
-        using var hold = new Collection(this);
+        using var barrier = new Collection(this);
         await WaitUntilNoneIsOpenAsync(timeout, cancellationToken);
         lock (_lock)
         {
-            if (_openSince.Count > 0 || _unpinned.Count > 0)
+            if (_openSince.Count > 0)
                 return null;
             _collections++;
             return new Collection(this);
@@ -229,33 +201,6 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
         }
     }
 
-    private async Task<bool> IsPinnedAsync(UnpinnedUpload upload, CancellationToken cancellationToken)
-    {
-        try
-        {
-            foreach (var root in upload.Roots)
-            {
-                if (!await isPinnedAsync(root, cancellationToken))
-                    return false;
-            }
-            return true;
-        }
-        catch (KuboUnreachableException)
-        {
-            // Then it deletes nothing either, and the request for the garbage collection reports the reason.
-            return true;
-        }
-    }
-
-    private void Forget(UnpinnedUpload upload)
-    {
-        lock (_lock)
-        {
-            if (_unpinned.TryPeek(out var first) && first == upload)
-                _unpinned.Dequeue();
-        }
-    }
-
     private void Change(Action change)
     {
         TaskCompletionSource changed;
@@ -267,16 +212,6 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
         }
         changed.SetResult();
     }
-
-    private void End(LinkedListNode<long> entry, IReadOnlyCollection<Cid> roots) => Change(() =>
-    {
-        _openSince.Remove(entry);
-        if (roots.Count == 0)
-            return;
-        if (_unpinned.Count == MaxUnpinned)
-            _unpinned.Dequeue();
-        _unpinned.Enqueue(new UnpinnedUpload(roots, time.GetTimestamp()));
-    });
 
     private sealed class Collection(UploadTracker owner) : IDisposable
     {
@@ -294,18 +229,9 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
     {
         private readonly UploadTracker _owner;
         private readonly LinkedListNode<long> _entry;
-        private readonly Queue<Cid> _roots = new();
         private bool _disposed;
 
         internal Upload(UploadTracker owner, LinkedListNode<long> entry) => (_owner, _entry) = (owner, entry);
-
-        /// <summary>Notes a root that the upload does not pin itself. Only the last ones count.</summary>
-        public void Add(Cid cid)
-        {
-            if (_roots.Count == MaxRoots)
-                _roots.Dequeue();
-            _roots.Enqueue(cid);
-        }
 
         /// <inheritdoc/>
         public void Dispose()
@@ -313,7 +239,7 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
             if (_disposed)
                 return;
             _disposed = true;
-            _owner.End(_entry, _roots);
+            _owner.Change(() => _owner._openSince.Remove(_entry));
         }
     }
 }

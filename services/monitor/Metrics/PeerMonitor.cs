@@ -27,7 +27,6 @@ public sealed class PeerMonitor(TimeProvider time)
     private readonly HashSet<ChannelWriter<IReadOnlyList<Metric>>> _ownWatchers = [];
     private readonly Dictionary<string, Metric> _own = [];
     private FailureDetector? _detector;
-    private HashSet<PeerId> _members = [];
     private TaskCompletionSource _deadlineMoved = NewSignal();
 
     private FailureDetector Detector => _detector ??= new FailureDetector(_store);
@@ -67,7 +66,7 @@ public sealed class PeerMonitor(TimeProvider time)
         {
             var now = Now;
             var names = name.Length > 0 ? [name] : _store.Names;
-            return [.. names.SelectMany(each => _store.LatestValid(each, now)).Where(metric => IsMember(metric.Peer))];
+            return [.. names.SelectMany(each => _store.LatestValid(each, now))];
         }
     }
 
@@ -76,13 +75,6 @@ public sealed class PeerMonitor(TimeProvider time)
     {
         lock (_lock)
             return _store.Names;
-    }
-
-    /// <summary>Only these peers count from now on; with an empty list all do.</summary>
-    public void SetMembers(IEnumerable<PeerId> members)
-    {
-        lock (_lock)
-            _members = [.. members];
     }
 
     /// <summary>Drops all that is known of a peer; a living one is back with its next metric.</summary>
@@ -102,10 +94,10 @@ public sealed class PeerMonitor(TimeProvider time)
     {
         lock (_lock)
         {
-            var alerts = _members.Count == 0 ? Detector.CheckAll(Now) : Detector.CheckPeers(_members, Now);
+            var alerts = Detector.CheckAll(Now);
             foreach (var alert in alerts)
                 Notify(alert);
-            foreach (var peer in _store.FindSilent(GoTime.FromDateTimeOffset(time.GetUtcNow() - SilenceTtl)).Except(_members))
+            foreach (var peer in _store.FindSilent(GoTime.FromDateTimeOffset(time.GetUtcNow() - SilenceTtl)))
                 RemovePeer(peer);
             return alerts;
         }
@@ -138,7 +130,7 @@ public sealed class PeerMonitor(TimeProvider time)
         {
             var now = Now;
             channel.Writer.TryWrite(new LatestMetricsChange(
-                [.. _latest.Current.Where(metric => !metric.IsDiscarded(now) && IsMember(metric.Peer) && !(localOnly && IsGossiped(metric)))], []));
+                [.. _latest.Current.Where(metric => !metric.IsDiscarded(now) && !(localOnly && IsGossiped(metric)))], []));
             watchers.Add(channel.Writer);
         }
         return new Subscription<LatestMetricsChange>(channel.Reader, () => Remove(watchers, channel.Writer));
@@ -205,15 +197,13 @@ public sealed class PeerMonitor(TimeProvider time)
 
     private bool IsGossiped(Metric metric) => _gossiped.Contains((metric.Name, metric.Peer));
 
-    private bool IsMember(PeerId peer) => _members.Count == 0 || _members.Contains(peer);
-
     private void Notify(LatestMetricsChange? change)
     {
         if (change == null)
             return;
-        var metrics = change.Metrics.All(metric => IsMember(metric.Peer)) ? change.Metrics : [.. change.Metrics.Where(metric => IsMember(metric.Peer))];
+        var metrics = change.Metrics;
         if (metrics.Count > 0 || change.Expired.Count > 0)
-            _latestWatchers.RemoveWhere(watcher => !TryWrite(watcher, change with { Metrics = metrics }));
+            _latestWatchers.RemoveWhere(watcher => !TryWrite(watcher, change));
         if (_localWatchers.Count == 0)
             return;
         var local = new LatestMetricsChange([.. metrics.Where(metric => !IsGossiped(metric))], [.. change.Expired.Where(metric => !IsGossiped(metric))]);

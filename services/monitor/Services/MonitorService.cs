@@ -68,20 +68,6 @@ public sealed class MonitorService(PeerMonitor hub, MonitorWorker runner, Cancel
         return EmptyResponse;
     }
 
-    /// <inheritdoc/>
-    public override Task<Empty> SetMembers(SetMembersRequest request, ServerCallContext context)
-    {
-        hub.SetMembers([.. request.Peers.Select(IdentifierMapper.ToPeerId)]);
-        return Task.FromResult(EmptyResponse);
-    }
-
-    /// <inheritdoc/>
-    public override Task<Empty> Forget(ForgetRequest request, ServerCallContext context)
-    {
-        hub.RemovePeer(request.Peer.ToPeerId());
-        return Task.FromResult(EmptyResponse);
-    }
-
     private async Task SendAsync<TItem, TMessage>(
         Subscription<TItem> watch, IServerStreamWriter<TMessage> stream, ServerCallContext context, Func<TItem, TMessage> write)
     {

@@ -175,7 +175,7 @@ public sealed class CollectorCoreTests : IDisposable
     [Fact]
     public async Task A_batch_holds_no_new_upload_back_beside_a_long_one()
     {
-        var uploads = new UploadTracker(static (_, _) => Task.FromResult(true), _time);
+        var uploads = new UploadTracker(_time);
         var first = await uploads.BeginAsync(default);
         _time.Advance(UploadTracker.DrainTimeout);
         var batch = uploads.TryBeginBatchAsync(Timeout.InfiniteTimeSpan, default);

@@ -37,7 +37,7 @@ internal sealed class CollectorFixture : IAsyncDisposable
             Garbage = new(TimeSpan.FromDays(30), TimeProvider.System),
         };
         Keeper = new(Client, _records, Deleter, Pinset, TimeProvider.System, NullLogger.Instance);
-        Uploads = new(Client.IsPinnedAsync, TimeProvider.System);
+        Uploads = new(TimeProvider.System);
     }
 
     public IpfsDaemon Daemon { get; }

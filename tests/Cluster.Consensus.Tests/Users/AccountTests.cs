@@ -87,15 +87,11 @@ public sealed class AccountTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_silent_peer_stops_a_suspension_unless_it_is_forced_and_an_older_one_always()
+    public async Task A_silent_peer_stops_a_suspension_unless_it_is_forced()
     {
         _other.Error = PeerError.TimedOut;
         await RejectAsync($"--force: {Other}", SuspendAsync(new() { Name = "alice" }));
         Assert.Equal([$"{Other}"], (await SuspendAsync(new() { Name = "bob", Force = true })).UnconfirmedPeers);
-
-        _other.Error = PeerError.Unsupported;
-        _peer.Holders.Older.Add(Other);
-        await RejectAsync("too old for a suspension", SuspendAsync(new() { Name = "alice", Force = true }));
         Assert.Null(Access.Users["alice"].Suspended);
     }
 

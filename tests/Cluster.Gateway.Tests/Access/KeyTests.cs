@@ -210,7 +210,7 @@ public sealed class KeyTests : IDisposable
         UploadMeter first = new("ann", 100, running), second = new("ann", 100, running);
         first.Add(0, 60);
         var status = Assert.Throws<RpcException>(() => second.Add(0, 41)).Status;
-        Assert.True(Denials.IsQuotaExceeded(status));
+        Assert.StartsWith(Denials.QuotaExceeded, status.Detail);
         Assert.Contains("'sites drop'", status.Detail);
         second.Release();
         first.Add(1, 40);

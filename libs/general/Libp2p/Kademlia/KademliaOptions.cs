@@ -51,9 +51,6 @@ public sealed record KademliaOptions
     /// <summary>Lifetime of provider records.</summary>
     public TimeSpan ProviderTtl { get; init; } = TimeSpan.FromHours(48);
 
-    /// <summary>Lifetime of providers' addresses.</summary>
-    public TimeSpan ProviderAddressTtl { get; init; } = TimeSpan.FromHours(24);
-
     /// <summary>Lifetime of records.</summary>
     public TimeSpan RecordTtl { get; init; } = TimeSpan.FromHours(48);
 

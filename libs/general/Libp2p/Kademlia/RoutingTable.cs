@@ -20,9 +20,6 @@ public sealed class RoutingTable(PeerId self, int bucketSize, TimeSpan usefulFor
     /// <summary>All peers.</summary>
     public IEnumerable<PeerId> Peers => _buckets.Where(bucket => bucket is not null).SelectMany(bucket => bucket).Select(entry => entry.Peer);
 
-    /// <summary>Longest common prefix with us that any peer has; -1 when there is none.</summary>
-    public int DeepestBucket => Array.FindLastIndex(_buckets, bucket => bucket is { Count: > 0 });
-
     /// <summary>Adds a peer that responded to a query, or renews it.</summary>
     /// <returns>Whether the peer is in the table.</returns>
     public bool Add(PeerId peer, DateTimeOffset now)

@@ -28,9 +28,9 @@ public static class IdempotentMethods
     /// <summary>Methods of the other services. A repeated removal may report that its target is gone, as in HTTP.</summary>
     internal static readonly HashSet<string> Methods =
     [
-        .. Qualify(Internal + "Cluster/", "Id", "Version", "Ready", "Peers", "PeerAdd", "PeerRemove", "Join", "ConnectGraph", "Alerts"),
-        .. Qualify(Internal + "Cluster/", "Pin", "Unpin", "EditPin", "PinPath", "UnpinPath", "Allocation", "Allocations", "BlockAllocate"),
-        .. Qualify(Internal + "Cluster/", "Status", "StatusAll", "Recover", "RecoverAll", "RepoGc", "StreamRepoGc", "Bandwidth"),
+        .. Qualify(Internal + "Cluster/", "Id", "Version", "Ready", "Peers", "PeerAdd", "PeerRemove", "ConnectGraph", "Alerts"),
+        .. Qualify(Internal + "Cluster/", "Pin", "Unpin", "PinPath", "UnpinPath", "Allocation", "Allocations", "BlockAllocate"),
+        .. Qualify(Internal + "Cluster/", "Status", "StatusAll", "Recover", "RecoverAll", "StreamRepoGc", "Bandwidth"),
 
         // The gateway chooses the ID of a new request, so a repetition writes the same one.
         .. Qualify(Internal + "PinningService/", "Add", "Get", "Replace", "Remove", "List"),

@@ -65,7 +65,7 @@ public static class TextIdentifiers
 
     private static Kind GetKind(string message, string field) => (message, field) switch
     {
-        (_, "cid" or "cids" or "pin" or "pins" or "pin_update" or "reference" or "roots" or "anchors" or "unpinned_root") => Kind.Cid,
+        (_, "cid" or "cids" or "pin" or "pins" or "pin_update" or "reference" or "roots" or "anchors") => Kind.Cid,
         ("RepoGcKey", "key") or (_, "after" or "after_cid") => Kind.Cid,
         (_, "peer" or "peers" or "allocations" or "user_allocations" or "leaving_peers" or "cluster_id" or "cluster_peers") => Kind.Peer,
         (_, "excluded" or "held_by" or "leader" or "stopping" or "trusted_peers") => Kind.Peer,

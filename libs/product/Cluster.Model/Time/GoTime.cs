@@ -92,8 +92,6 @@ public readonly struct GoTime : IEquatable<GoTime>, IComparable<GoTime>, IUtf8Sp
         }
     }
 
-    public GoTime ToUniversal() => new(_seconds, _nanoseconds, 0);
-
     /// <summary>Returns the same time with another offset.</summary>
     public GoTime WithOffset(int minutes) => new(_seconds, _nanoseconds, (short)minutes);
 

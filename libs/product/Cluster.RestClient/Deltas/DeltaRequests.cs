@@ -49,11 +49,6 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
             {
                 (request.Base, request.BaseName) = (string.Empty, string.Empty);
             }
-            catch (ClusterApiException error) when (error.Error.Code == 400 && request.Run.Length > 0)
-            {
-                // A peer before 2.3 rejects these fields. It has the whole root hashed at the end.
-                (request.Run, request.TrustBase) = (string.Empty, false);
-            }
         }
     }
 

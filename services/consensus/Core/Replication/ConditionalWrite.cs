@@ -47,6 +47,6 @@ public readonly record struct ConditionalWrite(bool Removes = false, Pin? Writte
         PinningRequest.TryFromPin(failedEntry, out var failed) && pins.Requests.Find(failed!.Id) is { } present
         && ToComparedBytes(present).AsSpan().SequenceEqual(ToComparedBytes(failed with { Failure = "" }));
 
-    // Raft members of release 2.4 do not see the mark, and must come to the same result.
+    // The mark of a handover is not compared. All Raft members must decide alike, so this rule cannot change within a cluster.
     private static byte[] ToComparedBytes(PinningRequest request) => PinRecord.ToBytes((request with { IsHandedOver = false }).ToPin());
 }

@@ -181,8 +181,8 @@ public readonly record struct StateOperation(StateOperationKind Kind, Cid Cid, P
     public bool OnlyRelabels { get; private init; }
 
     /// <summary>
-    /// Creates the write of a result of <see cref="Pinset.Claims.LabelRule"/>. It is a hold, because Raft members of release 2.4 know no
-    /// other write that changes labels and spares an administrator's claim. In CRDT mode it is an automatic write, which undoes no unpin.
+    /// Creates the write of a result of <see cref="Pinset.Claims.LabelRule"/>. It is a strengthening, because no other write changes labels
+    /// and spares an administrator's claim. In CRDT mode it is an automatic write, which undoes no unpin.
     /// </summary>
     public static StateOperation Relabel(Pin pin) => Strengthen(pin) with { OnlyRelabels = true };
 

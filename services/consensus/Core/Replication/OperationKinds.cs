@@ -11,9 +11,6 @@ public sealed record OperationKinds(FrozenSet<StateOperationKind> Understood, Fr
     public static OperationKinds Current { get; } = new(
         [.. Enum.GetValues<StateOperationKind>()], [StateOperationKind.Pin, StateOperationKind.Unpin, StateOperationKind.Review]);
 
-    /// <summary>Whether it reads <see cref="StateOperation.OnlyRelabels"/> from the Raft log, which release 2.4 does not.</summary>
-    public bool KnowsRelabeling { get; init; } = true;
-
     /// <summary>Creates the error that ends every switch over the kind, so that no kind is taken for another.</summary>
     internal static ClusterException CreateUnknownError(StateOperationKind kind) =>
         new(ClusterErrorKind.Unimplemented, $"operation {kind} is not known to this program");

@@ -15,7 +15,7 @@ internal sealed class FilesHandler(V1.FileService.FileServiceClient connector, C
 {
     public static PeerMethod<V1.HolderRead, V1.HolderPart> Method { get; } = Declare("/cluster-micro/files/1.0.0");
 
-    /// <summary>A listing with a query has a protocol of its own, because an older peer would ignore the query.</summary>
+    /// <summary>The protocol of a listing with a query.</summary>
     public static PeerMethod<V1.HolderRead, V1.HolderPart> QueryMethod { get; } = Declare("/cluster-micro/listing/1.0.0");
 
     public async IAsyncEnumerable<V1.HolderPart> HandleAsync(

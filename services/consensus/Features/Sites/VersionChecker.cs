@@ -13,7 +13,7 @@ namespace Cluster.Consensus.Sites;
 /// <summary>Runs a <see cref="SiteCheck"/> on the blocks that the holders of a version have. Thread-safe.</summary>
 internal sealed class VersionChecker(ClusterBlockReader blocks, TimeProvider timeProvider)
 {
-    private const string Unchecked = "the content was not checked, because only peers of an older release hold it";
+    private const string Unchecked = "the content was not checked, because only peers of v1.1.6 hold it";
     private const string Unfinished = "the check of targets and symbolic links was not finished";
     private const string BrokenRoutes = "because of these errors, the style ipfs answers 500 for every path that does not exist";
 

@@ -1,5 +1,4 @@
 using Cluster.Consensus.PeerCalls;
-using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Pinset;
 using Libp2p;
@@ -9,7 +8,7 @@ using Caller = Cluster.Contracts.V1.Caller;
 namespace Cluster.Consensus.Users;
 
 /// <summary>Suspends a user if the other peers will enforce that, and tells which pins expire meanwhile. Thread-safe.</summary>
-public sealed class Suspender(UserAdministration users, KeyUses uses, IPeerCalls calls, INetworkView network, PinStore state)
+public sealed class Suspender(UserAdministration users, KeyUses uses, IPeerCalls calls, PinStore state)
 {
     private const int MaxListedPins = 20;
 
@@ -33,8 +32,6 @@ public sealed class Suspender(UserAdministration users, KeyUses uses, IPeerCalls
         var others = await uses.ListOthersAsync(cancellationToken);
         var results = await calls.CallAllAsync(others, KeyUses.Method, new() { User = name }, cancellationToken);
         var silent = results.Where(static each => !each.Result.Succeeded).Select(static each => each.Peer).ToList();
-        if (silent.FindAll(AcceptsSuspendedKeys) is [_, ..] older)
-            throw Refuse($"some peers are too old for a suspension, and would let {name} in. Upgrade them, or revoke the keys", older);
         if (silent.Count > 0 && !force)
         {
             // A peer that has caught up with no other one cannot tell whether the caller's own key is still valid.
@@ -50,10 +47,6 @@ public sealed class Suspender(UserAdministration users, KeyUses uses, IPeerCalls
 
         return silent;
     }
-
-    /// <summary>Judges a peer as it was last seen. Keys and holds came with the same version.</summary>
-    private bool AcceptsSuspendedKeys(PeerId peer) =>
-        network.HasAnnounced(peer, StateOperationKind.Strengthen) && !network.HasAnnounced(peer, KeyUses.Method.Protocol);
 
     private void AddExpiring(Api.SuspendUserResponse response, CancellationToken cancellationToken)
     {

@@ -25,7 +25,6 @@ public class ClusterService(
     AllocationReader allocations,
     PinPlanner planner,
     SecondCopyPlanner secondCopies,
-    PinEditor editor,
     GlobalStatus statuses,
     GlobalStatusListing listing,
     PeersetService membership,
@@ -91,13 +90,6 @@ public class ClusterService(
     }
 
     /// <summary>See the contract.</summary>
-    public override async Task<V1.Empty> Join(V1.JoinRequest request, ServerCallContext context)
-    {
-        await peering.Joining.JoinAsync(request.Address.ToMultiaddr(), trust: false, context.CancellationToken);
-        return new V1.Empty();
-    }
-
-    /// <summary>See the contract.</summary>
     public override async Task<V1.Pin> Pin(V1.PinRequest request, ServerCallContext context)
     {
         var scope = context.GetScope();
@@ -122,10 +114,6 @@ public class ClusterService(
     /// <summary>See the contract.</summary>
     public override Task<V1.Pin> Unpin(V1.UnpinRequest request, ServerCallContext context) =>
         UnpinAsync(context.GetScope().WithForce(request.Force), request.Cid.ToCid(), context.CancellationToken);
-
-    /// <summary>See the contract.</summary>
-    public override async Task<V1.Pin> EditPin(V1.EditPinRequest request, ServerCallContext context) =>
-        (await editor.EditAsync(context.GetScope(), request, context.CancellationToken)).ToMessage();
 
     /// <summary>See the contract.</summary>
     public override async Task<V1.Pin> PinPath(V1.PinPathRequest request, ServerCallContext context)
@@ -201,14 +189,10 @@ public class ClusterService(
             request.Local, message => responseStream.WriteAsync(message, context.CancellationToken), context.CancellationToken);
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.ClusterRepoGcResponse> RepoGc(V1.ClusterRepoGcRequest request, ServerCallContext context) =>
-        membership.CollectGarbageAsync(request.Local, context.CancellationToken);
-
-    /// <summary>See the contract.</summary>
     public override async Task StreamRepoGc(
         V1.ClusterRepoGcRequest request, IServerStreamWriter<V1.RepoGc> responseStream, ServerCallContext context)
     {
-        foreach (var result in (await RepoGc(request, context)).Peers)
+        foreach (var result in (await membership.CollectGarbageAsync(request.Local, context.CancellationToken)).Peers)
         {
             await responseStream.WriteAsync(new V1.RepoGc { Peer = result.Peer, PeerName = result.PeerName, Error = result.Error }, context.CancellationToken);
             foreach (var keys in MessagePages.Split(result.Keys))

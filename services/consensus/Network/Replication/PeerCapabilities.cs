@@ -10,8 +10,8 @@ namespace Cluster.Consensus.Replication;
 /// </summary>
 public sealed class PeerCapabilities : IHostObserver, IDisposable
 {
-    /// <summary>Announces <see cref="StateOperation.OnlyRelabels"/>. It is no kind, because every peer can read the log.</summary>
-    internal const string RelabelingProtocol = "/cluster-micro/operations/relabel";
+    /// <summary>A peer of 2.5.0 writes <see cref="StateOperation.OnlyRelabels"/> only if all members announce this.</summary>
+    private const string RelabelingProtocol = "/cluster-micro/operations/relabel";
 
     private const int MaxRememberedPeers = 16_384;
 
@@ -20,7 +20,6 @@ public sealed class PeerCapabilities : IHostObserver, IDisposable
     private readonly Libp2pHost _host;
     private readonly OperationKinds _kinds;
     private readonly ConcurrentDictionary<PeerId, StateOperationKind[]> _announced = new();
-    private readonly ConcurrentDictionary<PeerId, bool> _relabeling = new();
     private readonly IDisposable _observing;
 
     /// <summary>Announces the kinds of the local peer and begins to collect those of others.</summary>
@@ -28,7 +27,7 @@ public sealed class PeerCapabilities : IHostObserver, IDisposable
     {
         _host = host;
         _kinds = kinds;
-        foreach (var protocol in kinds.Understood.Select(GetProtocol).Concat(kinds.KnowsRelabeling ? [RelabelingProtocol] : []))
+        foreach (var protocol in kinds.Understood.Select(GetProtocol).Append(RelabelingProtocol))
             host.Handle(protocol, static (_, _) => Task.CompletedTask, maxInboundPerPeer: 1);
         _observing = host.Observe(this);
     }
@@ -39,14 +38,10 @@ public sealed class PeerCapabilities : IHostObserver, IDisposable
         if (_announced.Count >= MaxRememberedPeers)
         {
             foreach (var peer in _announced.Keys.Where(peer => !_host.IsConnected(peer)))
-            {
                 _announced.TryRemove(peer, out _);
-                _relabeling.TryRemove(peer, out _);
-            }
         }
 
         var protocols = _host.Peerstore.Protocols(connection.RemotePeer);
-        _relabeling[connection.RemotePeer] = protocols.Contains(RelabelingProtocol);
         _announced[connection.RemotePeer] = [.. _kinds.Understood.Where(kind => protocols.Contains(GetProtocol(kind)))];
     }
 
@@ -69,10 +64,6 @@ public sealed class PeerCapabilities : IHostObserver, IDisposable
     /// <summary>Returns whether all members are known to understand a kind, without connecting to any.</summary>
     internal bool IsKnownToAll(StateOperationKind kind, IReadOnlyList<PeerId> members) =>
         _kinds.Understood.Contains(kind) && members.All(peer => Understands(peer, kind));
-
-    /// <summary>Returns whether all members are known to tell new labels from a hold, without connecting to any.</summary>
-    internal bool AllKnowRelabeling(IReadOnlyList<PeerId> members) =>
-        _kinds.KnowsRelabeling && members.All(peer => peer == _host.Id || _relabeling.GetValueOrDefault(peer));
 
     /// <summary>Rejects operations that a member could not carry out. The members are only listed for a new kind.</summary>
     /// <exception cref="ClusterException">The message names the members.</exception>

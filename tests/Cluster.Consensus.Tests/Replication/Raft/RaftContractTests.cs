@@ -13,15 +13,8 @@ public sealed class RaftContractTests : ConsensusContractTests
         var leader = (await StartAsync(Later))[0];
         var old = await _cluster.StartOtherAsync(static options => options with { Joins = true, Kinds = Earlier });
         var error = await Assert.ThrowsAsync<ClusterException>(() => leader.AddPeerAsync(old.Id, Timeout));
-        Assert.StartsWith($"{old.Id} is not known to understand operation Settle", error.Message);
+        Assert.StartsWith($"{old.Id} is not known to understand operation Review", error.Message);
         Assert.False(leader.IsMember(old.Id));
-    }
-
-    [Fact]
-    public async Task Beside_a_member_that_takes_new_labels_for_a_hold_all_members_do()
-    {
-        var peers = await StartAsync(OperationKinds.Current, OperationKinds.Current with { KnowsRelabeling = false });
-        Assert.All(await RelabelRemovedPinAsync(peers), Assert.True);
     }
 
     public override async ValueTask DisposeAsync()

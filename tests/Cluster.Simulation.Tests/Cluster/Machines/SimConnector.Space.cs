@@ -15,7 +15,7 @@ internal sealed partial class SimConnector : IKuboRepository
 {
     private RoomGuard Room => Keeper.Room;
 
-    private UploadTracker Uploads => field ??= new(((IKuboRepository)this).IsPinnedAsync, process.Clock);
+    private UploadTracker Uploads => field ??= new(process.Clock);
 
     private UploadAdmission Admission => field ??= new(Uploads, Room, process.Clock)
     {

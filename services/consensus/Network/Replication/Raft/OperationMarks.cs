@@ -7,8 +7,8 @@ namespace Cluster.Consensus.RaftReplication;
 
 /// <summary>
 /// Carries the properties of operations for which the Raft log has no place. A mark is a <see cref="StateOperationKind.Review"/> of a CID
-/// that spells the value, so that members of earlier releases apply it without effect. A remover holds for the removals that follow its
-/// mark, a key for all operations that follow, and <see cref="StateOperation.OnlyRelabels"/> for the next one.
+/// that spells the value, which is the only form that members of 2.5.0 read. A remover applies to the removals that follow its mark, a
+/// key to all operations that follow, and <see cref="StateOperation.OnlyRelabels"/> to the next one.
 /// </summary>
 internal static class OperationMarks
 {
@@ -16,7 +16,7 @@ internal static class OperationMarks
     private const string KeyPrefix = "cluster-micro/key/";
     private const string Relabel = "cluster-micro/relabel";
 
-    // Any CID can be pinned and settled, but not at this time.
+    // Marks use the time -1, which no real operation has. The CID cannot identify a mark, because users may pin any CID.
     private static readonly GoTime MarkTime = GoTime.FromUnix(-1);
 
     /// <summary>Returns the operations with marks. The last marks name nobody, because an entry joins the lists of many callers.</summary>

@@ -30,10 +30,6 @@ internal sealed class RaftOperationGate(PinStore state, PeerCapabilities capabil
     public IReadOnlyList<StateOperation> Admit(IReadOnlyList<StateOperation> operations)
     {
         ThrowIfUnsupported(operations);
-
-        // Release 2.4 applies new labels as a plain hold, and all members must come to the same pinset.
-        if (operations.Any(static operation => operation.OnlyRelabels) && !capabilities.AllKnowRelabeling(getMembers()))
-            operations = [.. operations.Select(static each => each.OnlyRelabels ? StateOperation.Strengthen(each.Pin!) : each)];
         if (_usesClaims || !operations.Any(DependsOnSwitch) || UsesClaims)
             return operations;
         if (capabilities.IsKnownToAll(StateOperationKind.UseClaims, getMembers()))
