@@ -154,6 +154,8 @@ export const text = {
       FOLDER_DIVERGED: () => 'The folder was changed on both sides of a network partition. First choose Merge on its page.',
       VERSION_UNPINNED: () =>
         'This version of the folder is no longer pinned. Restore it under Removed pins, or choose "Go back to this" under Versions.',
+      NEEDED_BY_FOLDER: ({ folder }) =>
+        `The folder ${folder} needs this content. To unpin it all the same, choose Unpin on the pin's page.`,
       SERVED_BY_SITE: ({ site }) =>
         `This is the live content of the site ${site}. To unpin it all the same, choose Unpin on the pin's page.`,
       LAST_COPIES: ({ peer, count = 0 }) =>
@@ -613,6 +615,14 @@ export const text = {
       servedStay: (sites: string[]) => named`The live content of the site ${few(sites)} is left out, and stays pinned.`,
       servedGo: (sites: string[]) => named`Readers of the site ${few(sites)} will get an older version, or the site will go offline.`,
       force: 'Also unpin live content',
+      sharedStays: (others: string[]) =>
+        others.length > 0
+          ? named`Only your own pin ends. The content stays for ${few(others)}.`
+          : 'Only your own pin ends. The content stays for requests of the Pinning Service API.',
+      namedStay: (folders: string[]) =>
+        named`Content that the folder ${few(folders)} needs under another name is left out, and stays pinned.`,
+      namedGo: (folders: string[]) => named`The folder ${few(folders)} loses every version that has this content.`,
+      endAll: 'Unpin it for everybody and under all names',
       endsVersions: (sites: string[]) =>
         named`This also ends previews or other versions of the site ${few(sites)}. You can no longer open them or roll back to them.`,
       running: 'Unpinning…',
@@ -721,6 +731,7 @@ export const text = {
         : `You can go back under Versions${versions > 0 ? `, which keeps the newest ${number(versions)}` : ''}${
             age ? `${versions > 0 ? '' : ','} for up to ${duration(age)}` : ''
           }.`,
+    earlierByCalendar: 'This folder keeps only some old versions, so you may not be able to go back.',
     naming: {
       title: 'Name this folder',
       missing: 'A folder needs a name before it can be changed, because the name holds its versions together.',
@@ -774,6 +785,7 @@ export const text = {
       of: (name: string, version: Count) => `${name.slice(0, 150)}, version ${version}`,
       newest: 'newest',
       unpinned: 'unpinned',
+      kept: 'kept',
       kinds: {
         FOLDER_VERSION_KIND_FIRST: 'First version',
         FOLDER_VERSION_KIND_ADD: 'Uploaded as a whole',
@@ -801,7 +813,7 @@ export const text = {
       problem: (name: string) => named`The folder ${name} was changed on both sides of a network partition. Choose Merge on its page.`,
       merge: 'Merge',
       mergeTitle: 'Merge the newest versions?',
-      mergeMeaning: 'The folder gets a new version with the changes of all sides. The present versions stay pinned.',
+      mergeMeaning: 'The folder gets a new version with the changes of all sides. The version that you do not see is marked as kept.',
       conflicts: (count: number) => `Several sides have changed ${counted(count, 'path')}. There, the version that you see wins.`,
       merged: 'The versions are merged.',
     },

@@ -20,19 +20,55 @@ public sealed class FolderRecordTests
             Created = DateTimeOffset.FromUnixTimeMilliseconds(1_800_000_000_123),
             Message = "first\nsecond",
             IsDropped = true,
-            WasPinned = true,
+            IsKept = true,
         };
         var read = FolderRecordCodec.ReadVersion(PinRecord.Read(PinRecord.ToBytes(version.ToPin())))!;
         Assert.Equal(version.Paths, read.Paths);
         Assert.Equal(version.Parents, read.Parents);
         Assert.Equal(version.Requests, read.Requests);
-        Assert.Equal(version, read with { Paths = version.Paths, Parents = version.Parents, Requests = version.Requests });
+        var lists = read with { Paths = version.Paths, Parents = version.Parents, Requests = version.Requests };
+        Assert.Equal(version, lists with { PurgedDirectories = version.PurgedDirectories });
         Assert.Equal([""], FolderRecordCodec.ReadVersion(Create("a").ToPin())!.Paths);
 
         var limits = new FolderLimits(Photos, 3, TimeSpan.FromDays(2));
         Assert.Equal(limits, FolderRecordCodec.ReadLimits(limits.ToPin(GoTime.FromUnix(1))));
         Assert.Null(FolderRecordCodec.ReadVersion(limits.ToPin(GoTime.FromUnix(1))));
         Assert.True(SystemRecordKinds.IsRecord(version.RecordCid.Bytes));
+    }
+
+    [Theory]
+    [InlineData(FolderVersionKind.First, false, true)]
+    [InlineData(FolderVersionKind.Add, false, true)]
+    [InlineData(FolderVersionKind.Update, false, true)]
+    [InlineData(FolderVersionKind.Change, true, true)]
+    [InlineData(FolderVersionKind.Change, false, false)]
+    [InlineData(FolderVersionKind.Merge, false, false)]
+    public void What_release_2_5_spares_is_kept_also_after_it_rewrites_a_record(FolderVersionKind kind, bool isMarked, bool isKept)
+    {
+        var record = (Create("a") with { Kind = kind, IsKept = isMarked }).ToPin();
+
+        Assert.Equal(isMarked, FolderRecordCodec.ReadVersion(record)!.IsKept);
+        Assert.Equal(isKept, FolderRecordCodec.ReadVersion(Without(record, "kept"))!.IsKept);
+    }
+
+    [Fact]
+    public void Release_2_5_sees_no_limit_beside_calendar_rules()
+    {
+        var limits = new FolderLimits(Photos, 3, TimeSpan.FromDays(2)) { Calendar = new(Daily: 7, Weekly: 4, Monthly: 12) };
+        var record = limits.ToPin(GoTime.FromUnix(1));
+
+        Assert.Equal(limits, FolderRecordCodec.ReadLimits(record));
+        Assert.False(FolderRecordCodec.ReadLimits(Without(record, "last", "age", "daily", "weekly", "monthly"))!.IsSet);
+    }
+
+    [Fact]
+    public void Release_2_5_takes_the_directory_of_a_purged_entry_for_changed()
+    {
+        var record = (Create("a") with { Paths = ["note"], PurgedDirectories = ["", "a/b"] }).ToPin();
+
+        Assert.Equal(["note"], FolderRecordCodec.ReadVersion(record)!.Paths);
+        Assert.Equal(["", "a/b"], FolderRecordCodec.ReadVersion(record)!.PurgedDirectories);
+        Assert.Equal([""], FolderRecordCodec.ReadVersion(Without(record, "unpurged", "purged"))!.Paths);
     }
 
     [Fact]
@@ -75,6 +111,11 @@ public sealed class FolderRecordTests
         state.Apply([new(first.RecordCid, null), new(second.RecordCid, null)]);
         Assert.Null(state.Current.Find(Photos));
     }
+
+    private static Pin Without(Pin record, params string[] keys) => record with
+    {
+        Options = record.Options with { Metadata = Metadata.From(record.Options.Metadata!.Where(entry => !keys.Contains(entry.Key))) },
+    };
 
     private static FolderVersion Create(string name, params FolderVersion[] parents)
     {

@@ -67,7 +67,8 @@ public sealed partial class TaskTests
         await Peer.WaitAsync("SiteService/GetSite", new { name = "club" }, site => site["served"] is not null);
         var (shared, key) = (InlineCids.Create(135, 4), await Peer.CreateUserAsync("vera", "pin"));
         await Peer.PinAsync(shared, "name=shared");
-        await Peer.PinAsync(InlineCids.Create(135, 5), "name=plain");
+        var plain = InlineCids.Create(135, 5);
+        await Peer.PinAsync(plain, "name=plain");
         await BeginAsync(InputDevice.Mouse, "/pins");
         await Expect(Tab.PinNames).ToHaveCountAsync(3);
         await Tab.PressAsync(Tab.Field("Select all loaded pins"));
@@ -75,6 +76,8 @@ public sealed partial class TaskTests
         // The question must know this, although the list is older.
         await CallAsAsync(key, "CreatePin", new { cid = shared });
         await Tab.PressAsync("Unpin");
+        await Tab.SeeAsync("Only your own pin ends. The content stays for");
+        await Tab.PressAsync(Tab.Field("Unpin it for everybody and under all names"), "Space");
         await Tab.SeeAsync("Unpin 2 pins?");
         await Tab.SeeAsync("This also removes the pins of vera.");
         await Tab.SeeAsync("The live content of the site club is left out");
@@ -95,11 +98,13 @@ public sealed partial class TaskTests
         await Tab.PressAsync(Tab.Field("Select plain"));
         await Tab.PressAsync(Tab.Field("Select shared"));
         await Tab.PressAsync("Unpin");
+        await Tab.PressAsync(Tab.Field("Unpin it for everybody and under all names"), "Space");
         await Tab.SeeAsync("This also removes the pins of vera.");
-        await Peer.CallAsync("SiteService/PublishSite", new { name = "club", cid = shared, skipBadRules = true });
+        await Peer.CallAsync("SiteService/PublishSite", new { name = "club", cid = plain, skipBadRules = true });
         await Peer.WaitAsync("SiteService/GetSite", new { name = "club" }, site => (string?)site["served"]!["cid"] != home);
+        await Peer.CallAsync("PinService/DeletePin", new { cid = plain });
         await Tab.ConfirmAsync("Unpin");
-        await Expect(Tray).ToContainTextAsync("Unpinned 1 pin.1 of 2 failed:shared: This is the live content of the site club.");
+        await Expect(Tray).ToContainTextAsync("Unpinned 1 pin.1 of 2 failed:plain: This is the live content of the site club.");
         await Tab.Page.SetViewportSizeAsync(360, 640);
         await SaveViewAsync(Tab, "selection-partly");
         await Tab.Page.SetViewportSizeAsync(1280, 800);
@@ -108,6 +113,7 @@ public sealed partial class TaskTests
 
         await Tab.ShowAsync($"/pins/{home}");
         await Tab.PressAsync("Unpin");
+        await Tab.PressAsync(Tab.Field("Unpin it for everybody and under all names"), "Space");
         await Tab.SeeAsync("This also ends previews or other versions of the site club.");
         await Tab.ConfirmAsync("Cancel");
         await Peer.CallAsync("SiteService/DeleteSite", new { name = "club" });

@@ -13,6 +13,7 @@ internal sealed class BulkPinRun(Invocation invocation, CtlContext context, int 
 {
     private readonly ProgressBar _bar = ProgressBar.Create(invocation, context);
     private readonly SortedDictionary<string, int> _losses = new(StringComparer.Ordinal);
+    private readonly List<OtherParties> _remaining = [];
     private List<PinListItem>? _awaited = !isRemoval && invocation.Boolean("wait") ? [] : null;
     private long? _waitStarted;
     private int _done;
@@ -56,6 +57,8 @@ internal sealed class BulkPinRun(Invocation invocation, CtlContext context, int 
         {
             foreach (var owner in result.Owners)
                 _losses[owner] = _losses.GetValueOrDefault(owner) + 1;
+            if (result.Remaining is { } remaining)
+                _remaining.Add(remaining);
             _keptHigher += result.KeepsMoreCopies ? 1 : 0;
             if (result.Error is null && _awaited is not null)
                 _awaited.Add(item with { Target = result.Cid });
@@ -83,6 +86,7 @@ internal sealed class BulkPinRun(Invocation invocation, CtlContext context, int 
         }
 
         await OwnerOption.NoteLossAsync(invocation, _losses.Select(loss => $"{loss.Key} ({loss.Value})"));
+        await OwnerOption.NoteRemainingAsync(invocation, _remaining);
         var rest = _absent == 0 ? "" : _hasOwner ? $"; {_absent} not among the owner's pins" : $"; {_absent} not in the pinset";
         if (context.Json)
             return;

@@ -75,9 +75,13 @@ internal static class HelpTexts
         Removes the pin, and its holders unpin the content. The blocks stay until a
         garbage collection. "pin restore" brings a removed pin back.
 
-        An administrator unpins for all users, and is told who has lost the content.
-        With --owner, or a list from "--enc json pin ls --owner", only that user's
-        pins are removed.
+        If users or sites keep the content too, an administrator who has a pin of it
+        ends only that one, unless --force is given. One who has none unpins it for
+        all, and is told who has lost it. With --owner, or a list from
+        "--enc json pin ls --owner", only that user's pins are removed.
+
+        A CID that is a version of a folder and has another name, or is the newest
+        version and an older one, needs --force. "folder forget" ends one version.
 
         Examples:
           ipfs-cluster-ctl pin rm bafy...

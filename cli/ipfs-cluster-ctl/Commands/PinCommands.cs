@@ -73,7 +73,7 @@ internal static class PinCommands
             .. WaitOptions,
             BulkPinCommands.From,
             BulkPinCommands.Format,
-            Option.Boolean("Also unpin content that a site serves", "force"),
+            Option.Boolean("Also unpin it for the users, sites and folders that have it too", "force"),
             Option.Text("Remove only the pin of this `USER`; content that others keep stays", "owner"),
         ],
         Action = CtlContext.Command(async (invocation, session, cancel) =>
@@ -91,9 +91,10 @@ internal static class PinCommands
                 return;
             }
 
-            var (pin, owners) = await session.Client.UnpinPathAsync(path, cancel, invocation.Boolean("force"));
+            var (pin, owners, remaining) = await session.Client.UnpinPathAsync(path, cancel, invocation.Boolean("force"));
             await OwnerOption.NoteLossAsync(invocation, owners);
-            await PrintResultAsync(invocation, session, pin, TrackerStatus.Unpinned, cancel);
+            await OwnerOption.NoteRemainingAsync(invocation, remaining is null ? [] : [remaining]);
+            await PrintResultAsync(invocation, session, pin, remaining is null ? TrackerStatus.Unpinned : null, cancel);
         }),
     };
 
@@ -182,10 +183,12 @@ internal static class PinCommands
         Subcommands = [Add, Remove, Update, List, PlacementCommands.Move, UndoCommands.Restore, UndoCommands.Purge],
     };
 
-    private static async Task PrintResultAsync(Invocation invocation, CtlContext session, Pin pin, TrackerStatus target, CancellationToken cancel)
+    /// <summary>The goal is null if the status will not change, so that there is nothing to wait for.</summary>
+    private static async Task PrintResultAsync(
+        Invocation invocation, CtlContext session, Pin pin, TrackerStatus? goal, CancellationToken cancel)
     {
         GlobalPinInfo? status = null;
-        if (invocation.Boolean("wait"))
+        if (invocation.Boolean("wait") && goal is { } target)
         {
             var limit = invocation.IsGiven("wait-limit") ? invocation.Integer("wait-limit")
                 : target == TrackerStatus.Pinned ? pin.Options.Replication.Minimum

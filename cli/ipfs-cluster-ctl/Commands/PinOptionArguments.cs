@@ -24,9 +24,9 @@ internal static class PinOptionArguments
         var text = invocation.Text("expire-in");
         if (text.Length == 0)
             return GoTime.Zero;
-        return GoDuration.TryParse(text, out var within, out _)
+        return GoDuration.TryParseWithDays(text, out var within)
             ? GoTime.FromDateTimeOffset(context.Clock.GetLocalNow()).Add(within)
-            : throw new CommandException(string.Empty, $"--expire-in cannot be \"{text}\". {UsageAdvice.ForDuration(text)}");
+            : throw new CommandException(string.Empty, $"--expire-in cannot be \"{text}\". {UsageAdvice.ForDuration}");
     }
 
     /// <summary>Returns the entries of <c>--metadata</c> and those of the placement rule; null without any.</summary>

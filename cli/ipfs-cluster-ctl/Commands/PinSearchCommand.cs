@@ -96,7 +96,7 @@ internal static class PinSearchCommand
 
     private static DateTimeOffset ParseSince(string text, DateTimeOffset now)
     {
-        if (Model.GoDuration.TryParse(text, out var age, out _) && age > Model.GoDuration.Zero)
+        if (Model.GoDuration.TryParseWithDays(text, out var age) && age > Model.GoDuration.Zero)
             return now - age.ToTimeSpan();
         return DateTimeOffset.TryParseExact(text, TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal, out var time)
             ? time

@@ -193,7 +193,7 @@ internal static class UndoCommands
         {
             ([], "") => (null, null),
             ([var cid], "") => ((await CidArgument.ResolveAsync(invocation, cid, cancellationToken)).ToString(), null),
-            ([], var since) => GoDuration.TryParse(since, out var age, out _) && age > GoDuration.Zero
+            ([], var since) => GoDuration.TryParseWithDays(since, out var age) && age > GoDuration.Zero
                 ? (null, Duration.FromTimeSpan(age.ToTimeSpan()))
                 : throw new CommandException("parsing since", $"'{since}' is not a positive time such as 10m or 2h"),
             _ => throw new CommandException("parsing arguments", "give either one CID or --since"),

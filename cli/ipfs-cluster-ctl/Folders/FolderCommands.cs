@@ -54,7 +54,9 @@ internal static class FolderCommands
             VersionCommands.Diff,
             VersionCommands.Rollback,
             VersionCommands.Merge,
-            VersionCommands.Set,
+            LimitCommands.Set,
+            LimitCommands.Keep,
+            LimitCommands.Forget,
             PurgeCommand.Command,
         ],
     };

@@ -21,7 +21,12 @@ internal static class FolderOutput
         ? "No version has these paths.\n"
         : "These versions have the paths, or are unpinned and may have them:\n"
             + FormatVersions(purge.Purged, version => version.Id == purge.Version?.Id) + FormatOthers(purge.OtherPins))
-        + ToLines(purge.RemovedPins.Select(static cid => $"{cid} is an unpinned upload or pin of the folder, and may have them."));
+        + ToLines(purge.RemovedPins.Select(static cid => $"{cid} is an unpinned upload or pin of the folder, and may have them."))
+        + ToLines(purge.Uploads.Select(static upload => $"{upload} is an unfinished upload that has blocks of them, and is discarded."));
+
+    /// <summary>Returns the folder with its new limits, and after a dry run the versions that they would end.</summary>
+    public static string Format(UpdateFolderResponse update) =>
+        Format([update.Folder]) + (update.Ending.Count > 0 ? $"\n{FormatVersions(update.Ending, static _ => false)}" : "");
 
     public static string Format(FolderDifference difference)
     {
@@ -38,7 +43,7 @@ internal static class FolderOutput
         [
             $"{version.Number}",
             OrDash(version.Id),
-            !version.Pinned ? "unpinned" : isHead(version) ? "head" : "pinned",
+            !version.Pinned ? "unpinned" : isHead(version) ? "head" : version.Kept ? "kept" : "pinned",
             version.Cid,
             FormatDate(version),
             OrDash(version.Author),
@@ -47,13 +52,23 @@ internal static class FolderOutput
 
     private static string[] GetCells(Folder folder)
     {
-        var age = folder.KeepAge is null ? null : $"{Model.GoDuration.FromTimeSpan(folder.KeepAge.ToTimeSpan())}";
-        var limits = string.Join(',', new[] { folder.KeepVersions > 0 ? $"{folder.KeepVersions}" : null, age }.OfType<string>());
+        string?[] rules =
+        [
+            folder.KeepVersions > 0 ? $"{folder.KeepVersions}" : null,
+            folder.KeepAge is { } age ? FormatAge(age.ToTimeSpan()) : null,
+            folder.KeepDaily > 0 ? $"{folder.KeepDaily} daily" : null,
+            folder.KeepWeekly > 0 ? $"{folder.KeepWeekly} weekly" : null,
+            folder.KeepMonthly > 0 ? $"{folder.KeepMonthly} monthly" : null,
+        ];
+        var limits = string.Join(',', rules.OfType<string>());
         var head = folder.Heads[0];
         return [folder.Name, $"{head.Number}", head.Cid, FormatDate(head), limits.Length > 0 ? limits : "all", folder.Owner];
     }
 
     private static string FormatDate(FolderVersion version) => version.CreateTime is { } time ? HumanReadable.Time(time) : "-";
+
+    private static string FormatAge(TimeSpan age) =>
+        age.Ticks % TimeSpan.TicksPerDay == 0 ? $"{age.Days}d" : $"{Model.GoDuration.FromTimeSpan(age)}";
 
     private static string Describe(FolderVersion version) => version switch
     {

@@ -1,7 +1,6 @@
 using Cluster.CommandLine;
 using Cluster.Contracts.Api.V1;
 using Cluster.Ctl.Commands;
-using Cluster.Ctl.Output;
 using Option = Cluster.CommandLine.Option;
 
 namespace Cluster.Ctl.Folders;
@@ -61,9 +60,9 @@ internal static class VersionCommands
     public static Command Rollback { get; } = new("rollback", "Return a folder to an earlier version")
     {
         Description = """
-            Adds a version with the content of the earlier one, and prints its CID. Nothing is
-            unpinned, so you can undo it in the same way. If the folder has several heads,
-            --to chooses one of them.
+            Adds a version with the content of the earlier one, and prints its CID. The former
+            head is marked as kept, so you can undo it in the same way. If the folder has
+            several heads, --to chooses one of them.
 
             Example:
               ipfs-cluster-ctl folder rollback --to 3 photos
@@ -84,7 +83,7 @@ internal static class VersionCommands
         Description = """
             Adds a version that has the changes of all heads, and prints its CID. Notes list
             the paths that several heads have changed. These get the entry of the preferred
-            head, and the other entries stay in the former heads, which remain pinned.
+            head, and the other entries stay in the former heads, which are marked as kept.
 
             Example:
               ipfs-cluster-ctl folder merge photos
@@ -99,25 +98,6 @@ internal static class VersionCommands
             ProfileOption.Option,
         ],
         Action = FolderChange.Command(MergeAsync),
-    };
-
-    public static Command Set { get; } = new("set", "Limit the versions that a folder keeps")
-    {
-        Description = """
-            A version beyond either limit is unpinned, now and after later changes. The newest
-            version always stays, and so do those that "add" or "pin update" has made.
-
-            Example:
-              ipfs-cluster-ctl folder set --keep 20 --keep-age 720h photos
-            """,
-        Arguments = "<FOLDER>",
-        Options =
-        [
-            Option.Integer("Keep this many versions; 0: no limit", "keep"),
-            Option.Duration("Keep a version for this time after another has followed it; 0: no limit", "keep-age"),
-            FolderOptions.Owner,
-        ],
-        Action = FolderChange.Command(SetAsync),
     };
 
     private static async Task ListAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
@@ -202,22 +182,5 @@ internal static class VersionCommands
             await FolderChange.NoteAsync(invocation, $"there are {merged.ConflictCount - merged.Conflicts.Count} more conflicts.");
         if (merged.HeadCount == 1)
             await FolderChange.NoteAsync(invocation, "the folder has one head, so there is nothing to merge.");
-    }
-
-    private static async Task SetAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
-    {
-        var request = new UpdateFolderRequest
-        {
-            Folder = FolderOptions.GetName(invocation),
-            Owner = invocation.Text("owner"),
-            KeepAge = ApiCommand.GetDuration(invocation, "keep-age"),
-        };
-        if (invocation.IsGiven("keep"))
-            request.KeepVersions = invocation.Integer("keep");
-        else if (request.KeepAge is null)
-            throw new CommandException("parsing arguments", "give --keep, --keep-age or both");
-        var updated = await context.Client.CallAsync<UpdateFolderResponse>(request, cancellationToken);
-        var text = $"{FolderOutput.Format([updated.Folder])}Unpinned {HumanReadable.Count(updated.DroppedCount, "version")}.\n";
-        await ApiCommand.PrintAsync(invocation, context, updated, text);
     }
 }

@@ -15,8 +15,13 @@ import { startBulk } from './startBulk';
 
 const words = text.bulk.unpin;
 
-const collect = (items: Answered<Item>[], field: 'owners' | 'sites' | 'versionSites') =>
+const collect = (items: Answered<Item>[], field: 'owners' | 'sites' | 'versionSites' | 'folders') =>
   [...new Set(items.flatMap(({ result }) => result[field]))].sort();
+const listOthers = (items: Answered<Item>[]) =>
+  [...new Set(items.flatMap(({ result: { remaining } }) => [...(remaining?.owners ?? []), ...(remaining?.sites ?? [])]))].sort();
+const isServed = ({ result }: Answered<Item>) => result.sites.length > 0;
+const isShared = ({ result }: Answered<Item>) => result.remaining !== undefined;
+const hasOtherName = ({ result }: Answered<Item>) => result.folders.length > 0;
 const nameOf = ({ cid, name = '' }: Item) => (name.trim() ? name.slice(0, 200) : shortId(cid));
 
 interface Props {
@@ -32,12 +37,18 @@ interface Props {
 /** Has the peer check the items, says what else their unpin does, and then unpins those that it has named. */
 export function UnpinDialog({ items, copies, note, onGone }: Props) {
   const [force, setForce] = useState(false);
+  const [endsAll, setEndsAll] = useState(false);
   const check = useTask('', (signal) => checkBatches(items, (part) => call('PinService/BatchCheckUnpins', toBatch(part), signal), signal));
   const { done: pinned = [], failed: missing = [] } = check.data ?? {};
-  const served = pinned.filter(({ result }) => result.sites.length > 0);
-  const chosen = force ? pinned : pinned.filter(({ result }) => result.sites.length === 0);
-  const owners = collect(chosen, 'owners');
-  const versionSites = collect(chosen, 'versionSites');
+  const shared = pinned.filter(isShared);
+  const named = pinned.filter(hasOtherName);
+  // Unless the user chooses otherwise, only the own pin of shared content ends, which takes nothing from a user or a site.
+  const isForAll = (item: Answered<Item>) => endsAll || !isShared(item);
+  const served = pinned.filter((item) => isServed(item) && isForAll(item));
+  const chosen = pinned.filter((item) => (endsAll || !hasOtherName(item)) && (force || !isServed(item) || !isForAll(item)));
+  const isForced = (item: Answered<Item>) => isForAll(item) && (isServed(item) || isShared(item) || hasOtherName(item));
+  const owners = collect(chosen.filter(isForAll), 'owners');
+  const versionSites = collect(chosen.filter(isForAll), 'versionSites');
   const single = copies === undefined ? undefined : items[0];
   const owner = items[0]?.owner;
 
@@ -46,13 +57,17 @@ export function UnpinDialog({ items, copies, note, onGone }: Props) {
       {
         title: words.running,
         attempt: text.attempts.unpin,
-        // Only what was named as live is forced. Other content may have gone live since the check.
-        groupOf: ({ result }) => result.sites.length > 0,
-        send: (part) => call('PinService/BatchDeletePins', { ...toBatch(part), force: Boolean(part[0]?.result.sites.length) }),
+        // Only what the dialog has named is forced. Other content may have gone live since the check.
+        groupOf: (item) => `${isForced(item)} ${item.owner ?? ''}`,
+        send: (part) => call('PinService/BatchDeletePins', { ...toBatch(part), force: part.some(isForced) }),
         describe: (done) => (single ? text.pin.unpinned(nameOf(single)) : words.done(done.length, collect(done, 'owners'))),
-        undo: (done, onUndone) => <RestoreButton items={done} label={text.restore.undo} onStart={onUndone} />,
+        undo: (done, onUndone) =>
+          !done.every(isShared) && (
+            <RestoreButton items={done.filter((item) => !isShared(item))} label={text.restore.undo} onStart={onUndone} />
+          ),
         skipsMissing: true,
-        onEnd: ({ done, failed }) => onGone?.([...missing, ...done, ...failed.filter(({ error }) => error.status === 'NOT_FOUND')]),
+        onEnd: ({ done, failed }) =>
+          onGone?.([...missing, ...done.filter((item) => !isShared(item)), ...failed.filter(({ error }) => error.status === 'NOT_FOUND')]),
       },
       chosen,
     );
@@ -72,6 +87,9 @@ export function UnpinDialog({ items, copies, note, onGone }: Props) {
         {() => (
           <>
             {!single && <ItemList items={chosen} />}
+            {shared.length > 0 && !endsAll && <Notice tone="neutral">{words.sharedStays(listOthers(shared))}</Notice>}
+            {named.length > 0 && <Notice tone="warning">{(endsAll ? words.namedGo : words.namedStay)(collect(named, 'folders'))}</Notice>}
+            {shared.length + named.length > 0 && <Checkbox label={words.endAll} value={endsAll} onChange={setEndsAll} />}
             {owners.length > 0 && <Notice tone="warning">{text.pin.ownersLose(owners)}</Notice>}
             {versionSites.length > 0 && <Notice tone="warning">{words.endsVersions(versionSites)}</Notice>}
             {served.length > 0 && (

@@ -114,7 +114,7 @@ public sealed class Invocation
     public int Integer(string name) =>
         GoParse.TryInteger(Text(name), out var value, out _) ? (int)Math.Clamp(value, int.MinValue, int.MaxValue) : 0;
 
-    public GoDuration Duration(string name) => GoDuration.TryParse(Text(name), out var value, out _) ? value : GoDuration.Zero;
+    public GoDuration Duration(string name) => GoDuration.TryParseWithDays(Text(name), out var value) ? value : GoDuration.Zero;
 
     private ParsedOptions Find(string name)
     {

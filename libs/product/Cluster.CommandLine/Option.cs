@@ -90,7 +90,7 @@ public sealed record Option(OptionKind Kind, string[] Names, string Usage)
             case OptionKind.Float:
                 return double.TryParse(value, System.Globalization.CultureInfo.InvariantCulture, out _) ? null : "parse error";
             case OptionKind.Duration:
-                return GoDuration.TryParse(value, out _, out _) ? null : "parse error";
+                return GoDuration.TryParseWithDays(value, out _) ? null : "parse error";
             default:
                 return null;
         }

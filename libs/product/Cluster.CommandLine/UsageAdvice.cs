@@ -1,15 +1,10 @@
-using System.Globalization;
-
 namespace Cluster.CommandLine;
 
 /// <summary>Explains mistakes in a command line, and says what to type instead.</summary>
 public static class UsageAdvice
 {
-    /// <summary>Says how to write a duration. Days and weeks have no unit in Go's syntax, so they are converted to hours.</summary>
-    public static string ForDuration(string value) =>
-        value is [.. var digits, ('d' or 'w') and var unit] && ushort.TryParse(digits, CultureInfo.InvariantCulture, out var count)
-            ? $"The largest unit is the hour, so write {count * (unit == 'd' ? 24 : 168)}h."
-            : "Write a number with the unit s, m or h, such as 90s or 1h30m.";
+    /// <summary>Says how to write a duration.</summary>
+    public const string ForDuration = "Write a number with the unit s, m, h, d or w, such as 90s, 1h30m or 7d.";
 
     /// <summary>Quotes a word for a shell if necessary.</summary>
     public static string Quote(string word) =>
@@ -48,7 +43,7 @@ public static class UsageAdvice
         $"{Dash(name)} cannot be \"{value}\". " + option.Kind switch
         {
             OptionKind.Boolean => "Give the option without a value, or with =false.",
-            OptionKind.Duration => ForDuration(value),
+            OptionKind.Duration => ForDuration,
             OptionKind.Float => "Write a number, such as 1.5.",
             _ => $"Write a whole number without a unit ({option.Usage}).",
         };

@@ -59,15 +59,25 @@ public sealed partial class ClusterClient
     public Task<Pin> PinPathAsync(string path, PinOptions options, CancellationToken cancel) =>
         ReadAsync("POST", $"/pins{ContentPath.Normalize(path)}?{PinOptionsQuery.ToQuery(options)}", ApiJsonReader.ReadPin, cancel);
 
-    /// <summary>Unpins a path. Returns the pin, and the users with the role <c>pin</c> who have lost its content.</summary>
-    public Task<(Pin Pin, string[] Owners)> UnpinPathAsync(string path, CancellationToken cancel, bool force = false) =>
+    /// <summary>
+    /// Unpins a path. Returns the pin, and the users with the role <c>pin</c> who have lost its content. If only the administrator's own
+    /// pin has ended, it also returns who still keeps the content.
+    /// </summary>
+    public Task<(Pin Pin, string[] Owners, Contracts.Api.V1.OtherParties? Remaining)> UnpinPathAsync(
+        string path, CancellationToken cancel, bool force = false) =>
         ReadAsync("DELETE", "/pins" + ContentPath.Normalize(path) + (force ? "?force=true" : ""), ReadUnpinned, cancel);
 
-    private static (Pin, string[]) ReadUnpinned(JsonElement json) => (
+    private static (Pin, string[], Contracts.Api.V1.OtherParties?) ReadUnpinned(JsonElement json) => (
         ApiJsonReader.ReadPin(json),
-        json.ValueKind == JsonValueKind.Object && json.TryGetProperty("owners", out var owners) && owners.ValueKind == JsonValueKind.Array
-            ? [.. owners.EnumerateArray().Select(owner => owner.ToString())]
-            : []);
+        ReadNames(json, "owners"),
+        json.ValueKind == JsonValueKind.Object && json.TryGetProperty("remaining", out var remaining)
+            ? new() { Owners = { ReadNames(remaining, "owners") }, Sites = { ReadNames(remaining, "sites") } }
+            : null);
+
+    private static string[] ReadNames(JsonElement json, string key) =>
+        json.ValueKind == JsonValueKind.Object && json.TryGetProperty(key, out var names) && names.ValueKind == JsonValueKind.Array
+            ? [.. names.EnumerateArray().Select(name => name.ToString())]
+            : [];
 
     public IAsyncEnumerable<Pin> AllocationsAsync(PinType filter, CancellationToken cancel)
     {

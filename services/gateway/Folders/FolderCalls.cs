@@ -40,6 +40,9 @@ internal sealed class FolderCalls(ServiceClients peer)
     public Task<PurgedVersions> PurgeAsync(PurgeVersionsRequest request, CancellationToken cancellationToken) =>
         WaitAsync(_changes.PurgeVersionsAsync, request, cancellationToken);
 
+    public Task<PurgedUploads> PurgeAsync(PurgeUploadsRequest request, CancellationToken cancellationToken) =>
+        WaitAsync(_changes.PurgeUploadsAsync, request, cancellationToken);
+
     public Task<Api.ListFolderVersionsResponse> ListAsync(Api.ListFolderVersionsRequest request, CancellationToken cancellationToken) =>
         peer.SendAsync(_folders.ListFolderVersionsAsync, request, cancellationToken);
 

@@ -51,7 +51,7 @@ internal sealed class FolderMerger(ServiceClients peer, MergeFolderRequest reque
                 return null;
             var draft = await FolderDraft.OpenAsync(_calls, new(peer), start, request.Format, cancellationToken);
             draft.Messages.Add(request.Message);
-            var sides = (new ChangedPaths(start.Merged.BasePaths), new ChangedPaths(other.Paths));
+            var sides = (new Side(other.BasePaths, other.BasePurgedDirectories), new Side(other.Paths, other.PurgedDirectories));
             draft.Sources.Add(draft.Blocks.Open(other.Cid));
             await ReplayAsync(draft, sides, [], start.Cid.ToCid(), other.Cid.ToCid(), cancellationToken);
             return draft;
@@ -59,7 +59,7 @@ internal sealed class FolderMerger(ServiceClients peer, MergeFolderRequest reque
     }
 
     private async Task ReplayAsync(
-        FolderDraft draft, (ChangedPaths Own, ChangedPaths Other) sides, string[] directory, Cid own, Cid other, CancellationToken token)
+        FolderDraft draft, (Side Own, Side Other) sides, string[] directory, Cid own, Cid other, CancellationToken token)
     {
         if (++_directories > MaxDirectories || directory.Length >= ImportPath.MaxDepth)
             throw new InvalidDataException("the heads differ in too many directories to be merged. Choose one with 'folder rollback'");
@@ -68,7 +68,8 @@ internal sealed class FolderMerger(ServiceClients peer, MergeFolderRequest reque
         {
             string[] names = [.. directory, name];
             var path = string.Join('/', names);
-            var (isOwn, isOther) = (sides.Own.Touches(path), sides.Other.Touches(path));
+            var isOwn = sides.Own.Touches(path, isAbsent: ownEntry is null);
+            var isOther = sides.Other.Touches(path, isAbsent: otherEntry is null);
             if (isOwn && !isOther)
                 continue;
             if (isOwn == isOther && await reader.IsDirectoryAsync(ownEntry, token) && await reader.IsDirectoryAsync(otherEntry, token))
@@ -83,5 +84,17 @@ internal sealed class FolderMerger(ServiceClients peer, MergeFolderRequest reque
             if (isOwn != isOther || ownEntry is null)
                 await draft.ReplaceAsync(names, otherEntry, token);
         }
+    }
+
+    /// <summary>What one head has changed since it parted from the other.</summary>
+    private sealed class Side(IEnumerable<string> paths, IReadOnlyList<string> purgedDirectories)
+    {
+        private readonly ChangedPaths _named = new(paths);
+        private readonly HashSet<string> _purged = [.. purgedDirectories];
+        private readonly HashSet<string> _abovePurged = [.. purgedDirectories.SelectMany(FolderPaths.ListWithParents)];
+
+        /// <summary>A purge erases only the names of entries that it has removed, so it has changed none that the head still has.</summary>
+        public bool Touches(string path, bool isAbsent) =>
+            _named.Touches(path) || _abovePurged.Contains(path) || (isAbsent && _purged.Contains(FolderPaths.GetParent(path)));
     }
 }

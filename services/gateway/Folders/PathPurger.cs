@@ -49,6 +49,10 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
                 steps.Add(new() { Remove = new() { Path = path, Recursive = request.Recursive } });
         }
 
+        // The blocks of the files can be listed only while their versions are pinned.
+        var discard = new V1.PurgeUploadsRequest { Entries = { found.Entries.Values }, DryRun = request.DryRun };
+        var discarded = await _calls.PurgeAsync(discard, cancellationToken);
+        _warnings.AddRange(discarded.Warnings);
         if (!request.DryRun && steps.Count > 0)
         {
             var change = new ChangeFolderRequest { Folder = request.Folder, Steps = { steps }, Format = request.Format };
@@ -64,7 +68,14 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
             found.Paths.UnionWith(earlier.Paths);
         }
 
-        var purge = new V1.PurgeVersionsRequest { Name = request.Folder, Paths = { found.Paths.Union(paths) }, DryRun = request.DryRun };
+        var purge = new V1.PurgeVersionsRequest { Name = request.Folder, Paths = { paths }, DryRun = request.DryRun };
+        foreach (var former in found.Paths.Except(paths))
+        {
+            // A name that the newest version has for other content is no secret, and a merge must know who has changed it.
+            if (await FindAsync(Cid.Parse(head.Cid), former, cancellationToken) is null)
+                purge.Paths.Add(former);
+        }
+
         purge.Roots.Add(found.Roots.Select(static root => root.ToByteString()));
         var purged = await _calls.PurgeAsync(purge, cancellationToken);
         return new()
@@ -73,6 +84,7 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
             Purged = { purged.Versions },
             OtherPins = { found.OtherPins.Where(found.Roots.Contains).Select(static pin => $"{pin}") },
             RemovedPins = { purged.RemovedPins },
+            Uploads = { discarded.Uploads },
             Warnings = { _warnings.Distinct().Concat(purged.Warnings) },
         };
     }
@@ -110,6 +122,7 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
             if (!request.Recursive && contents.Add(entry.Cid) && await IsDirectoryAsync(root, path, cancellationToken))
                 throw FolderInput.CreateDirectoryError([path]);
             contents.Add(entry.Cid);
+            found.Entries.TryAdd(entry.Cid, new() { Root = root.ToByteString(), Cid = entry.Cid.ToByteString() });
             if (entry.Size > (entry.Cid.Codec == Multicodec.Raw ? 0 : MaxEmptySize))
                 traceable.Add(entry.Cid);
             found.Add(root, path);
@@ -265,6 +278,8 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
         public HashSet<string> Paths { get; } = new(StringComparer.Ordinal);
 
         public List<Cid> OtherPins { get; } = [];
+
+        public Dictionary<Cid, V1.PurgeUploadsRequest.Types.Entry> Entries { get; } = [];
 
         public HashSet<(Cid Older, Cid Newer)> Compared { get; } = [];
 

@@ -61,14 +61,29 @@ public static class PinJson
         json.Cid(pin.Reference.Span);
         json.Raw(",\"timestamp\":"u8);
         JsonFields.LocalTime(ref json, pin.Timestamp);
-        for (var i = 0; i < pin.Owners.Count; i++)
+        if (pin.Owners.Count > 0)
+            WriteNames(ref json, ",\"owners\":["u8, pin.Owners);
+        if (pin.Remaining is { } remaining)
         {
-            json.Raw(i == 0 ? ",\"owners\":["u8 : ","u8);
-            json.String(pin.Owners[i]);
+            WriteNames(ref json, ",\"remaining\":{\"owners\":["u8, remaining.Owners);
+            WriteNames(ref json, ",\"sites\":["u8, remaining.Sites);
+            json.Raw((byte)'}');
         }
 
-        if (pin.Owners.Count > 0) json.Raw((byte)']');
         json.Raw((byte)'}');
         json.Flush();
+    }
+
+    private static void WriteNames(ref GoJsonWriter json, ReadOnlySpan<byte> start, IReadOnlyList<string> names)
+    {
+        json.Raw(start);
+        for (var i = 0; i < names.Count; i++)
+        {
+            if (i > 0)
+                json.Raw((byte)',');
+            json.String(names[i]);
+        }
+
+        json.Raw((byte)']');
     }
 }

@@ -4,6 +4,7 @@ using Cluster.Contracts.V1;
 using Cluster.Tracker.Clients;
 using Cluster.Tracker.Operations;
 using Ipld;
+using SpareReason = Cluster.Contracts.Api.V1.SpareReason;
 
 namespace Cluster.Tracker.Deletion;
 
@@ -34,11 +35,10 @@ public sealed class RemovedContent(
             await Task.Delay(PurgePollInterval, timeProvider, cancellationToken);
         }
 
-        var isKept = cids.Any(IsDeferred) || tracker.ListSpareUploads().IntersectBy(cids, static upload => upload.Cid).Any();
+        var isKept = tracker.ListSpareUploads().IntersectBy(cids, static upload => upload.Cid).Any();
+        foreach (var cid in cids.TakeWhile(_ => !isKept))
+            isKept = await IsKeptAsync(cid, cancellationToken);
         return new() { Ended = (uint)kept, Error = isKept ? StillKept : string.Empty };
-
-        bool IsDeferred(Cid cid) => tracker.View(cid).Pin is { State: TrackedPinState.Deferred } pin
-            && tracker.Read(core => core.Deletions.Explain(pin, [])) is not { Reason: Contracts.Api.V1.SpareReason.Checking };
     }
 
     /// <summary>Returns the sum of the sizes, or any sum that is enough.</summary>
@@ -80,6 +80,22 @@ public sealed class RemovedContent(
         var lacking = neededBytes - items.Sum(static item => item.Bytes);
         var others = removed.ExceptBy(first.Select(static pin => pin.Cid), static pin => pin.Cid);
         return lacking > 0 ? End([.. items, .. await TakeAsync(others, lacking, sizes)], neededBytes) : End(items, bytes);
+    }
+
+    /// <summary>
+    /// Returns whether the deletion rule keeps content that this peer has. Every peer marks a removed version and waits for the copies of
+    /// the next one, also if it has never been a holder, so only the IPFS daemon can tell whether anything is stored.
+    /// </summary>
+    private async Task<bool> IsKeptAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        if (tracker.View(cid).Pin is not { State: TrackedPinState.Deferred } pin)
+            return false;
+        var reason = tracker.Read(core => core.Deletions.Explain(pin, []).Reason);
+        if (reason != SpareReason.Update || pin is { MayBeLost: true } or { HasHadCopy: true })
+            return reason != SpareReason.Checking;
+        var request = new PinStatusRequest { Cid = cid.ToByteString(), MaxDepth = pin.MaxDepth };
+        return await connector.PinStatusAsync(request, cancellationToken: cancellationToken)
+            is { Pin: DaemonPin.Recursive or DaemonPin.Direct } or { HasUpload: true };
     }
 
     private (long Count, long Bytes) End(List<Item> items, long bytes)

@@ -27,6 +27,7 @@ public sealed class FolderAuthorTests : IAsyncLifetime
         var coordinator = _folders.Peer.Get<FolderRecorder>();
 
         await coordinator.CallAsync(folder, scope, new() { Rollback = new() { Id = FolderRecordCodec.CreateId("back") } }, default);
+        await coordinator.CallAsync(folder, scope, new() { Keep = new() { Version = "2", Clear = true } }, default);
         await coordinator.CallAsync(folder, scope, new() { Limits = new() { KeepVersions = 1 } }, default);
 
         foreach (var type in (string[])[EventTypes.RequestAdded, EventTypes.RequestRemoved])

@@ -37,6 +37,7 @@ internal sealed class FolderPeer : FakePeerCalls, IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         Peer.HaveFreeSpace(0, 1, 2);
+        Peer.Copies.Members.Add(TestPeer.Self);
         await Peer.ForceAsync(UserActions.Alice.ToPin(), UserActions.Bob.ToPin());
     }
 

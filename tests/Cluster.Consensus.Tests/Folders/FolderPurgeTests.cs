@@ -131,5 +131,5 @@ public sealed class FolderPurgeTests : IAsyncLifetime
         _folders.Peer.Get<UndoRequests>().PurgeAsync(new() { Cid = TestPeer.Cid(number).ToByteString() }, default);
 
     private string[] Describe(FolderKey folder) =>
-        [.. _folders.GetHistory(folder).Versions.Select(version => $"{string.Join(' ', version.Paths)}: {version.Message}")];
+        [.. _folders.GetHistory(folder).Versions.Select(version => $"{string.Join(' ', version.CoveringPaths)}: {version.Message}")];
 }

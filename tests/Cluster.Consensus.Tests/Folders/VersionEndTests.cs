@@ -112,6 +112,7 @@ public sealed class VersionEndTests : IAsyncLifetime
         await RollBackAsync(folder, "2");
 
         Assert.Equal([1, 2, 3], _folders.ListKept(owner));
+        await _folders.ActAsync(folder, new() { Keep = new() { Version = "3", Clear = true } });
         await _folders.ActAsync(folder, new() { Limits = new() { KeepVersions = 1 } });
         Assert.Equal([1, 2], _folders.ListKept(owner));
         await AssertFailsAsync(ClusterErrorKind.FailedPrecondition, "no longer pinned", RollBackAsync(folder, "3"));
@@ -158,6 +159,7 @@ public sealed class VersionEndTests : IAsyncLifetime
         var folder = Docs with { Owner = owner };
         await _folders.AddAsync(folder, 1);
         await _folders.ChangeAsync(folder, 2);
+        await _folders.ActAsync(folder, new() { Keep = new() { Version = "1" } });
         return folder;
     }
 

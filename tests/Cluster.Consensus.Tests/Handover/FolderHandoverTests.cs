@@ -1,4 +1,3 @@
-using Cluster.Consensus.Folders;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Tests.CrdtReplication;
@@ -35,7 +34,7 @@ public sealed class FolderHandoverTests : IAsyncLifetime
         Assert.Equal([TestPeer.Cid(3), TestPeer.Cid(1)], [Resolve("docs"), Resolve("docs@1")]);
         Assert.Empty(_peer.State.Folders.Current.ListRecords("alice"));
         using var snapshot = _peer.State.CreateSnapshot();
-        var surplus = Assert.Single(VersionCommitter.ListSurplus(snapshot, snapshot.Folders.Limits[new("bob", "docs")], default));
+        var surplus = Assert.Single(LimitRule.ListBeyond(snapshot, snapshot.GetLimits(new("bob", "docs")), null), each => !each.IsKept);
         Assert.Equal((2, "alice", "step 2"), (surplus.Number, surplus.Author, surplus.Message));
     }
 
@@ -49,7 +48,7 @@ public sealed class FolderHandoverTests : IAsyncLifetime
         await _peer.HandOverAsync();
 
         using var snapshot = _peer.State.CreateSnapshot();
-        var surplus = Assert.Single(VersionCommitter.ListSurplus(snapshot, snapshot.Folders.Limits[new("bob", "docs")], default));
+        var surplus = Assert.Single(LimitRule.ListBeyond(snapshot, snapshot.GetLimits(new("bob", "docs")), null), each => !each.IsKept);
         Assert.Equal(TestPeer.Cid(2), surplus.Cid);
     }
 

@@ -76,10 +76,16 @@ public sealed partial class FolderTests
         await ExpectFailureAsync(peers.AdminKey, "folder rm tidy@4/first", "version");
 
         Assert.Equal(first, await RunAsync("folder rollback --to 1 tidy"));
-        Assert.Contains("Unpinned 3 versions", await RunAsync("folder set --keep 2 tidy"));
+        Assert.Contains("Would unpin 4 versions", await RunAsync("folder set --keep 2 --keep-age 2w --dry-run tidy"));
+        Assert.Contains("Unpinned 4 versions", await RunAsync("folder set --keep 2 tidy"));
         var versions = JsonNode.Parse(await RunAsync("--enc json folder versions tidy"))!["versions"]!.AsArray();
         Assert.Equal([true, true, false, false, false, true], versions.Select(version => (bool?)version!["pinned"] == true));
         Assert.Matches($@"\ntidy +6 +{first} +\S+ +2\b", await RunAsync("folder ls"));
+        Assert.Matches(@"\n5 +\w{16} +kept ", await RunAsync("folder versions tidy"));
+        await ExpectFailureAsync(peers.AdminKey, $"pin rm {first}", "also the newest version");
+        Assert.Equal("Version 5 is not marked as kept.", await RunAsync("folder keep --clear tidy@5"));
+        Assert.Equal("Version 5 has ended.", await RunAsync("folder forget tidy@5"));
+        await ExpectFailureAsync(peers.AdminKey, "ls tidy@5", "no longer pinned");
     }
 
     [NginxFact]
@@ -102,6 +108,35 @@ public sealed partial class FolderTests
         Assert.DoesNotContain("secret", await RunAsync("--enc json folder versions private"));
         Assert.Contains("later/", await RunAsync("ls private"));
         Assert.StartsWith(first, await RunAsync("status private@1"));
+    }
+
+    [NginxFact]
+    public async Task A_purge_discards_the_uploads_that_have_the_file_and_no_others()
+    {
+        await AddAsync(peers.AdminKey, "uploaded");
+        peers.Write("passport", CreateFile(1001));
+        peers.Write("holiday", CreateFile(1002));
+        await RunAsync("folder put passport uploaded/");
+        var stale = await UploadAsync("passport");
+        var other = await UploadAsync("holiday");
+
+        var (_, output) = await peers.TryRunAsync(peers.AdminKey, "folder purge uploaded/passport");
+
+        Assert.Contains($"{stale} is an unfinished upload", output);
+        var pins = await RunAsync("pin ls");
+        Assert.DoesNotContain(stale, pins);
+        Assert.Contains(other, pins);
+
+        async Task<string> UploadAsync(string file)
+        {
+            await using var content = File.OpenRead(Path.Combine(peers.Folder, file));
+            using var form = new MultipartFormDataContent { { new StreamContent(content), "file", file } };
+            var query = $"wrap-with-directory=true&name={Uri.EscapeDataString(Model.FolderUploads.PinName)}";
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"add?{query}") { Content = form };
+            request.Headers.Authorization = new("Bearer", peers.AdminKey);
+            using var response = await peers.Cluster.Peer.Http.SendAsync(request);
+            return (string)JsonNode.Parse((await response.Content.ReadAsStringAsync()).Trim().Split('\n')[^1])!["cid"]!;
+        }
     }
 
     [NginxFact]

@@ -29,8 +29,9 @@ internal sealed class ClaimCalls(ClaimPeer peer)
 
     public async Task<Told[]> UnpinAsync(string user, Cid content)
     {
-        await peer.Pins.UnpinAsync(GetScope(user), content, default);
-        return [new Told(GetKey(user, content)) { Unpinned = user.Length == 0 ? content : default }];
+        var write = await peer.Pins.PlanUnpinAsync(GetScope(user), content, default);
+        await peer.Pins.WriteAsync(GetScope(user), write, default);
+        return [new Told(GetKey(user, content)) { Unpinned = user.Length == 0 && write.Remaining is null ? content : default }];
     }
 
     /// <summary>Pins a new version with the options of an old one. That makes a claim of the administrator, whoever kept the old.</summary>

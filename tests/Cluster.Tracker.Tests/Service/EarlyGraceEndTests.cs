@@ -114,6 +114,28 @@ public sealed class EarlyGraceEndTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    public async Task A_purge_fails_for_a_version_of_other_holders_only_if_it_is_stored_here(bool isStored)
+    {
+        await using var fixture = await TrackerFixture.OpenAsync(new TrackerOptions { UnpinGrace = TimeSpan.FromDays(1) });
+        var old = OperationTrackerFixture.CidOf(1);
+        var next = OperationTrackerFixture.CidOf(2);
+        fixture.Connector.Failing[next] = "not found";
+        fixture.State.Put(FakeState.PinOf(old, allocations: [[9]]));
+        var update = FakeState.PinOf(next);
+        update.Options.PinUpdate = Google.Protobuf.ByteString.CopyFrom(old.Bytes);
+        fixture.State.Put(update);
+        await fixture.UntilAsync(next, TrackerStatus.PinError);
+        fixture.State.Remove(old);
+        await TrackerFixture.UntilAsync(() => fixture.Tracker.View(old).Pin is { IsInGrace: true });
+        if (isStored)
+            fixture.Connector.Pins[old] = DaemonPin.Recursive;
+
+        Assert.Equal(isStored, (await fixture.Removed.PurgeAsync([old], default)).Error.Length > 0);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     public async Task An_old_version_yields_its_space_only_once_its_unfinished_update_is_removed_too(bool isPurged)
     {
         await using var fixture = await TrackerFixture.OpenAsync(new TrackerOptions { UnpinGrace = TimeSpan.FromDays(1) });

@@ -68,6 +68,9 @@ internal sealed class FakeConnector : Connector.ConnectorBase
     public override Task<BeginCheckResponse> BeginCheck(BeginCheckRequest request, ServerCallContext context) =>
         Task.FromResult(new BeginCheckResponse());
 
+    public override Task<PinStatusResponse> PinStatus(PinStatusRequest request, ServerCallContext context) =>
+        Task.FromResult(new PinStatusResponse { Pin = Pins.GetValueOrDefault(Cid.FromBytes(request.Cid.Span)) });
+
     public override Task<InspectStoreResponse> InspectStore(InspectStoreRequest request, ServerCallContext context) =>
         Task.FromResult(new InspectStoreResponse { IpfsId = "12D3KooWDaemon", IsEmpty = !HasBlocks });
 

@@ -96,10 +96,11 @@ async function callFolders(call, each) {
   await call('SearchFiles', { filter: 'b.txt' });
   await each('PlanFolderUpload MergeFolder RollBackFolder ListFolderVersions', { folder });
   await call('UpdateFolder', { folder, keepVersions: 5, keepAge: '3600s' });
+  await each('KeepFolderVersion ForgetFolderVersion', { folder, version: '1' });
   await call('PurgeFolderPaths', { folder, paths: ['new/b.txt'] });
 
   // The maintenance that follows needs a peer without last copies.
-  await call('DeletePin', { cid: (await call('ResolveName', { name: folder })).cid, 'wait.timeout': '50s' });
+  await call('DeletePin', { cid: (await call('ResolveName', { name: folder })).cid, force: true, 'wait.timeout': '50s' });
 }
 
 async function callSites(call, each) {

@@ -1,4 +1,4 @@
-using System.Globalization;
+using Cluster.Model;
 
 namespace Cluster.Backup;
 
@@ -64,17 +64,6 @@ public sealed record RetentionPolicy
         return kept;
     }
 
-    private IEnumerable<StoredBackup> Apply(StoredBackup[] newestFirst, TimeZoneInfo zone)
-    {
-        return newestFirst.Take(Last)
-            .Concat(TakePeriods(Daily, static time => (time.Year, time.DayOfYear)))
-            .Concat(TakePeriods(Weekly, static time => (ISOWeek.GetYear(time), ISOWeek.GetWeekOfYear(time))))
-            .Concat(TakePeriods(Monthly, static time => (time.Year, time.Month)));
-
-        // A rule that has places left also keeps the oldest backup, so that the history reaches back as far as it can.
-        IEnumerable<StoredBackup> TakePeriods(int count, Func<DateTime, (int, int)> getPeriod) => newestFirst
-            .DistinctBy(backup => getPeriod(TimeZoneInfo.ConvertTime(backup.Manifest.Time, zone).DateTime))
-            .Concat(newestFirst.TakeLast(1))
-            .Take(count);
-    }
+    private IEnumerable<StoredBackup> Apply(StoredBackup[] newestFirst, TimeZoneInfo zone) => newestFirst.Take(Last)
+        .Concat(new CalendarRules(Daily, Weekly, Monthly).Keep(newestFirst, static backup => backup.Manifest.Time, zone));
 }

@@ -50,7 +50,13 @@ public readonly record struct GoDuration(long Nanoseconds) : IComparable<GoDurat
         TryParse(text, out var duration, out var error) ? duration : throw new FormatException(error);
 
     /// <summary>Parses decimal numbers with the units <c>ns us µs ms s m h</c>. <paramref name="error"/> is that of Go.</summary>
-    public static bool TryParse(string text, out GoDuration duration, out string error)
+    public static bool TryParse(string text, out GoDuration duration, out string error) =>
+        TryParse(text, allowsDays: false, out duration, out error);
+
+    /// <summary>Parses what a person has typed, which may also have the units <c>d</c> for 24 hours and <c>w</c> for 7 days.</summary>
+    public static bool TryParseWithDays(string text, out GoDuration duration) => TryParse(text, allowsDays: true, out duration, out _);
+
+    private static bool TryParse(string text, bool allowsDays, out GoDuration duration, out string error)
     {
         ArgumentNullException.ThrowIfNull(text);
         duration = default;
@@ -87,7 +93,7 @@ public readonly record struct GoDuration(long Nanoseconds) : IComparable<GoDurat
 
             var unitText = rest[..unitLength];
             rest = rest[unitLength..];
-            var unit = UnitOf(unitText);
+            var unit = UnitOf(unitText, allowsDays);
             if (unit == 0)
             {
                 error = "time: unknown unit " + GoQuote.QuoteForTime(unitText) + " in duration " + GoQuote.QuoteForTime(text);
@@ -144,7 +150,7 @@ public readonly record struct GoDuration(long Nanoseconds) : IComparable<GoDurat
         return whole + "." + part.ToString(CultureInfo.InvariantCulture).PadLeft(width, '0').TrimEnd('0');
     }
 
-    private static ulong UnitOf(ReadOnlySpan<char> unit) => unit switch
+    private static ulong UnitOf(ReadOnlySpan<char> unit, bool allowsDays) => unit switch
     {
         "ns" => 1,
         "us" or "µs" or "μs" => (ulong)Microsecond,
@@ -152,6 +158,8 @@ public readonly record struct GoDuration(long Nanoseconds) : IComparable<GoDurat
         "s" => (ulong)Second,
         "m" => (ulong)Minute,
         "h" => (ulong)Hour,
+        "d" when allowsDays => 24 * (ulong)Hour,
+        "w" when allowsDays => 7 * 24 * (ulong)Hour,
         _ => 0,
     };
 

@@ -73,14 +73,20 @@ internal sealed class ChangeStarter(
                 ?? throw FolderErrors.Conflict(history.Key.Name);
     }
 
-    private static V1.MergedHead DescribeMerge(
-        StateSnapshot snapshot, FolderHistory history, FolderVersion head, FolderVersion other) => new()
+    private static V1.MergedHead DescribeMerge(StateSnapshot snapshot, FolderHistory history, FolderVersion head, FolderVersion other)
+    {
+        var merged = HistoryRule.ListOwnChanges(history, other, head, MaxMergedPathsLength);
+        var own = HistoryRule.ListOwnChanges(history, head, other, MaxMergedPathsLength);
+        return new()
         {
             Id = other.Id,
             Cid = (FolderNames.FindClaim(snapshot, other) ?? throw FolderNames.CreateUnpinnedError(other)).Cid.ToByteString(),
-            Paths = { HistoryRule.ListOwnPaths(history, other, head, MaxMergedPathsLength) },
-            BasePaths = { HistoryRule.ListOwnPaths(history, head, other, MaxMergedPathsLength) },
+            Paths = { merged.Paths },
+            PurgedDirectories = { merged.PurgedDirectories },
+            BasePaths = { own.Paths },
+            BasePurgedDirectories = { own.PurgedDirectories },
         };
+    }
 
     private V1.FolderBase Find(StateSnapshot snapshot, PinScope scope, V1.BeginChangeRequest request)
     {

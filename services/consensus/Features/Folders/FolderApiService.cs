@@ -12,12 +12,11 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Folders;
 
 /// <summary>The methods of the public <c>FolderService</c> that read no blocks.</summary>
-internal sealed class FolderApiService(FolderFinder finder, FolderRecorder coordinator, Random random)
+internal sealed class FolderApiService(FolderFinder finder, FolderRecorder coordinator, EndingCalls endings, Random random)
     : Api.FolderService.FolderServiceBase
 {
     private const int DefaultPageSize = 100;
     private const int MaxPageBytes = 2 << 20;
-    private const long MaxAgeSeconds = 100L * 365 * 24 * 3600;
 
     public override Task<Api.ResolvedName> ResolveName(
         Api.ResolveNameRequest request, ServerCallContext context) => finder.ReadLocallyAsync(
@@ -80,24 +79,15 @@ internal sealed class FolderApiService(FolderFinder finder, FolderRecorder coord
         return (await coordinator.CallAsync(folder, context.GetScope(), new() { Rollback = rollback }, context.CancellationToken)).Result;
     }
 
-    public override async Task<Api.UpdateFolderResponse> UpdateFolder(Api.UpdateFolderRequest request, ServerCallContext context)
-    {
-        var folder = GetKey(request.Folder, request.Owner, context);
-        if (request.KeepVersions < 0)
-            throw ApiStatus.InvalidArgument("keep_versions", "expected a number of versions, or 0 for no limit");
-        if (request.KeepAge is { } age && (age.Seconds is < 0 or > MaxAgeSeconds || age.Nanos != 0))
-            throw ApiStatus.InvalidArgument("keep_age", "expected whole seconds of up to 100 years, or 0 for no limit");
-        var response = new Api.UpdateFolderResponse();
-        for (var again = true; again;)
-        {
-            var answer = await coordinator.CallAsync(folder, context.GetScope(), new() { Limits = request }, context.CancellationToken);
-            (again, response.DroppedCount) = (answer.Again, response.DroppedCount + answer.DroppedCount);
-        }
+    public override Task<Api.UpdateFolderResponse> UpdateFolder(Api.UpdateFolderRequest request, ServerCallContext context) =>
+        endings.SetLimitsAsync(GetKey(request.Folder, request.Owner, context), context.GetScope(), request, context.CancellationToken);
 
-        response.Folder =
-            await finder.ReadAsync(snapshot => FolderNames.GetHistory(snapshot, folder).ToMessage(snapshot), context.CancellationToken);
-        return response;
-    }
+    public override Task<Api.ForgetFolderVersionResponse> ForgetFolderVersion(
+        Api.ForgetFolderVersionRequest request, ServerCallContext context) =>
+        endings.ForgetAsync(GetKey(request.Folder, request.Owner, context), context.GetScope(), request, context.CancellationToken);
+
+    public override Task<Api.FolderVersion> KeepFolderVersion(Api.KeepFolderVersionRequest request, ServerCallContext context) =>
+        endings.KeepAsync(GetKey(request.Folder, request.Owner, context), context.GetScope(), request, context.CancellationToken);
 
     private static FolderHistory GetHistory(StateSnapshot snapshot, FolderKey folder, ServerCallContext context) =>
         OtherOwners.Explain(snapshot, context.GetScope(), folder.Owner, folder.Name, () => FolderNames.GetHistory(snapshot, folder));
@@ -121,8 +111,8 @@ internal sealed class FolderApiService(FolderFinder finder, FolderRecorder coord
             ? 0
             : history.Versions.IndexOf(history.FindById(request.PageToken) ?? throw ApiStatus.InvalidPageToken()) + 1;
         var versions = Enumerable.Range(start, history.Versions.Count - start).Select(index => history.Versions[index]);
-        var (page, hasMore) =
-            TakePage(versions.Select(each => new Api.FolderVersion(each.ToMessage(snapshot)) { Paths = { each.Paths } }), request.PageSize);
+        var messages = versions.Select(each => new Api.FolderVersion(each.ToMessage(snapshot)) { Paths = { each.CoveringPaths } });
+        var (page, hasMore) = TakePage(messages, request.PageSize);
         var roots = start == 0 ? history.Versions.Select(static version => version.Cid).ToHashSet() : null;
         var others = roots is null ? [] : FolderNames.ListPins(snapshot, history.Key).Where(pin => !roots.Contains(pin.Cid));
         return new()

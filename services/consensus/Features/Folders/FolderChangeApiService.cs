@@ -13,7 +13,7 @@ namespace Cluster.Consensus.Folders;
 /// <summary>The contract <c>FolderChangeService</c>.</summary>
 internal sealed class FolderChangeApiService(
     PinStore state, FolderFinder finder, ChangeStarter starter, VersionStager stager, FolderRecorder coordinator, VersionPurger purger,
-    ClusterBlockReader blocks, Random random)
+    UploadPurger uploads, ClusterBlockReader blocks, Random random)
     : V1.FolderChangeService.FolderChangeServiceBase
 {
     public override async Task<V1.FoundContent> FindContent(V1.FindContentRequest request, ServerCallContext context)
@@ -57,6 +57,9 @@ internal sealed class FolderChangeApiService(
 
     public override Task<V1.PurgedVersions> PurgeVersions(V1.PurgeVersionsRequest request, ServerCallContext context) =>
         purger.PurgeAsync(context.GetScope(), request, context.CancellationToken);
+
+    public override Task<V1.PurgedUploads> PurgeUploads(V1.PurgeUploadsRequest request, ServerCallContext context) =>
+        uploads.PurgeAsync(context.GetScope(), request, context.CancellationToken);
 
     private static Cid GetParent(StateSnapshot snapshot, FolderVersion? version)
     {

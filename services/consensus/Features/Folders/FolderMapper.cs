@@ -21,15 +21,17 @@ internal static class FolderMapper
         CreateTime = version.Created.ToTimestamp(),
         Message = version.Message,
         Pinned = isPinned,
+        Kept = isPinned && version is { IsKept: true, IsDropped: false },
     };
 
     /// <inheritdoc cref="ToMessage(FolderVersion, bool)"/>
     public static Api.FolderVersion ToMessage(this FolderVersion version, StateSnapshot snapshot) =>
         version.ToMessage(FolderNames.FindClaim(snapshot, version) is not null);
 
-    public static Api.Folder ToMessage(this FolderHistory history, StateSnapshot snapshot)
+    /// <summary>Returns a folder with its limits, or with those that it is about to get.</summary>
+    public static Api.Folder ToMessage(this FolderHistory history, StateSnapshot snapshot, FolderLimits? planned = null)
     {
-        var limits = snapshot.Folders.Limits.GetValueOrDefault(history.Key, new(history.Key));
+        var limits = planned ?? snapshot.GetLimits(history.Key);
         return new()
         {
             Name = history.Key.Name,
@@ -38,6 +40,9 @@ internal static class FolderMapper
             VersionCount = history.Versions.Count,
             KeepVersions = limits.Versions,
             KeepAge = limits.Age > TimeSpan.Zero ? limits.Age.ToDuration() : null,
+            KeepDaily = limits.Calendar.Daily,
+            KeepWeekly = limits.Calendar.Weekly,
+            KeepMonthly = limits.Calendar.Monthly,
         };
     }
 }

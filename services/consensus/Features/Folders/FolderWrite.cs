@@ -2,15 +2,14 @@ using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Pinset;
-using Cluster.Pinset.Claims;
 using Cluster.Pinset.SystemRecords;
 using Ipld;
 
 namespace Cluster.Consensus.Folders;
 
 /// <summary>
-/// Collects the records and the unpins of one commit. Every unpin that folders make is planned here, so that none takes a CID from another
-/// version, folder or party. It only reads the snapshot. For one use.
+/// Collects the records and the unpins of one commit. Every unpin that folders make is planned here, by the <see cref="EndingRule"/>.
+/// It only reads the snapshot. For one use.
 /// </summary>
 internal sealed class FolderWrite(StateSnapshot snapshot, FolderKey folder)
 {
@@ -34,7 +33,7 @@ internal sealed class FolderWrite(StateSnapshot snapshot, FolderKey folder)
         Release(version.Cid);
     }
 
-    /// <summary>Unpins a CID, if its pin has the name of the folder and no version keeps it.</summary>
+    /// <summary>Unpins a CID, if no version keeps it and its pin has no name of its own.</summary>
     public void Release(Cid cid) => _released.TryAdd(cid, folder.Name);
 
     /// <summary>Unpins a CID of any name that the owner has given up, if no version keeps it.</summary>
@@ -43,6 +42,11 @@ internal sealed class FolderWrite(StateSnapshot snapshot, FolderKey folder)
     /// <summary>Returns whether a CID would lose its owner's pin if these versions ended.</summary>
     public bool WouldUnpin(Cid cid, IEnumerable<string> ended) =>
         FindKeeper(cid, ended.ToHashSet()) is null && FolderNames.FindClaim(snapshot, folder.Owner, cid) is not null;
+
+    /// <summary>Returns whether the owner's pin would end with these versions of one CID, because it has no other name.</summary>
+    public bool WouldRelease(params IReadOnlyList<FolderVersion> versions) =>
+        FindKeeper(versions[0].Cid, [.. versions.Select(static version => version.Id)]) is null
+        && FolderNames.FindClaim(snapshot, versions[0]) is { Type: PinType.Data } claim && !HasOtherName(claim, folder.Name);
 
     /// <summary>Returns the operations, the records first.</summary>
     public StateOperation[] Plan() =>
@@ -56,13 +60,17 @@ internal sealed class FolderWrite(StateSnapshot snapshot, FolderKey folder)
         .Concat(_records.Values.Where(version => version.Cid == cid && !version.IsDropped))
         .MaxBy(static version => (version.Number, version.Created));
 
+    /// <summary>The label is null if the owner has given up the pin itself.</summary>
+    private bool HasOtherName(Pin claim, string? label) =>
+        label is not null && claim.Options.Name != label && EndingRule.HasOwnLabel(snapshot, folder.Owner, claim);
+
     private StateOperation[] PlanUnpin(Cid cid, string? name)
     {
         if (FolderNames.FindClaim(snapshot, folder.Owner, cid) is not { Type: PinType.Data } claim)
             return [];
         if (FindKeeper(cid, []) is { } keeper)
             return Keep(cid, $"version {keeper.Number} of \"{keeper.Folder.Name}\" has it too");
-        if (name is not null && claim.Options.Name != name)
+        if (HasOtherName(claim, name))
             return Keep(cid, $"its pin has the name \"{claim.Options.Name}\"");
         if (folder.Owner.Length > 0)
         {
@@ -70,13 +78,13 @@ internal sealed class FolderWrite(StateSnapshot snapshot, FolderKey folder)
             return RequestPlanner.PlanRemoval([.. requests.Where(request => request.Name == claim.Options.Name)]);
         }
 
-        if (snapshot.Requests.CountFor(cid.Bytes) == 0)
+        var shown = snapshot.Find(cid)!;
+        if (!EndingRule.IsShared(snapshot, shown))
             return [StateOperation.Remove(cid)];
-
-        // An administrator's unpin would override the requests, so only the administrator's own claim ends.
         var user = snapshot.Owned.GetOwners(cid).Order(StringComparer.Ordinal).FirstOrDefault();
-        Keep(cid, $"{(user is null ? "a site or a request" : $"the user {user}")} keeps it too. 'pin rm {cid}' removes it for everybody");
-        return [StateOperation.Put(ClaimRule.MarkAsRequested(claim)), StateOperation.Review(cid)];
+        var party = user is null ? "a site or a request" : $"the user {user}";
+        Keep(cid, $"{party} keeps it too. 'pin rm {cid}' removes it for everybody");
+        return EndingRule.PlanWithdrawal(snapshot, shown);
     }
 
     private StateOperation[] Keep(Cid cid, string reason)

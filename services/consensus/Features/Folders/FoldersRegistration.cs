@@ -14,6 +14,7 @@ internal static class FoldersRegistration
     {
         services.AddSingleton<FolderFinder>();
         services.AddSingleton<FolderTurns>();
+        services.AddSingleton<LimitJudge>();
         services.AddSingleton<VersionCommitter>();
         services.AddSingleton<FolderRecorder>();
         foreach (var method in new[] { FolderRecorder.Method, FolderRecorder.TurnMethod })
@@ -21,6 +22,8 @@ internal static class FoldersRegistration
         services.AddSingleton<ChangeStarter>();
         services.AddSingleton<VersionStager>();
         services.AddSingleton<VersionPurger>();
+        services.AddSingleton<UploadPurger>();
+        services.AddSingleton<EndingCalls>();
 
         // Both are resolved at their use, because the coordinator itself needs the features that call them.
         services.AddSingleton<UpdateRecorder>(static provider => (folder, scope, source, target, token) =>

@@ -6,29 +6,6 @@ namespace Cluster.Consensus.Folders;
 /// <summary>The decisions that follow from the order of a folder's versions. No I/O.</summary>
 internal static class HistoryRule
 {
-    /// <summary>Lists the versions that the limits end, the newest first. A folder with several heads loses none.</summary>
-    public static IEnumerable<FolderVersion> ListSurplus(
-        FolderHistory history, FolderLimits limits, DateTimeOffset now, Func<FolderVersion, bool> isPinned)
-    {
-        if (history.Heads.Count != 1 || !limits.IsSet)
-            yield break;
-        var followedAt = new Dictionary<string, DateTimeOffset>();
-        var kept = 0;
-        foreach (var version in history.Versions)
-        {
-            // The later of the two dates counts, so that one clock which is behind shortens nothing.
-            var isFollowed = followedAt.Remove(version.Id, out var since);
-            foreach (var parent in version.Parents)
-                followedAt.TryAdd(parent, version.Created);
-            if (version.IsDropped || !isPinned(version))
-                continue;
-            var isOld = limits.Age > TimeSpan.Zero && now - (since > version.Created ? since : version.Created) > limits.Age;
-            var isBeyond = ++kept > limits.Versions && limits.Versions > 0;
-            if (isFollowed && (isOld || isBeyond) && IsMadeByChange(version))
-                yield return version;
-        }
-    }
-
     /// <summary>
     /// Returns the version to which a rollback returns by default; null if there is none. A second rollback goes further back, and not
     /// to the version that the first one has left.
@@ -41,23 +18,38 @@ internal static class HistoryRule
             .FirstOrDefault(version => version.Cid != head.Cid && isPinned(version));
     }
 
-    /// <summary>Returns the paths that a head has changed since it parted from another.</summary>
-    public static List<string> ListOwnPaths(FolderHistory history, FolderVersion head, FolderVersion other, int maxLength)
+    /// <summary>Returns the paths that a head has changed since it parted from another, and the directories of its purged ones.</summary>
+    public static (List<string> Paths, List<string> PurgedDirectories) ListOwnChanges(
+        FolderHistory history, FolderVersion head, FolderVersion other, int maxLength)
     {
+        var own = ListAncestors(history, head).Except(ListAncestors(history, other)).Select(history.FindById).ToList();
+        var purged = own.SelectMany(static version => version?.PurgedDirectories ?? []).Distinct().ToList();
+
         // A record that a lost peer has taken with it may have changed anything.
-        var own = ListAncestors(history, head).Except(ListAncestors(history, other));
-        return FolderPaths.Shorten(own.SelectMany(id => history.FindById(id)?.Paths ?? [""]), maxLength);
+        var paths = own.SelectMany(static version => version?.Paths ?? [""]);
+        return purged.Sum(static directory => directory.Length + 1) <= maxLength
+            ? (FolderPaths.Shorten(paths, maxLength), purged)
+            : (FolderPaths.Shorten(paths.Concat(purged), maxLength), []);
     }
 
     /// <summary>Returns a version whose paths and message no longer mention some paths; null if they never did.</summary>
     public static FolderVersion? Erase(FolderVersion version, IReadOnlyList<string> erased, bool hasHadThem)
     {
-        // The directory above stays, because a merge must still know that something has changed there.
-        string[] paths = [.. version.Paths.Select(path => erased.FirstOrDefault(each => FolderPaths.Covers(each, path)) is { } found
-            ? FolderPaths.GetParent(found)
-            : path)];
-        var isUnchanged = paths.SequenceEqual(version.Paths) && !(hasHadThem && version.Message.Length > 0);
-        return isUnchanged ? null : version with { Paths = [.. paths.Distinct()], Message = "" };
+        if (!version.CoveringPaths.Any(IsErased) && !(hasHadThem && version.Message.Length > 0))
+            return null;
+
+        // A merge must still know that an entry has gone from the directory above, but not take all its entries for changed.
+        var above = version.CoveringPaths.Select(FindErased).OfType<string>().Select(FolderPaths.GetParent);
+        return version with
+        {
+            Paths = [.. version.Paths.Where(path => !IsErased(path))],
+            PurgedDirectories = [.. version.PurgedDirectories.Union(above).Where(directory => !IsErased(directory))],
+            Message = "",
+        };
+
+        string? FindErased(string path) => erased.FirstOrDefault(each => FolderPaths.Covers(each, path));
+
+        bool IsErased(string path) => FindErased(path) is not null;
     }
 
     /// <summary>
@@ -70,12 +62,9 @@ internal static class HistoryRule
         return from version in history.Versions
                where history.Heads.Count == 1 && (version.Cid == root || version.Parents.Any(purged.Contains))
                let message = version.Cid == root ? "" : version.Message
-               where version.Paths is not [""] || version.Message != message
-               select version with { Paths = [""], Message = message };
+               where version is not { Paths: [""], PurgedDirectories: [] } || version.Message != message
+               select version with { Paths = [""], PurgedDirectories = [], Message = message };
     }
-
-    private static bool IsMadeByChange(FolderVersion version) =>
-        version is { WasPinned: false, Kind: FolderVersionKind.Change or FolderVersionKind.Rollback or FolderVersionKind.Merge };
 
     private static HashSet<string> ListAncestors(FolderHistory history, FolderVersion head)
     {

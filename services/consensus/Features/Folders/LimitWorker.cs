@@ -17,6 +17,9 @@ internal sealed class LimitWorker(
 
     private static readonly TimeSpan MinDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
+
+    /// <summary>The pause while versions wait for the copies of a newer one, or for the clocks of a majority.</summary>
+    private static readonly TimeSpan SparedInterval = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan MaxAgeInterval = TimeSpan.FromMinutes(10);
 
     private Task _changed = Task.CompletedTask;
@@ -38,9 +41,10 @@ internal sealed class LimitWorker(
 
         if (!await coordinator.IsLocalAsync(cancellationToken) || await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
             return Pace.After(RetryDelay).NotBefore(pause);
+        var hasDropped = false;
         foreach (var folder in due)
-            await committer.DropSurplusAsync(folder, permit, cancellationToken);
-        return Pace.After(pause);
+            hasDropped |= await committer.DropSurplusAsync(folder, permit, cancellationToken);
+        return hasDropped ? Pace.After(pause) : Pace.IdleFor(SparedInterval).NotBefore(pause);
     }
 
     public Task WaitAsync(CancellationToken cancellationToken) => _changed.WaitAsync(cancellationToken);
@@ -49,7 +53,8 @@ internal sealed class LimitWorker(
     {
         using var snapshot = state.CreateSnapshot();
         var now = timeProvider.GetUtcNow();
-        var due = snapshot.Folders.Limits.Values.Where(limits => VersionCommitter.ListSurplus(snapshot, limits, now).Any());
+        var due = snapshot.Folders.Limits.Values
+            .Where(limits => LimitRule.ListBeyond(snapshot, limits, now).Exists(static version => !version.IsKept));
         return [.. due.Select(static limits => limits.Folder)];
     }
 }

@@ -14,7 +14,7 @@ namespace Cluster.Consensus.Folders;
 /// <summary>
 /// Decides and commits on the coordinator. It acts for one owner at a time, because the folders of an owner can share pins. Thread-safe.
 /// </summary>
-internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins, TimeProvider timeProvider)
+internal sealed partial class VersionCommitter(IConsensus consensus, PinOperations pins, LimitJudge judge, TimeProvider timeProvider)
 {
     /// <summary>The most versions that one commit rewrites or ends.</summary>
     private const int PageSize = 128;
@@ -22,7 +22,11 @@ internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins,
     private readonly SemaphoreSlim[] _locks = [.. Enumerable.Range(0, 64).Select(static _ => new SemaphoreSlim(1))];
 
     /// <exception cref="ClusterException">The folder does not allow the call.</exception>
-    public Task<V1.FolderAnswer> ActAsync(FolderKey folder, V1.FolderCall call, CancellationToken cancellationToken) => LockAsync(
+    public async Task<V1.FolderAnswer> ActAsync(FolderKey folder, V1.FolderCall call, CancellationToken cancellationToken) =>
+        await ActAsync(folder, call, await ReadLimitFactsAsync(folder, call, cancellationToken), cancellationToken);
+
+    private Task<V1.FolderAnswer> ActAsync(
+        FolderKey folder, V1.FolderCall call, LimitFacts facts, CancellationToken cancellationToken) => LockAsync(
         folder,
         async snapshot =>
         {
@@ -34,7 +38,10 @@ internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins,
                 { Update: { } update } => RecordUpdate(step, update),
                 { Rollback: { } rollback } => await RollBackAsync(step, rollback, cancellationToken),
                 { End: { } end } => Abandon(step, end),
-                { Limits: { } limits } => SetLimits(step, limits),
+                { Limits: { } limits } => SetLimits(step, limits, facts),
+                { CalendarLimits: { } limits } => SetLimits(step, limits, facts),
+                { Forget: { } forgotten } => Forget(step, forgotten),
+                { Keep: { } kept } => Mark(step, kept),
                 { Purge: { } purge } => Purge(step, purge),
                 { HasPurgedRoot: true } => ErasePurged(step, call.PurgedRoot.ToCid()),
                 _ => throw PeerCalls.PeerError.Unsupported.ToException(),
@@ -45,31 +52,6 @@ internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins,
         },
         cancellationToken);
 
-    /// <summary>Ends some versions beyond the limits of a folder, which no caller has asked for.</summary>
-    public Task DropSurplusAsync(FolderKey folder, IRemovalPermit permit, CancellationToken cancellationToken) => LockAsync(
-        folder,
-        async snapshot =>
-        {
-            var write = new FolderWrite(snapshot, folder);
-            var limits = snapshot.Folders.Limits.GetValueOrDefault(folder, new(folder));
-            return DropSurplus(snapshot, write, limits, permit.Time.ToDateTimeOffset()) > 0
-                && await permit.TryCommitAsync(write.Plan(), CancellationToken.None);
-        },
-        cancellationToken);
-
-    /// <summary>Lists the versions that some limits end at a time.</summary>
-    public static IEnumerable<FolderVersion> ListSurplus(StateSnapshot snapshot, FolderLimits limits, DateTimeOffset now) =>
-        snapshot.Folders.Find(limits.Folder) is { } history
-            ? HistoryRule.ListSurplus(history, limits, now, version => FolderNames.FindClaim(snapshot, version) is not null)
-            : [];
-
-    private static int DropSurplus(StateSnapshot snapshot, FolderWrite write, FolderLimits limits, DateTimeOffset now)
-    {
-        var surplus = ListSurplus(snapshot, limits, now).TakeLast(PageSize).ToList();
-        surplus.ForEach(write.Drop);
-        return surplus.Count;
-    }
-
     private static V1.FolderAnswer Answer(Cid earlier, FolderVersion version) =>
         new() { Result = new() { Cid = $"{version.Cid}", Base = $"{earlier}", Version = version.ToMessage(isPinned: true) } };
 
@@ -77,34 +59,6 @@ internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins,
     {
         step.Write.Release(end.StagedRoot.ToCid());
         return new();
-    }
-
-    /// <summary>Ends the versions with some roots, and erases paths. A head is spared, because it may have a path again.</summary>
-    private static V1.FolderAnswer Purge(Step step, V1.PurgeVersionsRequest request)
-    {
-        var history = FolderNames.GetHistory(step.Snapshot, step.Folder);
-        if (history.Heads.Count > 1)
-            throw FolderErrors.Diverged(history);
-        var roots = request.Roots.Select(static root => root.ToCid()).Where(root => root != history.Heads[0].Cid).ToHashSet();
-        var erased = history.Versions.Select(version => HistoryRule.Erase(version, request.Paths, hasHadThem: roots.Contains(version.Cid)))
-            .OfType<FolderVersion>();
-        var ended = history.Versions.Where(version => !version.IsDropped && roots.Contains(version.Cid));
-        var (erasing, ending) = (erased.Take(PageSize).ToList(), ended.Take(PageSize).ToList());
-        erasing.ForEach(step.Write.Put);
-        ending.ForEach(version => step.Write.Put(step.Write.GetCurrent(version) with { IsDropped = true }));
-        if (erasing.Count == PageSize || ending.Count == PageSize)
-            return new() { Again = true };
-        foreach (var root in roots)
-            step.Write.Release(root);
-        return new();
-    }
-
-    private static V1.FolderAnswer ErasePurged(Step step, Cid root)
-    {
-        var history = step.Snapshot.Find(root) is null ? step.Snapshot.Folders.Find(step.Folder) : null;
-        var erased = history is null ? [] : HistoryRule.EraseContent(history, root).Take(PageSize).ToList();
-        erased.ForEach(step.Write.Put);
-        return new() { Again = erased.Count == PageSize };
     }
 
     private async Task<T> LockAsync<T>(FolderKey folder, Func<StateSnapshot, Task<T>> act, CancellationToken cancellationToken)
@@ -161,9 +115,10 @@ internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins,
             Paths = [.. request.Paths],
             Requests = [.. request.RequestKeys],
             Message = request.Message,
-            WasPinned = !request.IsStaged && keepers.Count == 0,
+            IsKept = !request.IsStaged && EndingRule.NeedsMark(snapshot, folder, root),
         };
         write.Put(version);
+        KeepFormerHeads(step, parents.Skip(1));
 
         // These versions had been unpinned. They must not keep the CID now that it is back.
         foreach (var stale in keepers.Where(each => request.IsStaged && !history!.Heads.Contains(each)).Take(PageSize))
@@ -224,20 +179,8 @@ internal sealed class VersionCommitter(IConsensus consensus, PinOperations pins,
             Requests = request.RequestKey.Length > 0 ? [request.RequestKey] : [],
         };
         step.Write.Put(version);
+        KeepFormerHeads(step, history.Heads.Where(each => each.Cid != target.Cid));
         return Answer(head.Cid, version);
-    }
-
-    private V1.FolderAnswer SetLimits(Step step, Api.UpdateFolderRequest request)
-    {
-        var history = FolderNames.GetHistory(step.Snapshot, step.Folder);
-        if (VersionPins.FindUnrecorded(step.Snapshot, history) is { } first)
-            step.Write.Put(first);
-        var before = step.Snapshot.Folders.Limits.GetValueOrDefault(step.Folder, new(step.Folder));
-        var limits = new FolderLimits(
-            step.Folder, request.HasKeepVersions ? request.KeepVersions : before.Versions, request.KeepAge?.ToTimeSpan() ?? before.Age);
-        step.Limits = limits.IsSet ? StateOperation.Put(limits.ToPin(GoTime.Now(timeProvider))) : StateOperation.Remove(limits.RecordCid);
-        var dropped = DropSurplus(step.Snapshot, step.Write, limits, timeProvider.GetUtcNow());
-        return new() { DroppedCount = dropped, Again = dropped == PageSize };
     }
 
     private FolderVersion Create(Step step, string id, Cid root, FolderVersionKind kind, IReadOnlyList<FolderVersion> parents) =>

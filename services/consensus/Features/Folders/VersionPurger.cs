@@ -18,11 +18,15 @@ internal sealed class VersionPurger(PinStore state, FolderRecorder coordinator, 
     private const int RootsPerCall = 128;
     private const int ConcurrentPurges = 8;
 
+    /// <summary>Returns whether a caller may end graces, which only an administrator may.</summary>
+    public static bool MayPurge(PinScope scope) => scope.Owner is null || scope.IsDelegated;
+
     public async Task<V1.PurgedVersions> PurgeAsync(PinScope scope, V1.PurgeVersionsRequest request, CancellationToken cancellationToken)
     {
         var folder = new FolderKey(scope.Owner ?? "", request.Name);
         var roots = request.Roots.Select(static root => root.ToCid()).ToHashSet();
-        var (result, mayPurge) = (new V1.PurgedVersions(), scope.Owner is null || scope.IsDelegated);
+        var result = new V1.PurgedVersions();
+        var mayPurge = MayPurge(scope);
         using (var snapshot = state.CreateSnapshotBetweenCommits())
         {
             // An unpinned version cannot be read, so it may have the path for as long as its blocks are kept.
@@ -48,15 +52,24 @@ internal sealed class VersionPurger(PinStore state, FolderRecorder coordinator, 
             warnings.AddRange(answer.Result.Warnings);
         }
 
-        if (!mayPurge)
+        if (mayPurge)
+            warnings.AddRange(await PurgeRootsAsync(roots, cancellationToken));
+        else
             warnings.Insert(0, "the unpinned versions stay stored until their grace ends, because only an administrator can purge them");
-        foreach (var batch in mayPurge ? roots.Chunk(ConcurrentPurges) : [])
-            Array.ForEach(await Task.WhenAll(batch.Select(root => PurgeAsync(root, cancellationToken))), warnings.AddRange);
         warnings = [.. warnings.Distinct()];
         result.Warnings.Add(warnings.Take(MaxWarnings));
         if (warnings.Count > MaxWarnings)
             result.Warnings.Add($"{warnings.Count - MaxWarnings} more notes are left out, so 'pin purge' is needed for every listed CID");
         return result;
+    }
+
+    /// <summary>Purges unpinned roots, and returns the reasons why their content may still be stored.</summary>
+    public async Task<List<string>> PurgeRootsAsync(IEnumerable<Cid> roots, CancellationToken cancellationToken)
+    {
+        List<string> warnings = [];
+        foreach (var batch in roots.Chunk(ConcurrentPurges))
+            Array.ForEach(await Task.WhenAll(batch.Select(root => PurgeAsync(root, cancellationToken))), warnings.AddRange);
+        return warnings;
     }
 
     /// <summary>Erases the paths and messages that describe a purged root, in the folders of all owners.</summary>

@@ -27,10 +27,10 @@ internal static class FolderTransfer
     /// </summary>
     public static IEnumerable<StateOperation[]> PlanExemptions(StateSnapshot snapshot, HandoverTerms terms) => snapshot.Folders.Histories
         .Values.Where(history => history.Key.Owner == terms.Receiver).SelectMany(static history => history.Versions)
-        .Where(version => version is { IsDropped: false, WasPinned: false }
+        .Where(version => version is { IsDropped: false, IsKept: false }
             && snapshot.Owned.FindNewest(terms.Giver, version.Cid) is not null
             && !snapshot.Folders.ListKeepers(terms.Giver, version.Cid).Any())
-        .Select(static version => new[] { StateOperation.Put((version with { WasPinned = true }).ToPin()) });
+        .Select(static version => new[] { StateOperation.Put((version with { IsKept = true }).ToPin()) });
 
     /// <summary>Lists the records that the receiver lacks, the oldest first, and then the move of the limits.</summary>
     public static IEnumerable<StateOperation[]> PlanCopy(StateSnapshot snapshot, HandoverTerms terms, FolderHistory history, GoTime now)
@@ -40,8 +40,8 @@ internal static class FolderTransfer
         foreach (var version in history.Versions.Reverse().Where(version => present?.FindById(version.Id) is null))
         {
             // The limits of the folder must not end a pin that the receiver had before.
-            var wasPinned = version.WasPinned || snapshot.Owned.FindNewest(terms.Receiver, version.Cid) is not null;
-            yield return [StateOperation.Put((version with { Folder = folder, WasPinned = wasPinned }).ToPin())];
+            var isKept = version.IsKept || snapshot.Owned.FindNewest(terms.Receiver, version.Cid) is not null;
+            yield return [StateOperation.Put((version with { Folder = folder, IsKept = isKept }).ToPin())];
         }
 
         if (snapshot.Folders.Limits.GetValueOrDefault(history.Key) is { } limits)

@@ -14,7 +14,7 @@ namespace Cluster.Consensus.Pinning;
 public delegate Task UpdateRecorder(FolderKey folder, PinScope scope, Cid source, Cid target, CancellationToken cancellationToken);
 
 /// <summary>Pins and unpins within a <see cref="PinScope"/>: plans the operation, commits it, and returns when it is durable.</summary>
-public sealed class PinOperations
+public sealed partial class PinOperations
 {
     /// <summary>The bytes of options after which the roots of an upload begin another commit.</summary>
     private const int MaxOptionBytesPerCommit = 256 << 10;
@@ -40,7 +40,7 @@ public sealed class PinOperations
         _daemon = daemon;
         _placement = placement;
         _recordUpdate = recordUpdate;
-        _quotas = new QuotaGuard(consensus.State);
+        _quotas = new QuotaGuard(consensus.State, pins.TimeProvider);
         Requests = new RequestPlanner(consensus.State, pins);
         Owned = new OwnedPinPlanner(consensus.State, pins, Requests, _quotas);
         _intents = new IntentPlanner(consensus.State, pins, Requests, Owned, shards, lowering, placement);
@@ -247,9 +247,6 @@ public sealed class PinOperations
         var pin = snapshot.Find(cid);
         return scope.Owner is { } owner ? snapshot.Owned.FindReadable(owner, cid)?.ToOwnedPin(pin) : pin;
     }
-
-    private ValueTask<PlannedWrite> PlanKnownUnpinAsync(PinScope scope, Cid cid, CancellationToken cancellationToken) =>
-        scope.Owner is { } owner ? new(Owned.PlanUnpin(owner, cid)) : _unpins.PlanAsync(cid, cancellationToken);
 
     private static bool TryImmutable(string path, out Cid cid)
     {

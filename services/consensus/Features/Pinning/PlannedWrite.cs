@@ -15,6 +15,9 @@ public readonly record struct PlannedWrite(Pin Pin, StateOperation[] Operations)
     /// <summary>The peers that have received an upload, if a hold records them; otherwise null.</summary>
     public IReadOnlyList<PeerId>? Receivers { get; init; }
 
+    /// <summary>The parties for whom the content stays, if an administrator's unpin ends only its own claim; otherwise null.</summary>
+    public RemainingClaims? Remaining { get; init; }
+
     /// <summary>A step that must follow the commit before the write is acknowledged; null if there is none.</summary>
     public Func<CancellationToken, Task>? AfterCommit { get; init; }
 

@@ -7,7 +7,7 @@ using Ipld;
 namespace Cluster.Consensus.Pinning;
 
 /// <summary>Admits writes within quotas. It counts those that are being committed, so one peer never overshoots. Thread-safe.</summary>
-internal sealed class QuotaGuard(PinStore state)
+internal sealed class QuotaGuard(PinStore state, TimeProvider timeProvider)
 {
     /// <summary>Replaced versions do not count as pins, so they have a limit of their own, which is at least this.</summary>
     private const int MinReplacedVersions = 100;
@@ -15,25 +15,34 @@ internal sealed class QuotaGuard(PinStore state)
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Pending> _pending = [];
 
-    /// <summary>Returns the error for a growth that a user has no room for, or null.</summary>
-    public ClusterException? FindError(User user, OwnerUsage usage, OwnerUsage growth, bool isNewContent, bool countsPending = false)
+    /// <summary>Returns the error for a growth that a user has no room for, or null. The request is null before an upload.</summary>
+    public ClusterException? FindError(
+        User user, OwnerUsage usage, OwnerUsage growth, bool isNewContent, bool countsPending = false, PinningRequest? request = null)
     {
+        if (FindExceeded(user, usage, growth, isNewContent) is null)
+            return null;
+        using var snapshot = state.CreateSnapshot();
+        var credit = LimitCredit.Find(snapshot, user.Name, request, timeProvider.GetUtcNow());
+        if (FindExceeded(user, usage.Add(-credit.Pins, -credit.Bytes), growth, isNewContent) is not { } quota)
+            return null;
+
         var pending = countsPending ? ", counting what is just being pinned" : "";
-        if (growth.Pins > 0 && user.MaxPins > 0 && usage.Pins + growth.Pins > user.MaxPins)
-            return CreateError(user, Quotas.Pins, user.MaxPins, $"{user.Name} has {usage.Pins} of {user.MaxPins} pins{pending}");
-        if (growth.Hidden > 0 && user.MaxPins > 0 && Math.Max(user.MaxPins, MinReplacedVersions) is var max && usage.Hidden >= max)
+        if (quota == Quotas.Pins)
         {
-            var versions = $"{user.Name} has {usage.Hidden} replaced versions whose successors lack their copies";
-            return CreateError(user, Quotas.ReplacedVersions, max, versions);
+            var pins = $"{user.Name} has {usage.Pins} of {user.MaxPins} pins{pending}";
+            return CreateError(user, quota, user.MaxPins, pins, AdviseOnFolders(snapshot, user) + Denials.BytesAdvice);
         }
 
-        // Content of an unknown size needs at least a byte.
-        var needed = growth.Bytes + (growth.Bytes > 0 ? 0 : 1);
-        if ((!isNewContent && growth.Bytes <= 0) || user.MaxBytes <= 0 || usage.Bytes + needed <= user.MaxBytes)
-            return null;
+        if (quota == Quotas.ReplacedVersions)
+        {
+            var versions = $"{user.Name} has {usage.Hidden} replaced versions whose successors lack their copies";
+            return CreateError(user, quota, Math.Max(user.MaxPins, MinReplacedVersions), versions);
+        }
+
         var more = growth.Bytes > 0 ? $", and this needs {SizeText.Format(growth.Bytes)}" : "";
         var text = $"{user.Name} uses {SizeText.Format(usage.Bytes)} of {SizeText.Format(user.MaxBytes)}{pending}{more}";
-        return CreateError(user, Quotas.Bytes, user.MaxBytes, text, AdviseOnPieces(user) + AdviseOnBytes(user, usage));
+        return CreateError(
+            user, quota, user.MaxBytes, text, AdviseOnPieces(user) + AdviseOnFolders(snapshot, user) + AdviseOnBytes(user, usage));
     }
 
     /// <summary>
@@ -59,8 +68,9 @@ internal sealed class QuotaGuard(PinStore state)
                 throw new ClusterException(ClusterErrorKind.Unavailable, "the request is being replaced by another call: try again");
             var estimate = state.Owners.GetUsage(user.Name).Add(pending.Sum.Pins, pending.Sum.Bytes);
             var hasPending = pending.Writes.Count > 0;
-            if (FindError(user, estimate, write.Growth, write.IsNewContent) is not null
-                && FindError(user, CountExactly(user.Name, pending), write.Growth, write.IsNewContent, hasPending) is { } error)
+            if (FindExceeded(user, estimate, write.Growth, write.IsNewContent) is not null
+                && FindError(user, CountExactly(user.Name, pending), write.Growth, write.IsNewContent, hasPending, write.Request)
+                    is { } error)
             {
                 pending.Replaced.Remove(write.Replaced ?? default);
                 throw error;
@@ -90,6 +100,33 @@ internal sealed class QuotaGuard(PinStore state)
                     _pending.Remove(write.User.Name);
             }
         }
+    }
+
+    /// <summary>Returns the name of the quota that has no room for a growth; null if all have.</summary>
+    private static string? FindExceeded(User user, OwnerUsage usage, OwnerUsage growth, bool isNewContent)
+    {
+        if (growth.Pins > 0 && user.MaxPins > 0 && usage.Pins + growth.Pins > user.MaxPins)
+            return Quotas.Pins;
+        if (growth.Hidden > 0 && user.MaxPins > 0 && usage.Hidden >= Math.Max(user.MaxPins, MinReplacedVersions))
+            return Quotas.ReplacedVersions;
+
+        // Content of an unknown size needs at least a byte.
+        var needed = growth.Bytes + (growth.Bytes > 0 ? 0 : 1);
+        return (isNewContent || growth.Bytes > 0) && user.MaxBytes > 0 && usage.Bytes + needed > user.MaxBytes ? Quotas.Bytes : null;
+    }
+
+    /// <summary>Lists of pins may show a folder only once, so its owner would not think of the old versions.</summary>
+    private static string AdviseOnFolders(StateSnapshot snapshot, User user)
+    {
+        var folders = from history in snapshot.Folders.Histories.Values
+                      where history.Key.Owner == user.Name
+                      let count = LimitRule.ListLive(snapshot, history).Count(version => !history.Heads.Contains(version))
+                      where count > 0
+                      orderby count descending
+                      select $"{count} of \"{history.Key.Name}\"";
+        return string.Join(", ", folders.Take(3)) is { Length: > 0 } old
+            ? $"unpin old versions ({old}) with 'folder set' or 'folder forget', "
+            : string.Empty;
     }
 
     private static ClusterException CreateError(User user, string quota, long limit, string text, string advice = Denials.BytesAdvice) =>

@@ -47,7 +47,8 @@ internal sealed class PinApiService(
         var scope = context.GetScope().WithForce(request.Force).ForOwner(request.Owner);
         var write = await planner.PlanUnpinAsync(scope, request.Cid, context.CancellationToken);
         var pin = ToApi(await operations.WriteAsync(scope, write, context.CancellationToken));
-        pin.Owners.Add(operations.ListLosingOwners(scope, write.Pin.Cid));
+        pin.Owners.Add(write.Remaining is null ? operations.ListLosingOwners(scope, write.Pin.Cid) : []);
+        pin.Remaining = ToApi(write.Remaining);
         return pin;
     }
 
@@ -138,6 +139,8 @@ internal sealed class PinApiService(
             ? throw ServiceErrors.NotPinned()
             : new()
             {
+                Remaining = ToApi(operations.FindRemaining(scope, cid)),
+                Folders = { operations.ListEndangeredFolders(scope, cid) },
                 Owners = { operations.ListLosingOwners(scope, cid) },
                 Sites = { operations.ListLosingSites(scope, cid) },
                 VersionSites = { operations.ListSitesLosingVersions(scope, cid) },
@@ -151,14 +154,21 @@ internal sealed class PinApiService(
         var scope = context.GetScope().WithForce(request.Force).ForOwner(request.Owner);
         return batches.WriteAsync(scope, request.Cids.Select(CreateWrite), context.CancellationToken);
 
-        PinBatchRunner.Write CreateWrite(string cid) => new(cid, cid.Length, token => planner.PlanUnpinAsync(scope, cid, token), Describe);
+        PinBatchRunner.Write CreateWrite(string cid)
+        {
+            PlannedWrite planned = default;
+            return new(cid, cid.Length, PlanAsync, pin => Describe(pin, planned.Remaining));
+
+            async Task<PlannedWrite> PlanAsync(CancellationToken token) => planned = await planner.PlanUnpinAsync(scope, cid, token);
+        }
 
         // The options of a thousand pins may not fit into one message.
-        PinResult Describe(Model.Pin pin) => new()
+        PinResult Describe(Model.Pin pin, RemainingClaims? remaining) => new()
         {
             Cid = pin.Cid.ToString(),
             Pin = request.ReturnPins ? ToApi(pin with { Options = new() }) : null,
-            Owners = { operations.ListLosingOwners(scope, pin.Cid) },
+            Owners = { remaining is null ? operations.ListLosingOwners(scope, pin.Cid) : [] },
+            Remaining = ToApi(remaining),
         };
     }
 
@@ -173,6 +183,9 @@ internal sealed class PinApiService(
     }
 
     private static Pin ToApi(Model.Pin pin) => ApiPinMapper.ToApi(pin.ToMessage());
+
+    private static OtherParties? ToApi(RemainingClaims? remaining) =>
+        remaining is null ? null : new() { Owners = { remaining.Owners }, Sites = { remaining.Sites } };
 
     private Task<Cid> ChooseCidAsync(PinScope scope, string text, CancellationToken cancellationToken) =>
         PinnedCid.ChooseAsync(text, cid => operations.FindAsync(scope, cid, cancellationToken));

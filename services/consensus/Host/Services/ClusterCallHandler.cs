@@ -51,7 +51,7 @@ internal sealed class ClusterCallHandler(
                         var writer = scope.WithForce(call.Unpin is { Force: true });
                         var planning = call.CallCase == V1.Call.CallOneofCase.Pin
                             ? PlanPinAsync(operations, scope, call.Pin, cancellationToken)
-                            : operations.PlanUnpinAsync(scope, call.Unpin.Cid.ToCid(), cancellationToken);
+                            : operations.PlanUnpinAsync(writer, call.Unpin.Cid.ToCid(), cancellationToken);
                         if (!planning.IsCompletedSuccessfully)
                         {
                             (others ??= []).Add(SendResultAsync(results, call.Id, WriteAsync(writer, planning, span, cancellationToken)));
@@ -140,10 +140,8 @@ internal sealed class ClusterCallHandler(
     private V1.CallResult AddWrite(UserWriteBatch batch, PinScope scope, ulong id, in PlannedWrite write, string? span)
     {
         batch.Add(scope, write, span);
-        var pin = write.Pin.ToMessage();
-        if (write.Operations is [{ Kind: Replication.StateOperationKind.Unpin }])
-            pin.Owners.Add(operations.ListLosingOwners(scope, write.Pin.Cid));
-        return new V1.CallResult { Id = id, Pin = pin };
+        var isUnpin = write is { Operations: [{ Kind: Replication.StateOperationKind.Unpin }] } or { Remaining: not null };
+        return new V1.CallResult { Id = id, Pin = isUnpin ? operations.DescribeUnpin(scope, write) : write.Pin.ToMessage() };
     }
 
     /// <summary>Commits a write on its own, because its plan was not ready in time for the batch.</summary>

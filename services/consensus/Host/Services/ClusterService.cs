@@ -131,9 +131,9 @@ public class ClusterService(
 
     private async Task<V1.Pin> UnpinAsync(PinScope scope, Ipld.Cid cid, CancellationToken cancellationToken)
     {
-        var pin = (await operations.UnpinAsync(scope, cid, cancellationToken)).ToMessage();
-        pin.Owners.Add(operations.ListLosingOwners(scope, cid));
-        return pin;
+        var write = await operations.PlanUnpinAsync(scope, cid, cancellationToken);
+        await operations.WriteAsync(scope, write, cancellationToken);
+        return operations.DescribeUnpin(scope, write);
     }
 
     /// <summary>See the contract.</summary>

@@ -28,7 +28,7 @@ internal sealed class PinWaitHook(ServiceClients peer) : IRelayHook
             case (CreatePinRequest { Wait: { } wait }, Pin pin):
                 pin.Status = await _statuses.ReadAsync(pin.Cid, wait, cancellationToken);
                 break;
-            case (DeletePinRequest { Wait: { } wait, Owner: var owner }, Pin pin):
+            case (DeletePinRequest { Wait: { } wait, Owner: var owner }, Pin { Remaining: null } pin):
                 var errors = await _statuses.WaitForUnpinsAsync([pin], wait, mayStay: owner.Length > 0, cancellationToken);
                 return errors is [{ } error] ? throw error : pin;
             case (RetryPinRequest { Wait: { } wait }, PinStatus status):
@@ -48,15 +48,13 @@ internal sealed class PinWaitHook(ServiceClients peer) : IRelayHook
         BatchDeletePinsRequest request, ServerCallContext context, UnaryServerMethod<IMessage, IMessage> send)
     {
         var batch = (BatchPinsResponse)await send(new BatchDeletePinsRequest(request) { ReturnPins = true }, context);
-        var removed = batch.Results.Where(result => result.Error is null).ToList();
+        var removed = batch.Results.Where(result => result is { Error: null, Remaining: null }).ToList();
         var errors = await _statuses.WaitForUnpinsAsync(
             [.. removed.Select(result => result.Pin)], request.Wait, mayStay: request.Owner.Length > 0, context.CancellationToken);
         foreach (var (result, error) in removed.Zip(errors))
-        {
             result.Error = error is null ? null : ApiStatus.ToPinError(error);
+        foreach (var result in batch.Results)
             result.Pin = request.ReturnPins ? result.Pin : null;
-        }
-
         return batch;
     }
 }

@@ -59,6 +59,9 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
         ServerCallContext context) => BatchServer.ServeAsync(
         BatchAdapters.Connector, requestStream, responseStream, HandleAsync, 1024, CancellationToken.None, context.CancellationToken);
 
+    public override Task<PinStatusResponse> PinStatus(PinStatusRequest request, ServerCallContext context) =>
+        Task.FromResult(new PinStatusResponse { Pin = GetPin(_cluster.FindContent(request.Cid)) });
+
     public override Task ListPins(ListPinsRequest request, IServerStreamWriter<ListPinsResponse> responseStream, ServerCallContext context)
     {
         var pins = OpenRepo().Pins.Concat(OpenRepo().DirectPins)

@@ -99,7 +99,7 @@ internal sealed record UserCall(PeerProcess Peer, Content Content, Ledger Ledger
         AddWish(Wish.Administrator, Wish.ToCopies(pin.Options.ReplicationFactorMin), expiry, expiry, state);
     }
 
-    public async Task RemoveAsync(string party, Func<Task> remove)
+    public async Task RemoveAsync(string party, Func<Task> remove, Func<bool>? sparesOthers = null)
     {
         _removedParty = party;
         var (standing, undo, version) = (Ledger.Standing.ToList(), Ledger.BeginRemoval(party, Known), Ledger.Version);
@@ -110,7 +110,7 @@ internal sealed record UserCall(PeerProcess Peer, Content Content, Ledger Ledger
             // A removal ends no wish that it cannot have seen.
             if (Ledger.Version == version)
                 standing.FindAll(wish => wish.IsHiddenFrom(Peer.Machine)).ForEach(wish => wish.State = WishState.Standing);
-            Ledger.EndRemoval(party, Known, KnowsAllCalls, Acknowledge());
+            Ledger.EndRemoval(party, Known, KnowsAllCalls && sparesOthers?.Invoke() != true, Acknowledge());
         }
         catch (RpcException error) when (Users.IsRejection(error))
         {

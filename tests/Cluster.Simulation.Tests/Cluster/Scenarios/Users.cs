@@ -165,7 +165,11 @@ internal sealed partial class Users(SimCluster cluster)
             cluster.Sites.OnUnpinning(content);
         cluster.Updates.OnUnpinning(call.Peer.Machine, content);
         var request = new UnpinRequest { Cid = content.Cid, Force = cluster.HasSite && _random.OneIn(2) };
-        return call.RemoveAsync(party, () => new ClusterClient(call.Peer.Channel).UnpinAsync(request, CreateHeaders(party)).ResponseAsync);
+        Pin? removed = null;
+        return call.RemoveAsync(
+            party,
+            async () => removed = await new ClusterClient(call.Peer.Channel).UnpinAsync(request, CreateHeaders(party)),
+            sparesOthers: () => removed!.Remaining is not null);
     }
 
     private Task RemoveAsync(Request request) => CallAsync("removals of requests", request.Content, async call =>

@@ -44,7 +44,7 @@ internal sealed partial class ScriptedScenario
         await new SimGateway(Peer, caller: null).AddAsync(new() { Options = Copies(1) }, Subject, Subject.Blocks);
         await new SimGateway(Peer, Bob).AddAsync(new() { Options = Copies(2) }, Subject, Subject.Blocks);
         var saved = Save();
-        await Peer.Get<PinOperations>().UnpinAsync(PinScope.All, Subject.Root.Cid, default);
+        await Peer.Get<PinOperations>().UnpinAsync(PinScope.All.WithForce(true), Subject.Root.Cid, default);
         await UntilAsync(() => !cluster.Machines.Exists(machine => machine.Repo.Pins.Contains(Subject)));
 
         var result = await new SimGateway(Peer, caller: null).RestoreAsync(saved);
@@ -82,7 +82,7 @@ internal sealed partial class ScriptedScenario
         await pins.UnpinAsync(PinScope.FromCaller(Bob), Subject.Root.Cid, default);
         var saved = Save();
         await new Api.UploadService.UploadServiceClient(Peer.Channel).DiscardPiecesAsync(new(), [CallerHeader.Create(Bob)]);
-        await pins.UnpinAsync(PinScope.All, next.Root.Cid, default);
+        await pins.UnpinAsync(PinScope.All.WithForce(true), next.Root.Cid, default);
         await UntilAsync(() => Recorded is null);
 
         await new SimGateway(Peer, caller: null).RestoreAsync(saved);
@@ -105,7 +105,7 @@ internal sealed partial class ScriptedScenario
         request.Blocks.Add(new Api.RestoredBlock { Cid = next.Cid, Data = next.Root.Bytes });
         if (losesBase)
         {
-            await Peer.Get<PinOperations>().UnpinAsync(PinScope.All, Subject.Root.Cid, default);
+            await Peer.Get<PinOperations>().UnpinAsync(PinScope.All.WithForce(true), Subject.Root.Cid, default);
             await Assert.ThrowsAsync<RpcException>(() => new SimGateway(Peer, caller: null).RestoreAsync(request));
             Assert.False(Peer.Consensus.State.Contains(next.Root.Cid));
             return;
@@ -131,7 +131,7 @@ internal sealed partial class ScriptedScenario
         var delta = new SimGateway(Peer, caller) { Committed = _ => isCommitted = true }.AddAsync(parameters, next, [next.Root]);
         await UntilAsync(() => isCommitted);
         cluster.Deltas.OnUnpinningLastingBase(Subject, next);
-        await Peer.Get<PinOperations>().UnpinAsync(caller is null ? PinScope.All : PinScope.FromCaller(caller), Subject.Root.Cid, default);
+        await Peer.Get<PinOperations>().UnpinAsync(PinScope.FromCaller(caller).WithForce(true), Subject.Root.Cid, default);
         await delta;
 
         Assert.Equal(2, cluster.Machines.Count(machine => machine.Repo.Keeps(next)));

@@ -53,7 +53,7 @@ internal sealed partial class ScriptedScenario
         Assert.Equal(Subject.Bytes, Peer.Consensus.State.Owners.GetUsage(Bob.User).Bytes);
 
         // The update is in its grace when it is pinned again.
-        await pins.UnpinAsync(PinScope.All, update.Root.Cid, default);
+        await pins.UnpinAsync(PinScope.All.WithForce(true), update.Root.Cid, default);
         await UntilAsync(() => Peer.Consensus.State.Owners.GetUsage(Bob.User).Bytes == 0);
         await pins.PinAsync(bob, Pin.WithOptions(update.Root.Cid, Copies(-1)), default);
         await PassAsync(10);

@@ -131,7 +131,7 @@ internal sealed class FolderOracle(SimCluster cluster, FolderKey key)
     public void CheckLimit(int kept)
     {
         var pinned = History.Versions.Where(version => !version.IsDropped && FindClaim(version) is not null);
-        if (pinned.Skip(kept).Any(static version => version is { Kind: not FolderVersionKind.First, WasPinned: false }))
+        if (pinned.Skip(kept).Any(static version => !version.IsKept))
             cluster.Fail($"check 35: {this} keeps more than {kept} versions");
     }
 

@@ -1,3 +1,5 @@
+using Cluster.Model;
+
 namespace Cluster.Pinset.SystemRecords;
 
 /// <summary>The record of the limits beyond which the versions of a folder are unpinned.</summary>
@@ -6,7 +8,10 @@ namespace Cluster.Pinset.SystemRecords;
 /// <param name="Age">The time for which a version stays after another has followed it; zero for no such limit.</param>
 public sealed record FolderLimits(FolderKey Folder, int Versions = 0, TimeSpan Age = default)
 {
-    public bool IsSet => Versions > 0 || Age > TimeSpan.Zero;
+    /// <summary>The rules by which versions stay although they are beyond the number or the age.</summary>
+    public CalendarRules Calendar { get; init; }
+
+    public bool IsSet => Versions > 0 || Age > TimeSpan.Zero || Calendar.IsSet;
 
     public Ipld.Cid RecordCid => FolderRecordCodec.GetLimitsCid(Folder);
 }

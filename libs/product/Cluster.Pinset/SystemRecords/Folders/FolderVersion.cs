@@ -33,6 +33,12 @@ public sealed record FolderVersion(FolderKey Folder, string Id, Cid Cid, FolderV
     /// <summary>The paths that it has changed. A directory stands for all that is in it, and an empty path for the whole folder.</summary>
     public IReadOnlyList<string> Paths { get; init; } = [""];
 
+    /// <summary>The directories in which it has also changed an entry whose name a purge has erased.</summary>
+    public IReadOnlyList<string> PurgedDirectories { get; init; } = [];
+
+    /// <summary>Its paths for a reader who knows nothing of purges. The directory of a purged entry then stands for that entry.</summary>
+    public IEnumerable<string> CoveringPaths => PurgedDirectories.Count == 0 ? Paths : Paths.Union(PurgedDirectories);
+
     /// <summary>The keys of the requests with an ID that have made it, by which their repetitions are recognized.</summary>
     public IReadOnlyList<string> Requests { get; init; } = [];
 
@@ -45,8 +51,8 @@ public sealed record FolderVersion(FolderKey Folder, string Id, Cid Cid, FolderV
     /// <summary>Whether it has ended. It then no longer protects its CID, which another version may have pinned again.</summary>
     public bool IsDropped { get; init; }
 
-    /// <summary>Whether its CID had a pin outside the history before, which no limit may end.</summary>
-    public bool WasPinned { get; init; }
+    /// <summary>Whether it is marked as kept, so that no limit ends it.</summary>
+    public bool IsKept { get; init; }
 
     public Cid RecordCid => FolderRecordCodec.GetVersionCid(Folder, Id);
 

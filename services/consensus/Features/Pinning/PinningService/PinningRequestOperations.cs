@@ -53,6 +53,8 @@ public sealed class PinningRequestOperations(IConsensus consensus, PinOperations
             return;
         }
 
+        if (old.Request.Owner is { Length: > 0 } owner && pins.IsLastRequest(owner, old.Cid))
+            pins.ThrowIfEndangering(owner, old.Cid);
         await pins.WriteAsync(scope, old.Cid, RequestPlanner.PlanRemoval([old.Request]), cancellationToken);
     }
 

@@ -1,0 +1,91 @@
+using Cluster.Consensus.Replication;
+using Cluster.Contracts;
+using Cluster.Model;
+using Cluster.Pinset;
+using Cluster.Pinset.Claims;
+using Cluster.Pinset.SystemRecords;
+using Ipld;
+
+namespace Cluster.Consensus.Pinning;
+
+/// <summary>
+/// The rule that an ending never takes what another name or party needs, unless it is forced. It only reads the snapshot.
+/// </summary>
+/// <remarks>
+/// A party has one pin of a CID. Its <i>names</i> are the label of that pin, and every version that has the CID and has not ended. The pin
+/// ends with the last of them. An administrator's pin is also the record by which the requests of all other parties keep the content.
+/// </remarks>
+internal static class EndingRule
+{
+    /// <summary>Returns whether the label of a pin is a name of its own, and not just that of a folder whose version has the pin.</summary>
+    /// <remarks>A pin keeps the label of a version that has ended for as long as another folder needs it, but not for longer.</remarks>
+    public static bool HasOwnLabel(StateSnapshot snapshot, string owner, Pin claim) =>
+        snapshot.Folders.Find(new(owner, claim.Options.Name))?.Versions.Any(version => version.Cid == claim.Cid) != true;
+
+    /// <summary>
+    /// Returns whether a new version of a folder must be marked as kept, because it borrows a pin that nothing else would protect from the
+    /// limits: one that was there before, has no version, and has the label of the folder or none.
+    /// </summary>
+    public static bool NeedsMark(StateSnapshot snapshot, FolderKey folder, Cid cid) =>
+        !snapshot.Folders.ListKeepers(folder.Owner, cid).Any() && FolderNames.FindClaim(snapshot, folder.Owner, cid) is { } claim
+        && (claim.Options.Name is "" || claim.Options.Name == folder.Name || !HasOwnLabel(snapshot, folder.Owner, claim));
+
+    /// <summary>
+    /// Lists a version of each folder that would lose one to the unpin of a CID, although the caller may mean another name of it. That is
+    /// so if the CID has several names, or is a head and also an older version. The list is empty if the CID has only one meaning.
+    /// </summary>
+    public static List<FolderVersion> ListEndangered(StateSnapshot snapshot, string owner, Cid cid)
+    {
+        List<FolderVersion> versions =
+        [
+            .. snapshot.Folders.ListKeepers(owner, cid).OrderByDescending(version => IsHead(snapshot, version))
+                .ThenByDescending(static version => version.Number).DistinctBy(static version => version.Folder),
+        ];
+        return versions.Count > 0 && DescribeOtherName(snapshot, versions) is not null ? versions : [];
+    }
+
+    /// <summary>Refuses an unpin that is not forced, if it would take a version from a folder that the caller may not mean.</summary>
+    /// <exception cref="ClusterException">It would.</exception>
+    public static void ThrowIfEndangering(StateSnapshot snapshot, string owner, Cid cid)
+    {
+        if (ListEndangered(snapshot, owner, cid) is not [var version, ..] versions)
+            return;
+        var place = IsHead(snapshot, version) ? "the newest version" : $"version {version.Number}";
+        var text = $"{cid} is {DescribeOtherName(snapshot, versions)}, but also {place} of the folder \"{version.Folder.Name}\", "
+            + "so nothing was unpinned. End a single version with 'folder forget NAME@VERSION'. To unpin it under all its names, use "
+            + "'pin rm --force', or force=true in the API";
+        throw new ClusterException(ClusterErrorKind.FailedPrecondition, text)
+            .WithCause(ErrorCause.NeededByFolder, ("folder", version.Folder.Name));
+    }
+
+    /// <summary>Returns whether the administrators have a claim on a content that requests keep too, so that only the claim ends.</summary>
+    public static bool IsShared(StateSnapshot snapshot, Pin shown) =>
+        shown.Type == PinType.Data && snapshot.Requests.CountFor(shown.Cid.Bytes) > 0 && ClaimRule.GetOwn(shown) is not null;
+
+    /// <summary>Plans the end of the administrators' claim on a content that requests keep too. An unpin would override those.</summary>
+    public static StateOperation[] PlanWithdrawal(StateSnapshot snapshot, Pin shown)
+    {
+        var requested = ClaimRule.MarkAsRequested(ClaimRule.GetOwn(shown)!);
+        var relabeled = LabelRule.Relabel(requested, snapshot.Requests.ListAll(shown.Cid)) ?? requested;
+        return [StateOperation.Put(relabeled), StateOperation.Review(shown.Cid)];
+    }
+
+    private static bool IsHead(StateSnapshot snapshot, FolderVersion version) =>
+        snapshot.Folders.Histories[version.Folder].Heads.Contains(version);
+
+    /// <summary>Returns what else a CID is besides the first of its versions in different folders; null if nothing.</summary>
+    private static string? DescribeOtherName(StateSnapshot snapshot, List<FolderVersion> versions)
+    {
+        var first = versions[0];
+        if (FolderNames.FindClaim(snapshot, first) is not { Options.Name: var label })
+            return null;
+
+        // An older version that has ended is still listed with its CID, so a caller may mean it too.
+        var history = IsHead(snapshot, first) ? snapshot.Folders.Histories[first.Folder].Versions : [];
+        var other = versions.ElementAtOrDefault(1) ?? history.LastOrDefault(each => each.Cid == first.Cid && each.Id != first.Id);
+        return other is not null ? $"version {other.Number} of \"{other.Folder.Name}\""
+            : label == first.Folder.Name ? null
+            : label.Length > 0 ? $"the pin \"{label}\""
+            : "a pin without a name";
+    }
+}
