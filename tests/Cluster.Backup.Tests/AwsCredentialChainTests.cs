@@ -69,6 +69,8 @@ public sealed class AwsCredentialChainTests : IDisposable
     [InlineData("AWS_PROFILE=roleless", "has source_profile, but no")]
     [InlineData("AWS_PROFILE=sourceless", "needs either a source_profile")]
     [InlineData("AWS_PROFILE=guarded", "MFA")]
+    [InlineData("AWS_ACCESS_KEY_ID=schlüssel AWS_SECRET_ACCESS_KEY=made-up", "character 5 of the ID")]
+    [InlineData("AWS_ACCESS_KEY_ID=given AWS_SECRET_ACCESS_KEY=made-up AWS_SESSION_TOKEN=“a”", "character 1 of the session token")]
     [InlineData("AWS_ACCESS_KEY_ID=given", "AWS_SECRET_ACCESS_KEY is not")]
     public void Credentials_that_cannot_be_used_never_give_way_to_the_machine(string variables, string reason) =>
         Assert.Contains(reason, Assert.Throws<AmazonClientException>(() => Find(CreateSettings(variables))).Message);

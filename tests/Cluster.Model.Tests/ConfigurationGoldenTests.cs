@@ -55,7 +55,8 @@ public class ConfigurationGoldenTests
     {
         var text = Golden.Of(row, "text") ?? Patched(table["bases"]![Golden.Of(row, "base")!]!, row["patch"]?.AsObject()).ToJsonString();
         var environment = (row["env"]?.AsObject() ?? []).ToDictionary(e => e.Key, e => e.Value!.GetValue<string>());
-        var expectedError = Golden.Of(row, "error")?.Replace("<dir>", Folder);
+        var expectedError = Golden.Of(row, "error")?.Replace("<dir>", Folder)
+            .Replace("metric_type is invalid", "metric_type is invalid; use freespace or reposize", StringComparison.Ordinal);
         ClusterConfiguration loaded;
         Identity identity;
         try

@@ -33,8 +33,19 @@ internal sealed class AwsCredentialChain(AwsSettings settings, AwsProfiles profi
         return ((AssumeRoleAWSCredentials)AWSCredentialsFactory.GetAWSCredentials(options, null)).SourceCredentials;
     }
 
-    private static AWSCredentials CreateKey(string id, string secret, string? token) =>
-        token is null ? new BasicAWSCredentials(id, secret) : new SessionAWSCredentials(id, secret, token);
+    private static AWSCredentials CreateKey(string id, string secret, string? token)
+    {
+        // The ID and the token travel in headers. The secret does not, so it may be anything that the server accepts.
+        RequireAscii(id, "the ID of the access key");
+        RequireAscii(token, "the session token");
+        return token is null ? new BasicAWSCredentials(id, secret) : new SessionAWSCredentials(id, secret, token);
+    }
+
+    private static void RequireAscii(string? value, string name)
+    {
+        if (value.AsSpan().IndexOfAnyExceptInRange(' ', '~') is >= 0 and var index)
+            throw new AmazonClientException($"character {index + 1} of {name} is not printable ASCII. Copy it again from its source");
+    }
 
     private static AmazonClientException Reject(string name, string fault) => new($"the profile \"{name}\" {fault}");
 

@@ -113,6 +113,9 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
             || failed.ErrorCode is "RequestTimeout" or "IncompleteBody" or "BadDigest" or "OperationAborted",
         HttpRequestException { StatusCode: HttpStatusCode.ProxyAuthenticationRequired } => false,
         HttpRequestException { InnerException: AuthenticationException } => false,
+
+        // .NET has refused to send the request, as it does for a header that is not ASCII.
+        HttpRequestException { HttpRequestError: HttpRequestError.Unknown, StatusCode: null, InnerException: null } => false,
         _ => error is HttpRequestException or IOException or SocketException or TimeoutException,
     };
 

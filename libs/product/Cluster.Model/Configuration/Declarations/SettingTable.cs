@@ -27,7 +27,7 @@ internal sealed class SettingTable(string fullName, string group = "")
     {
         var declaration = new Declaration<T>(type, byDefault)
         {
-            Setting = new(key, type.Kind, omit),
+            Setting = new(key, type.Kind, omit) { Choices = type.IsChoice ? type.Values : "" },
             Description = description,
             DefaultText = defaultText,
         };

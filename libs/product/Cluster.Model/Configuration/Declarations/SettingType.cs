@@ -13,6 +13,9 @@ internal sealed record SettingType<T>(SettingKind Kind, string Values, Func<obje
 {
     /// <summary>Whether an empty value or 0 counts as absent, and so leaves the setting as it was.</summary>
     public bool IgnoresEmpty { get; init; }
+
+    /// <summary>Whether <see cref="Values"/> lists the only words that are valid.</summary>
+    public bool IsChoice { get; init; }
 }
 
 /// <summary>The types that declared settings share.</summary>
@@ -50,12 +53,13 @@ internal static class SettingTypes
     public static SettingType<string> Choice(params string[] words)
     {
         var values = $"{string.Join(", ", words[..^1])} or {words[^1]}";
-        return Text(
+        var type = Text(
             values,
             (text, name) => text.Length == 0 || words.Contains(text)
                 ? text
                 : throw new ConfigurationException($"{name}: {GoQuote.Quote(text)} is unknown; use {values}"),
             static value => value);
+        return type with { IsChoice = true };
     }
 
     /// <summary>Returns the type of the lower-case names of an enumeration, or of null if none is chosen.</summary>
@@ -63,10 +67,11 @@ internal static class SettingTypes
         where T : struct, Enum
     {
         var words = Choice([.. Enum.GetNames<T>().Select(static name => name.ToLowerInvariant())]);
-        return Text<T?>(
+        var type = Text<T?>(
             words.Values,
             (text, name) => words.Parse(text, name) is "" ? null : Enum.Parse<T>(text, ignoreCase: true),
             static value => value?.ToString().ToLowerInvariant() ?? "");
+        return type with { IsChoice = true };
     }
 
     /// <summary>Returns a type that is written as a string. Its parser gets the text and the name of the setting.</summary>

@@ -19,7 +19,7 @@ public sealed record DiskSection : ISection<DiskSection>
     {
         var (ttl, type) = (raw.DurationOrZero("metric_ttl"), raw.Text("metric_type"));
         if (type is not ("freespace" or "reposize"))
-            throw new ConfigurationException("disk.metric_type is invalid");
+            throw new ConfigurationException("disk.metric_type is invalid; use freespace or reposize");
         return ttl <= GoDuration.Zero
             ? throw new ConfigurationException("disk.metric_ttl is invalid")
             : this with { MetricTtl = ttl, MetricType = type };

@@ -52,6 +52,9 @@ internal sealed record Setting(string Key, SettingKind Kind, OmitWhen Hidden = O
     /// <summary>The settings of a <see cref="SettingKind.Group"/>.</summary>
     public IReadOnlyList<Setting> Members { get; init; } = [];
 
+    /// <summary>The words of a setting that takes only fixed ones, such as "open or keys"; otherwise empty.</summary>
+    public string Choices { get; init; } = string.Empty;
+
     /// <summary>Name of the group's type in Go, for error texts.</summary>
     public string GoType { get; init; } = string.Empty;
 

@@ -109,6 +109,9 @@ internal static class SettingsReader
             case SettingKind.Json:
                 raw[path] = value.Clone();
                 break;
+            case SettingKind.Text when setting.Choices.Length > 0:
+                error ??= new($"{goType}.{path} must be a string; use {setting.Choices}") { MistypedPath = path };
+                break;
             default:
                 SetTypeError(ref error, goType, path, GoJsonFields.KindOf(value), GoTypeOf(setting.Kind));
                 break;
