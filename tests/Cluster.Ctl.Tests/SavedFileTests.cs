@@ -102,6 +102,20 @@ public sealed class SavedFileTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task Names_that_are_too_long_are_cut_before_their_extension_with_a_note()
+    {
+        var name = new string('é', 300);
+        var archive = Pack(Folder("a/"), Folder($"a/{name}/"), Entry($"a/{name}/{name}1.txt"), Entry($"a/{name}/{name}2.txt"));
+        var extractor = new ArchiveExtractor(Target);
+
+        await extractor.ExtractAsync(new MemoryStream(archive), default);
+
+        string[] saved = [$"{name[..118]} (2).txt", $"{name[..118]}.txt"];
+        Assert.Equal(saved, Directory.GetFiles($"{Target}/{name[..120]}").Select(Path.GetFileName).Order(StringComparer.Ordinal));
+        Assert.Equal(3, extractor.Notes.Count());
+    }
+
     private static PaxTarEntry Folder(string name, string mode = "755") => Create(TarEntryType.Directory, name, mode);
 
     private static PaxTarEntry Entry(string name, string mode = "644")

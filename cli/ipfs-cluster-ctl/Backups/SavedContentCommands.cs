@@ -15,7 +15,7 @@ internal static class SavedContentCommands
     public static async Task GetAsync(BackupSession session, CancellationToken cancellationToken)
     {
         var (root, path) = ReadArgument(session);
-        var name = LocalNames.Escape(GetName(root, path), OperatingSystem.IsWindows());
+        var name = LocalNames.Fit(GetName(root, path), OperatingSystem.IsWindows());
         var target = ContentCommands.ChooseTarget(session.Invocation.Text("output"), name);
         using var content = new SavedContent(session.Context);
         var (cid, node) = await content.ResolveAsync(root, path, cancellationToken);

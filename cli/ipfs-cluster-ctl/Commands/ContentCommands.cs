@@ -71,7 +71,7 @@ internal static class ContentCommands
         var (cid, path, pinName) = await CidArgument.FindAsync(invocation, invocation.Argument(0), cancellationToken);
         var fullPath = pinName.Length > 0 ? $"{pinName}/{path}".TrimEnd('/') : path;
         var name = fullPath.Split('/')[^1] is not ("" or "." or "..") and var last ? last : $"{cid}";
-        var target = ChooseTarget(invocation.Text("output"), LocalNames.Escape(name, OperatingSystem.IsWindows()));
+        var target = ChooseTarget(invocation.Text("output"), LocalNames.Fit(name, OperatingSystem.IsWindows()));
         var progress = context.Json || !invocation.Channels.IsTerminal ? TextWriter.Null : invocation.Error;
         using var line = new ProgressBar(progress, context.Clock);
         var extractor = new ArchiveExtractor(target) { Progress = (files, bytes) => line.ReportText(Summarize(files, bytes)) };

@@ -2,7 +2,6 @@ using System.Formats.Tar;
 using System.Runtime.CompilerServices;
 using Cluster.CommandLine;
 using Cluster.Contracts.Api.V1;
-using Cluster.Ctl.Downloads;
 using Cluster.Ctl.Output;
 using Ipld;
 

@@ -1,4 +1,4 @@
-using Cluster.RestClient;
+using Ipld;
 
 namespace Cluster.Ctl.Commands;
 

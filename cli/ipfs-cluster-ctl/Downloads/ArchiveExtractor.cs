@@ -147,7 +147,7 @@ internal sealed class ArchiveExtractor(string target)
         var slash = source.LastIndexOf('/');
         var place = slash < 0 ? string.Empty
             : _entries.GetValueOrDefault(source[..slash]) is { Type: TarEntryType.Directory } parent
-                ? FindFreePlace(parent.Place, LocalNames.Escape(source[(slash + 1)..], ForWindows))
+                ? FindFreePlace(parent.Place, LocalNames.Fit(source[(slash + 1)..], ForWindows))
                 : throw Reject(name, "is not in a directory of the content");
         var length = IsFile(entry.EntryType) ? entry.Length : 0;
         return new(source, place, entry.EntryType, entry.Mode & Permissions, entry.ModificationTime.UtcDateTime, length);

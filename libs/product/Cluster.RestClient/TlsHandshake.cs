@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Text;
 using Cluster.Outgoing;
+using Ipld;
 
 namespace Cluster.RestClient;
 

@@ -159,7 +159,7 @@ public sealed class ContentGatewayTests(ServingFixture serving) : IClassFixture<
         var listing = await serving.ReadAsync($"/ipfs/{cid}/");
         using var archive = new TarReader(new MemoryStream(await serving.DownloadAsync(serving.Relay, $"/ipfs/{cid}?format=tar")));
 
-        Assert.All(names, name => Assert.Contains($"href=\"./{name}\"", listing));
+        Assert.All(names, name => Assert.Contains($"href=\"{name}\"", listing));
         var entries = new List<string>();
         while (await archive.GetNextEntryAsync() is { } entry)
             entries.Add(entry.Name);

@@ -169,7 +169,7 @@ public sealed class ContentGatewayTests
         await using var content = await ContentFixture.StartAsync();
         var root = content.AddSite("Packages=index", "pool/a.deb=package");
 
-        Assert.Contains("<a href=\"./pool/\">pool/</a>", await content.ReadAsync($"/ipfs/{root}/"));
+        Assert.Contains("<a href=\"pool/\">pool/</a>", await content.ReadAsync($"/ipfs/{root}/"));
         Assert.Equal("200 index", await content.ReadAsync($"/ipfs/{root}/./Packages"));
     }
 
@@ -181,7 +181,7 @@ public sealed class ContentGatewayTests
 
         var listing = await content.ReadAsync($"/ipfs/{root}/");
 
-        Assert.Contains("<a href=\"./javascript:%3Cb%3E%20x\">javascript:&lt;b&gt; x</a>", listing);
+        Assert.Contains("<a href=\"javascript%3A%3Cb%3E%20x\">javascript:&lt;b&gt; x</a>", listing);
         Assert.Equal("200 text", await content.ReadAsync($"/ipfs/{root}/javascript:%3Cb%3E%20x"));
     }
 

@@ -75,7 +75,7 @@ public sealed class PrivateReadingTests : IAsyncLifetime
 
     [Theory]
     [InlineData("/link/folder", "^301 .*Location: /link/folder/")]
-    [InlineData("/link/folder/", "^200 .*<h1>out</h1>.*until 1 Jan 2000, 00:01 UTC.*format=zip.*a.html</a></td><td>4 B")]
+    [InlineData("/link/folder/", "^200 .*<h1>out</h1>.*until 1 Jan 2000, 00:01 UTC.*<form>.*zip.*a.html</a></td><td>4 B")]
     [InlineData("/link/folder/?format=zip", "^200 .*out.zip.*page")]
     [InlineData("/link/folder/out", "^200 .*namesake$")]
     [InlineData("/link/folder/?format=car", "^200 .*page")]
@@ -159,7 +159,7 @@ public sealed class PrivateReadingTests : IAsyncLifetime
     {
         AddLink("all", "", "alice");
 
-        Assert.Contains("<a href=\"./out/\">out/</a></td>", await _content.ReadAsync("/link/all/"));
+        Assert.Contains("<a href=\"out/\">out/</a></td>", await _content.ReadAsync("/link/all/"));
         Assert.Matches("(?s)Shared folder / out.*href=\"../\"", await _content.ReadAsync("/link/all/out/"));
     }
 
@@ -228,7 +228,7 @@ public sealed class PrivateReadingTests : IAsyncLifetime
         _pin = _content.AddSite([.. Enumerable.Range(0, 300).Select(i => $"file{i}={i}"), "last/a=1"]);
         AddLink("all", "", "alice");
 
-        Assert.Contains("<a href=\"./last/\">last/</a>", await _content.ReadAsync("/link/all/"));
+        Assert.Contains("<a href=\"last/\">last/</a>", await _content.ReadAsync("/link/all/"));
     }
 
     [Fact]
@@ -282,6 +282,32 @@ public sealed class PrivateReadingTests : IAsyncLifetime
             }),
         },
     });
+
+    [Theory]
+    [InlineData(0, "Thu, 01 Jan 1970 00:00:07 GMT")]
+    [InlineData(9, "Thu, 01 Jan 1970 00:00:09 GMT")]
+    public async Task A_file_without_a_date_has_that_of_its_version_or_else_of_its_pin(long version, string expected)
+    {
+        _content.Readers.Links["folder"].Terms.ClaimTime = 7_000_000;
+        _content.Readers.Links["folder"].Terms.Modified = version;
+
+        using var response = await _content.GetAsync("/link/folder/a.html");
+
+        Assert.Equal(expected, response.GetHeader("Last-Modified"));
+    }
+
+    [Fact]
+    public async Task Only_a_link_for_files_shows_what_an_index_page_hides()
+    {
+        _pin = _content.AddSite("run/index.html=report", "run/table.csv=1");
+        AddLink("page", "", "alice");
+        AddLink("files", "", "alice");
+        _content.Readers.Links["files"].Terms.ListsFiles = true;
+
+        Assert.Contains("href=\"table.csv\"", await _content.ReadAsync("/link/files/run/"));
+        Assert.Equal("200 report", await _content.ReadAsync("/link/files/run/index.html"));
+        Assert.Equal("200 report", await _content.ReadAsync("/link/page/run/"));
+    }
 
     private void AddLink(string token, string path, string user) => _content.Readers.Links[token] = new()
     {

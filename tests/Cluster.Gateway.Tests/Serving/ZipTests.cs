@@ -131,7 +131,19 @@ public sealed class ZipTests
         Assert.Equal(fits, await ZipWriter.MayFitAsync(reader, new(new() { Type = UnixFsType.Directory }, links), "top", default));
     }
 
-    /// <summary>A temporary file that leaves a hole for what is written while it skips.</summary>
+    [Fact]
+    public async Task Names_with_a_line_feed_or_300_characters_are_converted()
+    {
+        var tar = CreateTar("top/", "top/é\u0001.pdf", $"top/{new string('a', 300)}.txt");
+
+        // Only the record of the extended header gets the line feed, because no checksum covers it.
+        tar[tar.AsSpan().IndexOf("path=top/é"u8) + "path=top/é"u8.Length] = (byte)'\n';
+        using var zip = new MemoryStream();
+        await ConvertAsync(tar, zip);
+
+        Assert.Equal(["", "é%0A.pdf", $"{new string('a', 236)}.txt"], new ZipArchive(zip).Entries.Select(static entry => entry.Name));
+    }
+
     private static Task ConvertAsync(byte[] tar, Stream zip) => ZipWriter.ConvertAsync(
         System.IO.Pipelines.PipeReader.Create(new MemoryStream(tar)).AsStream(), "A/B", zip, static _ => default, default);
 

@@ -15,6 +15,7 @@ internal static class IpfsStyle
             null => request.CreateNotFound(),
             { Node: null } entry => new ForeignRoute(entry, ""),
             { Node.IsDirectory: true } when !request.Path.EndsWith('/') => request.RedirectTo(request.Path + "/"),
+            { Node.IsDirectory: true } directory when request.ListsFiles => new ListingRoute(directory),
             { Node.IsDirectory: true } directory => FindFile(directory, walk) as Route ?? new ListingRoute(directory),
             var entry => FindFile(entry, walk) as Route ?? new ErrorRoute(500, $"{entry.Cid} is neither a file nor a directory"),
         };

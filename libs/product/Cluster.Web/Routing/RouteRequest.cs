@@ -20,6 +20,9 @@ public sealed record RouteRequest(Cid Root, string Path, SiteStyle Style)
     /// <summary>Whether the rule files apply. Links by path share one origin, so no content may set rules for them.</summary>
     public bool AppliesRules { get; init; }
 
+    /// <summary>Whether a directory is listed even if it has an index page. Only the style <c>ipfs</c> has listings.</summary>
+    public bool ListsFiles { get; init; }
+
     /// <summary>Returns the permanent redirect to another path below the root.</summary>
     internal RedirectRoute RedirectTo(string path) => new(301, Prefix + path + UrlPath.FormatQuery(Query));
 

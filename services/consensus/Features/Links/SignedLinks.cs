@@ -27,6 +27,8 @@ internal sealed class SignedLinks(UrlSigner signer, ReadablePins pins, PinStore 
         var (cid, path, ttl) = (SiteApiService.ParseCid(request.Cid), ParsePath(request.Path), request.Ttl?.Seconds ?? DefaultTtlSeconds);
         if (ttl is < 1 or > MaxTtlSeconds)
             throw new ClusterException(ClusterErrorKind.InvalidArgument, "a link lasts between one second and a year, which is 8760h");
+        if (request.ModifyTime is { Seconds: < 1 or > uint.MaxValue })
+            throw new ClusterException(ClusterErrorKind.InvalidArgument, "modify_time must lie between the years 1970 and 2106");
         if (request.Name.Length > 0 && (path.Length > 0 || LinkNames.FromTitle(request.Name) != request.Name))
         {
             throw new ClusterException(
@@ -54,6 +56,8 @@ internal sealed class SignedLinks(UrlSigner signer, ReadablePins pins, PinStore 
             Expires = Math.Min(end, claim.Expires),
             PinName = path.Length > 0 || request.Name.Length > 0 ? request.Name : LinkNames.FromTitle(claim.Pin.Options.Name),
             ClaimTime = claim.Time,
+            ListsFiles = request.Files,
+            Modified = request.ModifyTime?.Seconds ?? 0,
         };
         if (claim.FirstTime != claim.Time)
             terms.FirstClaimTime = claim.FirstTime;

@@ -26,6 +26,13 @@ internal sealed class VerifiedLink(string prefix, VerifyLinkResponse verified)
     /// <summary>The expiry in seconds since 1970.</summary>
     public long Expires => verified.Terms.Expires;
 
+    /// <summary>Whether a directory is listed even if it has an index page.</summary>
+    public bool ListsFiles => verified.Terms.ListsFiles;
+
+    /// <summary>The date of the files that have none, in seconds since 1970; 0 if it is unknown.</summary>
+    public long Modified =>
+        verified.Terms.Modified > 0 ? verified.Terms.Modified : verified.Terms.ClaimTime / TimeSpan.MicrosecondsPerSecond;
+
     public string KeyHash => verified.KeyHash;
 
     /// <summary>The link to a file ends with its name, because download tools save it under the last part of the URL.</summary>

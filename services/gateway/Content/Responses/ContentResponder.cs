@@ -65,6 +65,7 @@ internal sealed class ContentResponder
             Host = request.Origin?.Name ?? "",
             Query = download.Context.Target.Query,
             AppliesRules = request.Origin is not null,
+            ListsFiles = request.Link is { ListsFiles: true },
         };
         var route = await _routes.ResolveAsync(download, routed, isPage);
         await RequireAllowedAsync(download, route, format, isBelowRoot: true);

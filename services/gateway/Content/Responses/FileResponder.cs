@@ -34,11 +34,7 @@ internal sealed class FileResponder(FileTypes types, FileBodies bodies, ContentR
         // The specification tags an index page with the CID of its directory.
         var tagged = route.IsIndex && !isWeb ? file.Parent! : file;
         var name = tagged.Cid + (isWeb ? FileTag.GetSuffix(route, download.Request.Path, type) : "");
-
-        // A rollback brings older files back, so their times say nothing about the answers of a site.
-        DateTimeOffset? modified = !download.Request.IsSite && file.Node.Fields.Mtime is ( > 0 and <= uint.MaxValue and var seconds, _)
-            ? DateTimeOffset.FromUnixTimeSeconds(seconds)
-            : null;
+        var modified = GetDate(download, file);
         var varies = isWeb && size is >= MinCompressedBytes and <= FileBodies.MaxCompressedBytes && FileTypes.IsCompressible(type)
             && !route.Headers.Any(HeaderRules.IsEncoding);
         var coding = varies ? ChooseCoding(context.RequestHeaders) : null;
@@ -97,6 +93,22 @@ internal sealed class FileResponder(FileTypes types, FileBodies bodies, ContentR
         }
 
         return chosen;
+    }
+
+    /// <summary>Returns the <c>Last-Modified</c> of a file. Without one, a program that mirrors a link compares only the sizes.</summary>
+    private static DateTimeOffset? GetDate(Download download, SiteEntry file)
+    {
+        // A rollback brings older files back, so their times say nothing about the answers of a site.
+        var request = download.Request;
+        if (request.IsSite)
+            return null;
+
+        // "wget --mirror" has just saved the listing under this name, and must replace it although the file is older.
+        var headers = download.Context.RequestHeaders;
+        if (request.Link is { ListsFiles: true } && file.Name == SiteRouter.IndexName && headers.IfModifiedSince.Count > 0)
+            return null;
+        var seconds = file.Node!.Fields.Mtime is ( > 0 and <= uint.MaxValue and var stored, _) ? stored : request.Link?.Modified ?? 0;
+        return seconds is > 0 and <= uint.MaxValue ? DateTimeOffset.FromUnixTimeSeconds(seconds) : null;
     }
 
     private static bool IsDownload(RequestContext context) => context.GetParameter("download") == "true";

@@ -25,7 +25,8 @@ internal static class ListingPage
         p, th, td + td, code { color: var(--muted); font-size: .875rem; font-weight: 400 }
         a { display: block; padding: .7rem 1rem; color: var(--accent); text-decoration: none }
         a:hover { text-decoration: underline }
-        header a { border-radius: .5rem; background: var(--accent); color: var(--card); font-weight: 600 }
+        button { padding: .7rem 1rem; border: 0; border-radius: .5rem; background: var(--accent); color: var(--card); cursor: pointer }
+        button { font: 600 1rem/1.4 system-ui, sans-serif }
         table { width: 100%; border: 1px solid var(--line); border-radius: .625rem; border-spacing: 0; background: var(--card) }
         th { padding: .6rem 1rem; text-align: left }
         td { padding: 0; border-top: 1px solid var(--line) }
@@ -44,7 +45,7 @@ internal static class ListingPage
             var end = DateTimeOffset.FromUnixTimeSeconds(link.Expires).ToString("d MMM yyyy, HH:mm", CultureInfo.InvariantCulture);
             title = (link.Name.Length > 0 ? link.Name : "Shared folder") + path.TrimEnd('/').Replace("/", " / ", StringComparison.Ordinal);
             note = $"<p>This link works until {end} UTC.</p>";
-            button = $"<a href=\"?format=zip\">Download {(request.IsRoot ? "all" : "this folder")} as ZIP</a>";
+            button = FormatZipButton(request.IsRoot ? "Download all as ZIP" : "Download this folder as ZIP");
         }
 
         return FormatTop(title, note, button, request.IsRoot);
@@ -52,13 +53,26 @@ internal static class ListingPage
 
     /// <summary>Returns the start of the listing of a folder that the console has opened.</summary>
     public static string FormatTop(string title, bool isRoot) =>
-        FormatTop(title, note: "", "<a href=\"?format=zip\">Download as ZIP</a>", isRoot);
+        FormatTop(title, note: "", FormatZipButton("Download as ZIP"), isRoot);
 
     public static string FormatRow(DagPbLink entry, ulong size, bool isFolder, bool showsCid) =>
         FormatRow(entry.Name, entry.NameBytes.Span, SizeText.Format(size), isFolder, showsCid ? $"<code>{entry.Cid}</code>" : "");
 
     public static string FormatRow(string name, long size, bool isFolder) =>
         FormatRow(name, Encoding.UTF8.GetBytes(name), isFolder ? "" : SizeText.Format(size), isFolder, cid: "");
+
+    /// <summary>Programs that mirror a listing follow every link, so they would fetch each file again for each folder above it.</summary>
+    private static string FormatZipButton(string label) => $"<form><button name=\"format\" value=\"zip\">{label}</button></form>";
+
+    /// <summary>Returns a relative URL that also works in fsspec, which appends it to the folder's URL without parsing it.</summary>
+    private static string FormatTarget(ReadOnlySpan<byte> name)
+    {
+        // With its colon, a name such as "javascript:..." would be a scheme. With its ampersand, a name would need an HTML entity.
+        var target = UrlPath.Encode(name).Replace(":", "%3A", StringComparison.Ordinal).Replace("&", "%26", StringComparison.Ordinal);
+
+        // fsspec takes all that begins with these letters for the URL of another site.
+        return target.StartsWith("http", StringComparison.Ordinal) ? "%68" + target[1..] : target;
+    }
 
     private static string FormatTop(string title, string note, string button, bool isRoot)
     {
@@ -84,9 +98,7 @@ internal static class ListingPage
     private static string FormatRow(string name, ReadOnlySpan<byte> nameBytes, string size, bool isFolder, string cid)
     {
         var (row, slash) = isFolder ? ("<tr class=\"folder\">", "/") : ("<tr>", "");
-
-        // Without "./", a name such as "javascript:..." would be a scheme.
-        var target = "./" + WebUtility.HtmlEncode(UrlPath.Encode(nameBytes)) + slash;
+        var target = FormatTarget(nameBytes) + slash;
         return $"{row}<td><a href=\"{target}\">{WebUtility.HtmlEncode(name)}{slash}</a>{cid}</td><td>{size}</td></tr>\n";
     }
 }

@@ -32,7 +32,7 @@ internal sealed partial class ZipNames
         }
 
         var folder = _open.Peek();
-        var wanted = LocalNames.Escape(path[nameStart..], forWindows: true);
+        var wanted = LocalNames.FitEverywhere(path[nameStart..]);
         var given = wanted;
         while (!folder.Taken.TryAdd(given, 1))
             given = LocalNames.AddNumber(wanted, ++folder.Taken[wanted]);

@@ -52,13 +52,13 @@ internal static class ZipWriter
         Stream tar, string name, Stream output, Func<long, ValueTask> reserveAsync, CancellationToken cancellationToken)
     {
         var (archive, title) = (new Archive(output, reserveAsync, cancellationToken), ZipNames.CleanTitle(name));
-        await using var reader = new TarReader(tar, leaveOpen: true);
-        while (await reader.GetNextEntryAsync(copyData: false, cancellationToken) is { } entry)
+        await using var reader = new TarEntryReader(tar);
+        while (await reader.ReadAsync(cancellationToken) is var (entry, entryName, _))
         {
             var isFile = entry.EntryType is TarEntryType.RegularFile or TarEntryType.V7RegularFile;
             if (!isFile && entry.EntryType != TarEntryType.Directory)
                 continue;
-            var path = entry.Name.TrimEnd('/').Split('/', 2) is [_, var rest] ? $"{title}/{rest}" : title;
+            var path = entryName.TrimEnd('/').Split('/', 2) is [_, var rest] ? $"{title}/{rest}" : title;
             await archive.AddAsync(
                 path,
                 entry.ModificationTime.ToUnixTimeSeconds(),

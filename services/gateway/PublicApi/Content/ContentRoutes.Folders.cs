@@ -19,6 +19,9 @@ internal sealed partial class ContentRoutes
     private const string PagePolicy = "sandbox allow-downloads; default-src 'none'; img-src 'self' data:; media-src 'self'; "
         + "style-src 'self' 'unsafe-inline'; font-src 'self' data:";
 
+    // The button for the ZIP archive is a form.
+    private const string ListingPolicy = "sandbox allow-downloads allow-forms; default-src 'none'; style-src 'unsafe-inline'";
+
     /// <summary>The API removes the final slash of a path, so a directory is addressed by its index page, even if it has none.</summary>
     private static void RedirectToIndex(RequestContext context, string[] names)
     {
@@ -70,7 +73,7 @@ internal sealed partial class ContentRoutes
         await context.BeginReadAsync();
         await using var entries = _reader.ListAsync(folder, query: null, cancellationToken).GetAsyncEnumerator(cancellationToken);
         var hasEntry = await entries.MoveNextAsync();
-        SetHeaders(context, 200, "text/html; charset=utf-8", IndexName, isDownload: false);
+        SetHeaders(context, 200, "text/html; charset=utf-8", IndexName, isDownload: false).ContentSecurityPolicy = ListingPolicy;
         if (context.Method == "HEAD")
             return;
         await using var body = new ResponseBody(context);

@@ -28,7 +28,11 @@ internal sealed class LinkUrlHook(ServiceClients peer, ContentApiSection? gatewa
     {
         var wanted = (CreateLinkRequest)request;
         var resolved = await peer.ResolveAsync(wanted.Cid, wanted.Path, context.CancellationToken);
-        (wanted.Cid, wanted.Path) = (resolved.Cid, resolved.Path);
+        wanted.Cid = resolved.Cid;
+        wanted.Path = resolved.Path;
+
+        // A version that restores an earlier one shares its pin, whose time would make its files look older than those they replace.
+        wanted.ModifyTime ??= resolved.Version?.CreateTime is { Seconds: > 0 } created ? created : null;
         var link = (Link)await send(wanted, context);
         var target = await _reader.FindAsync(wanted.Cid, wanted.Path, context.CancellationToken);
         var entry = await _reader.DescribeAsync(target, context.CancellationToken);

@@ -1,17 +1,15 @@
 using System.Buffers.Text;
 using System.Formats.Tar;
 using System.Runtime.InteropServices;
-using Cluster.RestClient;
-using Ipld;
 
-namespace Cluster.Ctl.Downloads;
+namespace Ipld;
 
 /// <summary>
 /// Reads the entries of a tar archive with their exact names. <see cref="TarReader"/> replaces the bytes that are not UTF-8, so such a
 /// name is read again from the PAX header, where Kubo puts every name that is not ASCII. It also rejects a line feed in a name,
 /// so it gets such a byte in its place. Not thread-safe.
 /// </summary>
-internal sealed class TarEntryReader : IAsyncDisposable
+public sealed class TarEntryReader : IAsyncDisposable
 {
     private const int BlockBytes = 512;
     private const int SizeOffset = 124;

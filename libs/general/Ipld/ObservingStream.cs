@@ -1,4 +1,4 @@
-namespace Cluster.RestClient;
+namespace Ipld;
 
 /// <summary>Wraps a stream and observes its reads.</summary>
 public abstract class ObservingStream(Stream inner) : Stream
