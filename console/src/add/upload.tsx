@@ -1,6 +1,6 @@
-import { hasStatus, toError } from '../api/ApiError';
+import { hasStatus, mayBeCut, toError } from '../api/ApiError';
 import { toAddUrl } from '../api/add';
-import { MIN_RESUMABLE_BYTES } from '../api/resumable';
+import { needsPieces } from '../api/resumable';
 import { ItemList } from '../bulk/ItemList';
 import { links } from '../links';
 import { ShareDialog } from '../pin/ShareDialog';
@@ -57,8 +57,16 @@ async function sendPart(part: Part, options: Draft, hasQuota: boolean, control: 
   const [first, second] = part.entries;
   const file = hasQuota && !second && !first?.path.includes('/') ? first?.file : undefined;
   const add = { pin: toOptions(options), chunker: options.chunker, cidVersion: 1, merge: true };
-  const cid = file && file.size >= MIN_RESUMABLE_BYTES && (await sendLargeFile(file, { options: add }, control, show));
-  return cid || sendFiles(toUrl(part, options), part.entries, control, show);
+  const sendPieces = async () => file && needsPieces(file) && sendLargeFile(file, { options: add }, control, show);
+  const cid = await sendPieces();
+  if (cid) return cid;
+  try {
+    return await sendFiles(toUrl(part, options), part.entries, control, show);
+  } catch (error) {
+    const resumed = mayBeCut(error) && (await sendPieces());
+    if (resumed) return resumed;
+    throw error;
+  }
 }
 
 function reportOne({ name, cid }: AddedPin): Report {

@@ -4,6 +4,8 @@ import { explain } from './refusals';
 /** A failed request, whose message is in the words of the console. Status 0 means that no whole response came. */
 export class ApiError extends Error {
   readonly remedy;
+  /** Whether a proxy may have ended the request for its length, so that a smaller one can pass. */
+  mayBeCut = false;
 
   constructor(
     readonly status: number,
@@ -31,6 +33,10 @@ export class ApiError extends Error {
   }
 }
 
+/** The statuses with which a request ends when the connection breaks or a proxy gives it up. */
+export const BROKEN_OFF = [0, 408, 499, 502, 504];
+
 export const hasStatus = (error: unknown, ...statuses: number[]) => error instanceof ApiError && statuses.includes(error.status);
 export const hasCause = (error: unknown, cause: string) => error instanceof ApiError && error.reason === cause;
+export const mayBeCut = (error: unknown) => error instanceof ApiError && error.mayBeCut;
 export const toError = (error: unknown) => (error instanceof Error ? error : new Error(String(error)));

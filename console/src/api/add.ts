@@ -1,5 +1,6 @@
 import { withQuery } from '../links';
-import { ApiError } from './ApiError';
+import { ApiError, BROKEN_OFF, hasStatus } from './ApiError';
+import { noteBreak, noteSent } from './requestSize';
 import type { PinOptions } from './schema';
 import { reject, token } from './session';
 
@@ -35,7 +36,12 @@ export async function sendBody(method: string, url: string, body: Blob | null, {
   request.open(method, url);
   if (sent) request.setRequestHeader('Authorization', `Bearer ${sent}`);
   for (const header of Object.entries({ 'X-Expects-Error-Cause': '1', ...headers })) request.setRequestHeader(...header);
-  request.upload.onprogress = ({ loaded, total }) => total > 0 && onProgress?.(loaded / total);
+  const started = performance.now();
+  let progress = { bytes: 0, time: 0 };
+  request.upload.onprogress = ({ loaded, total }) => {
+    progress = { bytes: loaded, time: performance.now() - started };
+    if (total > 0) onProgress?.(loaded / total);
+  };
   signal.addEventListener('abort', abort);
   await new Promise((resolve) => {
     request.onloadend = resolve;
@@ -43,11 +49,16 @@ export async function sendBody(method: string, url: string, body: Blob | null, {
   });
   signal.removeEventListener('abort', abort);
   if (request.status === 401) await reject(sent);
-  if (request.status === 0) throw new ApiError(0);
+  if (request.status > 0 && request.status < 300) {
+    noteSent(progress.bytes, progress.time);
+    return request;
+  }
   const header = (name: string) => request.getResponseHeader(name) ?? '';
-  if (request.status >= 300)
-    throw ApiError.fromBody(request.status, request.responseText, header('X-Error-Cause'), header('X-Error-Facts'));
-  return request;
+  const error = request.status
+    ? ApiError.fromBody(request.status, request.responseText, header('X-Error-Cause'), header('X-Error-Facts'))
+    : new ApiError(0);
+  error.mayBeCut = !signal.aborted && hasStatus(error, ...BROKEN_OFF) && noteBreak(progress.bytes, performance.now() - started);
+  throw error;
 }
 
 /** Uploads a multipart body, and returns the CID of its root. */

@@ -1,19 +1,20 @@
-import { ApiError, hasCause, hasStatus } from './ApiError';
+import { ApiError, BROKEN_OFF, hasCause, hasStatus } from './ApiError';
 import { sendBody } from './add';
-import { call, type Input } from './client';
+import type { Input } from './client';
+import { requestBytes } from './requestSize';
 import type { AddOptions } from './schema';
 
-/** Smaller files are quicker to send again than to keep in pieces. */
-export const MIN_RESUMABLE_BYTES = 32 * 2 ** 20;
-
-// A browser reads no response before the end of its request, so a refusal costs at most this much.
-const REQUEST_BYTES = 64 * 2 ** 20;
+// Smaller files are quicker to send again than to keep in pieces.
+const MIN_RESUMABLE_BYTES = 32 * 2 ** 20;
 const MAX_RETRIES = 16;
 const MAX_PAUSE = 15_000;
 const STALL_TIMEOUT = 120_000;
 
 /** The destination of a file: a pin, which gets the file's name unless the options have one, or the file at a path of a folder. */
 export type Destination = { options: Input<AddOptions> } | { folder: string; path: string; message?: string };
+
+/** Returns whether a file should go in pieces, because it is large or too long for one request. */
+export const needsPieces = ({ size }: File) => size >= MIN_RESUMABLE_BYTES || size > requestBytes();
 
 const tus = { 'Tus-Resumable': '1.0.0' };
 const toBase64 = (value: string) => btoa(String.fromCharCode(...new TextEncoder().encode(value)));
@@ -29,14 +30,6 @@ const toStorageKey = ({ name, size, lastModified }: File, destination: Destinati
   JSON.stringify(['upload', name, size, lastModified, destination], (key, value) =>
     key === 'expireTime' && value ? Math.round((Date.parse(value) - Date.now()) / 3_600_000) : value,
   );
-
-/** Returns whether an upload has finished with a version of its folder that is no longer the newest, which may lack the file. */
-async function isOutdated(state: XMLHttpRequest, destination: Destination, signal: AbortSignal) {
-  const cid = state.getResponseHeader('Upload-Folder-Cid');
-  if (!cid || !('folder' in destination)) return false;
-  const { folder } = await call('FolderService/ListFolderVersions', { folder: destination.folder, pageSize: 1 }, signal);
-  return folder?.heads[0]?.cid !== cid;
-}
 
 function pause(milliseconds: number, cancel: AbortSignal) {
   const ended = AbortSignal.any([cancel, AbortSignal.timeout(milliseconds)]);
@@ -68,20 +61,18 @@ async function sendPart(url: string, part: Blob, offset: number, cancel: AbortSi
  */
 export async function sendResumable(file: File, destination: Destination, signal: AbortSignal, onProgress: (fraction: number) => void) {
   const key = toStorageKey(file, destination);
-  const earlier = localStorage.getItem(key);
-  let url = earlier;
+  let url = localStorage.getItem(key);
   let [retries, furthest] = [0, 0];
 
   async function begin() {
     try {
-      const state = url && (await sendBody('HEAD', url, null, { signal, headers: tus }));
-      if (state && !(url === earlier && (await isOutdated(state, destination, signal)))) return state;
+      if (url) return await sendBody('HEAD', url, null, { signal, headers: tus });
     } catch (error) {
       if (!hasStatus(error, 404)) throw error;
     }
     const headers = { ...tus, 'Upload-Length': String(file.size), 'Upload-Metadata': toMetadata({ filename: file.name, ...destination }) };
     const created = await sendBody('POST', '/api/v1/tus', null, { signal, headers });
-    url = String(created.getResponseHeader('Location'));
+    url = new URL(String(created.getResponseHeader('Location')), created.responseURL).pathname;
     localStorage.setItem(key, url);
     return created;
   }
@@ -94,7 +85,7 @@ export async function sendResumable(file: File, destination: Destination, signal
       if (offset > furthest) [retries, furthest] = [0, offset];
       if (offset >= file.size) throw new ApiError(0);
       signal.throwIfAborted();
-      const part = file.slice(offset, offset + REQUEST_BYTES);
+      const part = file.slice(offset, offset + requestBytes());
       response = await sendPart(String(url), part, offset, signal, (sent) => onProgress(sent / file.size));
     }
   }
@@ -111,7 +102,7 @@ export async function sendResumable(file: File, destination: Destination, signal
         // If this request fails too, the pieces expire by themselves.
         await Promise.allSettled([sendBody('DELETE', url, null, { signal: AbortSignal.timeout(10_000), headers: tus })]);
       }
-      if (signal.aborted || !hasStatus(error, 0, 409, 429, 502, 503, 504) || retries === MAX_RETRIES) throw error;
+      if (signal.aborted || !hasStatus(error, ...BROKEN_OFF, 409, 423, 429, 503) || retries === MAX_RETRIES) throw error;
       await pause(Math.min(500 * 2 ** retries++, MAX_PAUSE), signal);
     }
   }

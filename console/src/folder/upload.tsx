@@ -1,8 +1,9 @@
 import { type Entry, totalBytes } from '../add/files';
 import { sendFiles } from '../add/transfer';
-import { hasCause, toError } from '../api/ApiError';
+import { hasCause, mayBeCut, toError } from '../api/ApiError';
 import { call } from '../api/client';
-import { MIN_RESUMABLE_BYTES, sendResumable } from '../api/resumable';
+import { requestBytes } from '../api/requestSize';
+import { needsPieces, sendResumable } from '../api/resumable';
 import { joinPath } from '../content/entries';
 import { links, withQuery } from '../links';
 import { text } from '../text';
@@ -21,21 +22,18 @@ const words = text.folder.upload;
 type Show = (fraction: number) => void;
 
 const countFiles = (entries: Entry[]) => entries.filter(({ file }) => file).length;
-const isLarge = ({ file }: Entry) => (file?.size ?? 0) >= MIN_RESUMABLE_BYTES;
+const isLarge = ({ file }: Entry) => file !== undefined && needsPieces(file);
 
-/** Gives each large file a batch of its own, after those of the small ones. */
-function split(entries: Entry[]) {
-  const batches: Entry[][] = [];
-  let size = Number.POSITIVE_INFINITY;
-  for (const entry of entries.filter((entry) => !isLarge(entry))) {
-    size += entry.file?.size ?? 0;
-    if (size > MAX_BATCH_BYTES) {
-      batches.push([]);
-      size = entry.file?.size ?? 0;
-    }
-    batches.at(-1)?.push(entry);
-  }
-  return [...batches, ...entries.filter(isLarge).map((entry) => [entry])];
+/** Returns the entries for the next request. Each large file has a batch of its own, after those of the small ones. */
+function chooseBatch(entries: Entry[]) {
+  const small = entries.filter((entry) => !isLarge(entry));
+  if (small.length === 0) return entries.slice(0, 1);
+  const limit = Math.min(MAX_BATCH_BYTES, requestBytes());
+  let size = 0;
+  return small.filter(({ file }) => {
+    size += file?.size ?? 0;
+    return size <= limit;
+  });
 }
 
 const toBase64 = (file: File) =>
@@ -84,7 +82,7 @@ async function addAndLink({ folder, directory }: Target, batch: Entry[], control
 
 async function send(target: Target, batch: Entry[], control: Control, show: Show) {
   const [first] = batch;
-  if (first?.file && isLarge(first)) {
+  if (first?.file && batch.length === 1 && isLarge(first)) {
     const destination = { folder: target.folder, path: joinPath(target.directory, first.path), message: words.message(1) };
     try {
       await sendResumable(first.file, destination, control.signal, show);
@@ -99,7 +97,7 @@ async function send(target: Target, batch: Entry[], control: Control, show: Show
 
 /** Adds files to a directory of a folder. "Try again" continues with the batch that has failed, and within a large file. */
 export function startUpload(target: Target, entries: Entry[]) {
-  const rest = split(entries);
+  const rest = new Set(entries);
   const [count, size] = [countFiles(entries), totalBytes(entries)];
   const place = joinPath(target.folder, target.directory);
   const actions = (
@@ -110,21 +108,28 @@ export function startUpload(target: Target, entries: Entry[]) {
 
   async function run(control: Control): Promise<Report | undefined> {
     try {
-      for (let batch = rest[0]; batch; batch = rest[0]) {
-        const [before, length] = [size - totalBytes(rest.flat()), totalBytes(batch)];
+      while (rest.size > 0) {
+        const batch = chooseBatch([...rest]);
+        const before = size - totalBytes([...rest]);
+        const length = totalBytes(batch);
         const show = (sent: number) => {
-          const isStoring = sent === 1 && rest.length === 1;
+          const isStoring = sent === 1 && rest.size === batch.length;
           const detail = isStoring ? text.add.storing : words.progress(before + sent * length, size);
           control.show({ fraction: (before + sent * length) / (size || 1), detail, stage: isStoring ? 'final' : undefined });
         };
         show(0);
         await control.proceed();
         control.signal.throwIfAborted();
-        await send(target, batch, control, show);
-        rest.shift();
+        try {
+          await send(target, batch, control, show);
+          for (const entry of batch) rest.delete(entry);
+        } catch (error) {
+          // The next batch is smaller.
+          if (!mayBeCut(error)) throw error;
+        }
       }
     } catch (error) {
-      const added = count - countFiles(rest.flat());
+      const added = count - countFiles([...rest]);
       const content = words.partly(added, count, place);
       if (control.signal.aborted) return added > 0 ? { tone: 'neutral', content, actions } : undefined;
       return { tone: 'bad', error: toError(error), content };

@@ -19,8 +19,11 @@ public sealed class Outage(TimeProvider timeProvider)
     /// <summary>Returns whether an error says that the peer, or something that it needs, cannot be reached at the moment.</summary>
     public static bool Explains(ClusterApiException error) =>
         error.Failure is RequestFailure.None or RequestFailure.NotConnected or RequestFailure.UnknownHost or RequestFailure.ProxyFailed
-        && (error.Error.Code is 0 or 429 or 502 or 503 or 504
+        && (IsPassingStatus(error.Error.Code)
             || error.Cause is ErrorCause.ServiceRestarting or ErrorCause.ShuttingDown or ErrorCause.NoCopyAvailable);
+
+    /// <summary>Returns whether a status names a condition that passes. Proxies end a slow request with 408 or 499.</summary>
+    public static bool IsPassingStatus(int status) => status is 0 or 408 or 429 or 499 or 502 or 503 or 504;
 
     /// <summary>Returns the pause before the next attempt.</summary>
     /// <exception cref="ClusterApiException">The outage has lasted too long. This is the given error, marked as such.</exception>

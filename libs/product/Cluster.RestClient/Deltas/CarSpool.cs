@@ -21,6 +21,12 @@ internal sealed class CarSpool : IDisposable
 
     public Cid LastCid { get; private set; }
 
+    /// <summary>The offset of the first section that no piece has delivered yet.</summary>
+    public long Delivered { get; set; }
+
+    /// <summary>The bytes of the sections from <see cref="Delivered"/> on.</summary>
+    public long Remaining => _length + _buffered - Delivered;
+
     /// <exception cref="FullUploadException">The temporary file cannot be written.</exception>
     public async ValueTask AddAsync(IpldBlock block, CancellationToken cancellationToken)
     {
@@ -43,8 +49,23 @@ internal sealed class CarSpool : IDisposable
         return count;
     }
 
+    /// <summary>Returns the end of the section that begins at an offset, which is that offset itself after the last section.</summary>
+    public long FindSectionEnd(long offset)
+    {
+        Span<byte> start = stackalloc byte[MaxLengthBytes];
+        var count = Read(offset, start);
+        return Varint.TryRead(start[..count], out var length, out var prefix, out _) ? offset + prefix + (long)length : offset;
+    }
+
     /// <summary>Forgets the blocks. The file is used again.</summary>
-    public void Clear() => (_buffered, _length, Count, Bytes) = (0, 0, 0, 0);
+    public void Clear()
+    {
+        _buffered = 0;
+        _length = 0;
+        Count = 0;
+        Bytes = 0;
+        Delivered = 0;
+    }
 
     public void Dispose() => _file?.Dispose();
 

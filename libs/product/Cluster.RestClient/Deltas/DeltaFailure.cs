@@ -37,15 +37,16 @@ internal static class DeltaFailure
         ErrorCause.QuotaExceeded => !(hasPieces && keepsPiecesAtQuota),
         ErrorCause.Forbidden or ErrorCause.CidDenied => false,
         ErrorCause.NotEnoughPeers when error.Failure == RequestFailure.LongOutage => false,
-        _ => IsUnsupported(error) || !(hasPieces || IsOutage(error)),
+        _ => IsUnsupported(error) || !(hasPieces || Outage.IsPassingStatus(error.Error.Code)),
     };
+
+    /// <summary>Returns whether a proxy may have ended a request for its length. The peer's other errors have a cause.</summary>
+    public static bool MayBeCut(ClusterApiException error) => error.Cause is ErrorCause.Unspecified or ErrorCause.UploadTruncated;
 
     /// <summary>Returns whether a peer takes no deltas. An older one lacks the method, and rejects the format as an option.</summary>
     public static bool IsUnsupported(ClusterApiException error) =>
         error.Cause is ErrorCause.FullUploadNeeded or ErrorCause.UnknownMethod or ErrorCause.InvalidAddOption
         || error is { Cause: ErrorCause.Unspecified, Error.Code: 400 or 404 };
-
-    private static bool IsOutage(ClusterApiException error) => error.Error.Code is 0 or 429 or 502 or 503 or 504;
 
     private static bool IsTransient(ClusterApiException error) =>
         Outage.Explains(error)

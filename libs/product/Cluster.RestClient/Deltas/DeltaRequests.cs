@@ -4,6 +4,7 @@ using System.Text;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Model;
+using Ipld;
 using Libp2p;
 
 namespace Cluster.RestClient;
@@ -13,7 +14,9 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
 {
     private readonly string _run = RandomNumberGenerator.GetHexString(32);
     private readonly string _key = CreateKey(options);
+    private readonly RequestSizer _sizer = new(options.ContentBytes);
     private string _keptBase = string.Empty;
+    private bool _hasSentPiece;
 
     /// <summary>The CID of the base that the last list has named; empty if there is none. A damaged base is named without blocks.</summary>
     public string Base { get; private set; } = string.Empty;
@@ -29,7 +32,7 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
     /// <summary>Whether the last request has begun, in which the peer learns the root.</summary>
     public bool HasSentRoot { get; private set; }
 
-    /// <summary>The bytes of the blocks in the requests that have succeeded.</summary>
+    /// <summary>The bytes of the blocks in the spools that have been delivered.</summary>
     public long SentBytes { get; private set; }
 
     /// <summary>Collects the blocks that need not be sent. This also has their holders begin to hash them.</summary>
@@ -52,16 +55,39 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
         }
     }
 
-    public async Task SendPieceAsync(MultipartUpload upload, long bytes, CancellationToken cancellationToken)
+    /// <summary>Sends leaves as one piece, or as several if one request would be too long.</summary>
+    public async Task SendPiecesAsync(CarSpool leaves, Action<long> advance, CancellationToken cancellationToken)
     {
-        await SendAsync("piece", upload, bytes, cancellationToken);
-        HasPieces = true;
+        while (leaves.Remaining > 0)
+            await RepeatAsync(() => SendPieceAsync(leaves, advance, cancellationToken), cancellationToken);
+        SentBytes += leaves.Bytes;
     }
 
-    public Task<IReadOnlyList<PeerId>?> SendRootAsync(MultipartUpload upload, long bytes, CancellationToken cancellationToken)
+    /// <summary>Sends the root with the remaining blocks. The leaves that would make that request too long go ahead as pieces.</summary>
+    public async Task<IReadOnlyList<PeerId>?> SendRootAsync(
+        Cid root, CarSpool leaves, CarSpool nodes, Action<long> advance, CancellationToken cancellationToken)
     {
-        HasSentRoot = true;
-        return SendAsync("delta", upload, bytes, cancellationToken);
+        IReadOnlyList<PeerId>? peers = null;
+        for (var isCommitted = false; !isCommitted;)
+            isCommitted = await RepeatAsync(SendNextAsync, cancellationToken);
+        SentBytes += leaves.Bytes + nodes.Bytes;
+        return peers;
+
+        async Task<bool> SendNextAsync()
+        {
+            if (!_sizer.Fits(leaves.Remaining))
+            {
+                await SendPieceAsync(leaves, advance, cancellationToken);
+                return false;
+            }
+
+            // A CAR file needs a block, even if the cluster has all of the content.
+            if (leaves.Remaining + nodes.Remaining == 0)
+                await leaves.AddAsync(new(CidPrefix.V1.Sum(Multicodec.Raw, []), default, 0), cancellationToken);
+            HasSentRoot = true;
+            (peers, _) = await SendAsync(root, [leaves, nodes], isPiece: false, advance, cancellationToken);
+            return true;
+        }
     }
 
     public async Task DiscardPiecesAsync(CancellationToken cancellationToken)
@@ -100,8 +126,47 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
         }
     }
 
-    private async Task<IReadOnlyList<PeerId>?> SendAsync(
-        string format, MultipartUpload upload, long bytes, CancellationToken cancellationToken)
+    private async Task<long> SendPieceAsync(CarSpool leaves, Action<long> advance, CancellationToken cancellationToken)
+    {
+        var (_, length) = await SendAsync(leaves.LastCid, [leaves], isPiece: true, advance, cancellationToken);
+        HasPieces = true;
+        _hasSentPiece = true;
+        return leaves.Delivered += length;
+    }
+
+    /// <summary>Makes one attempt, and returns the receivers and the bytes of the sections that it has carried.</summary>
+    private async Task<(IReadOnlyList<PeerId>? Peers, long Length)> SendAsync(
+        Cid root, CarSpool[] spools, bool isPiece, Action<long> advance, CancellationToken cancellationToken)
+    {
+        var started = timeProvider.GetTimestamp();
+        SpooledCar? car = null;
+        long reported = 0;
+        UploadPart[] parts = [new("blocks.car", MultipartUpload.FileType, OpenAsync)];
+        var upload = new MultipartUpload(parts.ToAsyncEnumerable()) { Progress = Report, OnSingleCopy = options.OnSingleCopy };
+        try
+        {
+            var peers = await client.AddPartAsync(CreateQuery(isPiece ? "piece" : "delta"), upload, cancellationToken);
+            var length = car?.SectionBytes ?? 0;
+            _sizer.Succeed(length, timeProvider.GetElapsedTime(started));
+            return (peers, length);
+        }
+        catch (ClusterApiException error)
+        {
+            if (DeltaFailure.MayBeCut(error))
+                _sizer.Fail(car?.SectionBytes ?? 0);
+            Report(0);
+            throw;
+        }
+
+        async Task<Stream> OpenAsync(CancellationToken token) =>
+            car = await SpooledCar.OpenAsync(root, spools, isPiece ? IsFull : null, token);
+
+        bool IsFull(long bytes) => _sizer.IsFull(bytes, timeProvider.GetElapsedTime(started));
+
+        void Report(long sent) => advance(sent - Interlocked.Exchange(ref reported, sent));
+    }
+
+    private GoQuery CreateQuery(string format)
     {
         var query = GoQuery.Parse(options.Parameters.ToString()).Set("format", format).Set("upload", _key)
             .Set("run", _run).Set("trust-base", options.TrustsBase ? "true" : "false");
@@ -112,9 +177,7 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
         // As a name, a CID that is not pinned still tells the peer that the upload was meant to inherit a rule.
         if (options.Base.IsDefined && query.Get("base").Length == 0)
             query.Set("base-name", options.Base.ToString());
-        var peers = await RepeatAsync(() => client.AddPartAsync(query, upload, cancellationToken), cancellationToken);
-        SentBytes += bytes;
-        return peers;
+        return query;
     }
 
     private async Task<T> RepeatAsync<T>(Func<Task<T>> send, CancellationToken cancellationToken)
@@ -127,7 +190,7 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
                 return await send();
             }
             catch (ClusterApiException error)
-                when (options.WantsPieces && HasListed && DeltaFailure.MayPass(error, hadPeers: SentBytes > 0 || outage is not null))
+                when (options.WantsPieces && HasListed && DeltaFailure.MayPass(error, hadPeers: _hasSentPiece || outage is not null))
             {
                 await PauseAsync(error, (outage ??= new(timeProvider)).GetPause(error));
             }

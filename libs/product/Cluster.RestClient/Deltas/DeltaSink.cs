@@ -61,11 +61,7 @@ internal sealed class DeltaSink(KnownBlockSet known, Task listing, DeltaRequests
     public async Task<IReadOnlyList<PeerId>?> FinishAsync(Cid root, CancellationToken cancellationToken)
     {
         await WaitForPiecesAsync(cancellationToken);
-
-        // A CAR file needs a block, even if the cluster has all of the content.
-        if (_leaves.Count + _nodes.Count == 0)
-            await _leaves.AddAsync(new(CidPrefix.V1.Sum(Multicodec.Raw, []), default, 0), cancellationToken);
-        return await requests.SendRootAsync(CreateUpload(root, _leaves, _nodes), _leaves.Bytes + _nodes.Bytes, cancellationToken);
+        return await requests.SendRootAsync(root, _leaves, _nodes, Advance, cancellationToken);
     }
 
     public async ValueTask DisposeAsync()
@@ -102,20 +98,8 @@ internal sealed class DeltaSink(KnownBlockSet known, Task listing, DeltaRequests
         await _sending.WaitAsync(cancellationToken);
         (_piece, _leaves) = (_leaves, _piece);
         _leaves.Clear();
-        _sending = Task.Run(
-            () => requests.SendPieceAsync(CreateUpload(_piece.LastCid, _piece), _piece.Bytes, _stopping.Token), cancellationToken);
+        _sending = Task.Run(() => requests.SendPiecesAsync(_piece, Advance, _stopping.Token), cancellationToken);
     }
 
     private void Advance(long bytes) => options.Progress?.Invoke(Interlocked.Add(ref _doneBytes, bytes));
-
-    private MultipartUpload CreateUpload(Cid root, params CarSpool[] spools)
-    {
-        UploadPart[] parts = [new("blocks.car", MultipartUpload.FileType, token => SpooledCar.OpenAsync(root, spools, token))];
-        long reported = 0;
-        return new(parts.ToAsyncEnumerable())
-        {
-            Progress = sent => Advance(sent - Interlocked.Exchange(ref reported, sent)),
-            OnSingleCopy = options.OnSingleCopy,
-        };
-    }
 }

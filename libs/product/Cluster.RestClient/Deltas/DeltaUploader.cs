@@ -48,7 +48,7 @@ public sealed class DeltaUploader(ClusterClient client, DeltaOptions options, Ti
     }
 
     /// <summary>Returns the reason for sending everything; null if the ordinary add will most likely report the same error.</summary>
-    private static string? Explain(ClusterApiException error) => error.Cause switch
+    private string? Explain(ClusterApiException error) => error.Cause switch
     {
         ErrorCause.TooFewCopies => "the peers could not complete the content from its base",
         ErrorCause.CopyNotHealed => "a copy of this content is damaged",
@@ -56,6 +56,7 @@ public sealed class DeltaUploader(ClusterClient client, DeltaOptions options, Ti
         ErrorCause.QuotaExceeded => "only the whole content can show whether it fits the quota",
         _ when DeltaFailure.IsStale(error) => "the cluster lacks blocks that were left out",
         _ when DeltaFailure.IsUnsupported(error) => "the peer has rejected a partial upload",
+        ErrorCause.Unspecified when _requests.HasListed => $"a part of the upload has failed with {error.Error.Code}",
         _ => null,
     };
 
