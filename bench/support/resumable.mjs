@@ -40,7 +40,7 @@ async function addByTus(bytes, copies, requestBytes = bytes) {
   for (let offset = 0; offset < bytes; offset += requestBytes) {
     const length = Math.min(requestBytes, bytes - offset);
     const headers = { ...TUS, 'Upload-Offset': offset, 'Content-Length': length, 'Content-Type': 'application/offset+octet-stream' };
-    await send('PATCH', location, headers, createContent(length));
+    await send('PATCH', `/api/v1/${location}`, headers, createContent(length));
   }
 }
 

@@ -12,28 +12,33 @@ public sealed class ResumableTests(BrowserFixture browser)
     [BrowserFact]
     public async Task A_large_file_on_the_Add_page_continues_after_a_kill_of_the_peer_and_after_a_reload()
     {
-        const long RequestBytes = 64 << 20;
         using var files = new TemporaryFiles();
-        var path = files.Create("video", (int)(2 * RequestBytes) + 1000);
+        var path = files.Create("video", (128 << 20) + 1000);
         await using var cluster = await ClusterBuilder.Peers(1).StartAsync();
         await using var tab = await browser.OpenAsync(cluster.Peer);
-        tab.ExpectedErrors.AddRange(["net::ERR_", "status of 503"]);
-        var offsets = System.Threading.Channels.Channel.CreateUnbounded<(string Offset, IRoute Route)>();
-        await tab.Page.RouteAsync("**/api/v1/tus/*", route => route.Request.Method == "PATCH"
-            ? offsets.Writer.WriteAsync((route.Request.Headers["upload-offset"], route)).AsTask()
+        tab.ExpectedErrors.AddRange(["net::ERR_", "status of 423", "status of 503"]);
+        var offsets = System.Threading.Channels.Channel.CreateUnbounded<(long Offset, IRoute Route)>();
+        var isWatching = true;
+        await tab.Page.RouteAsync("**/api/v1/tus/*", route => isWatching && route.Request.Method == "PATCH"
+            ? offsets.Writer.WriteAsync((long.Parse(route.Request.Headers["upload-offset"], null), route)).AsTask()
             : route.ContinueAsync());
 
         await UploadAsync();
         await (await ExpectRequestAsync(0)).ContinueAsync();
-        var second = await ExpectRequestAsync(RequestBytes);
+
+        // The sizes of the requests follow the speed of the link.
+        var second = await ReadRequestAsync();
         await cluster.Peer.KillDaemonAsync();
-        await second.ContinueAsync();
+        await second.Route.ContinueAsync();
         await cluster.Peer.StartDaemonAsync();
-        await (await ExpectRequestAsync(RequestBytes)).ContinueAsync();
-        await ExpectRequestAsync(2 * RequestBytes);
+        await (await ExpectRequestAsync(second.Offset)).ContinueAsync();
+        var third = await ReadRequestAsync();
+        Assert.InRange(second.Offset, 1, third.Offset - 1);
         tab.Page.Dialog += (_, dialog) => _ = dialog.AcceptAsync();
         await UploadAsync();
-        await (await ExpectRequestAsync(2 * RequestBytes)).ContinueAsync();
+        var last = await ExpectRequestAsync(third.Offset);
+        isWatching = false;
+        await last.ContinueAsync();
 
         await tab.SeeAsync("video is pinned.");
         await tab.SeeAsync(await cluster.Ipfs.AddFileAsync(await File.ReadAllBytesAsync(path), "cid-version=1&only-hash=true"));
@@ -45,12 +50,41 @@ public sealed class ResumableTests(BrowserFixture browser)
             await tab.PressAsync("Upload and pin");
         }
 
+        Task<(long Offset, IRoute Route)> ReadRequestAsync() => offsets.Reader.ReadAsync().AsTask().WaitAsync(BrowserFixture.Timeout);
+
         async Task<IRoute> ExpectRequestAsync(long offset)
         {
-            var request = await offsets.Reader.ReadAsync().AsTask().WaitAsync(BrowserFixture.Timeout);
-            Assert.Equal($"{offset}", request.Offset);
+            var request = await ReadRequestAsync();
+            Assert.Equal(offset, request.Offset);
             return request.Route;
         }
+    }
+
+    [BrowserFact]
+    public async Task A_small_file_passes_a_proxy_that_cuts_long_requests()
+    {
+        Assert.SkipWhen(new ProgramFactAttribute("traefik").Skip is not null, "Needs traefik.");
+        using var files = new TemporaryFiles();
+        await using var cluster = await ClusterBuilder.Peers(1).StartAsync();
+        await using var proxy = await FrontProxy.StartAsync("traefik", cluster.Peer.RestPort, readTimeout: "4s");
+        await using var tab = await browser.OpenAsync(cluster.Peer);
+        tab.ExpectedErrors.AddRange(["net::ERR_", "status of 499", "status of 50"]);
+        var network = await tab.Page.Context.NewCDPSessionAsync(tab.Page);
+        await network.SendAsync("Network.enable");
+        await network.SendAsync("Network.emulateNetworkConditions", new()
+        {
+            ["offline"] = false,
+            ["latency"] = 0,
+            ["downloadThroughput"] = -1,
+            ["uploadThroughput"] = 1_000_000,
+        });
+        var path = files.Create("film", 7_000_000);
+
+        await tab.Page.GotoAsync($"{proxy.Url}/console/add");
+        await tab.ChooseFilesAsync("Choose files", path);
+        await tab.PressAsync("Upload and pin");
+
+        await tab.SeeAsync(await cluster.Ipfs.AddFileAsync(await File.ReadAllBytesAsync(path), "cid-version=1&only-hash=true"));
     }
 
     [BrowserFact]
@@ -61,7 +95,7 @@ public sealed class ResumableTests(BrowserFixture browser)
         var peer = cluster.Peer;
         var url = (string)(await peer.CallAsync("UploadService/CreateUploadUrl", new { maxBytes = 5_000_000 }))["url"]!;
         await using var tab = await browser.OpenAsync(peer);
-        tab.ExpectedErrors.AddRange(["net::ERR_", "status of 404", "status of 409", "status of 503"]);
+        tab.ExpectedErrors.AddRange(["net::ERR_", "status of 404", "status of 409", "status of 423", "status of 503"]);
 
         // Any page of another origin will do, unless it asks for a password.
         await tab.Page.GotoAsync(new Uri(cluster.Ipfs.ApiUri, "/").AbsoluteUri);
@@ -78,7 +112,7 @@ public sealed class ResumableTests(BrowserFixture browser)
                 endpoint, onError, chunkSize: 1_000_000, retryDelays: Array(240).fill(500),
 
                 // By default the client gives up on a machine without a network, which the browser reports as offline.
-                onShouldRetry: ({ originalResponse }) => [undefined, 409, 503].includes(originalResponse?.getStatus()),
+                onShouldRetry: ({ originalResponse }) => [undefined, 409, 423, 503].includes(originalResponse?.getStatus()),
                 async onBeforeRequest(request) {
                   const [step, xhr] = [request.getMethod() === 'PATCH' ? ++patches : 0, request.getUnderlyingObject()];
                   if (step === 2) xhr.upload.addEventListener('loadstart', () => { xhr.abort(); xhr.onerror(new Event('error')); });

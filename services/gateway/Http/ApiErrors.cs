@@ -15,6 +15,9 @@ public abstract class ApiErrors
     /// <summary>Writes the JSON object of an error with its cause, if the API has a place for that.</summary>
     public virtual void Write(IBufferWriter<byte> output, int status, string message, ErrorCause cause) => Write(output, status, message);
 
+    /// <summary>Returns the HTTP status under which the clients of a request understand an error.</summary>
+    public virtual int ChooseStatus(RequestContext context, int status) => status;
+
     /// <summary>Sets an error as headers of a response without a body, if the protocol requires that.</summary>
     public virtual bool TrySendAsHeaders(RequestContext context, int status, string message) => false;
 

@@ -288,7 +288,9 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         }
 
         cors?.Decorate(exchange.Method, request, exchange.ResponseHeaders);
-        if (options.Fallback is null && PathRedirects.WithoutTrailingSlash(exchange.Target) is { } stripped) return RedirectAsync(exchange, 307, stripped);
+        bool dropsSlash = options.Fallback is null && route is not { AllowsFinalSlash: true };
+        if (dropsSlash && PathRedirects.WithoutTrailingSlash(exchange.Target) is { } stripped)
+            return RedirectAsync(exchange, 307, stripped);
         if (PathRedirects.ToCleanPath(exchange.Target) is { } clean) return RedirectAsync(exchange, 301, clean);
         switch (match)
         {

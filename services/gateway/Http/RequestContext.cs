@@ -79,6 +79,9 @@ public sealed partial class RequestContext(ApiErrors errors)
     /// <summary>The body of the request, as a stream.</summary>
     public PipeReader Body => body ??= CreateBody();
 
+    /// <summary>Whether the handler has begun to read the body.</summary>
+    internal bool HasOpenedBody => body is not null;
+
     /// <summary>Cancelled when the client disconnects.</summary>
     public CancellationToken Aborted => lifetime.RequestAborted;
 
@@ -201,7 +204,7 @@ public sealed partial class RequestContext(ApiErrors errors)
         if (Errors.TrySendAsHeaders(this, status, message)) return ValueTask.CompletedTask;
         PooledBufferWriter bytes = Scratch;
         Errors.Write(bytes, status, message, Cause);
-        return AnswerJsonAsync(status, bytes);
+        return AnswerJsonAsync(Errors.ChooseStatus(this, status), bytes);
     }
 
     /// <summary>Creates the body of a streamed response with trailers. Nothing is sent before <see cref="StartStream"/>.</summary>
@@ -266,7 +269,7 @@ public sealed partial class RequestContext(ApiErrors errors)
     /// <summary>Tells the client of a busy peer when to come back, unless the handler has done so.</summary>
     private void SuggestRetry()
     {
-        if (Status is 429 or 503 && response.Headers.RetryAfter.Count == 0) response.Headers.RetryAfter = "5";
+        if (Status is 423 or 429 or 503 && response.Headers.RetryAfter.Count == 0) response.Headers.RetryAfter = "5";
     }
 
     private async ValueTask SendAsync(PooledBufferWriter bytes)

@@ -16,6 +16,9 @@ public sealed record Route(string Method, string Pattern, Permission Permission,
 {
     /// <summary>Whether pages of all origins may use it, because its URL is the credential. The handler sets the CORS headers.</summary>
     public bool AllowsAnyOrigin { get; init; }
+
+    /// <summary>Whether the path may end with a slash. Otherwise such a request is redirected, which not every client follows.</summary>
+    public bool AllowsFinalSlash { get; init; }
 }
 
 /// <summary>Finds the handler of a decoded path. A path with a route for another method is "method not allowed"; v1.1.6 sometimes returns "not
@@ -126,7 +129,7 @@ public sealed class Router
                 at = end + 1;
             }
 
-            return at == path.Length + 1;
+            return at == path.Length + 1 || (at == path.Length && Route.AllowsFinalSlash);
         }
 
         private static bool Contains(string[] choices, ReadOnlySpan<char> text)

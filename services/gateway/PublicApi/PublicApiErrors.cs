@@ -5,6 +5,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using Cluster.Contracts;
 using Cluster.Gateway.Http;
+using Cluster.Gateway.PublicApi.Uploads;
 using Cluster.Hosting.PublicApi;
 using Grpc.Core;
 
@@ -38,6 +39,9 @@ internal sealed class PublicApiErrors(bool isGrpc) : ApiErrors
 
     public override void Write(IBufferWriter<byte> output, int status, string message, ErrorCause cause) =>
         Write(output, status, ApiStatus.FromHttp(status, message, cause));
+
+    public override int ChooseStatus(RequestContext context, int status) =>
+        TusEndpoint.IsTus(context) ? TusStatus.Choose(TusEndpoint.GetMethod(context), status, context.HasOpenedBody) : status;
 
     public override bool TrySendAsHeaders(RequestContext context, int status, string message)
     {

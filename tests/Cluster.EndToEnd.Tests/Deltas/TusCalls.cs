@@ -48,6 +48,8 @@ internal sealed class TusCalls(int port, string key = "") : IDisposable
         using var response = await _http.SendAsync(request);
         var received = response.Headers.NonValidated
             .ToDictionary(each => each.Key, each => $"{each.Value}", StringComparer.OrdinalIgnoreCase);
+        if (response.Headers.Location is { } location)
+            received["Location"] = new Uri(request.RequestUri!, location).PathAndQuery;
         return new((int)response.StatusCode, received, await response.Content.ReadAsStringAsync());
     }
 

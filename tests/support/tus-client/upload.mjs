@@ -1,16 +1,18 @@
 // Uploads a file with tus-js-client through a link that fails, and prints the result as JSON: node upload.mjs ENDPOINT FILE OPTIONS
 // OPTIONS is JSON with the client's own options, and these:
-//   cutEvery   the link breaks each time that it has carried so many bytes
-//   holdAt     the link prints "holding" after so many bytes, and carries no more until the peer closes the connection
+//   cutEvery     the link breaks each time that it has carried so many bytes
+//   holdAt       the link prints "holding" after so many bytes, and carries no more until the peer closes the connection
+//   holdsAtLock  the first response with the status 423 prints "holding"
 import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { Upload } from 'tus-js-client';
 
 const [endpoint, file, json] = process.argv.slice(2);
-const { cutEvery = Infinity, holdAt = Infinity, ...options } = JSON.parse(json);
+const { cutEvery = Infinity, holdAt = Infinity, holdsAtLock, ...options } = JSON.parse(json);
 const target = new URL(endpoint);
 const result = { cuts: 0, sent: 0, offsets: [] };
+let awaitsLock = holdsAtLock;
 let [nextCut, nextHold] = [cutEvery, holdAt];
 
 const link = createServer((client) => {
@@ -43,6 +45,10 @@ await new Promise((onSuccess, onError) => {
     retryDelays: Array(240).fill(500),
     ...options,
     onAfterResponse(_, response) {
+      if (awaitsLock && response.getStatus() === 423) {
+        awaitsLock = false;
+        console.log('holding');
+      }
       if (response.getHeader('Upload-Offset')) result.offsets.push(Number(response.getHeader('Upload-Offset')));
       result.cid = response.getHeader('Upload-Cid');
     },

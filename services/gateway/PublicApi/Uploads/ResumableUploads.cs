@@ -49,7 +49,7 @@ internal sealed class ResumableUploads(ServiceClients peer, FolderApi folders, I
     public async Task<(ResumableUpload Upload, string TusMetadata)> GetAsync(string id, CancellationToken cancellationToken)
     {
         using var turn = await _turns.TakeAsync(id, cancellationToken);
-        var state = await ReadAsync(new() { Upload = id }, cancellationToken);
+        var state = await ReadCurrentAsync(new() { Upload = id }, cancellationToken);
         return (ToApi(id, state), state.Terms.TusMetadata);
     }
 
@@ -64,7 +64,7 @@ internal sealed class ResumableUploads(ServiceClients peer, FolderApi folders, I
         RunAsync(async () =>
         {
             using var turn = await _turns.TakeAsync(id, cancellationToken);
-            var state = await ReadAsync(new() { Upload = id, WriteOffset = body.Offset }, cancellationToken);
+            var state = await ReadCurrentAsync(new() { Upload = id, WriteOffset = body.Offset }, cancellationToken);
             if (body.Offset != state.Offset)
                 throw CreateOffsetError($"the upload continues at the offset {state.Offset}, not at {body.Offset}", state.Offset);
             var missing = state.Terms.Size - state.Offset;
@@ -124,6 +124,20 @@ internal sealed class ResumableUploads(ServiceClients peer, FolderApi folders, I
         }
 
         (state.Result, state.Offset) = (await file.FinishAsync(root, cancellationToken), state.Terms.Size);
+    }
+
+    /// <summary>A client takes the full offset for success, also one that sends a file again after it was removed or replaced.</summary>
+    private async Task<V1.ResumableState> ReadCurrentAsync(V1.GetResumableRequest request, CancellationToken cancellationToken)
+    {
+        var state = await ReadAsync(request, cancellationToken);
+        if (state.Result is null || CreateResumableUploadRequest.Parser.ParseFrom(state.Terms.Request).File is not { } file
+            || await FolderReceipt.IsCurrentAsync(peer, file, state.Result.Cid.ToCid(), cancellationToken))
+        {
+            return state;
+        }
+
+        const string Text = "this upload has finished, but its file has since been removed from the folder or replaced. Begin a new one";
+        throw ApiStatus.Create(StatusCode.NotFound, ErrorCause.UploadNotFound, Text);
     }
 
     private Task<V1.ResumableState> ReadAsync(V1.GetResumableRequest request, CancellationToken cancellationToken) =>

@@ -32,8 +32,11 @@ internal sealed class TusEndpoint(ServiceClients peer, ResumableUploads uploads,
 
     public Route[] Routes =>
     [
-        new("POST", Path, Permission.WritePins, context => ServeAsync(context, () => CreateAsync(context, terms: null))),
-        new("OPTIONS", Path, Permission.Public, SendCapabilitiesAsync),
+        new("POST", Path, Permission.WritePins, context => ServeAsync(context, () => CreateAsync(context, terms: null)))
+        {
+            AllowsFinalSlash = true,
+        },
+        new("OPTIONS", Path, Permission.Public, SendCapabilitiesAsync) { AllowsFinalSlash = true },
         .. UploadMethods.Select(method => new Route(method, Path + "/{id}", Permission.WritePins, ContinueAsync)),
         .. UploadMethods.Select(method =>
             new Route(method, UploadEndpoint.Path + "/{id}", Permission.Public, ContinueSignedAsync) { AllowsAnyOrigin = true }),
@@ -41,6 +44,14 @@ internal sealed class TusEndpoint(ServiceClients peer, ResumableUploads uploads,
     ];
 
     public static bool IsTus(RequestContext context) => context.RequestHeaders.ContainsKey(VersionHeader);
+
+    /// <summary>Returns whether a request to a signed URL means anything else than that its body is all of the content.</summary>
+    public static bool IsPartial(RequestContext context) => IsTus(context) || UnsupportedHeaders.Find(context.RequestHeaders) is not null
+        || context.RequestHeaders.ContainsKey("Upload-Length") || context.RequestHeaders.ContainsKey("Upload-Offset");
+
+    /// <summary>Returns the method that a request stands for.</summary>
+    public static string GetMethod(RequestContext context) =>
+        context.Method == "POST" && context.RequestHeaders["X-HTTP-Method-Override"] is [{ } named] ? named : context.Method;
 
     /// <summary>Responds to OPTIONS on a signed URL, which may be the preflight of a page of any origin.</summary>
     public static ValueTask SendOptionsAsync(RequestContext context)
@@ -77,6 +88,12 @@ internal sealed class TusEndpoint(ServiceClients peer, ResumableUploads uploads,
     private static async ValueTask ServeAsync(RequestContext context, Func<Task> handle)
     {
         SetCommonHeaders(context);
+        if (UnsupportedHeaders.Find(context.RequestHeaders) is var (header, reason))
+        {
+            await SendErrorAsync(context, 400, ApiStatus.InvalidArgument(header, reason));
+            return;
+        }
+
         if (context.RequestHeaders[VersionHeader] != Version)
         {
             context.ResponseHeaders["Tus-Version"] = Version;
@@ -91,25 +108,16 @@ internal sealed class TusEndpoint(ServiceClients peer, ResumableUploads uploads,
         catch (RpcException error) when (!context.Aborted.IsCancellationRequested)
         {
             error = ApiStatus.WithDetails(error);
-            await SendErrorAsync(context, GetStatus(error), error);
+            await SendErrorAsync(context, TusStatus.FromError(error), error);
         }
     }
-
-    /// <summary>Tus clients ask for the offset again after 409 and after a server error, and give up after any other status.</summary>
-    private static int GetStatus(RpcException error) => error.GetCause() switch
-    {
-        ErrorCause.OffsetMismatch or ErrorCause.BlocksMissing => 409,
-        ErrorCause.PeerFull or ErrorCause.DiskFull => 507,
-        ErrorCause.RequestTooLarge => 413,
-        _ => error.StatusCode is StatusCode.Aborted or StatusCode.ResourceExhausted ? 503 : ApiStatus.ToHttp(error),
-    };
 
     private static ValueTask SendErrorAsync(RequestContext context, int status, RpcException error)
     {
         context.SetCause(error.GetCause());
         var body = context.Scratch;
         PublicApiErrors.Write(body, status, error);
-        return context.AnswerJsonAsync(status, body);
+        return context.AnswerJsonAsync(context.Errors.ChooseStatus(context, status), body);
     }
 
     private static void Send(RequestContext context, int status, ResumableUpload upload, bool isSigned)
@@ -162,21 +170,25 @@ internal sealed class TusEndpoint(ServiceClients peer, ResumableUploads uploads,
 
     private async Task CreateAsync(RequestContext context, UploadTerms? terms)
     {
-        var (size, header) = (ReadNumber(context, "Upload-Length"), context.RequestHeaders["Upload-Metadata"].ToString());
+        if (GetMethod(context) != "POST")
+            throw ApiStatus.InvalidArgument("method", "begin an upload with POST, and send its bytes to the Location of the response");
+        var size = ReadNumber(context, "Upload-Length");
+        var header = context.RequestHeaders["Upload-Metadata"].ToString();
         if (size > terms?.MaxBytes)
             throw new LimitException(413, $"the upload is larger than the {terms!.MaxBytes} bytes that its URL allows");
         var metadata = TusMetadata.Parse(header);
+        if (terms is { File.IsEmpty: false } && metadata.Directories.Length > 0)
+            throw ApiStatus.InvalidArgument("relativePath", "this URL takes one file, and no directory: choose a single file");
         var request = terms is null ? metadata.ToRequest() : ToRequest(terms, metadata.Filename);
         request.SizeBytes = size;
         using var open = peer.OpenUploads.BeginRequest(peer.Time);
         await context.BeginUploadAsync();
         var upload = await uploads.CreateAsync(request, header, context.Aborted);
 
-        // Without a host, the location is right behind any reverse proxy.
+        // A relative location is right behind any reverse proxy, also under a path prefix.
+        var location = $"{context.Path[(context.Path.LastIndexOf('/') + 1)..]}/{upload.Id}".TrimStart('/');
         var own = new UploadTerms { Upload = upload.Id, Expires = upload.ExpireTime.ToDateTimeOffset().ToMessage() };
-        context.ResponseHeaders.Location = terms is null
-            ? $"{Path}/{upload.Id}"
-            : $"{UploadEndpoint.Path}/{upload.Id}{await urls.SignAsync(own, context.Aborted)}";
+        context.ResponseHeaders.Location = terms is null ? location : location + await urls.SignAsync(own, context.Aborted);
         Send(context, 201, upload, isSigned: terms is not null);
     }
 
@@ -196,8 +208,8 @@ internal sealed class TusEndpoint(ServiceClients peer, ResumableUploads uploads,
 
     private async Task DispatchAsync(RequestContext context, bool isSigned)
     {
-        var (id, headers) = (context.Parameters["id"], context.RequestHeaders);
-        switch (context.Method == "POST" ? headers["X-HTTP-Method-Override"].ToString() : context.Method)
+        var id = context.Parameters["id"];
+        switch (GetMethod(context))
         {
             case "HEAD":
                 var (upload, metadata) = await uploads.GetAsync(id, context.Aborted);
@@ -206,7 +218,7 @@ internal sealed class TusEndpoint(ServiceClients peer, ResumableUploads uploads,
                     context.ResponseHeaders["Upload-Metadata"] = metadata;
                 Send(context, 200, upload, isSigned);
                 break;
-            case "PATCH" when !string.Equals(headers.ContentType, BodyType, StringComparison.OrdinalIgnoreCase):
+            case "PATCH" when !string.Equals(context.RequestHeaders.ContentType, BodyType, StringComparison.OrdinalIgnoreCase):
                 await SendErrorAsync(context, 415, ApiStatus.InvalidArgument("Content-Type", $"expected {BodyType}"));
                 break;
             case "PATCH":

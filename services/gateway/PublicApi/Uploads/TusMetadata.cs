@@ -16,6 +16,17 @@ internal sealed class TusMetadata
     /// <summary>The name of the file. Some clients send it as <c>name</c>.</summary>
     public string Filename => GetText(_values.ContainsKey("filename") ? "filename" : "name");
 
+    /// <summary>The directories above the file in a directory that was dropped on Uppy, each with a slash after it.</summary>
+    /// <remarks>For a single file Uppy sends "null". The last name is left out, because the user may have renamed the file.</remarks>
+    public string Directories
+    {
+        get
+        {
+            var path = GetText("relativePath");
+            return path[..(path.LastIndexOf('/') + 1)].TrimStart('/');
+        }
+    }
+
     /// <exception cref="RpcException">The header is malformed.</exception>
     public static TusMetadata Parse(string header)
     {
@@ -42,7 +53,9 @@ internal sealed class TusMetadata
         var request = new CreateResumableUploadRequest { Filename = Filename, Options = ParseOptions() };
         if (_values.ContainsKey("folder"))
         {
-            var path = _values.ContainsKey("path") ? GetText("path") : Filename;
+            if (Filename.Length == 0 && !_values.ContainsKey("path"))
+                throw ApiStatus.InvalidArgument(Header, "a file for a folder needs a filename or a path");
+            var path = _values.ContainsKey("path") ? GetText("path") : Directories + Filename;
             request.File = new() { Folder = GetText("folder"), Path = path, Message = GetText("message"), Format = ParseFormat() };
             return request;
         }

@@ -47,7 +47,7 @@ internal sealed class UploadApi(ServiceClients peer, KeyRing keys, ResumableUplo
         var terms = new UploadTerms { Expires = expires.ToMessage(), MaxBytes = request.MaxBytes, Options = options.ToByteString() };
         terms.File = request.File?.ToByteString() ?? ByteString.Empty;
         var path = UploadEndpoint.Path + await _urls.SignAsync(terms, context.CancellationToken);
-        return new UploadUrl { Url = GetOrigin(context.GetRequest()) + path, Path = path, ExpireTime = expires.ToTimestamp() };
+        return new UploadUrl { Url = GetBaseUrl(context.GetRequest()) + path, Path = path, ExpireTime = expires.ToTimestamp() };
     }
 
     public override async Task<ResumableUpload> CreateResumableUpload(CreateResumableUploadRequest request, ServerCallContext context)
@@ -65,11 +65,12 @@ internal sealed class UploadApi(ServiceClients peer, KeyRing keys, ResumableUplo
 
     private static bool IsAdd(ApiMethod method) => method.Descriptor.FullName == $"{ContentService.Descriptor.FullName}.Add";
 
-    /// <summary>Returns the origin that the client has used. Only this client gets the result, so its headers can be believed.</summary>
-    private static string GetOrigin(RequestContext request)
+    /// <summary>Returns the address that the client has used. Only this client gets the result, so its headers can be believed.</summary>
+    private static string GetBaseUrl(RequestContext request)
     {
         var scheme = Read("X-Forwarded-Proto") ?? request.Features.GetRequiredFeature<IHttpRequestFeature>().Scheme;
-        return $"{scheme}://{Read("X-Forwarded-Host") ?? request.RequestHeaders.Host.ToString()}";
+        var host = Read("X-Forwarded-Host") ?? request.RequestHeaders.Host.ToString();
+        return $"{scheme}://{host}{Read("X-Forwarded-Prefix")?.TrimEnd('/')}";
 
         string? Read(string header) => request.RequestHeaders[header] is [{ Length: > 0 } first, ..] ? first.Split(',')[0].Trim() : null;
     }

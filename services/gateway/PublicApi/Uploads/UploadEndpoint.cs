@@ -20,9 +20,9 @@ internal sealed class UploadEndpoint(ServiceClients peer, SignedUrls urls, TusEn
 
     public Route[] Routes =>
     [
-        new("POST", Path, Permission.Public, UploadAsync) { AllowsAnyOrigin = true },
-        new("PUT", Path, Permission.Public, UploadAsync) { AllowsAnyOrigin = true },
-        new("OPTIONS", Path, Permission.Public, TusEndpoint.SendOptionsAsync) { AllowsAnyOrigin = true },
+        new("POST", Path, Permission.Public, UploadAsync) { AllowsAnyOrigin = true, AllowsFinalSlash = true },
+        new("PUT", Path, Permission.Public, UploadAsync) { AllowsAnyOrigin = true, AllowsFinalSlash = true },
+        new("OPTIONS", Path, Permission.Public, TusEndpoint.SendOptionsAsync) { AllowsAnyOrigin = true, AllowsFinalSlash = true },
     ];
 
     /// <summary>Returns null for a text that is no signed upload.</summary>
@@ -38,7 +38,7 @@ internal sealed class UploadEndpoint(ServiceClients peer, SignedUrls urls, TusEn
         }
     }
 
-    private ValueTask UploadAsync(RequestContext context) => TusEndpoint.IsTus(context) && context.Method == "POST"
+    private ValueTask UploadAsync(RequestContext context) => TusEndpoint.IsPartial(context)
         ? tus.CreateSignedAsync(context)
         : urls.RunAsync(context, upload: "", terms => AddAsync(context, terms));
 
