@@ -50,8 +50,8 @@ internal sealed class FolderApi(ServiceClients peer, ILogger logger) : FolderSer
     public Task<ChangeFolderResponse> ChangeAsync(ChangeFolderRequest request, CancellationToken cancellationToken) =>
         _changer.ChangeAsync(request, cancellationToken);
 
-    /// <summary>Returns the options for an upload. With the path of a file, it also checks that nothing is in its way.</summary>
-    public Task<FolderUpload> PlanAsync(PlanFolderUploadRequest request, string? file, CancellationToken cancellationToken) =>
+    /// <summary>Returns the options for an upload. With the place of a file, it also checks that nothing is in its way.</summary>
+    public Task<FolderUpload> PlanAsync(PlanFolderUploadRequest request, FolderFile? file, CancellationToken cancellationToken) =>
         FolderInput.RunAsync(async () =>
         {
             var start = await _calls.BeginAsync(new() { Folder = request.Folder, OnlyReads = true }, cancellationToken);
@@ -60,7 +60,7 @@ internal sealed class FolderApi(ServiceClients peer, ILogger logger) : FolderSer
 
             // The draft is never written, so an empty file only tries the path.
             if (file is not null)
-                await draft.ApplyAsync(new() { Put = new() { Path = file } }, cancellationToken);
+                await draft.ApplyAsync(new() { Put = new() { Path = file.Path, NoReplace = file.NoReplace } }, cancellationToken);
             return new FolderUpload
             {
                 Base = ApiFields.FormatCid(start.Cid),

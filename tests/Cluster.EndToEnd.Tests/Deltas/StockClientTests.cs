@@ -91,6 +91,26 @@ public sealed class StockClientTests(StockClientTests.OnePeer shared) : IClassFi
         Assert.Contains("run/index.html hides the files beside it", await RunCtlAsync($"link {name}"));
     }
 
+    [Fact]
+    public async Task Of_two_uploads_that_must_not_replace_a_file_the_later_one_is_refused()
+    {
+        Write("inbox/readme", "");
+        await RunCtlAsync("add -r --name inbox inbox");
+        using var tus = new TusCalls(Peer.RestPort, shared.AdminKey);
+        var terms = new { maxBytes = 9, file = new { folder = "inbox", path = "form", noReplace = true } };
+        var signed = (string)(await Peer.CallAsync("UploadService/CreateUploadUrl", terms))["path"]!;
+        var metadata = $"{Encode("folder", "inbox")},{Encode("filename", "form")},{Encode("noReplace", "true")}";
+        var first = await tus.CreateAsync(1, "", signed);
+        var second = await tus.CreateAsync(1, metadata);
+        Assert.Equal(400, (await tus.CreateAsync(1, Encode("relativePath", "trip/1.jpg"), signed)).Status);
+
+        Assert.Equal(204, (await tus.PatchAsync(first["Location"], 0, "1"u8.ToArray())).Status);
+
+        Assert.Contains("PATH_CONFLICT", (await tus.PatchAsync(second["Location"], 0, "2"u8.ToArray())).Body);
+        Assert.Equal(400, (await tus.CreateAsync(1, "", signed)).Status);
+        Assert.Equal("1", await RunCtlAsync("cat inbox/form"));
+    }
+
     [NginxFact]
     public async Task A_signed_URL_and_its_upload_keep_the_TLS_and_the_path_prefix_of_a_proxy()
     {

@@ -92,7 +92,7 @@ internal sealed class ResumableFile(ServiceClients peer, FolderApi folders, stri
         if (request.File is { } file)
         {
             result.Cid = (await StoredPieces.FetchAsync(peer, root, [root], cancellationToken))[0].Links[0].Cid.ToByteString();
-            var link = new LinkStep { Path = file.Path, Source = $"{root}/{id}", UnpinSource = true };
+            var link = new LinkStep { Path = file.Path, Source = $"{root}/{id}", UnpinSource = true, NoReplace = file.NoReplace };
             var change = new ChangeFolderRequest { Folder = file.Folder, Message = file.Message, Format = file.Format };
             change.Steps.Add(new FolderStep { Link = link });
             var changed = await folders.ChangeAsync(change, cancellationToken);
@@ -185,7 +185,7 @@ internal sealed class ResumableFile(ServiceClients peer, FolderApi folders, stri
     }
 
     private async Task<FolderUpload?> PlanFolderAsync(CancellationToken cancellationToken) => request.File is { } file
-        ? await folders.PlanAsync(new() { Folder = file.Folder, Format = file.Format }, file.Path, cancellationToken)
+        ? await folders.PlanAsync(new() { Folder = file.Folder, Format = file.Format }, file, cancellationToken)
         : null;
 
     private AddParameters CreateParameters()

@@ -57,6 +57,7 @@ internal sealed class TusMetadata
                 throw ApiStatus.InvalidArgument(Header, "a file for a folder needs a filename or a path");
             var path = _values.ContainsKey("path") ? GetText("path") : Directories + Filename;
             request.File = new() { Folder = GetText("folder"), Path = path, Message = GetText("message"), Format = ParseFormat() };
+            request.File.NoReplace = ParseFlag("noReplace");
             return request;
         }
 
@@ -76,6 +77,14 @@ internal sealed class TusMetadata
     private FolderFormat? ParseFormat() => _values.TryGetValue("format", out var json)
         ? ((FolderFile)JsonRequestParser.ParseBody(FolderFile.Descriptor, "format", json)).Format
         : null;
+
+    private bool ParseFlag(string key) => GetText(key) switch
+    {
+        "true" => true,
+        "false" => false,
+        "" => _values.ContainsKey(key),
+        _ => throw ApiStatus.InvalidArgument(Header, $"{key} must be true or false"),
+    };
 
     private string GetText(string key)
     {
