@@ -55,8 +55,7 @@ public class ConfigurationGoldenTests
     {
         var text = Golden.Of(row, "text") ?? Patched(table["bases"]![Golden.Of(row, "base")!]!, row["patch"]?.AsObject()).ToJsonString();
         var environment = (row["env"]?.AsObject() ?? []).ToDictionary(e => e.Key, e => e.Value!.GetValue<string>());
-        var expectedError = Golden.Of(row, "error")?.Replace("<dir>", Folder)
-            .Replace("metric_type is invalid", "metric_type is invalid; use freespace or reposize", StringComparison.Ordinal);
+        var expectedError = Golden.Of(row, "error")?.Replace("<dir>", Folder);
         ClusterConfiguration loaded;
         Identity identity;
         try
@@ -70,7 +69,11 @@ public class ConfigurationGoldenTests
         }
         catch (ConfigurationException e)
         {
-            return Golden.Compare(expectedError, e.Message, "error") ?? Golden.Compare(Log(row), string.Join("\n", e.Log.Where(Shown).Select(Line)), "log");
+            // The valid values follow the text of v1.1.6.
+            var values = expectedError == "disk.metric_type is invalid" ? "; use freespace or reposize" : null;
+            var log = Log(row).Length > 0 ? Log(row) + values : "";
+            return Golden.Compare(values is null ? expectedError : expectedError + values, e.Message, "error")
+                ?? Golden.Compare(log, string.Join("\n", e.Log.Where(Shown).Select(Line)), "log");
         }
 
         if (expectedError is not null)

@@ -234,7 +234,7 @@ public sealed class PrivateReadingTests : IAsyncLifetime
     [Fact]
     public async Task A_zip_file_past_its_limit_breaks_off_once_and_is_then_refused_with_the_reason()
     {
-        _pin = _content.AddSite($"a/{new string('b', 20_000)}=1");
+        _pin = _content.AddSite($"{string.Join('/', Enumerable.Repeat(new string('b', 250), 70))}=1");
         AddLink("all", "", "alice");
 
         var error = await Record.ExceptionAsync(() => _content.ReadAsync("/link/all/?format=zip"));

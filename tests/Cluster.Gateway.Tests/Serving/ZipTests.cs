@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.IO.Hashing;
+using System.Text;
 using Cluster.Gateway.Content.Responses;
 using Ipld;
 
@@ -159,6 +160,8 @@ public sealed class ZipTests
                 {
                     '/' => new UstarTarEntry(TarEntryType.Directory, name),
                     '@' => new UstarTarEntry(TarEntryType.SymbolicLink, name) { LinkName = ".." },
+                    _ when name.Length > 100 || !Ascii.IsValid(name) =>
+                        new PaxTarEntry(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(new byte[600]) },
                     _ => new UstarTarEntry(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(new byte[600]) },
                 });
             }
