@@ -23,6 +23,7 @@ public sealed class TrackerComponents : IDisposable
     private readonly ScrubScheduler _scrubs;
     private readonly CheckScheduler _removals;
     private readonly CheckScheduler _moves;
+    private readonly OrphanedUpdates? _orphanedUpdates;
     private readonly CopyVerifier _verifier;
     private readonly SpaceUseList _holds;
     private readonly UntrackedBlockOffer _offer;
@@ -85,6 +86,7 @@ public sealed class TrackerComponents : IDisposable
         _watcher.Handled += _offer.OnHandled;
         _removals = new CheckScheduler(Tracker, Tracker.Read(static core => core.Deletions.Removals)!, findings, time, logger);
         _moves = new CheckScheduler(Tracker, Tracker.Read(static core => core.Deletions.Moves)!, findings, time, logger);
+        _orphanedUpdates = settings.IsFollower ? new OrphanedUpdates(Tracker, consensus, time, logger) : null;
         var leftovers = new LeftoverPins(Tracker, untrackedBlocks, findings, new Connector.ConnectorClient(connector), time, _stopping.Token);
         Spare = new SpareApiService(Tracker, findings, holds, leftovers, time);
         Copies = new CopyApiService(Tracker, _link, _verifier, time);
@@ -120,6 +122,7 @@ public sealed class TrackerComponents : IDisposable
         [
             _scrubs.RunAsync(ended.Token),
             _finder.RunAsync(ended.Token),
+            .. _orphanedUpdates is null ? [] : (Task[])[_orphanedUpdates.RunAsync(ended.Token)],
             .. _share is null ? [] : (Task[])[_share.RunAsync(ended.Token)],
             _unpins.RunAsync(ended.Token), _holds.RunAsync(ended.Token), _offer.RunAsync(ended.Token),
             _counter.RunAsync(ended.Token), _stalePins.RunAsync(ended.Token), _lostPins.RunAsync(ended.Token),

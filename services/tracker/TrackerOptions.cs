@@ -76,6 +76,8 @@ public sealed record TrackerOptions
     /// <summary>The section <c>replicas</c>, which has the values and the defaults of the properties of the same names.</summary>
     public ReplicasSection Replicas { get; init; } = new();
 
+    public bool IsFollower { get; init; }
+
     /// <summary>Whether content that is allocated to others stays pinned until they confirm their copies.</summary>
     public bool CopyBeforeRelease
     {
@@ -172,4 +174,7 @@ public sealed record TrackerOptions
 
     private TimeSpan GetBackoff(int attempts, TimeSpan max) =>
         new Backoff(TimeSpan.FromTicks(Math.Max(1, PinRecoverInterval.Ticks / 4)), max).After(attempts - 1);
+
+    /// <summary>Returns whether content that was removed so many seconds ago has had its grace.</summary>
+    public bool IsAfterGrace(ulong removedSeconds) => removedSeconds >= UnpinGrace.TotalSeconds;
 }

@@ -16,6 +16,9 @@ internal static partial class CopyLog
     [LoggerMessage(2510, LogLevel.Warning, "deleting {Count} removed copies by a majority, although members have not answered: {Peers}")]
     public static partial void DeletingByMajority(ILogger logger, int count, string peers);
 
+    [LoggerMessage(2519, LogLevel.Debug, "could not ask whether the trusted peers list the awaited updates: {Reason}")]
+    public static partial void UpdatesNotChecked(ILogger logger, string reason);
+
     [LoggerMessage(2601, LogLevel.Information, "the copy of {Cid} is whole again")]
     public static partial void Healed(ILogger logger, Cid cid);
 }

@@ -22,12 +22,16 @@ public sealed record DeletionPermit(DeletionCheck Check, ReadOnlyMemory<byte> Ti
 public sealed class DeletionChecks(IPinIndex index, TrackerOptions settings, OperationTracker operations, ILogger logger)
 {
     private const int MaxWaits = 100_000;
+    private const int MaxAwaitedUpdates = 1024;
 
     private readonly Dictionary<Cid, DeletionCheck> _running = [];
     private readonly Dictionary<Cid, (Obstacle Obstacle, DateTimeOffset Since)> _waits = [];
 
     /// <summary>The latest obstacle that did not fit into <see cref="_waits"/>. So many copies usually wait for the same thing.</summary>
     private readonly Dictionary<SpareKind, Obstacle> _overflow = [];
+
+    /// <summary>On a follower, the listed updates for which versions were kept since <see cref="TakeAwaitedUpdates"/>.</summary>
+    private readonly HashSet<Cid> _awaitedUpdates = [];
 
     public CheckLane Removals { get; } = new(isForMoves: false);
 
@@ -185,6 +189,24 @@ public sealed class DeletionChecks(IPinIndex index, TrackerOptions settings, Ope
             Enqueue(version);
     }
 
+    internal Cid[] TakeAwaitedUpdates()
+    {
+        Cid[] updates = [.. _awaitedUpdates];
+        _awaitedUpdates.Clear();
+        return updates;
+    }
+
+    /// <summary>Lets a listed update stop keeping the versions before it.</summary>
+    internal void EndWaitFor(Cid update)
+    {
+        if (!index.TryGet(update, out var pin) || pin is not { InPinset: true, NeededVersions.Count: > 0 })
+            return;
+        operations.Omitted.StoreOrOmit(pin, pin with { NeededVersions = [] });
+        EnqueueEarlierVersions(pin);
+    }
+
+    internal bool IsNeededByUpdate(Cid cid) => index.IsNeeded(cid, IsWanted, []);
+
     /// <summary>An update that other peers hold is checked like a moved copy, because their confirmations show that it is whole.</summary>
     private static SpareKind? GetKind(TrackedPin pin) =>
         pin is { State: TrackedPinState.Remote, NeededVersions.Count: > 0 } ? SpareKind.Moved : pin.Spare;
@@ -249,8 +271,13 @@ public sealed class DeletionChecks(IPinIndex index, TrackerOptions settings, Ope
 
     private void ConfirmUpdates(Cid version)
     {
-        foreach (var update in index.ListNextVersions(version).Where(static row => row.State == TrackedPinState.Remote))
-            Moves.Add(update.Cid);
+        foreach (var update in index.ListNextVersions(version))
+        {
+            if (update.State == TrackedPinState.Remote)
+                Moves.Add(update.Cid);
+            if (settings.IsFollower && update.InPinset && _awaitedUpdates.Count < MaxAwaitedUpdates)
+                _awaitedUpdates.Add(update.Cid);
+        }
     }
 
     private void NoteWait(Cid cid, SpareKind kind, Obstacle obstacle, DateTimeOffset now)

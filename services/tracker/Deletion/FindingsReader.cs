@@ -88,6 +88,11 @@ public sealed class FindingsReader(PinTracker tracker, SpaceUseList holds, CallI
         if (cids.Length == 0 || !tracker.Settings.CopyBeforeRelease)
             return cids.ToDictionary(static cid => cid, static _ => (string?)null);
         var response = await _releases.CheckReleasesAsync(new() { Cids = { ToBytes(cids) } }, cancellationToken: cancellationToken);
-        return cids.Zip(response.Confirmations, static (cid, answer) => (cid, answer.Confirmed ? null : answer.Reason)).ToDictionary();
+        return cids.Zip(response.Confirmations, (cid, answer) => (cid, MayRelease(cid, answer) ? null : answer.Reason)).ToDictionary();
     }
+
+    /// <summary>No holder confirms a pin that only followers still list. It goes when it would have gone as removed content.</summary>
+    private bool MayRelease(Cid cid, Confirmation answer) => answer.Confirmed
+        || (answer.HasRemovedSeconds && tracker.Settings.IsAfterGrace(answer.RemovedSeconds)
+            && tracker.Read(core => !core.Deletions.IsNeededByUpdate(cid)));
 }

@@ -24,7 +24,7 @@ public enum LossDoubt
 public sealed class LossDoubts(IPinIndex index, OperationTracker core)
 {
     /// <summary>The time for which such a census excuses a dropped holder. That holder may get a copy and lose it afterwards.</summary>
-    public static readonly TimeSpan ProofLife = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan ProofLife = Contracts.CopyLimits.FirstFetchProofLife;
 
     private readonly Dictionary<Cid, DateTimeOffset> _provenAt = [];
 

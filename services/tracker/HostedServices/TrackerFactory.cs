@@ -61,6 +61,7 @@ public static class TrackerFactory
         PriorityPinMaxAge = configuration.Stateless.PriorityPinMaxAge.ToTimeSpan(),
         PriorityPinMaxRetries = configuration.Stateless.PriorityPinMaxRetries,
         PinRecoverInterval = configuration.Cluster.PinRecoverInterval.ToTimeSpan(),
+        IsFollower = configuration.Cluster.FollowerMode,
         Replicas = configuration.Replicas with
         {
             // Followers may request confirmations only where they are the peers that store the content.

@@ -61,7 +61,7 @@ public sealed class CopyReportProtocolTests : IAsyncLifetime
     // None of these requests may reach a tracker.
     private void ServeReports()
     {
-        var handler = new CopyReportHandler(new LocalCopyReporter(Other.Consensus, null!, Other.Core.Clock));
+        var handler = new CopyReportHandler(new LocalCopyReporter(Other.Consensus, null!, null!, Other.Core.Clock));
         Other.Serve(PeerHandler.ForStream(CopyReportHandler.Method, handler.HandleAsync));
     }
 

@@ -109,6 +109,22 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
     }
 
     [Fact]
+    public async Task A_follower_without_orphaned_changes_gets_no_trusted_records()
+    {
+        var request = Parse($"10 0a04 00000000 1208{Cid}");
+        Assert.Equal(Parse("00"), await server.ExchangeAsync(server.Untrusted, "trusted-records", request));
+        var peer = ByteString.CopyFromUtf8("peer");
+        var listed = new Contracts.V1.TrustedRecord
+        {
+            Listed = new() { Allocations = { peer }, LeavingPeers = { peer }, ReplicationMin = 1, ReplicationMax = 2 },
+        };
+        var removed = new Contracts.V1.TrustedRecord { Cid = ByteString.CopyFrom(Parse(Cid)), RemovedSeconds = 7 };
+        Assert.Equal(
+            Parse($"0a02'at' 1212 1210 0a04'peer' 1204'peer' 1802 2004 120c 0a08{Cid} 1807"),
+            TrustedRecords.Method.Response.Encode(new() { Position = ByteString.CopyFromUtf8("at"), Records = { listed, removed } }));
+    }
+
+    [Fact]
     public async Task A_sender_admits_that_it_lacks_the_pinset_of_a_mark()
     {
         var request = Parse("12 1210 0a03'old' 11 0700000000000000 1803");

@@ -19,12 +19,19 @@ public sealed class ConfirmationClient(
 
     /// <summary>Returns the response for each pin. An error is the obstacle of all pins that have no response.</summary>
     public Task<PeerConfirmation[]> RequestAsync(PeerId peer, IReadOnlyList<Pin> pins, CancellationToken cancellationToken) =>
-        RequestAsync(peer, pins, null, cancellationToken);
+        RequestAsync(peer, pins, ByteString.CopyFrom(consensus.GetPosition()), cancellationToken);
+
+    /// <summary>Returns the responses of a peer that has first merged the changes up to a position.</summary>
+    public Task<PeerConfirmation[]> RequestAsync(
+        PeerId peer, IReadOnlyList<Pin> pins, ByteString position, CancellationToken cancellationToken) =>
+        RequestAsync(peer, pins, new V1.ConfirmCopiesRequest { Position = position }, cancellationToken);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<bool>> ConfirmForStopAsync(
         PeerId peer, IReadOnlyList<Pin> pins, V1.ConfirmCopiesRequest.Types.Stop terms, CancellationToken cancellationToken) =>
-        Array.ConvertAll(await RequestAsync(peer, pins, terms, cancellationToken), static each => each.Obstacle is null);
+        Array.ConvertAll(
+            await RequestAsync(peer, pins, new V1.ConfirmCopiesRequest { Stop = terms }, cancellationToken),
+            static each => each.Obstacle is null);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<bool?>> ProbeAsync(PeerId peer, IReadOnlyList<Pin> pins, CancellationToken cancellationToken)
@@ -51,22 +58,19 @@ public sealed class ConfirmationClient(
 
     /// <summary>Another copy may go because of a confirmation, so that of a follower needs a sample too.</summary>
     private async Task<PeerConfirmation[]> RequestAsync(
-        PeerId peer, IReadOnlyList<Pin> pins, V1.ConfirmCopiesRequest.Types.Stop? stop, CancellationToken cancellationToken)
+        PeerId peer, IReadOnlyList<Pin> pins, V1.ConfirmCopiesRequest request, CancellationToken cancellationToken)
     {
         const string Unproven = "it is a follower, and its copy has not passed a sample";
-        var responses = await CallAsync(peer, pins, stop, cancellationToken);
+        var responses = await CallAsync(peer, pins, request, cancellationToken);
         Pin[] confirmed = [.. pins.Where((_, i) => responses[i].Obstacle is null)];
         var proven = (await samples.ListProvenAsync(peer, confirmed, cancellationToken)).Select(static pin => pin.Cid).ToHashSet();
         return [.. responses.Select((each, i) => proven.Contains(pins[i].Cid) ? each : each with { Obstacle = each.Obstacle ?? Unproven })];
     }
 
     private async Task<PeerConfirmation[]> CallAsync(
-        PeerId peer, IReadOnlyList<Pin> pins, V1.ConfirmCopiesRequest.Types.Stop? stop, CancellationToken cancellationToken)
+        PeerId peer, IReadOnlyList<Pin> pins, V1.ConfirmCopiesRequest request, CancellationToken cancellationToken)
     {
-        var request = CreateRequest(pins);
-        request.Stop = stop;
-        if (stop is null)
-            request.Position = ByteString.CopyFrom(consensus.GetPosition());
+        request.Copies.Add(pins.Select(ToCopy));
         var result = await calls.CallAsync(peer, ConfirmationHandler.Method, request, cancellationToken);
         if (result.Error?.Kind == PeerFailure.Unsupported)
             return await RequestStatusesAsync(peer, pins, cancellationToken);

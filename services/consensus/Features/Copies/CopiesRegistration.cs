@@ -51,6 +51,8 @@ internal static class CopiesRegistration
             provider.GetRequiredService<ClusterOptions>(),
             provider.GetRequiredService<TimeProvider>(),
             provider.GetRequiredService<SampleMisses>().IsFailing));
+        services.AddSingleton<ProofFollowUp>();
+        services.AddWorker<ProofFollowUp>();
         services.AddSingleton<LocalCopyReporter>();
         services.AddSingleton<LegacyCopyReporter>();
         services.AddSingleton<ICopyReportSource, CopyReportClient>();
@@ -104,6 +106,7 @@ internal static class CopiesRegistration
         services.AddSingleton<UnreportedUploads>();
         services.AddSingleton<IUnreportedUploads>(static provider => provider.GetRequiredService<UnreportedUploads>());
         services.AddPeerHandler(UnreportedUploads.Method, static provider => provider.GetRequiredService<UnreportedUploads>().HandleAsync);
+        services.AddSingleton<TrustedRecords>();
         services.AddGrpcService<ReleaseApiService>();
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.SpareService.SpareServiceClient(channel));
         services.AddSingleton<UnlistedContent>();

@@ -99,6 +99,9 @@ internal static class PinningRegistration
         services.AddSingleton<IExpiryClock>(static provider => provider.GetRequiredService<MajorityClock>());
         services.AddPeerHandler(MajorityClock.Method, static provider => provider.GetRequiredService<MajorityClock>().HandleAsync);
         services.AddGrpcService<RoundApiService>();
+        services.AddSingleton<TrustedRecordsHandler>();
+        services.AddPeerHandler(
+            Copies.TrustedRecords.Method, static provider => provider.GetRequiredService<TrustedRecordsHandler>().HandleAsync);
         services.AddSingleton<ExpiryDiagnosis>();
         services.AddSingleton<Metrics.PeerMemory>();
         services.AddSingleton<PinsetCatchUp>();

@@ -10,7 +10,8 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Census;
 
 /// <summary>Streams the report of the local tracker, and relates it to the pinset of the peer that requests it. Thread-safe.</summary>
-public sealed class LocalCopyReporter(IConsensus consensus, V1.CopyReportService.CopyReportServiceClient tracker, TimeProvider timeProvider)
+public sealed class LocalCopyReporter(
+    IConsensus consensus, V1.CopyReportService.CopyReportServiceClient tracker, ProofFollowUp followUp, TimeProvider timeProvider)
 {
     /// <summary>Creates the whole report of a peer whose copies do not count.</summary>
     public static V1.ReportCopiesResponse CreateError(PeerPresence presence, string error) =>
@@ -49,6 +50,8 @@ public sealed class LocalCopyReporter(IConsensus consensus, V1.CopyReportService
             return;
         var proven = page.Copies.Where(HasNoPast).Select(static copy => copy.Cid).Intersect(request.Unfetched);
         consensus.State.Owners.MarkFirstFetches([.. proven.Select(static cid => cid.ToCid())]);
+        if (proven.Any())
+            followUp.OnProof();
     }
 
     private static bool HasNoPast(V1.ReportedCopy copy) =>
