@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Reflection;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
@@ -61,34 +62,34 @@ public sealed class ClusterSimulationTests
 
     [Theory, Trait("Category", "Long")]
     [InlineData(BrokenFeature.StopsWithoutHashing, "check 2")]
-    [InlineData(BrokenFeature.ExpiresByOwnClock, "check")]
-    [InlineData(BrokenFeature.RequestsOverwritePins, "check")]
+    [InlineData(BrokenFeature.ExpiresByOwnClock, "check 6")]
+    [InlineData(BrokenFeature.RequestsOverwritePins, "check 5")]
     [InlineData(BrokenFeature.NeedsNoMajority, "check 1")]
     [InlineData(BrokenFeature.ForgetsLostCopies, "check 3")]
-    [InlineData(BrokenFeature.WritesSumAsClaim, "check")]
+    [InlineData(BrokenFeature.WritesSumAsClaim, "check 7")]
     [InlineData(BrokenFeature.RestoresPins, "check 7")]
-    [InlineData(BrokenFeature.OmitsBasedOn, "check")]
+    [InlineData(BrokenFeature.OmitsBasedOn, "check 7")]
     [InlineData(BrokenFeature.GivesUpAlone, "check 15")]
     [InlineData(BrokenFeature.ShardsIgnoreRoots, "check 22")]
     [InlineData(BrokenFeature.EndsGraceInVain, "check 13")]
     [InlineData(BrokenFeature.UploadsGetNoRoom, "check 14")]
     [InlineData(BrokenFeature.UploadsKeepOldHolders, "check 16")]
-    [InlineData(BrokenFeature.ImportsBeforeClaim, "check")]
+    [InlineData(BrokenFeature.ImportsBeforeClaim, "check 16")]
     [InlineData(BrokenFeature.UploadsSkipHealing, "check 16")]
     [InlineData(BrokenFeature.DeltasTrustBase, "check 16")]
     [InlineData(BrokenFeature.VersionsShareNoCharge, "check 17")]
     [InlineData(BrokenFeature.AllocatesAgainstRules, "check 25")]
     [InlineData(BrokenFeature.HidesMisplacedCopies, "check 26")]
-    [InlineData(BrokenFeature.CountsSkippedCopies, "check")]
+    [InlineData(BrokenFeature.CountsSkippedCopies, "check 27")]
     [InlineData(BrokenFeature.ImaginesPublisher, "check 28")]
-    [InlineData(BrokenFeature.BelievesFollowers, "check")]
+    [InlineData(BrokenFeature.BelievesFollowers, "check 19")]
     [InlineData(BrokenFeature.ForgetsItsStores, "check 20")]
-    [InlineData(BrokenFeature.BelievesFutureDates, "check")]
+    [InlineData(BrokenFeature.BelievesFutureDates, "check 24")]
     [InlineData(BrokenFeature.CollectionsTrustPinList, "check 23")]
-    [InlineData(BrokenFeature.SweepsUploadsByAge, "check")]
+    [InlineData(BrokenFeature.SweepsUploadsByAge, "check 1")]
     [InlineData(BrokenFeature.DisksInheritHashes, "check 3")]
-    [InlineData(BrokenFeature.SettlesWithoutSender, "check")]
-    [InlineData(BrokenFeature.ReleasesUnconfirmed, "last")]
+    [InlineData(BrokenFeature.SettlesWithoutSender, "check 1")]
+    [InlineData(BrokenFeature.ReleasesUnconfirmed, "check 1")]
     [InlineData(BrokenFeature.ConfirmsWithoutMerging, "check 29")]
     [InlineData(BrokenFeature.BelievesMarks, "assertion")]
     [InlineData(BrokenFeature.MakesNoRound, "check 22")]
@@ -101,8 +102,19 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.TakesSlowForDead, "check of slowness")]
     public async Task A_broken_feature_fails_within_the_usual_seeds(BrokenFeature feature, string check)
     {
-        var (_, lines) = await RunProgramAsync("1", $"{UsualSeeds}", $"{feature}", $"until={check}", "crdt", "unshrunk");
-        Assert.Contains(lines, line => line.StartsWith("seed ") && line.Contains(check));
+        var (_, lines) = await RunProgramAsync("1", $"{UsualSeeds}", $"{feature}", $"until={check}:", "crdt", "unshrunk");
+        Assert.Contains(lines, line => line.StartsWith("seed ") && line.Contains($": {check}:"));
+    }
+
+    [Fact]
+    public void Every_broken_feature_names_the_check_that_must_catch_it()
+    {
+        var cases = typeof(ClusterSimulationTests).Assembly.GetExportedTypes().SelectMany(type => type.GetMethods())
+            .SelectMany(method => method.GetCustomAttributes<InlineDataAttribute>()).Select(row => row.Data);
+        var named = cases.Where(row => row.OfType<string>().Any(IsCheck)).SelectMany(row => row.OfType<BrokenFeature>());
+        Assert.Equal([BrokenFeature.None], Enum.GetValues<BrokenFeature>().Except(named));
+
+        static bool IsCheck(string text) => text == "assertion" || text.StartsWith("check ", StringComparison.Ordinal);
     }
 
     private static int LongParts =>
@@ -124,7 +136,9 @@ public sealed class ClusterSimulationTests
     {
         var (exitCode, lines) = await RunProgramAsync($"{first}", $"{count}");
         var ran = lines.Count(line => line.StartsWith("ran ", StringComparison.Ordinal));
-        var failures = lines.Where(line => line.Split(' ')[0] is not ("ran" or "counted")).Take(MaxShownLines);
+        var failures = lines.Where(line => line.Split(' ')[0] is not ("ran" or "counted" or "excused")).Take(MaxShownLines);
+        foreach (var line in lines.Where(line => line.StartsWith("excused ", StringComparison.Ordinal)))
+            TestContext.Current.TestOutputHelper?.WriteLine(line);
         Assert.True(exitCode == 0, $"exit code {exitCode} after {ran} seeds from {first}\n{string.Join('\n', failures)}");
         return lines;
     }

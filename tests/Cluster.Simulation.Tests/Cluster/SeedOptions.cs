@@ -28,6 +28,9 @@ internal sealed record SeedOptions(int First, int? Count)
     public IEnumerable<int> Seeds =>
         Enumerable.Range(First, int.MaxValue - First).Where(seed => RunFeatures.Draw(seed).IsSupersetOf(Required)).Take(Count ?? 1);
 
+    /// <summary>Returns whether a failure is the one that a run with a broken feature looks for.</summary>
+    public bool EndsWith(string? failure) => Broken != BrokenFeature.None && failure?.Split('\n')[0].Contains(Until) == true;
+
     /// <summary>Returns null if the arguments do not fit the <see cref="Usage"/>.</summary>
     public static SeedOptions[]? ParseAll(string[] arguments)
     {

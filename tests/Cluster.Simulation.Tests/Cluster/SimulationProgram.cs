@@ -42,11 +42,11 @@ internal static class SimulationProgram
             return 0;
         }
 
-        if (args is ["folders", var first, .. var more] && int.TryParse(first, out var firstSeed)
-            && int.TryParse(more is [] ? "1" : string.Join(' ', more), out var count))
+        if (args is ["folders" or "names", .. var seeds] && SeedOptions.ParseAll(seeds) is [var selected])
         {
             Scheduler.UseOneThread();
-            return Task.Run(() => ChangeFoldersAsync(firstSeed, count, more is [] ? Console.Out : null)).GetAwaiter().GetResult();
+            return Task.Run(() => PlaySeedsAsync(selected, args[0] == "names" ? GiveNamesAsync : ChangeFoldersAsync))
+                .GetAwaiter().GetResult();
         }
 
         var runs = SeedOptions.ParseAll(args);
@@ -54,7 +54,7 @@ internal static class SimulationProgram
         {
             Console.Error.WriteLine(
                 $"usage: dotnet Cluster.Simulation.Tests.dll {SeedOptions.Usage} | traffic PEERS [mesh] | scripts [trace|FEATURE]"
-                + " | script NAME[,NAME] [trace|FEATURE] | folders SEED [COUNT]");
+                + " | script NAME[,NAME] [trace|FEATURE] | folders SEED [COUNT] | names SEED [COUNT] [FEATURE [until=TEXT]]");
             return 2;
         }
 
@@ -64,12 +64,12 @@ internal static class SimulationProgram
 
     private static async Task<int> RunAsync(SeedOptions options)
     {
-        var (tally, failures) = (new SortedDictionary<string, int>(StringComparer.Ordinal), 0);
+        var totals = new RunTotals();
+        var failures = 0;
         foreach (var seed in options.Seeds)
         {
             var cluster = await RunAsync(seed, options);
-            foreach (var (kind, times) in cluster.Tally)
-                tally[kind] = tally.GetValueOrDefault(kind) + times;
+            totals.Add(cluster);
             var digest = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', cluster.History))))[..12];
             Console.WriteLine(
                 $"ran {seed}: {cluster.Scheduler.Now.TotalSeconds:0} s, {cluster.Scheduler.EventCount} events, history {digest}");
@@ -77,12 +77,11 @@ internal static class SimulationProgram
                 continue;
             failures++;
             await ReportAsync(cluster, options with { Shrinks = options.Shrinks && failures <= MaxShrunkSeeds });
-            if (options.Broken != BrokenFeature.None && cluster.Failure.Split('\n')[0].Contains(options.Until))
+            if (options.EndsWith(cluster.Failure))
                 break;
         }
 
-        foreach (var (kind, times) in tally)
-            Console.WriteLine($"counted {kind}: {times}");
+        totals.Print();
         return failures == 0 ? 0 : 1;
     }
 
@@ -144,25 +143,44 @@ internal static class SimulationProgram
         return exitCode;
     }
 
-    private static async Task<int> ChangeFoldersAsync(int first, int count, TextWriter? trace)
+    /// <summary>Runs seeds of a scenario that has no steps, and so cannot be shrunk.</summary>
+    private static async Task<int> PlaySeedsAsync(SeedOptions options, Func<int, TextWriter?, BrokenFeature, Task<SimCluster>> play)
     {
-        var (tally, exitCode) = (new SortedDictionary<string, int>(StringComparer.Ordinal), 0);
-        foreach (var seed in Enumerable.Range(first, count))
+        var totals = new RunTotals();
+        var exitCode = 0;
+        foreach (var seed in options.Seeds)
         {
-            RunFeature[] features = seed % 2 == 0 ? [RunFeature.Rules, RunFeature.OwnKubo] : [RunFeature.Rules];
-            var played = await RunAsync(
-                folder => new SimCluster(seed, folder, trace, FolderScenario.CreateSettings(seed), features) { ChangesFolders = true },
-                cluster => new FolderScenario(cluster).RunAsync());
-            foreach (var (kind, times) in played.Tally)
-                tally[kind] = tally.GetValueOrDefault(kind) + times;
+            var played = await play(seed, options.Count is null ? Console.Out : null, options.Broken);
+            totals.Add(played);
             Console.WriteLine($"seed {seed}: {played.Failure ?? "passed"}");
             exitCode = played.Failure is null ? exitCode : 1;
+            if (options.EndsWith(played.Failure))
+                break;
         }
 
-        foreach (var (kind, times) in tally)
-            Console.WriteLine($"counted {kind}: {times}");
+        totals.Print();
         return exitCode;
     }
+
+    private static Task<SimCluster> ChangeFoldersAsync(int seed, TextWriter? trace, BrokenFeature broken)
+    {
+        RunFeature[] features = seed % 2 == 0 ? [RunFeature.Rules, RunFeature.OwnKubo] : [RunFeature.Rules];
+        return RunAsync(
+            folder => new(seed, folder, trace, FolderScenario.CreateSettings(seed), features)
+            {
+                ChangesFolders = true,
+                BrokenFeature = broken,
+            },
+            cluster => new FolderScenario(cluster).RunAsync());
+    }
+
+    private static Task<SimCluster> GiveNamesAsync(int seed, TextWriter? trace, BrokenFeature broken) => RunAsync(
+        folder => new(seed, folder, trace, NameScenario.CreateSettings(seed), NameScenario.ListFeatures(seed))
+        {
+            ChangesFolders = true,
+            BrokenFeature = broken,
+        },
+        cluster => new NameScenario(cluster).RunAsync());
 
     private static Task<SimCluster> MeasureTrafficAsync(int peers, bool isDirect)
     {

@@ -53,6 +53,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
             _cluster.Settings.Tracker.Break(_cluster.BrokenFeature) with
             {
                 CopyBeforeRelease = !machine.ReleasesAtOnce,
+                IsFollower = machine.IsFollower,
                 GcInterval = GcInterval,
                 StoreCounters = _cluster.BrokenFeature == BrokenFeature.DisksInheritHashes ? null : new SimStoreCounters(this),
                 RunningTimeInterval = TimeSpan.FromSeconds(10),

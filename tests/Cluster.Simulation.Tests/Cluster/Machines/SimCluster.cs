@@ -57,6 +57,7 @@ internal sealed class SimCluster : IDisposable
         TrustedPeers = [.. Members.Select(machine => machine.Id)];
         Contents = HasVersions ? Folders.CreateVersions(seed, Random) : Folders.CreateSimple(seed, ChooseLeafSize);
         _allContents = [.. Contents, .. Files.SelectMany(file => file.Parts.Append(file.Root)).Distinct()];
+        Excuses = new Excuses(this);
         Uploads = new UploadOracle(this);
         Deltas = new DeltaOracle(this);
         Shards = new ShardOracle(this);
@@ -133,6 +134,8 @@ internal sealed class SimCluster : IDisposable
 
     /// <summary>The contents together with the pieces, and with the roots and the parts of the sharded files.</summary>
     public IReadOnlyList<Content> AllContents => _allContents;
+
+    public Excuses Excuses { get; }
 
     public UploadOracle Uploads { get; }
 

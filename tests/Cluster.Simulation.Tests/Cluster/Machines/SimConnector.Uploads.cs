@@ -78,8 +78,8 @@ internal sealed partial class SimConnector
     {
         var root = _cluster.FindOrAddPiece(end.Roots.Single(), sent);
 
-        // Like Kubo's importer, the product's sends the empty directory with which a wrapper begins. It is part of no content.
-        sent = [.. sent.Where(block => block.Data != EmptyDirectory)];
+        // Like Kubo's importer, the product's sends the empty directory with which a wrapper begins. No other content has it.
+        sent = [.. sent.Where(block => block.Data != EmptyDirectory || root.Root.Bytes == EmptyDirectory)];
         SimBlock[] blocks = [.. sent.Select(block => root.Blocks.Single(each => each.Bytes == block.Data))];
         var (repo, isCopy) = (OpenRepo(), root.Blocks.All(OpenRepo().HasWhole));
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, process.Killed);

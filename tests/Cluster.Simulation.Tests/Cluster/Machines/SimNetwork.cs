@@ -14,6 +14,9 @@ internal sealed class SimNetwork(SimCluster cluster)
     /// <summary>Whether every announcement arrives. A script sets this if a lost one would hide the race that it plays.</summary>
     public bool IsGossipReliable { get; set; }
 
+    /// <summary>Selects the machines whose announcements are all lost.</summary>
+    public Predicate<Machine>? LosesAnnouncements { get; set; }
+
     /// <summary>The machines that are cut off; null without a partition. Each partition has an array of its own.</summary>
     public Machine[]? Cut { get; set; }
 

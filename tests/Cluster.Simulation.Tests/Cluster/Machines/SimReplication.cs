@@ -26,6 +26,8 @@ internal sealed class SimReplication(PeerProcess process) : ICrdtNetwork, IState
 
     public void Announce(ReadOnlyMemory<byte> message)
     {
+        if (_network.LosesAnnouncements?.Invoke(process.Machine) == true)
+            return;
         _network.Traffic?.PublishHeads(process.Machine, message);
         _network.Broadcast(process, other =>
         {

@@ -13,6 +13,9 @@ internal sealed class OlderPeerOracle(SimCluster cluster)
     private readonly HashSet<(Content Content, string Version)> _seen = [];
     private readonly HashSet<Content> _contested = [];
 
+    /// <summary>The running time of the first write that a peer of v1.1.6 did not have. It may act on that write much later.</summary>
+    private readonly Dictionary<Content, TimeSpan> _writtenAt = [];
+
     /// <summary>The peers of v1.1.6, including a destroyed one, which the others go on remembering.</summary>
     public IReadOnlyList<PeerId> Ids { get; } = [.. cluster.Machines.Where(machine => machine.IsOlder).Select(machine => machine.Id)];
 
@@ -30,6 +33,8 @@ internal sealed class OlderPeerOracle(SimCluster cluster)
                 continue;
             if (before != _latest.GetValueOrDefault(content, ""))
                 _contested.Add(content);
+            if (cluster.Machines.Exists(older => older.IsOlder && IsCurrent(older, content)))
+                _writtenAt[content] = cluster.Scheduler.RunningTime;
             _latest[content] = version;
         }
     }
@@ -53,8 +58,15 @@ internal sealed class OlderPeerOracle(SimCluster cluster)
         oracle.OnUnpinned(machine, content, wasKept);
         if (!wasKept || oracle.CountCopies(content) > 0)
             return;
-        if (oracle.GetLedger(content).IsProtected && !_contested.Contains(content) && !oracle.HasHadExcuse(content))
+        if (oracle.GetLedger(content).IsProtected && !cluster.Excuses.Apply(Excuse.ContestedWrite, content, _contested.Contains(content))
+            && !oracle.IsLossExcused(content, _writtenAt.GetValueOrDefault(content)))
+        {
             cluster.Fail($"check 40: a write of ours has made {machine}, which runs v1.1.6, unpin the last copy of {content}", content);
+        }
+
         oracle.ForgetCopies(content);
     }
+
+    private bool IsCurrent(Machine older, Content content) =>
+        _shown.GetValueOrDefault((older, content), "") == _latest.GetValueOrDefault(content, "");
 }

@@ -41,7 +41,7 @@ internal sealed class ClaimOracle(SimCluster cluster)
                 }
 
                 if (pin is null && ledger.IsRenewedFor(machine) && !machine.IsMerging
-                    && !_missedAlone.Contains((machine, content)))
+                    && !cluster.Excuses.Apply(Excuse.PeerWithoutMembers, content, _missedAlone.Contains((machine, content))))
                 {
                     cluster.Fail($"check 6: {content} has expired on {machine}, although a majority knew a newer wish", content);
                 }

@@ -21,13 +21,20 @@ internal sealed class DeletionOracle(SimCluster cluster)
     {
         // If a fault has damaged the pinned copies during the request, blocks of an import that is about to fail do not replace them.
         if (cluster.Uploads.HasExcuse(content) && !cluster.Machines.Exists(machine => machine.Repo.Keeps(content)))
+        {
+            cluster.Excuses.Apply(Excuse.LossDuringUpload, content);
             return;
+        }
+
         if (!cluster.Machines.Exists(machine => machine.ReleasesAtOnce || machine.IsLying) && IsSecured(content))
             _uploads.Add((content, wish));
     }
 
-    /// <summary>A fault may take the copy of any upload so far. From then on, the upload is promised only what a pin is.</summary>
-    public void OnDamage() => _uploads.Clear();
+    /// <summary>Called before a fault takes one block or all blocks of a machine. That ends the promise for its last copies.</summary>
+    public void OnDamage(Machine machine, SimBlock? block = null) => _uploads.RemoveAll(upload =>
+        (block is null || upload.Content.Blocks.Contains(block)) && machine.Repo.Secures(upload.Content)
+        && !cluster.Machines.Exists(other => other != machine && other.Repo.Keeps(upload.Content))
+        && cluster.Excuses.Apply(Excuse.FaultTookLastCopy, upload.Content));
 
     /// <summary>A round does not wait for a drained member, and a peer with a blank disk knows only the members that it reaches.</summary>
     public void OnMemberForgotten() => _mayLackMembers = true;
@@ -36,9 +43,12 @@ internal sealed class DeletionOracle(SimCluster cluster)
     public void CheckUploads()
     {
         _uploads.RemoveAll(upload => upload.Wish.State == WishState.Ended);
-        foreach (var (content, wish) in _uploads.Where(upload => upload.Wish is { State: WishState.Standing, MayBeDirect: false }))
+        var standing = _uploads.FindAll(upload => upload.Wish is { State: WishState.Standing, MayBeDirect: false });
+        foreach (var (content, wish) in standing.Where(upload => !IsSecured(upload.Content)))
         {
-            if (!IsSecured(content) && !cluster.Oracle.HasHadExcuse(content))
+            // An excuse covers the loss at which it applies, and no later one.
+            _uploads.Remove((content, wish));
+            if (!cluster.Oracle.IsLossExcused(content, cluster.Scheduler.RunningTime))
                 cluster.Fail($"check 21: no copy is left of {content}, although no unpin has seen the upload of {wish.Party}", content);
         }
     }

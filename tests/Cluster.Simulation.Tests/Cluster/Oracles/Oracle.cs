@@ -37,8 +37,12 @@ internal sealed class Oracle(SimCluster cluster)
     /// <summary>Returns whether any machine has ever pinned a content, even with damaged blocks.</summary>
     public bool WasPinned(Content content) => _facts[content].WasPinned;
 
-    /// <summary>Returns whether the loss of a content may be no fault of the product, such as after rot in a hashed copy.</summary>
-    public bool HasHadExcuse(Content content) => _facts[content].ExcusedUntil > TimeSpan.Zero || HasHashedCopy(content);
+    /// <summary>Returns whether a content without a good copy has lost one on which the cluster was entitled to rely.</summary>
+    /// <param name="content">The content.</param>
+    /// <param name="decidedAt">The running time at which the cluster gave its last good copy up.</param>
+    public bool IsLossExcused(Content content, TimeSpan decidedAt) =>
+        cluster.Excuses.Apply(Excuse.ConfirmedCopyFailed, content, decidedAt < _facts[content].ExcusedUntil)
+        || cluster.Excuses.Apply(Excuse.RotAfterHash, content, HasHashedCopy(content));
 
     public void ExpireWishes()
     {
@@ -71,8 +75,11 @@ internal sealed class Oracle(SimCluster cluster)
     {
         if (!cluster.Machines.Exists(machine => machine.ClockError > TimeSpan.Zero && IsAlone(machine)))
             return;
-        foreach (var facts in _facts.Values.Where(facts => facts.Ledger.WillExpire))
+        foreach (var (content, facts) in _facts.Where(each => each.Value.Ledger.WillExpire))
+        {
+            cluster.Excuses.Apply(Excuse.LoneClock, content);
             facts.Ledger.Doubt();
+        }
 
         bool IsAlone(Machine machine) => _drained.Count(other => other != machine) == cluster.Settings.Peers - 1
             && machine.Process is { } process && !cluster.Network.GetNeighbors(process).Any();
@@ -97,7 +104,8 @@ internal sealed class Oracle(SimCluster cluster)
         cluster.Deltas.OnUnpinned(machine, content);
         if (!facts.Ledger.IsProtected)
         {
-            if (wasKept && !machine.ReleasesAtOnce && IsLost(content))
+            var mayBeNeeded = facts.Ledger.IsWanted || cluster.Updates.IsNeeded(content);
+            if (wasKept && !machine.ReleasesAtOnce && mayBeNeeded && IsLost(content))
             {
                 cluster.Deletions.CheckLastCopy(machine, content);
                 cluster.Updates.CheckLastCopy(machine, content);
@@ -109,7 +117,7 @@ internal sealed class Oracle(SimCluster cluster)
         }
 
         cluster.Count("releases of wanted content");
-        if (wasKept && !machine.ReleasesAtOnce && IsLost(content))
+        if (wasKept && IsLost(content) && !cluster.Excuses.Apply(Excuse.ReleaseWithoutConfirmation, content, machine.ReleasesAtOnce))
             cluster.Fail($"check 1: {machine} has unpinned the last good copy of {content}, which is still wanted", content);
         if (facts.SettledHolders.Contains(machine) && !_disturbed.Contains(machine))
             cluster.Fail($"check 1: {machine} has given up {content}, although it was well and with the majority all the time", content);
@@ -128,7 +136,7 @@ internal sealed class Oracle(SimCluster cluster)
         _facts[content].Changes++;
         cluster.Scrubs.OnHashing(machine, content);
         if (!isWhole && machine.Repo.LastChecks.GetValueOrDefault(content))
-            Excuse(content);
+            OnCopyFailed(content);
     }
 
     public void OnHealed(Machine machine, Content content)
@@ -148,11 +156,11 @@ internal sealed class Oracle(SimCluster cluster)
     public void OnIpfsDiskFailing(Machine machine)
     {
         cluster.Uploads.OnFailing(machine);
-        cluster.Deletions.OnDamage();
+        cluster.Deletions.OnDamage(machine);
         machine.HasLostBlocks = true;
         OnBlocksChanged();
         foreach (var content in machine.Repo.Pins.Concat(machine.Repo.DirectPins))
-            Excuse(content);
+            OnCopyFailed(content);
     }
 
     public void OnReplicaLost()
@@ -177,14 +185,18 @@ internal sealed class Oracle(SimCluster cluster)
     {
         // A fetch can complete the very first copy between the check and its answer, which no check can prevent.
         var held = GetCovered(question).Except(question.WithoutCopy).Where(machine.Repo.Keeps).ToList();
-        held.RemoveAll(content => IsUnreportedSpare(question, machine, content) || IsFailedUpload(machine, content));
-        foreach (var content in machine.Repo.Pins.Concat(machine.Repo.DirectPins).Except(held))
-            Excuse(content);
+        var spare = held.FindAll(content => IsUnreportedSpare(question, machine, content));
+        var failed = held.FindAll(content => IsFailedUpload(machine, content));
+        var vouched = held.Except(spare).Except(failed).ToList();
+        foreach (var content in held.Except(vouched).Where(content => CountCopies(content) == 1))
+            cluster.Excuses.Apply(spare.Contains(content) ? Excuse.UnreportedSpare : Excuse.FailedUpload, content);
+        foreach (var content in machine.Repo.Pins.Concat(machine.Repo.DirectPins).Except(vouched))
+            OnCopyFailed(content);
         OnBlocksChanged();
         cluster.Uploads.OnFailing(machine);
-        cluster.Deletions.OnDamage();
+        cluster.Deletions.OnDamage(machine);
         destroy();
-        foreach (var content in held.Where(IsLost))
+        foreach (var content in vouched.Where(IsLost))
             cluster.Fail($"check 2: {machine} was called safe to stop, but it had the last good copy of {content}", content);
     }
 
@@ -219,7 +231,7 @@ internal sealed class Oracle(SimCluster cluster)
             var copies = ledger.IsWantedAsRoot ? CountRoots(content) : ledger.IsWantedWhole ? CountCopies(content) : 0;
             var wanted = ledger.IsWanted ? cluster.Rules.LimitCopies(content, ledger.MinCopies) : 0;
             if (ledger.IsWanted && CountPossibleCopies(wanted) is var needed && copies > 0 && copies < needed
-                && !cluster.OlderPeers.PreventsHealing(content))
+                && !cluster.Excuses.Apply(Excuse.OlderPeerHealsNothing, content, cluster.OlderPeers.PreventsHealing(content)))
             {
                 return (content, $"{content} has {copies} of {needed} copies");
             }
@@ -282,9 +294,12 @@ internal sealed class Oracle(SimCluster cluster)
         ExcuseLoneClock();
         cluster.Fetches.CheckFailures();
         var facts = _facts[content];
-        var isExcused = machine.ReleasesAtOnce || Now < facts.ExcusedUntil;
-        if (facts.Ledger is { IsRootProtected: true, IsProtected: false } && CountRoots(content) == 0 && !isExcused)
+        if (facts.Ledger is { IsRootProtected: true, IsProtected: false } && CountRoots(content) == 0
+            && !cluster.Excuses.Apply(Excuse.ReleaseWithoutConfirmation, content, machine.ReleasesAtOnce)
+            && !cluster.Excuses.Apply(Excuse.ConfirmedCopyFailed, content, Now < facts.ExcusedUntil))
+        {
             cluster.Fail($"check 1: {machine} has unpinned the last root block of {content}, which is still wanted", content);
+        }
     }
 
     private IEnumerable<Content> GetCovered(Question question)
@@ -296,14 +311,13 @@ internal sealed class Oracle(SimCluster cluster)
     }
 
     /// <summary>Returns whether no good copy is left, and none has failed that the cluster was entitled to rely on.</summary>
-    private bool IsLost(Content content) =>
-        CountCopies(content) == 0 && Now >= _facts[content].ExcusedUntil && !HasHashedCopy(content);
+    private bool IsLost(Content content) => CountCopies(content) == 0 && !IsLossExcused(content, Now);
 
     private bool HasHashedCopy(Content content) =>
         cluster.Machines.Exists(machine => machine.Repo.Pins.Contains(content) && machine.Repo.LastChecks.GetValueOrDefault(content));
 
     /// <summary>Notes that a copy has failed which may just have been confirmed to another peer.</summary>
-    private void Excuse(Content content) =>
+    private void OnCopyFailed(Content content) =>
         _facts[content].ExcusedUntil = Now + cluster.Settings.Tracker.ConfirmationTtl + TimeSpan.FromSeconds(5);
 
     private sealed record Facts(Ledger Ledger)

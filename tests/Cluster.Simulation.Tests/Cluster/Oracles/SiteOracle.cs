@@ -15,12 +15,18 @@ internal sealed class SiteOracle(SimCluster cluster)
     /// <summary>The records of those versions. Two peers that publish at once can give their versions the same number.</summary>
     private readonly HashSet<Cid> _servedRecords = [];
 
-    private readonly HashSet<Cid> _versionContents = [];
+    private readonly HashSet<Cid> _everUnpinned = [];
+
+    /// <summary>The contents whose last publication may not have come after the administrator's unpin.</summary>
     private readonly HashSet<Cid> _unpinned = [];
+
     private readonly HashSet<Content> _acceptedWithBadRules = [];
     private readonly HashSet<string> _previews = [];
     private readonly HashSet<long> _rejected = [];
-    private bool _isExcused;
+    private bool _isBeingRemoved;
+
+    /// <summary>The highest number of a version whose content was unpinned. Those below it may have been dropped in its favour.</summary>
+    private long _lastUnpinned;
 
     /// <summary>Notes that a publisher sends a content. If it skips unusable rules, the content may be served with them.</summary>
     public void OnPublishing(Content content, bool skipsBadRules)
@@ -32,10 +38,24 @@ internal sealed class SiteOracle(SimCluster cluster)
     public void OnPreview(string id) => _previews.Add(id);
 
     /// <summary>Notes that the administrator unpins a content. If it is a version, the site may fall back to an older one.</summary>
-    public void OnUnpinning(Content content) => _unpinned.Add(content.Root.Cid);
+    public void OnUnpinning(Content content)
+    {
+        _everUnpinned.Add(content.Root.Cid);
+        _unpinned.Add(content.Root.Cid);
+        NoteUnpinnedVersions();
+    }
 
-    /// <summary>Ends the promise that the site is served, because it is about to be removed.</summary>
-    public void Excuse() => _isExcused = true;
+    /// <summary>Called before a content becomes a version. An unpin that the peer knows of cannot affect that version.</summary>
+    public void OnAddingVersion(Content content, bool knowsAllCalls)
+    {
+        NoteUnpinnedVersions();
+        if (knowsAllCalls)
+            _unpinned.Remove(content.Root.Cid);
+        else if (_everUnpinned.Contains(content.Root.Cid))
+            _unpinned.Add(content.Root.Cid);
+    }
+
+    public void OnRemoving() => _isBeingRemoved = true;
 
     /// <summary>Gives up the versions that may be dropped for their age: old previews, and those that never got their copies.</summary>
     public void ExpireVersions()
@@ -53,19 +73,23 @@ internal sealed class SiteOracle(SimCluster cluster)
     /// <summary>Checks that a peer which knows of a served version serves that one or a newer one.</summary>
     public void CheckServed()
     {
+        NoteUnpinnedVersions();
         foreach (var machine in cluster.Machines.Where(machine => machine.Replica is not null))
         {
-            var (_, versions) = Read(machine);
+            var (site, versions) = Read(machine);
             var served = versions.FirstOrDefault(version => version.IsLive);
             if (served is not null && _servedRecords.Add(served.RecordCid))
                 _served.TryAdd(served.Number, new(machine.Replica!.GetPosition()));
 
             CheckVerdicts(machine, versions, served);
-            _versionContents.UnionWith(versions.Select(version => version.Cid));
-            if (_isExcused || _unpinned.Overlaps(_versionContents))
-                continue;
             foreach (var (number, _) in _served.Where(each => each.Key > (served?.Number ?? 0) && each.Value.IsKnownTo(machine)))
-                cluster.Fail($"check 9: {machine} knows that the version {number} was served, but serves {served?.Number ?? 0}");
+            {
+                if (!cluster.Excuses.Apply(Excuse.SiteRemoved, "the site", _isBeingRemoved && site is null)
+                    && !cluster.Excuses.Apply(Excuse.VersionUnpinned, number, number <= _lastUnpinned))
+                {
+                    cluster.Fail($"check 9: {machine} knows that the version {number} was served, but serves {served?.Number ?? 0}");
+                }
+            }
         }
     }
 
@@ -73,7 +97,8 @@ internal sealed class SiteOracle(SimCluster cluster)
     public string? FindUnsettled()
     {
         var (site, versions) = Read(cluster.Machines[0]);
-        if (cluster.Machines.Find(machine => !Read(machine).Versions.SequenceEqual(versions) && !machine.HasOrphanedRecords) is { } other)
+        var differing = cluster.Machines.FindAll(machine => !Read(machine).Versions.SequenceEqual(versions));
+        if (differing.Find(machine => !cluster.Excuses.Apply(Excuse.OrphanedRecord, machine, machine.HasOrphanedRecords)) is { } other)
             return $"check 9: {cluster.Machines[0]} and {other} list different versions of the site";
         if (versions.Count(version => version.IsLive) > site?.Keep)
             return $"check 9: the site has more than {site!.Keep} live versions";
@@ -89,6 +114,13 @@ internal sealed class SiteOracle(SimCluster cluster)
     /// <summary>After a day a version can no longer become live, and it is not dropped while a peer is down.</summary>
     private bool WaitsForDeadPeer(SiteVersion version) => cluster.Members.Count() < cluster.TrustedPeers.Count
         && SimClock.Start + cluster.Scheduler.Now - version.Created >= TimeSpan.FromDays(1);
+
+    private void NoteUnpinnedVersions()
+    {
+        var versions = cluster.Machines.Where(machine => machine.Replica is not null).SelectMany(machine => Read(machine).Versions);
+        foreach (var version in versions.Where(version => !version.IsPreview && _unpinned.Contains(version.Cid)))
+            _lastUnpinned = Math.Max(_lastUnpinned, version.Number);
+    }
 
     private void CheckVerdicts(Machine machine, SiteVersion[] versions, SiteVersion? served)
     {

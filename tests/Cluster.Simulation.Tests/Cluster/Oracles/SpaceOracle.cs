@@ -40,8 +40,8 @@ internal sealed class SpaceOracle(SimCluster cluster)
     private static bool Lists(Machine machine, Content content) => machine.Replica!.State.Contains(content.Root.Cid);
 
     /// <summary>A volunteer may still choose any pin that is on all peers.</summary>
-    private static IEnumerable<SimBlock> ListWanted(Machine machine, Content content) =>
-        machine.Replica!.State.Find(content.Root.Cid) switch
+    private static IEnumerable<SimBlock> ListWanted(Machine machine, Content content, Machine recorder) =>
+        recorder.Replica!.State.Find(content.Root.Cid) switch
         {
             null => [],
             { Type: Model.PinType.Meta } => content.Blocks,
@@ -50,10 +50,17 @@ internal sealed class SpaceOracle(SimCluster cluster)
             _ => content.Blocks,
         };
 
+    /// <summary>A follower with orphaned changes also keeps what the trusted peers allocate to it.</summary>
+    private IEnumerable<SimBlock> ListWanted(Machine machine, Content content) => machine.HasOrphanedRecords
+        ? cluster.Members.Append(machine).SelectMany(recorder => ListWanted(machine, content, recorder))
+        : ListWanted(machine, content, machine);
+
     /// <summary>Returns whether the disks or a drain give a reason to wait for a pin. Any other wait must end by itself.</summary>
     private bool LacksCopies(Machine waiting, Content content)
     {
-        if (waiting is not { Replica.State: var state, Process.Clock: var clock } || state.Find(content.Root.Cid) is not { } pin)
+        // A follower with orphaned changes asks the holders that the trusted peers have recorded.
+        var state = (waiting.HasOrphanedRecords ? cluster.Members.First() : waiting).Replica?.State;
+        if (waiting is not { Process.Clock: var clock } || state?.Find(content.Root.Cid) is not { } pin)
             return false;
         var holders = cluster.Machines.FindAll(machine => !pin.IsRemoteFor(machine.Id) && (!machine.IsVolunteer || machine == waiting));
         var good = holders.Count(machine => machine.Repo.Keeps(content) && machine.Process?.FindRow(content) is not { IsDamaged: true }
@@ -71,8 +78,12 @@ internal sealed class SpaceOracle(SimCluster cluster)
             var (problem, wait) = (default((string Text, Content Content)?), 0L);
             foreach (var machine in cluster.Machines.ToList())
             {
-                if (machine.IsOlder || FindSurplus(machine, []) is null || AwaitsFirstPin(machine))
+                if (machine.IsOlder || FindSurplus(machine, []) is null
+                    || cluster.Excuses.Apply(Excuse.VolunteerAwaitsFirstPin, machine, AwaitsFirstPin(machine)))
+                {
                     continue;
+                }
+
                 var list = await ReadListAsync(machine);
                 var groups = list.Groups.Where(group => endsWaits || SpaceUseText.StopsCollections(group)).Append(list.Garbage);
                 foreach (var group in groups.OfType<SpareGroup>())
@@ -81,11 +92,8 @@ internal sealed class SpaceOracle(SimCluster cluster)
                     wait = Math.Max(wait, group is { Command: "", HasRemainingSeconds: true } ? group.RemainingSeconds + 1 : 0);
                 }
 
-                var excused = endsWaits
-                    ? list.Groups.Where(group => machine.HasOrphanedRecords
-                        && group.Reason is SpareReason.Confirmation or SpareReason.Update)
-                    : (await ReadListAsync(machine)).Groups;
-                if (FindSurplus(machine, [.. excused.SelectMany(group => group.Cids)]) is { } content)
+                var waiting = endsWaits ? [] : (await ReadListAsync(machine)).Groups;
+                if (FindSurplus(machine, [.. waiting.SelectMany(group => group.Cids)]) is { } content)
                     problem ??= ($"{machine} stores a block of {content}, and lists: {list}", content);
             }
 
@@ -149,6 +157,8 @@ internal sealed class SpaceOracle(SimCluster cluster)
             case ["pin", "rm", "CID"] when group.Reason == SpareReason.Confirmation:
                 foreach (var content in group.Cids.Select(FindContent).Where(content => LacksCopies(machine, content)))
                     await giveUp!(content);
+                if (machine.HasOrphanedRecords)
+                    await PinLostRecordsAsync(group, giveUp!);
                 break;
             case ["pin", "rm", "CID"]:
                 foreach (var leftover in group.Cids)
@@ -161,6 +171,10 @@ internal sealed class SpaceOracle(SimCluster cluster)
             case ["peers", "drain", var id] when !cluster.Machines.Exists(each => $"{each.Id}" == id):
                 await TryAsync(asked, group.Command, peer =>
                     new JobService.JobServiceClient(peer.Channel).StartDrainAsync(new() { Peer = id }).ResponseAsync);
+                break;
+            case ["peers", "drain", var id] when giveUp is not null && IsLostUpload(machine, group, id):
+                foreach (var content in group.Cids.Select(FindContent))
+                    await PinAsync(content);
                 break;
             case ["pin", "purge", "CID"]:
                 // The purge of a part is refused with the CID of its file.
@@ -176,6 +190,31 @@ internal sealed class SpaceOracle(SimCluster cluster)
 
                 break;
         }
+    }
+
+    /// <summary>Follows the advice for a copy whose record the trusted peers have lost, which is to pin it again and unpin it.</summary>
+    private async Task PinLostRecordsAsync(SpareGroup group, Func<Content, Task> giveUp)
+    {
+        var asked = cluster.Members.First();
+        foreach (var content in group.Cids.Select(FindContent).Where(content => !Lists(asked, content)))
+        {
+            if (asked.Replica!.State.History.Find(content.Root.Cid) is not null)
+                continue;
+            await PinAsync(content);
+            await giveUp(content);
+        }
+    }
+
+    /// <summary>A follower cannot pin an upload whose record was lost with its sender's pinset. The manual leaves that to you.</summary>
+    private bool IsLostUpload(Machine machine, SpareGroup group, string sender) => machine.IsFollower && group.Reason == SpareReason.Upload
+        && cluster.Machines.Exists(each => $"{each.Id}" == sender && each.HasLostPinset);
+
+    private Task PinAsync(Content content)
+    {
+        var request = new V1.PinRequest { Cid = content.Cid, Options = new() { ReplicationFactorMin = 1, ReplicationFactorMax = 1 } };
+        cluster.Note("lost records pinned again", $"the operator pins {content}", content);
+        return TryAsync(
+            cluster.Members.First(), "pin add", peer => new V1.Cluster.ClusterClient(peer.Channel).PinAsync(request).ResponseAsync);
     }
 
     private Content FindContent(string cid) => cluster.AllContents.First(content => $"{content.Root.Cid}" == cid);

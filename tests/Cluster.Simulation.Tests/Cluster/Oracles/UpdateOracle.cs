@@ -21,6 +21,8 @@ internal sealed class UpdateOracle(SimCluster cluster)
         }
     }
 
+    public bool IsNeeded(Content old) => _needs.Any(update => update.Old == old && IsUnfinished(update));
+
     /// <summary>Called when a machine has deleted the last good copy of a content.</summary>
     public void CheckLastCopy(Machine machine, Content content)
     {

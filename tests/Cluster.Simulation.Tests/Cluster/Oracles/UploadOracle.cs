@@ -80,7 +80,8 @@ internal sealed class UploadOracle(SimCluster cluster)
         var whole = cluster.Machines.Where(machine => MayVouch(machine, content)).Union(attempt.Excused).ToList();
         var recorded = whole.Count(machine => attempt.Recorded.Contains(machine) || attempt.Excused.Contains(machine));
         var promised = minCopies == Wish.AllPeers ? 1 : minCopies;
-        if (recorded >= promised)
+        var present = attempt.Recorded.Intersect(cluster.Machines).Count(machine => MayVouch(machine, content));
+        if (present >= promised || cluster.Excuses.Apply(Excuse.LossDuringUpload, content, recorded >= promised))
             return;
         cluster.Fail(
             $"check 16: {peer.Machine} has acknowledged {promised} copies of {content}, but it is whole on [{string.Join(' ', whole)}] "
@@ -91,7 +92,8 @@ internal sealed class UploadOracle(SimCluster cluster)
     /// <summary>Checks an acknowledgement beside other calls, which may have changed the holders and lowered the factor to one.</summary>
     public void CheckOverlapped(PeerProcess peer, Content content)
     {
-        if (_attempts[content].Excused.Count == 0 && !cluster.Machines.Exists(machine => MayVouch(machine, content)))
+        var isWhole = cluster.Machines.Exists(machine => MayVouch(machine, content));
+        if (!isWhole && !cluster.Excuses.Apply(Excuse.LossDuringUpload, content, HasExcuse(content)))
             cluster.Fail($"check 16: {peer.Machine} has acknowledged {content}, but it is whole nowhere", content);
     }
 
@@ -126,8 +128,11 @@ internal sealed class UploadOracle(SimCluster cluster)
                     return excess;
             }
 
-            if (HavePiecesExpired && FindPiece(machine) is { } piece && !machine.HasOrphanedRecords)
+            if (HavePiecesExpired && FindPiece(machine) is { } piece
+                && !cluster.Excuses.Apply(Excuse.OrphanedRecord, machine, machine.HasOrphanedRecords))
+            {
                 return $"check 18: {machine} still has {piece}";
+            }
         }
 
         return null;

@@ -196,11 +196,11 @@ internal sealed partial class Faults
         foreach (var victim in victims.Where(victim => victim.Repo.Has(leaf)))
         {
             cluster.Uploads.OnFailing(victim, leaf);
+            cluster.Deletions.OnDamage(victim, leaf);
             victim.HasLostBlocks = true;
             victim.Repo.Rot(leaf);
         }
 
-        cluster.Deletions.OnDamage();
         _oracle.OnDisturbed(victims);
         _oracle.OnBlocksChanged();
         var files = string.Join(" and ", cluster.AllContents.Where(other => other.Blocks.Contains(leaf)));

@@ -74,7 +74,7 @@ internal sealed class Slowness(SimCluster cluster)
         // The client has given up itself, its user is only a moment old, or its base is not pinned or no longer.
         var isExcused = error.StatusCode == StatusCode.Cancelled
             || error.GetCause() is ErrorCause.Forbidden or ErrorCause.NotPinned or ErrorCause.BlocksMissing or ErrorCause.FullUploadNeeded;
-        if (IsActive && !isExcused)
+        if (IsActive && !cluster.Excuses.Apply(Excuse.CallFailedAnyway, call, isExcused))
             cluster.Fail($"{Check} {call} fails: {error.Status.Detail}", subject);
     }
 

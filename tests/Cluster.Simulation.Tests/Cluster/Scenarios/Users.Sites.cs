@@ -76,7 +76,7 @@ internal sealed partial class Users
     {
         if (_site is null || cluster.PickPeer() is not { } peer)
             return;
-        cluster.Sites.Excuse();
+        cluster.Sites.OnRemoving();
         _publications.ForEach(Doubt);
         try
         {
@@ -117,6 +117,7 @@ internal sealed partial class Users
         {
             var party = _site!.Owner.Length > 0 && _random.OneIn(2) ? _site.Owner : Wish.Administrator;
             call.Text = $"{party} makes {content} a version of the site";
+            cluster.Sites.OnAddingVersion(content, call.KnowsAllCalls);
 
             // The cluster may drop an earlier version as soon as this one is live, which can be before the answer arrives.
             // Previews stay, unless there may be more of them or more rejections than a site keeps.

@@ -16,7 +16,7 @@ public sealed class ScriptTests
     [InlineData(Script.DamagedDiskReturns, BrokenFeature.DisksInheritHashes, "the script has not ended", "the returning disk counts")]
     [InlineData(Script.RecordsAreRestored, BrokenFeature.DisksInheritHashes, "check 31", "the last whole copy")]
     [InlineData(Script.BlocksAreRestored, BrokenFeature.DisksInheritHashes, "the script has not ended", "the restored disk counts")]
-    [InlineData(Script.UploadOvertakesUnpin, BrokenFeature.UploadsVoidNothing, "the script has not ended", "the unpin has taken")]
+    [InlineData(Script.UploadOvertakesUnpin, BrokenFeature.UploadsVoidNothing, "check 21", "no copy is left")]
     [InlineData(Script.VolunteerHasLastCopies, BrokenFeature.BelievesPings, "check 28", "which no trusted peer has")]
     [InlineData(Script.PinOutgrowsBudget, BrokenFeature.MakesRoomInVain, "check 28", "fits beside it")]
     [InlineData(Script.CrowdHasShortBacklog, BrokenFeature.KeepsNoReserve, "check 36", "beside the crowd")]
@@ -28,6 +28,6 @@ public sealed class ScriptTests
     public async Task A_broken_feature_fails_a_check_in_its_script(Script script, BrokenFeature feature, string check, string text)
     {
         var (_, lines) = await ClusterSimulationTests.RunProgramAsync("script", $"{script}", $"{feature}");
-        Assert.Contains(lines, line => line.StartsWith($"{script}: {check}") && line.Contains(text));
+        Assert.Contains(lines, line => line.StartsWith($"{script}: {check}:") && line.Contains(text));
     }
 }

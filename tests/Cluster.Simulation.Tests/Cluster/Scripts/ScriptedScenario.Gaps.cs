@@ -49,6 +49,36 @@ internal sealed partial class ScriptedScenario
         await UntilAsync(() => !Follower.Repo.Secures(Subject));
     }
 
+    /// <summary>A peer sends two changes to one follower and loses its disk. The follower must still free what no pin needs.</summary>
+    private async Task FreeBesideOrphanedChangesAsync()
+    {
+        var moved = Subject;
+        var rewritten = cluster.Contents[1];
+        var old = cluster.Contents[2];
+        var update = new Content("update", new("root of update"), old.Leaf);
+        cluster.AddContent(update);
+        await StoreOnFollowerAsync([moved, rewritten, old]);
+
+        var writer = cluster.Machines[1];
+        var other = cluster.Machines[^2];
+        writer.Side = Follower.Side = 1;
+        var updating = CreatePin(update, Follower) with { Options = Copies(1) with { PinUpdate = old.Root.Cid } };
+        await writer.Process!.Crdt.CommitAsync([StateOperation.Put(updating), StateOperation.Put(CreatePin(rewritten, other))], default);
+        await UntilAsync(() => Follower.Replica!.State.Contains(update.Root.Cid));
+        writer.KillPeer();
+        writer.ErasePeerDisk();
+        writer.Side = Follower.Side = 0;
+        writer.StartPeer();
+        await PassAsync(120);
+        Assert.True(Follower.Repo.Keeps(rewritten), "the follower has deleted a copy that the trusted peers allocate to it");
+
+        await PutAsync(CreatePin(moved, other));
+        await UntilAsync(() => other.Repo.Keeps(moved) && !Follower.Repo.Pins.Contains(moved));
+        await Peer.Consensus.CommitAsync([StateOperation.Remove(rewritten.Root.Cid), StateOperation.Remove(old.Root.Cid)], default);
+        await UntilAsync(() => !Follower.Repo.Pins.Contains(rewritten));
+        await UntilAsync(() => !Follower.Repo.Pins.Contains(old));
+    }
+
     /// <summary>A majority has a version, but not the older record of its site.</summary>
     private async Task KeepVersionWithoutSiteAsync()
     {

@@ -45,8 +45,6 @@ internal sealed partial class ScriptedScenario
     /// <summary>A drain hands two requests without a copy to a late peer. Only the one that has had a copy is a loss.</summary>
     private async Task DrainFirstFetchAsync()
     {
-        // A holder that hears of the dropped one only with the next periodic broadcast must assume a loss, because the proof has expired.
-        cluster.Network.IsGossipReliable = true;
         var (lost, drained, late) = (cluster.Contents[1], cluster.Machines[1], cluster.Machines[2]);
         late.KillPeer();
         await PassAsync(90);
@@ -77,6 +75,23 @@ internal sealed partial class ScriptedScenario
         late.StartPeer();
         await PassAsync(400);
         await ExpectUnfetchedAsync(unavailable: 1);
+    }
+
+    /// <summary>A drain drops a holder of a request without a copy, and no announcement arrives until the proof has expired.</summary>
+    private async Task MissDropOfHolderAsync()
+    {
+        await PinAsUserAsync(Bob, Subject, copies: 2);
+        await PassAsync(400);
+        var drained = cluster.Machines[1..].Find(machine => Recorded!.IsAllocatedTo(machine.Id))!;
+        cluster.Network.IsGossipReliable = true;
+        cluster.Network.LosesAnnouncements = sender => sender.Replica!.State.Find(Subject.Root.Cid)?.IsAllocatedTo(drained.Id) == false;
+        await new Api.JobService.JobServiceClient(Peer.Channel).StartDrainAsync(new() { Peer = $"{drained.Id}" });
+        await UntilAsync(() => cluster.Machines.Exists(cluster.Network.LosesAnnouncements));
+        await PassAsync(70);
+
+        cluster.Network.LosesAnnouncements = null;
+        await PassAsync(400);
+        await ExpectUnfetchedAsync(unavailable: 0);
     }
 
     /// <summary>A repair replaces the holder of a request without a copy. That is a loss only until the holder is back.</summary>

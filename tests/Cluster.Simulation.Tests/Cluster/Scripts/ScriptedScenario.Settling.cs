@@ -46,16 +46,29 @@ internal sealed partial class ScriptedScenario
         await UntilAsync(() => Holder.Process!.FindRow(Subject) is { HasCopy: true });
         await PassAsync(10);
         Task? upload = null;
-        Holder.Process!.Connector.BeforeUnpin = () => upload ??= UploadUnheardAsync();
+        Holder.Process!.Connector.BeforeUnpin = () => upload ??= UploadAsync();
 
         await Peer.Consensus.CommitAsync([StateOperation.Remove(Subject.Root.Cid)], default);
         await UntilAsync(() => upload is { IsCompleted: true });
         await upload!;
         await PassAsync(1);
 
+        cluster.Deletions.CheckUploads();
         Assert.True(Holder.Repo.Secures(Subject), "the unpin has taken the only copy of the upload");
         Sender.StartPeer();
         await OutlastAsync(Witness);
+
+        async Task UploadAsync()
+        {
+            await UploadUnheardAsync();
+            cluster.Deletions.OnUploaded(Subject, new(Wish.Administrator, Acknowledgement.From(Sender)));
+
+            // Rot in other content excuses nothing.
+            var unrelated = new SimBlock("unrelated block");
+            Holder.Repo.Put(unrelated);
+            new Faults(cluster).Rot(unrelated, [Holder]);
+            Holder.Repo.Delete(unrelated);
+        }
     }
 
     private async Task DrainDeadSenderAsync()

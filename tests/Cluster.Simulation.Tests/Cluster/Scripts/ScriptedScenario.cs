@@ -23,7 +23,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
         new(CountPeers(script), Regions: 1, CreateOptions(script), new(), new())
         {
             Followers = script is Script.LoweringDropsLyingFollower or Script.FollowerLosesAllBlocks or Script.LastPublisherIsDrained
-                or Script.FollowerHasGapOfLostPeer ? 1 : 0,
+                or Script.FollowerHasGapOfLostPeer ? 1 : script is Script.FollowerHasOrphanedChanges ? 2 : 0,
             Crdt = new() { MaxHistoryBytes = script is Script.RequestIsInSharedGap or Script.SharedGapLasts ? 1 << 20 : 0 },
 
             // A call to a dead peer fails after up to ten seconds, and its last ping must outlast several of them.
@@ -88,7 +88,8 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             ? TimeSpan.FromHours(3)
             : TimeSpan.Zero,
         StateSyncInterval = TimeSpan.FromSeconds(15),
-        PinOnlyOnUntrustedPeers = script is Script.LastPublisherIsDrained or Script.FollowerHasGapOfLostPeer,
+        PinOnlyOnUntrustedPeers = script is Script.LastPublisherIsDrained or Script.FollowerHasGapOfLostPeer
+            or Script.FollowerHasOrphanedChanges,
     };
 
     private static PinOptions Copies(int count) => new() { Replication = new(count, count) };
@@ -182,6 +183,8 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.OldTableOfBlocksReturns => RotSharedBlockAsync(restoresTable: true),
             Script.FetchOutlastsRestarts => FetchAcrossRestartsAsync(),
             Script.FollowerHasGapOfLostPeer => LeaveGapOnFollowerAsync(),
+            Script.FollowerHasOrphanedChanges => FreeBesideOrphanedChangesAsync(),
+            Script.HoldersMissDropOfHolder => MissDropOfHolderAsync(),
             Script.PinMovesDuringStopCheck => MoveDuringStopCheckAsync(),
             Script.SiteIsInSharedGap => KeepVersionWithoutSiteAsync(),
             Script.RequestIsInSharedGap => KeepPinWithoutRequestAsync(),
