@@ -26,7 +26,7 @@ public sealed class PinFieldTests
     private const string OfRequests = $"UserAllocations {OfUploads}";
 
     // Only the gateway's own calls have a place for these.
-    private const string OfUploads = "Base BaseName BaseRule KeepsLabels HasDefaultName";
+    private const string OfUploads = "Base BaseName BaseRule HasDefaultName";
 
     // v1.1.6 has no place for these, in its JSON or in its calls.
     private const string Own = "LeavingPeers HasUserAllocations Author RemovedBy Basis FirstTimestamp Ancestry ReplacedPeers";
@@ -60,7 +60,6 @@ public sealed class PinFieldTests
             Base = TestPeer.Cid(4),
             BaseName = "earlier",
             BaseRule = new() { Replication = new(2, 3) },
-            KeepsLabels = true,
             HasDefaultName = true,
             Origins = [Multiaddr.Parse($"/ip4/192.0.2.1/tcp/4001/p2p/{TestPeer.Id(4)}")],
         },

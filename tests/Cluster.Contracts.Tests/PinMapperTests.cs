@@ -25,7 +25,6 @@ public sealed class PinMapperTests
         Base = Content,
         BaseName = "earlier",
         BaseRule = new() { Replication = new(1, 2) },
-        KeepsLabels = true,
         HasDefaultName = true,
         Origins = [Multiaddr.Parse($"/ip4/192.0.2.1/tcp/4001/p2p/{Peer}")],
     };

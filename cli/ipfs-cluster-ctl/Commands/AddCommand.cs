@@ -181,6 +181,7 @@ internal static class AddCommand
 
         await invocation.Output.FlushAsync(cancel);
         await uploader.ReportAsync();
+        await PinOptionArguments.NoteExistingAsync(invocation, uploader.Existing);
         foreach (var note in sources.GetNotes(session.Json))
             await invocation.NoteAsync(note);
         await PinOptionArguments.NoteUnusedPeersAsync(invocation, options, last.Allocations);

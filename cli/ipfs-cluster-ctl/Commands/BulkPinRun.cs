@@ -11,6 +11,9 @@ namespace Cluster.Ctl.Commands;
 /// <summary>Sends the batches of a list, and shows progress and each item's result. Disposing of it prints the sum.</summary>
 internal sealed class BulkPinRun(Invocation invocation, CtlContext context, int total, bool isRemoval) : IAsyncDisposable
 {
+    private const int MaxNotedPins = 5;
+
+    private readonly List<ExistingPin> _firstWeakened = [];
     private readonly ProgressBar _bar = ProgressBar.Create(invocation, context);
     private readonly SortedDictionary<string, int> _losses = new(StringComparer.Ordinal);
     private readonly List<OtherParties> _remaining = [];
@@ -21,6 +24,7 @@ internal sealed class BulkPinRun(Invocation invocation, CtlContext context, int 
     private int _failed;
     private int _late;
     private int _keptHigher;
+    private int _weakened;
     private bool _hasOwner;
 
     /// <summary>Returns a wait for the time that is left of <c>--wait-timeout</c>; null without <c>--wait</c>.</summary>
@@ -60,6 +64,8 @@ internal sealed class BulkPinRun(Invocation invocation, CtlContext context, int 
             if (result.Remaining is { } remaining)
                 _remaining.Add(remaining);
             _keptHigher += result.KeepsMoreCopies ? 1 : 0;
+            if (result.Existing is { Dropped.Count: > 0 } existing && ++_weakened <= MaxNotedPins)
+                _firstWeakened.Add(existing);
             if (result.Error is null && _awaited is not null)
                 _awaited.Add(item with { Target = result.Cid });
             else
@@ -85,6 +91,9 @@ internal sealed class BulkPinRun(Invocation invocation, CtlContext context, int 
                 + "asked for. Your options apply when their requests end.");
         }
 
+        await PinOptionArguments.NoteExistingAsync(invocation, _firstWeakened);
+        if (_weakened > MaxNotedPins)
+            await invocation.NoteAsync($"{_weakened - MaxNotedPins} more items were pinned already, and have lost options that they had.");
         await OwnerOption.NoteLossAsync(invocation, _losses.Select(loss => $"{loss.Key} ({loss.Value})"));
         await OwnerOption.NoteRemainingAsync(invocation, _remaining);
         var rest = _absent == 0 ? "" : _hasOwner ? $"; {_absent} not among the owner's pins" : $"; {_absent} not in the pinset";

@@ -55,7 +55,7 @@ internal static class PinCommands
 
             var path = CidArgument.ParsePath(invocation.Argument(0));
             options = options with { Replication = await PinOptionArguments.CompleteFactorsAsync(options.Replication, session, cancel) };
-            var pin = await session.Client.PinPathAsync(path, options, cancel);
+            var pin = await PinAsync(invocation, session, path, options, cancel);
             await PinOptionArguments.NoteUnusedPeersAsync(invocation, options, pin.Allocations);
             await PinOptionArguments.NoteRequestsAsync(invocation, options, pin.Options);
             await PrintResultAsync(invocation, session, pin, TrackerStatus.Pinned, cancel);
@@ -120,8 +120,7 @@ internal static class PinCommands
                 Name = invocation.Text("name"),
                 ExpireAt = PinOptionArguments.ParseExpiry(invocation, session),
             };
-            var pin = await session.Client.PinPathAsync(CidArgument.ParsePath(invocation.Argument(1)), options, cancel);
-            await PinOptionArguments.NoteKeptExpiryAsync(invocation, session, options, pin, cancel);
+            var pin = await PinAsync(invocation, session, CidArgument.ParsePath(invocation.Argument(1)), options, cancel);
             await PrintResultAsync(invocation, session, pin, TrackerStatus.Pinned, cancel);
         }),
     };
@@ -230,5 +229,14 @@ internal static class PinCommands
 
         await invocation.Output.WriteAsync(TextOutput.Pin(pin));
         await invocation.Output.FlushAsync(cancel);
+    }
+
+    private static async Task<Pin> PinAsync(
+        Invocation invocation, CtlContext context, string path, PinOptions options, CancellationToken cancellationToken)
+    {
+        List<Contracts.Api.V1.ExistingPin> existing = [];
+        var pin = await context.Client.PinPathAsync(path, options, cancellationToken, existing.Add);
+        await PinOptionArguments.NoteExistingAsync(invocation, existing);
+        return pin;
     }
 }

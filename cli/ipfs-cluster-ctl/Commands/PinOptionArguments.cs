@@ -1,8 +1,7 @@
 using Cluster.CommandLine;
-using Cluster.Ctl.Output;
 using Cluster.Model;
-using Cluster.RestClient;
 using Libp2p;
+using ExistingPin = Cluster.Contracts.Api.V1.ExistingPin;
 using GetOverviewRequest = Cluster.Contracts.Api.V1.GetOverviewRequest;
 using Overview = Cluster.Contracts.Api.V1.Overview;
 
@@ -85,26 +84,11 @@ internal static class PinOptionArguments
         }
     }
 
-    /// <summary>Tells the user if the target of an update has kept a longer life than its source has.</summary>
-    public static async Task NoteKeptExpiryAsync(
-        Invocation invocation, CtlContext context, PinOptions asked, Pin updated, CancellationToken cancellationToken)
+    /// <summary>Tells the user what pins that existed have kept against a write, and what they have lost by it.</summary>
+    public static async Task NoteExistingAsync(Invocation invocation, IEnumerable<ExistingPin> pins)
     {
-        try
-        {
-            var source = asked.HasExpiry ? null : await context.Client.AllocationAsync(asked.PinUpdate, cancellationToken);
-            if (source?.Options.EndsBefore(updated.Options) != true)
-                return;
-
-            // Either the target was pinned already, or the expiry is that of a user's pin, which an administrator's does not inherit.
-            var kept = updated.Options.HasExpiry ? $"stays pinned until {updated.Options.ExpireAt}" : "stays pinned for good";
-            await invocation.NoteAsync($"{updated.Cid} outlasts the old version, and {kept}. To shorten its life, give --expire-in.");
-        }
-        catch (ClusterApiException error)
-        {
-            // The update is made, so a script must not fail here. It can be repeated after its source has been unpinned.
-            if (error.Error.Code != 404)
-                await invocation.NoteAsync($"could not compare the expiry with that of the old version: {PeerErrors.Describe(error)}");
-        }
+        foreach (var note in pins.SelectMany(Contracts.ExistingPins.Describe))
+            await invocation.NoteAsync(note);
     }
 
     /// <summary>Tells the user if the pin is not on the peers of <c>--allocations</c>, which are only a preference.</summary>

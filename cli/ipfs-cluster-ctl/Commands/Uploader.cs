@@ -5,6 +5,7 @@ using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.RestClient;
 using Ipld;
+using ExistingPin = Cluster.Contracts.Api.V1.ExistingPin;
 
 namespace Cluster.Ctl.Commands;
 
@@ -14,6 +15,7 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
     private const int UsualChunkBytes = 256 << 10;
     private const int MinBytesForPieces = 256 << 20;
 
+    private readonly List<ExistingPin> _existing = [];
     private long _sentBytes;
     private DeltaResult? _delta;
     private bool _hasSingleCopy;
@@ -41,6 +43,9 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
     /// <inheritdoc cref="DeltaOptions.ListsEntries"/>
     public bool ListsEntries { get; init; }
 
+    /// <summary>The pins that the caller had of the roots before the upload.</summary>
+    public IReadOnlyList<ExistingPin> Existing => _existing;
+
     private bool IsDeltaWanted => Base.IsDefined || BaseName.Length > 0 || Resumes;
 
     /// <summary>Uploads the content, and returns its files and directories with the root at the end.</summary>
@@ -49,7 +54,12 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
         await CheckBaseAsync(cancellationToken);
         await using var waits = progress is null ? null : new UploadWaitReporter(context, parameters, progress);
         _delta = await TrySendDeltaAsync(cancellationToken);
-        var whole = new MultipartUpload(sources.PartsAsync(cancellationToken)) { Progress = Report, OnSingleCopy = NoteSingleCopy };
+        var whole = new MultipartUpload(sources.PartsAsync(cancellationToken))
+        {
+            Progress = Report,
+            OnSingleCopy = NoteSingleCopy,
+            OnExistingPin = _existing.Add,
+        };
         var entries = _delta?.Entries.ToAsyncEnumerable() ?? context.Client.AddAsync(parameters, whole, cancellationToken);
         await foreach (var added in entries.WithCancellation(cancellationToken))
             yield return added;
@@ -134,6 +144,7 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
             Progress = progress is null ? null : progress.Report,
             NoteAsync = NoteAsync,
             OnSingleCopy = NoteSingleCopy,
+            OnExistingPin = _existing.Add,
         };
         var uploader = new DeltaUploader(context.Client, options, context.Clock);
         try

@@ -48,7 +48,7 @@ export const largestSize = (parts: Part[]) => parts.reduce((max, { entries }) =>
 
 function toUrl({ name, entries }: Part, options: Draft) {
   // The content may be pinned already. It then keeps the labels that the form leaves empty, and a file's name replaces no title.
-  const labels = new URLSearchParams({ merge: 'true', 'default-name': name });
+  const labels = new URLSearchParams({ 'default-name': name });
   return `${toAddUrl(toOptions(options), options.chunker, topNames(entries).length > 1)}&${labels}`;
 }
 
@@ -56,7 +56,7 @@ function toUrl({ name, entries }: Part, options: Draft) {
 async function sendPart(part: Part, options: Draft, hasQuota: boolean, control: Control, show: (progress: Progress) => void) {
   const [first, second] = part.entries;
   const file = hasQuota && !second && !first?.path.includes('/') ? first?.file : undefined;
-  const add = { pin: toOptions(options), chunker: options.chunker, cidVersion: 1, merge: true };
+  const add = { pin: toOptions(options), chunker: options.chunker, cidVersion: 1 };
   const sendPieces = async () => file && needsPieces(file) && sendLargeFile(file, { options: add }, control, show);
   const cid = await sendPieces();
   if (cid) return cid;

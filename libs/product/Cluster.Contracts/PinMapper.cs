@@ -52,7 +52,6 @@ public static class PinMapper
             Base = options.Base.ToByteString(),
             BaseName = options.BaseName,
             BaseRule = options.BaseRule?.ToMessage(),
-            KeepsLabels = options.KeepsLabels,
             DefaultName = options.HasDefaultName,
         };
         AddPeers(message.UserAllocations, options.UserAllocations);
@@ -88,7 +87,6 @@ public static class PinMapper
             Base = options.Base.ToOptionalCid("base"),
             BaseName = options.BaseName,
             BaseRule = options.BaseRule?.ToModel(),
-            KeepsLabels = options.KeepsLabels,
             HasDefaultName = options.DefaultName,
             Origins = options.Origins.Count == 0 ? null : [.. options.Origins.Select(ToOrigin)],
         };

@@ -56,8 +56,12 @@ public sealed partial class ClusterClient
 
     /// <summary>Pins a path, which may be a bare CID.</summary>
     /// <exception cref="InvalidRequestException">It is no path.</exception>
-    public Task<Pin> PinPathAsync(string path, PinOptions options, CancellationToken cancel) =>
-        ReadAsync("POST", $"/pins{ContentPath.Normalize(path)}?{PinOptionsQuery.ToQuery(options)}", ApiJsonReader.ReadPin, cancel);
+    public Task<Pin> PinPathAsync(
+        string path, PinOptions options, CancellationToken cancel, Action<Contracts.Api.V1.ExistingPin>? onExistingPin = null)
+    {
+        var target = $"/pins{ContentPath.Normalize(path)}?{PinOptionsQuery.ToQuery(options)}";
+        return ReadAsync(new HttpRequest("POST", target) { OnExistingPin = onExistingPin }, ApiJsonReader.ReadPin, cancel);
+    }
 
     /// <summary>
     /// Unpins a path. Returns the pin, and the users with the role <c>pin</c> who have lost its content. If only the administrator's own
@@ -137,6 +141,7 @@ public sealed partial class ClusterClient
                 Body = upload.WriteAsync,
                 ContentType = upload.ContentType,
                 OnSingleCopy = upload.OnSingleCopy,
+                OnExistingPin = upload.OnExistingPin,
             },
             ApiJsonReader.ReadAddedOutput,
             cancel);
@@ -153,6 +158,7 @@ public sealed partial class ClusterClient
             ContentType = upload.ContentType,
             IsBodyRepeatable = true,
             OnSingleCopy = upload.OnSingleCopy,
+            OnExistingPin = upload.OnExistingPin,
         },
         static json => ReadList(json, ApiJsonReader.ReadAddedOutput) is [var root]
             ? root.Allocations
@@ -188,7 +194,7 @@ public sealed partial class ClusterClient
                 return default!;
             if (response.Status >= 400)
                 throw ErrorOf(request, response, body);
-            ReportSingleCopy(request, response);
+            Report(request, response);
             try
             {
                 using var json = GoJsonSyntax.Parse(body);
@@ -244,17 +250,22 @@ public sealed partial class ClusterClient
             var errors = response.Body.Trailers.Where(t => t.Name.Equals("X-Stream-Error", StringComparison.OrdinalIgnoreCase) && t.Value.Length > 0);
             if (string.Join("; ", errors.Select(t => t.Value)) is { Length: > 0 } error)
                 throw CreateStreamError(error, response.Body.Trailers.Find(t => t.Name.Equals(ErrorCauses.Header, StringComparison.OrdinalIgnoreCase)).Value);
-            ReportSingleCopy(request, response);
+            Report(request, response);
         }
     }
 
-    private static void ReportSingleCopy(HttpRequest request, HttpResponse response)
+    private static void Report(HttpRequest request, HttpResponse response)
     {
         if (response.Header(SecondCopies.Header).Length > 0
             || response.Body.Trailers.Exists(static t => t.Name.Equals(SecondCopies.Header, StringComparison.OrdinalIgnoreCase)))
         {
             request.OnSingleCopy?.Invoke();
         }
+
+        var existing = response.Headers.Concat(response.Body.Trailers)
+            .Where(static header => header.Name.Equals(ExistingPins.Header, StringComparison.OrdinalIgnoreCase));
+        foreach (var pin in ExistingPins.FromHeaders(existing.Select(static header => header.Value)))
+            request.OnExistingPin?.Invoke(pin);
     }
 
     /// <summary>Returns a successful response whose body is still to be read.</summary>

@@ -16,6 +16,9 @@ internal sealed record HttpRequest(string Method, string Target)
     /// <summary>Is called if the response to an add says that it has only one copy.</summary>
     public Action? OnSingleCopy { get; init; }
 
+    /// <inheritdoc cref="MultipartUpload.OnExistingPin"/>
+    public Action<Contracts.Api.V1.ExistingPin>? OnExistingPin { get; init; }
+
     public string ContentType { get; init; } = string.Empty;
 
     /// <summary><c>Get</c>, as in Go's messages for failed URLs.</summary>

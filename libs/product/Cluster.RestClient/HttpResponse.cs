@@ -8,6 +8,8 @@ internal sealed class HttpResponse(int status, IReadOnlyList<(string Name, strin
     /// <summary>Reads the body; its trailers are there when it has ended.</summary>
     public ResponseBody Body => body;
 
+    public IReadOnlyList<(string Name, string Value)> Headers => headers;
+
     /// <summary>The first value; empty when there is none.</summary>
     public string Header(string name)
     {

@@ -31,6 +31,9 @@ public sealed class MultipartUpload(IAsyncEnumerable<UploadPart> parts)
     /// <summary>Is called if the add succeeds with one copy, although the factor -1 promises two.</summary>
     public Action? OnSingleCopy { get; init; }
 
+    /// <summary>Called for a root that the caller had pinned already. Peers before 2.6 do not tell that.</summary>
+    public Action<Contracts.Api.V1.ExistingPin>? OnExistingPin { get; init; }
+
     public string ContentType => "multipart/form-data; boundary=" + _boundary;
 
     internal async Task WriteAsync(Stream output, CancellationToken cancel)

@@ -96,7 +96,7 @@ public sealed record AddParameters
         var flags = new Dictionary<string, bool>(StringComparer.Ordinal);
         foreach ((string name, bool absent) in ((string, bool)[])[
             ("raw-leaves", version > 0), ("local", false), ("recursive", false), ("hidden", false), ("wrap-with-directory", false),
-            ("shard", false), ("progress", false), ("stream-channels", true), ("nocopy", false), ("no-pin", false), ("merge", false),
+            ("shard", false), ("progress", false), ("stream-channels", true), ("nocopy", false), ("no-pin", false),
             ("whole", false)])
         {
             if (ParseFlag(query.Get(name), absent) is not { } flag) return Fail($"parameter {name} invalid", out error);
@@ -104,10 +104,10 @@ public sealed record AddParameters
         }
 
         if (options.Name.Length == 0 && query.Get("default-name") is { Length: > 0 } defaultName)
-            options = options with { Name = defaultName, HasDefaultName = flags["merge"] };
+            options = options with { Name = defaultName, HasDefaultName = true };
         parameters = new AddParameters
         {
-            Options = options with { Mode = PinMode.Recursive, PinUpdate = default, KeepsLabels = flags["merge"] },
+            Options = options with { Mode = PinMode.Recursive, PinUpdate = default },
             Car = query.Get("format") == "car",
             MustBeWhole = flags["whole"] && query.Get("format") == "car",
             Trickle = query.Get("layout") == "trickle",

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
@@ -28,7 +29,9 @@ internal sealed class PinCommands(ServiceClients peer)
         bool recursive = exchange.Query.GetFlag("recursive", "r") ?? true;
         Model.PinMode mode = !recursive || exchange.Query.Get("type") == "direct" ? Model.PinMode.Direct : Model.PinMode.Recursive;
         using var wait = new FirstCopyWait(peer, exchange);
+        var written = new ConcurrentQueue<Pin>();
         IEnumerable<ByteString> pinned = await ForEachAsync(paths, PinOneAsync);
+        exchange.ReportExisting(written.Select(static pin => pin.Existing));
         await wait.RespondAsync(pinned, () => Task.FromResult(pinned));
 
         async Task<ByteString> PinOneAsync(ContentPath path)
@@ -39,7 +42,9 @@ internal sealed class PinCommands(ServiceClients peer)
             if (!recursive && existing?.Options.Mode == PinMode.Recursive) return existing.Cid;
             Model.PinOptions options = GetKeptOptions(existing);
             options = options with { Mode = mode, Name = name.Length > 0 ? name : options.Name };
-            return await PinAsync(path with { Plain = cid }, options, exchange.Aborted);
+            Pin pin = await PinAsync(path with { Plain = cid }, options, exchange.Aborted);
+            written.Enqueue(pin);
+            return pin.Cid;
         }
     }
 
@@ -81,7 +86,9 @@ internal sealed class PinCommands(ServiceClients peer)
         using var wait = new FirstCopyWait(peer, exchange);
 
         Cid from = await ResolveAsync(fromPath, exchange.Aborted);
-        ByteString to = await PinAsync(toPath, Model.PinOptions.Default with { PinUpdate = from }, exchange.Aborted);
+        Pin target = await PinAsync(toPath, Model.PinOptions.Default with { PinUpdate = from }, exchange.Aborted);
+        exchange.ReportExisting([target.Existing]);
+        ByteString to = target.Cid;
         ByteString old = from.ToByteString();
         // An update to itself has nothing to unpin.
         unpins &= to != old;
@@ -153,16 +160,16 @@ internal sealed class PinCommands(ServiceClients peer)
         return results;
     }
 
-    private async Task<ByteString> PinAsync(ContentPath path, Model.PinOptions options, CancellationToken cancellationToken)
+    private async Task<Pin> PinAsync(ContentPath path, Model.PinOptions options, CancellationToken cancellationToken)
     {
         if (path.Plain is { } cid)
         {
             var call = new Call { Pin = new() { Cid = cid.ToByteString(), Options = options.ToMessage() } };
-            return (await peer.CallAsync(call, cancellationToken)).Pin.Cid;
+            return (await peer.CallAsync(call, cancellationToken)).Pin;
         }
 
         var request = new PinPathRequest { Path = path.Text, Options = options.ToMessage() };
-        return (await peer.UnaryAsync("PinPath", o => peer.Cluster.PinPathAsync(request, o), ServiceClients.CallDeadline, cancellationToken)).Cid;
+        return await peer.UnaryAsync("PinPath", o => peer.Cluster.PinPathAsync(request, o), ServiceClients.CallDeadline, cancellationToken);
     }
 
     private async Task<ByteString> UnpinAsync(ContentPath path, bool force, CancellationToken cancellationToken)

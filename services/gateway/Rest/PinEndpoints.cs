@@ -171,6 +171,9 @@ internal sealed class PinEndpoints(ServiceClients peer)
     private static ValueTask SendSubmittedPinAsync(RequestContext exchange, Contracts.V1.Pin pin, Model.PinOptions options)
     {
         PooledBufferWriter buffer = exchange.Scratch;
+        if (pin.Existing is { } existing)
+            exchange.ReportExisting([existing]);
+
         // An update copies everything from the existing pin, so the response is that of a stored pin.
         if (options.PinUpdate.IsDefined && !pin.Options.PinUpdate.IsEmpty && pin.Options.PinUpdate != pin.Cid) PinJson.WriteStored(buffer, pin);
         else PinJson.WriteSubmitted(buffer, pin, options);

@@ -471,7 +471,8 @@ public sealed class DeltaCommitTests : IAsyncLifetime
     private Task AddPieceAsync(PinScope scope, int number, long size) =>
         Pieces.AddPieceAsync(scope, Key, TestPeer.Request(number) with { Allocations = [TestPeer.Self] }, size, default);
 
-    private Task<Pin> CommitAsync(PinScope scope, int root, long size, int earlier = 0, PinOptions? options = null, int[]? pieces = null)
+    private async Task<Pin> CommitAsync(
+        PinScope scope, int root, long size, int earlier = 0, PinOptions? options = null, int[]? pieces = null)
     {
         var request = new V1.CommitDeltaRequest
         {
@@ -481,7 +482,7 @@ public sealed class DeltaCommitTests : IAsyncLifetime
             Base = (earlier == 0 ? default : TestPeer.Cid(earlier)).ToByteString(),
             Pieces = { (pieces ?? []).Select(piece => TestPeer.Cid(piece).ToByteString()) },
         };
-        return _peer.Get<DeltaCommitter>().CommitAsync(scope, request, default);
+        return (await _peer.Get<DeltaCommitter>().CommitAsync(scope, request, default)).Pin;
     }
 
     private sealed class FakeMajority(DateTimeOffset time) : IExpiryClock

@@ -124,9 +124,10 @@ public sealed class VersionEndTests : IAsyncLifetime
         var folder = await CreateAsync("");
         await _folders.AddAsync(new("", "archive"), 1);
 
-        await AssertFailsAsync(ClusterErrorKind.AlreadyExists, "archive", RollBackAsync(folder, "1"));
+        await RollBackAsync(folder, "1");
 
-        Assert.Equal(TestPeer.Cid(2), _folders.GetHistory(folder).Heads[0].Cid);
+        Assert.Equal(TestPeer.Cid(1), _folders.GetHistory(folder).Heads[0].Cid);
+        Assert.Equal("archive", _folders.Peer.State.Find(TestPeer.Cid(1))!.Options.Name);
     }
 
     [Fact]

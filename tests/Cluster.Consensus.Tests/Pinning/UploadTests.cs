@@ -43,24 +43,24 @@ public sealed class UploadTests : IAsyncLifetime
     [Theory]
     [InlineData(UserRole.Admin)]
     [InlineData(UserRole.Pin)]
-    public async Task A_merging_upload_keeps_the_labels_that_it_does_not_set(UserRole role)
+    public async Task An_upload_keeps_the_labels_that_it_does_not_set(UserRole role)
     {
         var user = Alice with { Role = role };
-        var visit = new PinOptions { KeepsLabels = true, HasDefaultName = true, Name = "deed.txt" };
+        var visit = new PinOptions { HasDefaultName = true, Name = "deed.txt" };
         Assert.Equal("deed.txt", (await user.UploadAsync(_peer, 1, 10, visit)).Options.Name);
         var labels = Metadata.From([new("shelf", "B12"), new("by", "us")]);
         await user.UploadAsync(_peer, 1, 10, new() { Name = "Title deed", Metadata = labels });
 
         var merged = (await user.UploadAsync(_peer, 1, 10, visit with { Metadata = Metadata.From([new("by", "them")]) })).Options;
         Assert.Equal(("Title deed", "B12", "them"), (merged.Name, merged.Metadata!["shelf"], merged.Metadata["by"]));
-        Assert.Equal("Copy", (await user.UploadAsync(_peer, 1, 10, new() { KeepsLabels = true, Name = "Copy" })).Options.Name);
-        Assert.True((await user.UploadAsync(_peer, 1, 10)).Options is { Name: "", Metadata: null or { Count: 0 } });
+        Assert.Equal("Copy", (await user.UploadAsync(_peer, 1, 10, new() { Name = "Copy" })).Options.Name);
+        Assert.True((await user.UploadAsync(_peer, 1, 10)).Options is { Name: "Copy", Metadata.Count: 2 });
     }
 
     [Theory]
     [InlineData(UserRole.Admin)]
     [InlineData(UserRole.Pin)]
-    public async Task An_update_shortens_the_life_of_its_target_only_with_an_expiry_of_its_own(UserRole role)
+    public async Task An_update_shortens_the_life_of_no_target_but_its_own_source(UserRole role)
     {
         var user = Alice with { Role = role };
         var update = new PinOptions { PinUpdate = TestPeer.Cid(1) };
@@ -69,11 +69,12 @@ public sealed class UploadTests : IAsyncLifetime
         await user.PinAsync(_peer, 3, new() { ExpireAt = InHours(3) });
         await user.PinAsync(_peer, 4, new() { ExpireAt = InHours(1) });
 
-        Assert.True((await user.PinAsync(_peer, 2, update)).Options is { HasExpiry: false, Replication: (1, 1) });
+        Assert.True((await user.PinAsync(_peer, 2, update)).Options is { HasExpiry: false, Replication: (2, 2) });
         Assert.Equal(InHours(3), (await user.PinAsync(_peer, 3, update)).Options.ExpireAt);
         Assert.Equal(InHours(2), (await user.PinAsync(_peer, 4, update)).Options.ExpireAt);
         Assert.Equal(InHours(2), (await user.PinAsync(_peer, 5, update)).Options.ExpireAt);
-        Assert.Equal(InHours(1), (await user.PinAsync(_peer, 2, update with { ExpireAt = InHours(1) })).Options.ExpireAt);
+        Assert.False((await user.PinAsync(_peer, 2, update with { ExpireAt = InHours(1) })).Options.HasExpiry);
+        Assert.Equal(InHours(1), (await user.PinAsync(_peer, 1, update with { ExpireAt = InHours(1) })).Options.ExpireAt);
     }
 
     private GoTime InHours(int hours) => GoTime.FromDateTimeOffset(_peer.Clock.GetUtcNow().AddHours(hours)).ToStoredPrecision();

@@ -15,7 +15,7 @@ public sealed class WriteCommandTests
         {
             var lasting = await AddAsync("archive");
             var draft = await AddAsync("draft", "--expire-in", "1h");
-            Assert.Contains("stays pinned for good", await RunAsync(0, "pin", "update", "--no-status", draft, lasting));
+            Assert.Contains("without an expiry", await RunAsync(0, "pin", "update", "--no-status", draft, lasting));
 
             await File.WriteAllTextAsync(file, "never pinned");
             var absent = (await RunAsync(0, "add", "-Q", "--no-pin", file)).Trim();

@@ -28,6 +28,7 @@ public static class ApiPinMapper
         ShardSize = (long)pin.Options.ShardSize,
         UpdatedCid = ApiFields.FormatCid(pin.Options.PinUpdate),
         Author = pin.Author,
+        Existing = pin.Existing,
     };
 
     public static Pin ToApi(V1.FoundPin found)

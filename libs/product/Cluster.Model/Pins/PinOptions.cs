@@ -38,10 +38,7 @@ public sealed record PinOptions
     /// <summary>The placement rule and the factors that the base had when the upload began. Only part of requests.</summary>
     public PinOptions? BaseRule { get; init; }
 
-    /// <summary>Whether an upload keeps the labels and origins of an existing pin that it does not set. Only part of requests.</summary>
-    public bool KeepsLabels { get; init; }
-
-    /// <summary>With <see cref="KeepsLabels"/>, whether the name is only that of a file, and yields to the name of that pin.</summary>
+    /// <summary>Whether the name is only that of an uploaded file, and yields to that of an existing pin. Only part of requests.</summary>
     public bool HasDefaultName { get; init; }
 
     /// <summary>Addresses, with peer IDs, of IPFS daemons that have the content. Null and empty are written differently.</summary>

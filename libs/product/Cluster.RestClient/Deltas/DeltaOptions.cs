@@ -57,4 +57,7 @@ public sealed record DeltaOptions
 
     /// <inheritdoc cref="MultipartUpload.OnSingleCopy"/>
     public Action? OnSingleCopy { get; init; }
+
+    /// <inheritdoc cref="MultipartUpload.OnExistingPin"/>
+    public Action<Contracts.Api.V1.ExistingPin>? OnExistingPin { get; init; }
 }

@@ -13,7 +13,7 @@ internal sealed class DeltaCommitter(PinStore state, PinOperations pins, UploadS
     public static Pin ReadPin(V1.Pin pin) => new V1.PinRequest { Cid = pin.Cid, Options = pin.Options, Preset = pin }.ToModel();
 
     /// <exception cref="ClusterException">The base or a piece has gone, or the pin is rejected.</exception>
-    public async Task<Pin> CommitAsync(PinScope scope, V1.CommitDeltaRequest request, CancellationToken cancellationToken)
+    public async Task<PlannedWrite> CommitAsync(PinScope scope, V1.CommitDeltaRequest request, CancellationToken cancellationToken)
     {
         var root = ReadPin(request.Pin);
         var isBaseSound = await IsBaseSoundAsync(scope, root, request, cancellationToken);
@@ -29,7 +29,7 @@ internal sealed class DeltaCommitter(PinStore state, PinOperations pins, UploadS
     {
         if (scope.Owner is not null || request.Run is null || request.Base.IsEmpty || request.Base == request.Pin.Cid)
             return false;
-        return !UploadRule.IsForSite(root.Options)
+        return !KeepingRule.IsForSite(root.Options)
             && await hasher.IsBaseSoundAsync(request.Run, request.Base.ToCid(), root.Allocations ?? [], cancellationToken);
     }
 

@@ -48,6 +48,8 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
             };
             await WriteAsync(step);
             (answer.Result ??= new()).Warnings.Add(step.Write.Warnings);
+            answer.Result.Existing = step.Pin?.Existing;
+            answer.Result.Warnings.Add(ExistingPins.Describe(step.Pin?.Existing));
             return answer;
         },
         cancellationToken);
@@ -133,7 +135,7 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
         var root = request.Root.ToCid();
         if (step.Snapshot.Folders.Find(step.Folder) is { Heads: [var head, ..] } history && head.Cid != root
             && history.FindById(request.Id) is null
-            && FolderNames.FindClaim(step.Snapshot, step.Folder.Owner, root)?.Options.Name == step.Folder.Name)
+            && FolderNames.FindClaim(step.Snapshot, step.Folder.Owner, root) is not null)
         {
             step.Write.Put(Create(step, request.Id, root, FolderVersionKind.Add, [head]));
         }
@@ -146,7 +148,7 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
     {
         var (source, root) = (request.Base.ToCid(), request.Root.ToCid());
         if (step.Snapshot.Folders.Find(step.Folder)?.Heads.FirstOrDefault(each => each.Cid == source) is { } head
-            && FolderNames.FindClaim(step.Snapshot, step.Folder.Owner, root)?.Options.Name == step.Folder.Name)
+            && FolderNames.FindClaim(step.Snapshot, step.Folder.Owner, root) is not null)
         {
             step.Write.Put(Create(step, FolderRecordCodec.CreateId(head.Id, $"{root}"), root, FolderVersionKind.Update, [head]));
         }
@@ -187,13 +189,12 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
         new FolderVersion(step.Folder, id, root, kind) { Author = step.Author, Created = timeProvider.GetUtcNow() }.After(parents);
 
     /// <summary>
-    /// Writes an existing pin again with the options of the newest version. The write also outlasts an unpin of it that a peer on the
-    /// other side of a partition makes.
+    /// Strengthens an existing pin by the options of the newest version. The write also outlasts an unpin of it that a peer on the other
+    /// side of a partition makes.
     /// </summary>
     private async Task RenewPinAsync(Step step, Pin claim, Pin model, CancellationToken cancellationToken)
     {
         var options = VersionPins.Inherit(model, step.Folder.Name);
-        VersionPins.ThrowIfUnrelated(claim, options);
         var intent = new PinIntent(step.Scope, Pin.WithOptions(claim.Cid, options), new IntentPurpose.Renewal());
         step.Pin = await pins.PlanAsync(intent, cancellationToken);
     }

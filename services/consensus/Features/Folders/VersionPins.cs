@@ -43,17 +43,6 @@ internal static class VersionPins
         Base = earlier.Cid,
     };
 
-    /// <summary>A party has one pin of a CID, and an unrelated one must neither lose its name nor get the expiry of a folder.</summary>
-    /// <exception cref="ClusterException">The pin cannot become a version with these options.</exception>
-    public static void ThrowIfUnrelated(Pin existing, PinOptions options)
-    {
-        if (existing.Options.Name is var name && name != options.Name && (name.Length > 0 || options.HasExpiry))
-        {
-            var text = $"the changed folder equals {existing.Cid}, which is pinned with the name \"{name}\". Use that pin";
-            throw new ClusterException(ClusterErrorKind.AlreadyExists, text);
-        }
-    }
-
     /// <summary>Returns the head of a history if it has no record yet; otherwise null.</summary>
     public static FolderVersion? FindUnrecorded(StateSnapshot snapshot, FolderHistory history) =>
         snapshot.Folders.Find(history.Key)?.FindById(history.Heads[0].Id) is null ? history.Heads[0] : null;

@@ -29,8 +29,6 @@ internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHa
         var model = VersionPins.FindModel(snapshot, folder.Owner, earlier) ?? throw ClusterException.NotPinned();
         var pin = Pin.WithOptions(root, VersionPins.Inherit(model, folder.Name)) with { Allocations = receivers };
         var existing = FolderNames.FindClaim(snapshot, folder.Owner, root);
-        if (existing is not null)
-            VersionPins.ThrowIfUnrelated(existing, pin.Options);
 
         // Without the record of the first version, the name would select the new pin before it has its copies.
         var first = history is null ? null : VersionPins.FindUnrecorded(snapshot, history);

@@ -83,15 +83,16 @@ internal static class RequestTransfer
     /// <summary>Returns a request with the later expiry and the higher factors of two, and with the labels that it lacks.</summary>
     private static PinningRequest Strengthen(PinningRequest request, PinningRequest other)
     {
-        var (options, others) = (request.ToOwnedPin(null).Options, other.ToOwnedPin(null).Options);
-        var labels = UploadRule.KeepLabels(options with { KeepsLabels = true }, others);
+        var options = request.ToOwnedPin(null).Options;
+        var others = other.ToOwnedPin(null).Options;
+        var joined = KeepingRule.KeepStrength(KeepingRule.KeepLabels(options, others), others);
         return request with
         {
-            Name = labels.Name,
-            Meta = labels.Metadata ?? Metadata.Empty,
-            Origins = labels.Origins ?? [],
-            Replication = StrengtheningRule.Max(request.Replication, other.Replication),
-            ExpireAt = options.EndsBefore(others) ? other.ExpireAt : request.ExpireAt,
+            Name = joined.Name,
+            Meta = joined.Metadata ?? Metadata.Empty,
+            Origins = joined.Origins ?? [],
+            Replication = joined.Replication,
+            ExpireAt = joined.ExpireAt,
             Size = Math.Max(request.Size, other.Size),
             RetainedSize = Math.Max(request.RetainedSize, other.RetainedSize),
             Lineage = SharedCharge.Choose(request.Lineage, other.Lineage),

@@ -31,7 +31,10 @@ public sealed class OwnedPinPlanner
     /// <param name="uploadedBytes">The bytes of an upload; null for a pin by CID.</param>
     /// <param name="delta">The charge for an upload that shares blocks with other content of the user.</param>
     /// <param name="followsBase">Whether the pin must become newer than a base of the same name, even if the user has it already.</param>
-    public PlannedWrite PlanPin(string owner, Pin requested, long? uploadedBytes, DeltaCharge? delta = null, bool followsBase = false)
+    /// <param name="overwrite">What it may do to the user's pin of this CID.</param>
+    public PlannedWrite PlanPin(
+        string owner, Pin requested, long? uploadedBytes, DeltaCharge? delta = null, bool followsBase = false,
+        Overwrite overwrite = Overwrite.Replace)
     {
         // In this order, a request that is being committed is found in one of the two places.
         var pending = _quotas.FindPending(owner, requested.Cid);
@@ -43,12 +46,15 @@ public sealed class OwnedPinPlanner
         var user = GetUser(owner);
         var own = old?.ToOwnedPin(null).Options;
         var live = old is { Failure.Length: 0 } ? own : null;
-        var options = source is null
-            ? UploadRule.KeepLabels(requested.Options, own)
-            : UpdateRule.Inherit(source.ToOwnedPin(null).Options, requested.Options, live);
-        var pin = Check(user, requested with { Options = options });
-        if (uploadedBytes is not null && live is not null)
-            pin = pin with { Options = UploadRule.Merge(pin.Options, live) };
+        var options = source is null ? requested.Options : KeepingRule.Inherit(source.ToOwnedPin(null).Options, requested.Options);
+        var pin = Confine(user, requested with { Options = options });
+        var asked = pin.Options;
+
+        // An upload whose expiry has passed must reach the validation. A request that has failed keeps nothing but its labels.
+        var isLate = uploadedBytes is not null && asked.IsExpired(GoTime.Now(_planner.TimeProvider));
+        if (own is not null && overwrite != Overwrite.Replace && !isLate)
+            pin = pin with { Options = live is null ? KeepingRule.KeepLabels(asked, own) : KeepingRule.Keep(asked, live, overwrite) };
+        pin = Validate(pin);
 
         // A fetch that begins again gets a new ID, and is measured again.
         var continues = old is { Failure.Length: 0 } && (existing is not null || pending is not null)
@@ -59,7 +65,12 @@ public sealed class OwnedPinPlanner
         // The user may unpin the source of an update at once. Its blocks are needed until the new version is whole, and count as long.
         var keepsSource = source is not null && source.Cid != pin.Cid && !(continues && IsKeptFor(request, source.Cid));
         var keeping = keepsSource ? _requests.PlanKeeping(source!, request) : [];
-        return Plan(user, request, pin, existing, old, source, keeping, delta);
+        return Plan(user, request, pin, existing, old, source, keeping, delta) with
+        {
+            Existing = live is not null && (existing is not null || pending is not null)
+                ? ExistingPinRule.Describe(pin.Cid, live, asked, pin.Options)
+                : null,
+        };
     }
 
     /// <summary>Plans a request of the Pinning Service API, alone or in place of another of the same user.</summary>
@@ -249,9 +260,10 @@ public sealed class OwnedPinPlanner
 
     /// <summary>Returns a pin within the user's limits.</summary>
     /// <exception cref="ClusterException">It is invalid or too large.</exception>
-    private Pin Check(User user, Pin requested)
+    private Pin Check(User user, Pin requested) => Validate(Confine(user, requested));
+
+    private Pin Validate(Pin pin)
     {
-        var pin = Confine(user, requested);
         if (PinRejection.Find(pin, null, GoTime.Now(_planner.TimeProvider)) is { } wrong)
             throw wrong.ToException();
         return PinProtobuf.Size(pin) <= MaxRequestBytes

@@ -40,7 +40,7 @@ public sealed class PinEditor(PinOperations operations)
             var keepsHolders = scope.Owner is null && options.Replication == pin.Options.Replication;
             pin = keepsHolders ? pin : pin with { Allocations = [], LeavingPeers = [] };
             var intent = new PinIntent(scope, pin with { Options = options }, new IntentPurpose.Edit(pin.Timestamp));
-            return await operations.WriteAsync(intent, cancellationToken);
+            return (await operations.WriteAsync(intent, cancellationToken)).Pin;
         }
         finally
         {

@@ -72,9 +72,13 @@ public sealed partial class PinOperations
         return write.Pin;
     }
 
-    /// <summary>Plans and commits one intent, and returns the pin that its caller is shown.</summary>
-    public async ValueTask<Pin> WriteAsync(PinIntent intent, CancellationToken cancellationToken) =>
-        await WriteAsync(intent.Scope, await PlanAsync(intent, cancellationToken), cancellationToken);
+    /// <summary>Plans and commits one intent, and returns its plan.</summary>
+    public async ValueTask<PlannedWrite> WriteAsync(PinIntent intent, CancellationToken cancellationToken)
+    {
+        var write = await PlanAsync(intent, cancellationToken);
+        await WriteAsync(intent.Scope, write, cancellationToken);
+        return write;
+    }
 
     /// <summary>
     /// Plans an intent, for batches and single calls alike. Completes at once, unless it lowers the number of holders: those are asked for
@@ -84,8 +88,8 @@ public sealed partial class PinOperations
     public ValueTask<PlannedWrite> PlanAsync(in PinIntent intent, CancellationToken cancellationToken)
     {
         var planning = _intents.PlanAsync(intent, cancellationToken);
-        return intent is { Purpose: IntentPurpose.ByCid, Root.Options.PinUpdate: { IsDefined: true } source }
-            ? AddVersionAsync(intent.Scope, source, planning)
+        return _recordUpdate is not null && _intents.FindUpdatedFolder(intent) is { } folder
+            ? AddVersionAsync(intent, folder, planning)
             : planning;
     }
 
@@ -107,17 +111,15 @@ public sealed partial class PinOperations
         return snapshot.Folders.Find(folder) is not null || FolderNames.ListPins(snapshot, folder).Any();
     }
 
-    /// <summary>Has the target of an update recorded after its commit, if it has the name of a folder.</summary>
-    private async ValueTask<PlannedWrite> AddVersionAsync(PinScope scope, Cid source, ValueTask<PlannedWrite> planning)
+    /// <summary>Has the target of an update recorded in a folder after its commit.</summary>
+    private async ValueTask<PlannedWrite> AddVersionAsync(PinIntent intent, FolderKey folder, ValueTask<PlannedWrite> planning)
     {
         var write = await planning;
-        var folder = new FolderKey(scope.Owner ?? "", write.Pin.Options.Name);
-        if (_recordUpdate is null || source == write.Pin.Cid || _consensus.State.Folders.Current.Find(folder) is null)
-            return write;
 
         // A plan that is not ready at once gets a commit of its own, so the other writes of a batch do not wait for the coordinator.
         await Task.Yield();
-        return write with { AfterCommit = token => _recordUpdate(folder, scope, source, write.Pin.Cid, token) };
+        var source = intent.Root.Options.PinUpdate;
+        return write with { AfterCommit = token => _recordUpdate!(folder, intent.Scope, source, write.Pin.Cid, token) };
     }
 
     /// <summary>Returns the holders and factors of a record, which decide whether its upload is acknowledged; null without one.</summary>
@@ -129,8 +131,11 @@ public sealed partial class PinOperations
     public IReadOnlyList<PeerId> GetDraining() => _consensus.State.Jobs.GetDraining(_pins.TimeProvider);
 
     /// <summary>Pins the roots of one upload. All are planned and charged before the first commit, so a refusal leaves none.</summary>
-    public async Task PinRootsAsync(PinScope scope, IReadOnlyList<(Pin Pin, long Bytes)> roots, CancellationToken cancellationToken)
+    /// <returns>The pins that the caller had of them.</returns>
+    public async Task<List<Contracts.Api.V1.ExistingPin>> PinRootsAsync(
+        PinScope scope, IReadOnlyList<(Pin Pin, long Bytes)> roots, CancellationToken cancellationToken)
     {
+        List<Contracts.Api.V1.ExistingPin> existing = [];
         var batches = new List<UserWriteBatch>();
         try
         {
@@ -139,11 +144,17 @@ public sealed partial class PinOperations
             {
                 batches.Add(BeginBatch());
                 foreach (var (pin, bytes) in chunk)
-                    batches[^1].Add(scope, await PlanPinAsync(scope, pin, bytes, cancellationToken), Tracing.CurrentContext);
+                {
+                    var write = await PlanPinAsync(scope, pin, bytes, cancellationToken);
+                    batches[^1].Add(scope, write, Tracing.CurrentContext);
+                    if (write.Existing is { } earlier)
+                        existing.Add(earlier);
+                }
             }
 
             foreach (var batch in batches)
                 await batch.CommitAsync(cancellationToken);
+            return existing;
         }
         finally
         {

@@ -133,6 +133,13 @@ public sealed partial class PinPlanner
         return FindRuledBase(options) ?? (options.BaseRule is { } rule ? Pin.WithOptions(cid, rule) : null);
     }
 
+    /// <summary>Returns a write with the rule of its base if its CID has a rule too, so that a conflict between the two is found.</summary>
+    private Pin InheritRule(Pin pin, Pin existing)
+    {
+        var inherited = HasRule(existing) ? FindRuledBase(pin.Options)?.Options ?? pin.Options.BaseRule : null;
+        return inherited is null ? pin : PlacementKeys.Apply(pin, pin.Options.Metadata, inherited.Metadata);
+    }
+
     private Pin? FindRuledBase(PinOptions options) =>
         NamesBase(options) && FindBase(options, owner: null) is { } earlier && HasRule(earlier) ? earlier : null;
 

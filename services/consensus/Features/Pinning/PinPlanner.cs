@@ -24,19 +24,17 @@ public sealed partial class PinPlanner(
     /// <summary>Returns the pin to commit for a request.</summary>
     /// <param name="requested">The requested pin; its allocations are kept.</param>
     /// <exception cref="ClusterException">The request is invalid; the message is v1.1.6's.</exception>
-    public Pin PlanPin(Pin requested) => PlanClaim(requested, isUpload: false).Claim;
+    public Pin PlanPin(Pin requested) => PlanClaim(requested, Overwrite.Replace, isUpload: false).Claim;
 
     /// <summary>Plans the administrator's claim for a CID. It gets the holders that the requests for that CID need too.</summary>
-    internal ClaimPlan PlanClaim(Pin requested, bool isUpload)
+    internal ClaimPlan PlanClaim(Pin requested, Overwrite overwrite, bool isUpload)
     {
         ThrowIfNotPinnable(requested.Cid);
         var existing = state.Find(requested.Cid);
         var requests = existing is null && state.Requests.Totals.Unpinned == 0 ? RequestTally.Empty : state.Requests.GetTally(requested.Cid);
         var given = requested.Options;
         var ancestry = FindAncestry(requested, given.PinUpdate.IsDefined ? state.Find(given.PinUpdate) : null) ?? existing?.Ancestry;
-        if (given.KeepsLabels)
-            requested = KeepLabels(requested, existing);
-
+        var own = existing is null ? null : ClaimRule.GetOwn(existing);
         if (requested is { Type: PinType.Data, Options.PinUpdate.IsDefined: true } && state.Find(requested.Options.PinUpdate) is { } source
             && (source.Type, existing?.Type) is (PinType.Meta, _) or (PinType.Data, PinType.Meta))
         {
@@ -48,15 +46,30 @@ public sealed partial class PinPlanner(
 
         // An update to the same CID changes the name and the expiry; v1.1.6 resets all other options.
         var isUpdate = requested.Options.PinUpdate.IsDefined && (requested.Options.PinUpdate != requested.Cid || existing is { Type: PinType.Data });
-        if (isUpload && !isUpdate && existing is not null)
-            requested = KeepStrength(requested, existing);
-        if (!isUpdate)
+        PinOptions asked;
+        Pin pin;
+        if (isUpdate)
         {
-            requested = KeepRule(requested, given.Metadata, existing, mayChangeFactors: isUpload || given.Replication == default);
-            ThrowIfRuleIsInvalid(requested, requests);
+            pin = ObeyRule(PlanUpdate(requested, existing, requests, overwrite, out asked), existing);
         }
+        else
+        {
+            asked = WithDefaults(requested).Options;
+            var rule = given.Metadata;
 
-        var pin = isUpdate ? ObeyRule(PlanUpdate(requested, existing, requests), existing) : Plan(requested, existing, requests);
+            // An upload whose expiry has passed must reach the validation. A version may inherit one from a head that is about to go.
+            var isLate = isUpload && asked.IsExpired(GoTime.Now(clock));
+            if (own is not null && overwrite != Overwrite.Replace && !isLate)
+            {
+                requested = Keep(InheritRule(WithDefaults(requested), existing!), own, overwrite);
+                rule = requested.Options.Metadata;
+            }
+
+            var mayChangeFactors = overwrite != Overwrite.Replace || given.Replication == default;
+            requested = KeepRule(requested, rule, existing, mayChangeFactors);
+            ThrowIfRuleIsInvalid(requested, requests);
+            pin = Plan(requested, existing, requests);
+        }
 
         // The mark of requests is bookkeeping. Copied into a claim for the CID that it names, it would have the pin removed.
         if (RequestedContent.IsMarked(pin) || isUpdate)
@@ -64,7 +77,10 @@ public sealed partial class PinPlanner(
         pin = pin with { FirstTimestamp = FindFirstTimestamp(existing, pin.Timestamp), Ancestry = ancestry };
         LogPinning(pin);
         var isChosenHere = requests.Count > 0 ? !requests.Factors.IsAllPeers : !isUpdate && requested.Allocations is not { Count: > 0 };
-        return new ClaimPlan(pin, requests, isChosenHere && existing is not null && HasFewerHolders(pin, existing) ? existing : null);
+        return new ClaimPlan(pin, requests, isChosenHere && existing is not null && HasFewerHolders(pin, existing) ? existing : null)
+        {
+            Existing = own is null ? null : ExistingPinRule.Describe(pin.Cid, own.Options, asked, pin.Options),
+        };
     }
 
     /// <summary>Plans the pin of a <see cref="StateOperationKind.Strengthen"/>. It has the holders of the existing pin, and more if it needs more.</summary>
@@ -107,27 +123,23 @@ public sealed partial class PinPlanner(
     internal static bool HasFewerHolders(Pin planned, Pin existing) =>
         planned.Allocations is { Count: > 0 } allocations && (existing.IsOnAllPeers || existing.Allocations!.Count > allocations.Count);
 
-    private static Pin KeepLabels(Pin uploaded, Pin? existing)
+    /// <summary>Applies <see cref="KeepingRule"/> to a write whose factors have their defaults.</summary>
+    private static Pin Keep(Pin wanted, Pin own, Overwrite overwrite)
     {
-        var own = existing is null ? null : ClaimRule.GetOwn(existing);
-        var pin = uploaded with { Options = UploadRule.KeepLabels(uploaded.Options, own?.Options) };
-        return pin.Options.ToMessage().CalculateSize() <= PinMapper.MaxOptionsBytes
-            ? pin
-            : throw new ClusterException(
+        // The labels of a part are bookkeeping of its roots.
+        var options = wanted.Type is PinType.Shard or PinType.ClusterDag
+            ? KeepingRule.KeepStrength(wanted.Options, own.Options)
+            : KeepingRule.Keep(wanted.Options, own.Options, overwrite);
+        if (options.ToMessage().CalculateSize() > PinMapper.MaxOptionsBytes)
+        {
+            throw new ClusterException(
                 ClusterErrorKind.InvalidArgument, $"with the labels that it has, the pin is larger than {PinMapper.MaxOptionsBytes} bytes");
-    }
-
-    /// <summary>Returns the pin of an upload, with the life, the factors and the holders that the existing claim has beyond it.</summary>
-    private Pin KeepStrength(Pin uploaded, Pin existing)
-    {
-        var wanted = WithDefaults(uploaded);
-        if (ClaimRule.GetOwn(existing) is not { } own || wanted.Options.IsExpired(GoTime.Now(clock)))
-            return uploaded;
-        var options = UploadRule.Merge(wanted.Options, own.Options);
+        }
 
         // The blocks went to fewer peers than the pin now needs, so it stays with its holders.
-        var isRaised = options.Replication != wanted.Options.Replication;
-        return wanted with { Options = options, Allocations = isRaised ? [] : wanted.Allocations };
+        return options.Replication == wanted.Options.Replication
+            ? wanted with { Options = options }
+            : wanted with { Options = options, Allocations = [], LeavingPeers = [] };
     }
 
     /// <summary>Returns factors that get as many holders as the requests may need, but fail only for their own minimum.</summary>
@@ -242,7 +254,7 @@ public sealed partial class PinPlanner(
         pin.Options.PinUpdate.IsDefined ? pin.Options.PinUpdate : pin.Ancestry?.Parent ?? default;
 
     /// <summary>Returns a copy of the administrator's claim for the source with another CID, or else one of the pin that is shown.</summary>
-    private Pin PlanUpdate(Pin requested, Pin? target, RequestTally requests)
+    private Pin PlanUpdate(Pin requested, Pin? target, RequestTally requests, Overwrite overwrite, out PinOptions asked)
     {
         var options = requested.Options;
         // An update that was made already can be repeated after its source has left the pinset.
@@ -259,7 +271,7 @@ public sealed partial class PinPlanner(
             Cid = requested.Cid,
             Timestamp = now,
             ReplacedPeers = [],
-            Options = Inherit(source.Options, options, target) with
+            Options = Inherit(source.Options, options) with
             {
                 PinUpdate = options.PinUpdate == requested.Cid ? source.Options.PinUpdate : options.PinUpdate,
             },
@@ -269,11 +281,19 @@ public sealed partial class PinPlanner(
             pin = pin with { MaxDepth = depth, Options = pin.Options with { Mode = PinMode.Recursive } };
         if (target is not null && target.Type != pin.Type)
             throw (PinRejection.Find(pin, target, now) ?? new(ErrorCause.Unspecified, "this pin type cannot be updated")).ToException();
-        pin = KeepRule(pin, options.Metadata, target);
+        asked = PlacementKeys.Apply(pin, options.Metadata, pin.Options.Metadata).Options;
+        var rule = options.Metadata;
+        if (overwrite != Overwrite.Replace && target is not null && ClaimRule.GetOwn(target) is { } own)
+        {
+            pin = Keep(pin with { Options = asked }, own, overwrite);
+            rule = pin.Options.Metadata;
+        }
+
+        pin = KeepRule(pin, rule, target);
         ThrowIfRuleIsInvalid(pin, requests);
         if (requests.Count > 0)
             return PlaceBesideRequests(pin, target, requests);
-        if (source.IsOnAllPeers && !pin.IsOnAllPeers)
+        if (pin.Options.Replication != source.Options.Replication)
             return Place(pin, target);
 
         // The source has the holders that its requests need, which the new version does not have.
@@ -286,16 +306,14 @@ public sealed partial class PinPlanner(
     /// </summary>
     private Pin CopyAcrossShards(Pin requested, Pin source, Pin? target)
     {
-        var options = Inherit(RequestedContent.Unmark(ClaimRule.GetOwn(source) ?? source).Options, requested.Options, target);
+        var options = Inherit(RequestedContent.Unmark(ClaimRule.GetOwn(source) ?? source).Options, requested.Options);
         var shardSize = (target ?? requested).Options.ShardSize;
         return requested with { Options = options with { PinUpdate = default, Mode = PinMode.Recursive, ShardSize = shardSize } };
     }
 
     /// <summary>Returns the options of an update. An expiry that has passed is ignored, as in v1.1.6.</summary>
-    private PinOptions Inherit(PinOptions source, PinOptions given, Pin? target) => UpdateRule.Inherit(
-        source,
-        given.ExpireAt > GoTime.Now(clock) ? given : given with { ExpireAt = GoTime.Zero },
-        target is null ? null : ClaimRule.GetOwn(target)?.Options);
+    private PinOptions Inherit(PinOptions source, PinOptions given) =>
+        KeepingRule.Inherit(source, given.ExpireAt > GoTime.Now(clock) ? given : given with { ExpireAt = GoTime.Zero });
 
     private void LogPinning(Pin pin)
     {

@@ -1,4 +1,5 @@
 using Cluster.Consensus.Replication;
+using Cluster.Contracts;
 using Cluster.Model;
 using Libp2p;
 
@@ -20,6 +21,17 @@ public readonly record struct PlannedWrite(Pin Pin, StateOperation[] Operations)
 
     /// <summary>A step that must follow the commit before the write is acknowledged; null if there is none.</summary>
     public Func<CancellationToken, Task>? AfterCommit { get; init; }
+
+    /// <summary>The pin that the caller had of this CID, and what the write does to it; null if there was none.</summary>
+    public Contracts.Api.V1.ExistingPin? Existing { get; init; }
+
+    /// <summary>Returns the answer for the caller.</summary>
+    public Contracts.V1.Pin ToMessage()
+    {
+        var pin = Pin.ToMessage();
+        pin.Existing = Existing;
+        return pin;
+    }
 
     /// <summary>Returns the write with further operations in the same commit.</summary>
     public PlannedWrite Append(params ReadOnlySpan<StateOperation> operations) => this with { Operations = [.. Operations, .. operations] };

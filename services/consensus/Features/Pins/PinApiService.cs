@@ -25,7 +25,8 @@ internal sealed class PinApiService(
     {
         var scope = context.GetScope();
         var write = await planner.PlanPinAsync(scope, request, request.Wait, context.CancellationToken);
-        return ToApi(await operations.WriteAsync(scope, write, context.CancellationToken));
+        await operations.WriteAsync(scope, write, context.CancellationToken);
+        return ApiPinMapper.ToApi(write.ToMessage());
     }
 
     public override async Task<Pin> GetPin(GetPinRequest request, ServerCallContext context)

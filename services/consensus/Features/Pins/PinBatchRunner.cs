@@ -100,8 +100,12 @@ internal sealed class PinBatchRunner(PinOperations operations, ApiSteps steps) :
     }
 
     private async Task<PinResult> WriteAloneAsync(
-        PinScope scope, Write write, Task<PlannedWrite> planning, CancellationToken cancellationToken) =>
-        write.Describe(await operations.WriteAsync(scope, await planning, cancellationToken));
+        PinScope scope, Write write, Task<PlannedWrite> planning, CancellationToken cancellationToken)
+    {
+        var plan = await planning;
+        await operations.WriteAsync(scope, plan, cancellationToken);
+        return write.GetResult(plan);
+    }
 
     private async Task<PinResult> CatchAsync(string target, Task<PinResult> item)
     {
@@ -121,7 +125,15 @@ internal sealed class PinBatchRunner(PinOperations operations, ApiSteps steps) :
     /// <param name="Plan">Plans the write.</param>
     /// <param name="Describe">Returns the result for the written pin.</param>
     public sealed record Write(
-        string Target, int Bytes, Func<CancellationToken, Task<PlannedWrite>> Plan, Func<Model.Pin, PinResult> Describe);
+        string Target, int Bytes, Func<CancellationToken, Task<PlannedWrite>> Plan, Func<Model.Pin, PinResult> Describe)
+    {
+        public PinResult GetResult(in PlannedWrite plan)
+        {
+            var result = Describe(plan.Pin);
+            result.Existing = plan.Existing;
+            return result;
+        }
+    }
 
     private sealed class SharedCommit(UserWriteBatch batch)
     {
@@ -135,7 +147,7 @@ internal sealed class PinBatchRunner(PinOperations operations, ApiSteps steps) :
             batch.Add(scope, plan, Tracing.CurrentContext);
             Bytes += write.Bytes;
             await _committed.Task;
-            return write.Describe(plan.Pin);
+            return write.GetResult(plan);
         }
 
         /// <summary>Commits the writes, and passes a failure on to each of them.</summary>

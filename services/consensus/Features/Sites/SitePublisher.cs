@@ -23,7 +23,7 @@ internal sealed class SitePublisher(
     private static readonly TimeSpan MaxUploadTtl = UploadTtl + TimeSpan.FromHours(1);
 
     /// <summary>Returns the name of the pins of a site. An upload has it too, because the pin keeps the name that it got first.</summary>
-    public static string GetPinName(Site site) => UploadRule.SitePrefix + site.Name;
+    public static string GetPinName(Site site) => KeepingRule.SitePrefix + site.Name;
 
     /// <summary>Returns whether a pin has the options that clients are told to give the upload of a site's next version.</summary>
     /// <remarks>The time of the expiry does not matter, because a client may have computed it with a wrong clock.</remarks>
@@ -128,7 +128,7 @@ internal sealed class SitePublisher(
         is ClusterErrorKind.InvalidArgument or ClusterErrorKind.NotFound or ClusterErrorKind.FailedPrecondition or ClusterErrorKind.Denied;
 
     /// <summary>
-    /// Returns whether an upload to a site has created a claim. An earlier claim keeps its own name (<see cref="UploadRule"/>). An older
+    /// Returns whether an upload to a site has created a claim. An earlier claim keeps its own name (<see cref="KeepingRule"/>). An older
     /// peer renames it, so a claim that began long before the upload stays as well.
     /// </summary>
     private static bool IsOnlyUpload(Site site, PinOptions options, DateTimeOffset keptSince) =>

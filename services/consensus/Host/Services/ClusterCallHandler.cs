@@ -141,7 +141,7 @@ internal sealed class ClusterCallHandler(
     {
         batch.Add(scope, write, span);
         var isUnpin = write is { Operations: [{ Kind: Replication.StateOperationKind.Unpin }] } or { Remaining: not null };
-        return new V1.CallResult { Id = id, Pin = isUnpin ? operations.DescribeUnpin(scope, write) : write.Pin.ToMessage() };
+        return new V1.CallResult { Id = id, Pin = isUnpin ? operations.DescribeUnpin(scope, write) : write.ToMessage() };
     }
 
     /// <summary>Commits a write on its own, because its plan was not ready in time for the batch.</summary>

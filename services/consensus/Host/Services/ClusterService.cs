@@ -94,7 +94,8 @@ public class ClusterService(
     {
         var scope = context.GetScope();
         var write = await ClusterCallHandler.PlanPinAsync(operations, scope, request, context.CancellationToken);
-        return (await operations.WriteAsync(scope, write, context.CancellationToken)).ToMessage();
+        await operations.WriteAsync(scope, write, context.CancellationToken);
+        return write.ToMessage();
     }
 
     /// <summary>See the contract.</summary>
@@ -119,7 +120,8 @@ public class ClusterService(
     public override async Task<V1.Pin> PinPath(V1.PinPathRequest request, ServerCallContext context)
     {
         var cid = await operations.ResolveAsync(request.Path, context.CancellationToken);
-        return (await operations.PinAsync(context.GetScope(), Model.Pin.WithOptions(cid, request.Options.ToModel()), context.CancellationToken)).ToMessage();
+        var intent = PinIntent.ForCid(context.GetScope(), Model.Pin.WithOptions(cid, request.Options.ToModel()));
+        return (await operations.WriteAsync(intent, context.CancellationToken)).ToMessage();
     }
 
     /// <summary>See the contract.</summary>

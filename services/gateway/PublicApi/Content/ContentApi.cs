@@ -124,7 +124,7 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
         ApiLimits.ValidateWait(options.Wait, pin);
         return new AddParameters
         {
-            Options = pin.ToModel() with { KeepsLabels = options.Merge, HasDefaultName = options.Merge && pin.Name.Length == 0 },
+            Options = pin.ToModel() with { HasDefaultName = pin.Name.Length == 0 },
             Car = options.Car,
             Wrap = options.Wrap,
             CidVersion = options.CidVersion,

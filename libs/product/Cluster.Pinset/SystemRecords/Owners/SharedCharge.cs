@@ -30,14 +30,21 @@ public static class SharedCharge
     }
 
     /// <summary>Returns the lineage of a new content, which inherits the kept ancestors of its parents; null without parents.</summary>
-    public static Lineage? Derive(IReadOnlyList<Ancestor> parents, Func<Cid, ContentCharge> getCharge)
+    /// <param name="parents">The contents from which it was made.</param>
+    /// <param name="getCharge">Returns the owner's charge for another content.</param>
+    /// <param name="choose">Selects the ancestors to record if there are too many; by default the nearest.</param>
+    public static Lineage? Derive(
+        IReadOnlyList<Ancestor> parents, Func<Cid, ContentCharge> getCharge,
+        Func<IReadOnlyList<Ancestor>, IReadOnlyList<Ancestor>>? choose = null)
     {
         if (parents.Count == 0)
             return null;
         var inherited = parents.SelectMany(parent => (getCharge(parent.Cid).Lineage?.Ancestors ?? [])
             .Where(ancestor => getCharge(ancestor.Cid).Requests > 0)
             .Select(ancestor => ancestor with { AddedBytes = ancestor.AddedBytes + parent.AddedBytes }));
-        return new(parents.Max(parent => getCharge(parent.Cid).Generation) + 1, [.. parents.Concat(inherited).Take(Lineage.MaxAncestors)]);
+        IReadOnlyList<Ancestor> all = [.. parents, .. inherited];
+        var generation = parents.Max(parent => getCharge(parent.Cid).Generation) + 1;
+        return new(generation, [.. (choose?.Invoke(all) ?? all).Take(Lineage.MaxAncestors)]);
     }
 
     /// <summary>

@@ -10,7 +10,9 @@ namespace Cluster.Consensus.Pinning;
 /// <param name="intent">The intent.</param>
 /// <param name="findPin">Returns the pin of a CID; null if there is none.</param>
 /// <param name="getCharge">Returns what the user who keeps the root pays for a content.</param>
-internal readonly struct DerivationRule(PinIntent intent, Func<Cid, Pin?> findPin, Func<Cid, ContentCharge> getCharge)
+/// <param name="getLife">Returns how long that user is likely to keep it.</param>
+internal sealed class DerivationRule(
+    PinIntent intent, Func<Cid, Pin?> findPin, Func<Cid, ContentCharge> getCharge, Func<Cid, AncestorLife> getLife)
 {
     /// <summary>Returns whether <see cref="Decide"/> can have a result for an intent. Most pins and uploads have no sources.</summary>
     public static bool AppliesTo(in PinIntent intent) => intent.Sources is not null || intent.Purpose is IntentPurpose.SiteVersion;
@@ -53,7 +55,7 @@ internal readonly struct DerivationRule(PinIntent intent, Func<Cid, Pin?> findPi
             return new() { Mark = FindRecordedBase() };
 
         // Kubo's pin/update does not read the blocks of the base. The owner of a site is charged by the mark when it is published.
-        var mayUpdate = sources.IsBaseSound && !UploadRule.IsForSite(intent.Root.Options);
+        var mayUpdate = sources.IsBaseSound && !KeepingRule.IsForSite(intent.Root.Options);
         return new() { PinUpdate = NeedsBase(sources) ? sources.Base : default, Mark = mayUpdate ? null : new(GetParent(sources, bytes)) };
     }
 
@@ -82,9 +84,12 @@ internal readonly struct DerivationRule(PinIntent intent, Func<Cid, Pin?> findPi
     {
         if (FindRecordedBase()?.Base is not { } parent || getCharge(parent.Cid) is not { Requests: > 0 } paid)
             return Derivation.None;
-        var charge = new DeltaCharge(paid.WholeBytes + parent.AddedBytes, SharedCharge.Derive([parent], getCharge), parent.AddedBytes);
+        var charge = new DeltaCharge(paid.WholeBytes + parent.AddedBytes, GetLineage([parent]), parent.AddedBytes);
         return new() { Charge = charge, UploadedBytes = parent.AddedBytes };
     }
+
+    private Lineage? GetLineage(IReadOnlyList<Ancestor> parents) =>
+        SharedCharge.Derive(parents, getCharge, ancestors => AncestorRule.Choose(ancestors, getLife));
 
     private PinMark.UnprovenBase? FindRecordedBase() =>
         findPin(intent.Root.Cid) is { } shown ? MarkCodec.Read(ClaimRule.GetOwn(shown)?.Options.Metadata) as PinMark.UnprovenBase : null;
@@ -100,6 +105,6 @@ internal readonly struct DerivationRule(PinIntent intent, Func<Cid, Pin?> findPi
         // The pieces are paid for while they exist. They are discarded together and expire in order, so the oldest stands for all.
         if (sources.Pieces.Count > 0)
             parents.Add(new(sources.Pieces[0].Cid, wholeBytes - pieceBytes));
-        return new(wholeBytes, SharedCharge.Derive(parents, getCharge), addedBytes - pieceBytes);
+        return new(wholeBytes, GetLineage(parents), addedBytes - pieceBytes);
     }
 }

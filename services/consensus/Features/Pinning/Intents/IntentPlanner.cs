@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Model.PinningService;
@@ -38,6 +39,18 @@ internal sealed class IntentPlanner(
         };
     }
 
+    /// <summary>Returns the folder whose newest version a <c>pin update</c> may make; null if it has no such name.</summary>
+    public FolderKey? FindUpdatedFolder(in PinIntent intent)
+    {
+        var options = intent.Root.Options;
+        if (intent.Purpose is not IntentPurpose.ByCid || !options.PinUpdate.IsDefined || options.PinUpdate == intent.Root.Cid)
+            return null;
+        var owner = intent.Scope.Owner ?? "";
+        using var snapshot = state.CreateSnapshot();
+        var name = options.Name.Length > 0 ? options.Name : FolderNames.FindClaim(snapshot, owner, options.PinUpdate)?.Options.Name;
+        return snapshot.Folders.Find(new(owner, name ?? ""))?.Key;
+    }
+
     /// <summary>Returns the bytes that came with the intent of a listed pin; null if its content is named by its CID.</summary>
     private static long? GetUploadedBytes(IntentPurpose purpose) => purpose switch
     {
@@ -46,7 +59,8 @@ internal sealed class IntentPlanner(
         _ => null,
     };
 
-    private static PlannedWrite CreatePut(in ClaimPlan plan) => new(plan.Shown, [StateOperation.Put(plan.Claim)]);
+    private static PlannedWrite CreatePut(in ClaimPlan plan) =>
+        new(plan.Shown, [StateOperation.Put(plan.Claim)]) { Existing = plan.Existing };
 
     private static bool ChangesShards(Pin before, Pin root) => before.Reference != root.Reference
         || before.Options.Replication != root.Options.Replication || before.Options.ExpireAt != root.Options.ExpireAt;
@@ -60,16 +74,54 @@ internal sealed class IntentPlanner(
             write.Operations, each => IsStrengthening(each, write.Pin.Cid) ? StateOperation.Strengthen(change(each.Pin!)) : each),
     };
 
+    private Overwrite GetOverwrite(in PinIntent intent)
+    {
+        var options = intent.Root.Options;
+        return intent.Purpose switch
+        {
+            // An update of a CID to itself is the way of v1.1.6 to edit its name and its expiry.
+            IntentPurpose.ByCid when !options.PinUpdate.IsDefined || options.PinUpdate == intent.Root.Cid => Overwrite.Replace,
+            IntentPurpose.ByCid => IsUpdateOfHead(intent) ? Overwrite.Version : Overwrite.Update,
+            IntentPurpose.Edit => Overwrite.Replace,
+
+            // A refused publication removes the pin that has the name of its upload, so an earlier pin must not get that name.
+            IntentPurpose.Upload => KeepingRule.IsForSite(options) || MayBecomeVersion(intent) ? Overwrite.Version : Overwrite.Upload,
+            IntentPurpose.Change or IntentPurpose.Renewal => Overwrite.Version,
+            IntentPurpose.Piece or IntentPurpose.SiteVersion or IntentPurpose.Undo or IntentPurpose.Restore =>
+                throw new UnreachableException("these write records of their own, or only those that are missing"),
+        };
+    }
+
+    private bool IsUpdateOfHead(in PinIntent intent)
+    {
+        var source = intent.Root.Options.PinUpdate;
+        return FindUpdatedFolder(intent) is { } folder && state.Folders.Current.Find(folder)?.Heads.Any(head => head.Cid == source) == true;
+    }
+
+    /// <summary>Returns whether an upload may be a directory, and has the name of a folder or names itself as its base.</summary>
+    private bool MayBecomeVersion(in PinIntent intent) =>
+        intent.Root is { Cid.Codec: Multicodec.DagPb, Options: { Name.Length: > 0, HasDefaultName: false } options }
+        && (options.BaseName == options.Name || state.Folders.Current.Find(new(intent.Scope.Owner ?? "", options.Name)) is not null);
+
     private Derivation Derive(PinIntent intent)
     {
         var payer = intent.Purpose is IntentPurpose.SiteVersion version ? version.Site.Owner : intent.Scope.Owner ?? "";
-        return new DerivationRule(intent, cid => state.Find(cid), cid => state.Owners.GetCharge(payer, cid)).Decide();
+        using var snapshot = state.CreateSnapshot();
+        return new DerivationRule(intent, cid => snapshot.Find(cid), cid => snapshot.Owned.GetCharge(payer, cid), GetLife).Decide();
+
+        AncestorLife GetLife(Cid cid)
+        {
+            var request = snapshot.Owned.FindNewest(payer, cid);
+            var version = snapshot.Folders.ListKeepers(payer, cid).MaxBy(static each => each.Created);
+            var date = version?.Created ?? request?.Id.Created.ToDateTimeOffset() ?? pins.TimeProvider.GetUtcNow();
+            return new(date, IsSpared: version is { IsKept: true } || (request is not null && request.Name != intent.Root.Options.Name));
+        }
     }
 
     private ValueTask<PlannedWrite> PlanClaimAsync(in PinIntent intent, Derivation derivation, CancellationToken cancellationToken)
     {
         var isUpload = GetUploadedBytes(intent.Purpose) is not null;
-        var plan = pins.PlanClaim(intent.Root, isUpload);
+        var plan = pins.PlanClaim(intent.Root, GetOverwrite(intent), isUpload);
         var claim = plan.Claim;
         if (intent.Scope.Author is { } author)
             claim = claim with { Author = author };
@@ -90,7 +142,7 @@ internal sealed class IntentPlanner(
     {
         var bytes = derivation.UploadedBytes ?? GetUploadedBytes(intent.Purpose);
         var followsBase = intent.Purpose is IntentPurpose.Upload { FollowsBase: true };
-        var write = owned.PlanPin(owner, intent.Root, bytes, derivation.Charge, followsBase);
+        var write = owned.PlanPin(owner, intent.Root, bytes, derivation.Charge, followsBase, GetOverwrite(intent));
         if (bytes is not null)
             write = KeepReceivers(write, intent.Root.Allocations);
         if (derivation.PinUpdate.IsDefined)

@@ -22,9 +22,6 @@ public closed record IntentPurpose
     /// <param name="Bytes">The bytes of its last request, or 0 if they were not counted.</param>
     public sealed record Upload(long Bytes) : IntentPurpose
     {
-        /// <summary>Whether it becomes a version of the folder that its options name.</summary>
-        public bool IsVersion { get; init; }
-
         /// <summary>Whether the pin must become newer than a base of the same name, even if the user has it already.</summary>
         public bool FollowsBase { get; init; }
     }
