@@ -14,7 +14,7 @@ public sealed class ApiMethodTests
         .. In("UploadService", "CreateUploadUrl", "CreateResumableUpload", "GetResumableUpload"),
 
         // They read or make blocks. Consensus decides on the versions and the unpins, and the simulated cluster runs changes and merges.
-        .. In("FolderService", "ChangeFolder", "DiffFolder", "MergeFolder", "PlanFolderUpload", "PurgeFolderPaths"),
+        .. In("FolderService", "ChangeFolder", "CreateFolder", "DiffFolder", "MergeFolder", "PlanFolderUpload", "PurgeFolderPaths"),
 
         // It only waits, which must outlast a restart of consensus.
         .. In("PinService", "BatchWaitPins"),

@@ -35,7 +35,7 @@ internal static class AddCommand
             Option.Boolean("Print CIDs without names", "quiet", "q"),
             Option.Boolean("Print just the CID of the root", "quieter", "Q"),
             Option.Boolean("Print at the end; with --enc json, as one array", "no-stream"),
-            Option.Text("CID or name of your earlier pin; only what it lacks is sent", "base"),
+            Option.Text("CID or name of your earlier pin; only what it lacks is sent. Equal to --name, it makes a version", "base"),
             Option.Boolean(
                 "Accept the holders' last hash of the base and of earlier pieces. Damage since then goes unnoticed, "
                 + "and the new content inherits it",

@@ -19,6 +19,7 @@ internal static class FolderCommands
         Subcommands =
         [
             VersionCommands.List,
+            LifetimeCommands.Create,
             PutCommand.Command,
             new("rm", "Remove files from a stored folder")
             {
@@ -58,6 +59,7 @@ internal static class FolderCommands
             LimitCommands.Keep,
             LimitCommands.Forget,
             PurgeCommand.Command,
+            LifetimeCommands.Delete,
         ],
     };
 

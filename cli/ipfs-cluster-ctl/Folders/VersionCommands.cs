@@ -13,7 +13,7 @@ internal static class VersionCommands
     public static Command List { get; } = new("ls", "List the folders, or the entries of one")
     {
         Description = """
-            Without an argument, lists the folders that have been changed, with their newest
+            Without an argument, lists the folders that have a history, with their newest
             versions. Any other pinned directory with a name joins them at its first change.
             With an argument, it does what "ls" does.
 

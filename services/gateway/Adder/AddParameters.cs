@@ -63,6 +63,14 @@ public sealed record AddParameters
     /// <summary>Whether the root is not pinned.</summary>
     public bool NoPin { get; init; }
 
+    /// <summary>Whether the upload is the first version of a new folder, so that its name must be free.</summary>
+    public bool CreatesFolder { get; init; }
+
+    /// <summary>Only an add that names itself as its base begins a history, because scripts give one name to millions of pins.</summary>
+    public Contracts.V1.AddEffect Effect => CreatesFolder ? Contracts.V1.AddEffect.CreatesFolder
+        : Options.Name.Length > 0 && Options.BaseName == Options.Name ? Contracts.V1.AddEffect.BeginsHistory
+        : Contracts.V1.AddEffect.Unspecified;
+
     /// <summary>Whether the IPFS daemon references the files instead of storing their content.</summary>
     public bool NoCopy { get; init; }
 

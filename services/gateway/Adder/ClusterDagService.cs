@@ -166,9 +166,9 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
 
     /// <summary>Makes a root that has its copies the newest version of the caller's folder, if it is a directory with that name.</summary>
     protected Task RecordVersionAsync(Cid root, CancellationToken cancellationToken) =>
-        _allocation.IsNameUsed && root.Codec == Multicodec.DagPb
-            ? new Folders.FolderCalls(peer)
-                .RecordAddAsync(new() { Name = parameters.Options.Name, Root = root.ToByteString() }, cancellationToken)
+        (_allocation.IsNameUsed || parameters.Effect != AddEffect.Unspecified) && root.Codec == Multicodec.DagPb
+            ? new Folders.FolderCalls(peer).RecordAddAsync(
+                new() { Name = parameters.Options.Name, Root = root.ToByteString(), Effect = parameters.Effect }, cancellationToken)
             : Task.CompletedTask;
 
     private async Task CommitAsync(UploadCommitter committer, IReadOnlyList<Pin> pins, CancellationToken cancellationToken)

@@ -18,6 +18,13 @@ internal sealed class FolderApi(ServiceClients peer, ILogger logger) : FolderSer
 
     public ApiService Service => new(FolderService.Descriptor, binder => FolderService.BindService(binder, this));
 
+    public override async Task<ChangeFolderResponse> CreateFolder(CreateFolderRequest request, ServerCallContext context)
+    {
+        await context.GetRequest().BeginReadAsync();
+        CurrentCaller.Value = GetCaller(request.Owner);
+        return await FolderInput.RunAsync(() => new FolderCreator(peer, logger).CreateAsync(request, context.CancellationToken));
+    }
+
     public override async Task<ChangeFolderResponse> ChangeFolder(ChangeFolderRequest request, ServerCallContext context)
     {
         await context.GetRequest().BeginReadAsync();

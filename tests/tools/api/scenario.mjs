@@ -93,6 +93,7 @@ async function callFolders(call, each) {
   await call('ResolveName', { name: 'letters@1/a.txt' });
   await call('DiffFolder', { to: folder });
   await call('ListFolders');
+  await each('CreateFolder DeleteFolder', { folder: 'drafts' });
   await call('SearchFiles', { filter: 'b.txt' });
   await each('PlanFolderUpload MergeFolder RollBackFolder ListFolderVersions', { folder });
   await call('UpdateFolder', { folder, keepVersions: 5, keepAge: '3600s' });

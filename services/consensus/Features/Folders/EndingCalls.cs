@@ -94,7 +94,8 @@ internal sealed class EndingCalls(FolderFinder finder, FolderRecorder coordinato
             cancellationToken);
     }
 
-    private async Task<V1.FolderAnswer> CallAsync(FolderKey folder, PinScope scope, V1.FolderCall call, CancellationToken cancellationToken)
+    /// <summary>Makes a call that a coordinator of 2.5.0 does not know.</summary>
+    public async Task<V1.FolderAnswer> CallAsync(FolderKey folder, PinScope scope, V1.FolderCall call, CancellationToken cancellationToken)
     {
         try
         {

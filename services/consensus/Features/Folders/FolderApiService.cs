@@ -12,7 +12,8 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Folders;
 
 /// <summary>The methods of the public <c>FolderService</c> that read no blocks.</summary>
-internal sealed class FolderApiService(FolderFinder finder, FolderRecorder coordinator, EndingCalls endings, Random random)
+internal sealed class FolderApiService(
+    FolderFinder finder, FolderRecorder coordinator, EndingCalls endings, FolderDeleter deleter, Random random)
     : Api.FolderService.FolderServiceBase
 {
     private const int DefaultPageSize = 100;
@@ -57,6 +58,9 @@ internal sealed class FolderApiService(FolderFinder finder, FolderRecorder coord
             (snapshot, mayLag) => ListVersions(snapshot, GetHistory(snapshot, folder, context), request).WithLag(mayLag),
             context.CancellationToken);
     }
+
+    public override Task<Api.DeleteFolderResponse> DeleteFolder(Api.DeleteFolderRequest request, ServerCallContext context) =>
+        deleter.DeleteAsync(GetKey(request.Folder, request.Owner, context), context.GetScope(), request, context.CancellationToken);
 
     public override async Task<Api.ChangeFolderResponse> RollBackFolder(Api.RollBackFolderRequest request, ServerCallContext context)
     {

@@ -46,10 +46,15 @@ internal sealed class FolderChangeApiService(
     public override async Task<V1.Empty> RecordAdd(V1.RecordAddRequest request, ServerCallContext context)
     {
         var folder = new FolderKey(context.GetScope().Owner ?? "", request.Name);
-        if (state.Folders.Current.Find(folder) is not null && await IsDirectoryAsync(request.Root.ToCid(), context.CancellationToken))
+        var hasHistory = request.Effect != V1.AddEffect.Unspecified || state.Folders.Current.Find(folder) is not null;
+        if (hasHistory && await IsDirectoryAsync(request.Root.ToCid(), context.CancellationToken))
         {
             var version = new V1.NewVersion { Id = FolderRecordCodec.CreateId($"{random.NextInt64()}"), Root = request.Root };
-            await CallAsync(request.Name, new() { Add = version }, context);
+            if ((await CallAsync(request.Name, new() { Add = version, AddEffect = request.Effect }, context)).IsNameTaken)
+            {
+                var text = $"the name \"{request.Name}\" is in use. See 'folder versions', or choose another name";
+                throw new ClusterException(ClusterErrorKind.AlreadyExists, ErrorCause.FolderExists, text);
+            }
         }
 
         return new();

@@ -15,6 +15,7 @@ internal sealed class FolderWrite(StateSnapshot snapshot, FolderKey folder)
 {
     private readonly OrderedDictionary<string, FolderVersion> _records = [];
     private readonly OrderedDictionary<Cid, string?> _released = [];
+    private readonly HashSet<string> _removed = [];
 
     /// <summary>The reasons why content stays pinned, once <see cref="Plan"/> has run.</summary>
     public List<string> Warnings { get; } = [];
@@ -31,6 +32,13 @@ internal sealed class FolderWrite(StateSnapshot snapshot, FolderKey folder)
         if (!version.IsDropped)
             Put(GetCurrent(version) with { IsDropped = true });
         Release(version.Cid);
+    }
+
+    /// <summary>Removes the record of a version, which then keeps its CID no longer.</summary>
+    public void Remove(FolderVersion version)
+    {
+        Put(version with { IsDropped = true });
+        _removed.Add(version.Id);
     }
 
     /// <summary>Unpins a CID, if no version keeps it and its pin has no name of its own.</summary>
@@ -51,7 +59,8 @@ internal sealed class FolderWrite(StateSnapshot snapshot, FolderKey folder)
     /// <summary>Returns the operations, the records first.</summary>
     public StateOperation[] Plan() =>
     [
-        .. _records.Values.Select(static version => StateOperation.Put(version.ToPin())),
+        .. _records.Values.Select(version =>
+            _removed.Contains(version.Id) ? StateOperation.Remove(version.RecordCid) : StateOperation.Put(version.ToPin())),
         .. _released.SelectMany(each => PlanUnpin(each.Key, each.Value)),
     ];
 

@@ -13,6 +13,7 @@ internal static class FoldersRegistration
     public static void AddFolders(this IServiceCollection services, ClusterOptions options)
     {
         services.AddSingleton<FolderFinder>();
+        services.AddSingleton<FolderDeleter>();
         services.AddSingleton<FolderTurns>();
         services.AddSingleton<LimitJudge>();
         services.AddSingleton<VersionCommitter>();

@@ -35,9 +35,15 @@ internal static class RepeatRule
     {
         if (FindResult(snapshot, history, request.RequestKey) is { } result)
             return result;
-        return request.ExpectedHeads.Count == 0 || history.Heads.All(IsExpected) ? null : throw FolderErrors.Conflict(history.Key.Name);
+        ThrowIfOvertaken(history, request.ExpectedHeads);
+        return null;
+    }
 
-        bool IsExpected(FolderVersion head) => request.ExpectedHeads.Any(text => FolderHistory.Matches(head, text));
+    /// <summary>Refuses a call that has named the heads which it has seen, if the folder has another.</summary>
+    public static void ThrowIfOvertaken(FolderHistory history, IReadOnlyList<string> seen)
+    {
+        if (seen.Count > 0 && !history.Heads.All(head => seen.Any(text => FolderHistory.Matches(head, text))))
+            throw FolderErrors.Conflict(history.Key.Name);
     }
 
     private static Api.ChangeFolderResponse? FindResult(StateSnapshot snapshot, FolderHistory history, string key)

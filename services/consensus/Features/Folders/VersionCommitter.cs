@@ -34,7 +34,8 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
             var answer = call switch
             {
                 { Commit: { } version } => await CommitChangeAsync(step, version, cancellationToken),
-                { Add: { } added } => RecordAdd(step, added),
+                { Add: { } added } => RecordAdd(step, added, call.AddEffect),
+                { Delete: { } delete } => Delete(step, delete),
                 { Update: { } update } => RecordUpdate(step, update),
                 { Rollback: { } rollback } => await RollBackAsync(step, rollback, cancellationToken),
                 { End: { } end } => Abandon(step, end),
@@ -128,19 +129,6 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
         if (request.Unpin)
             write.Drop(parents[0]);
         return Answer(earlier, version);
-    }
-
-    private V1.FolderAnswer RecordAdd(Step step, V1.NewVersion request)
-    {
-        var root = request.Root.ToCid();
-        if (step.Snapshot.Folders.Find(step.Folder) is { Heads: [var head, ..] } history && head.Cid != root
-            && history.FindById(request.Id) is null
-            && FolderNames.FindClaim(step.Snapshot, step.Folder.Owner, root) is not null)
-        {
-            step.Write.Put(Create(step, request.Id, root, FolderVersionKind.Add, [head]));
-        }
-
-        return new();
     }
 
     /// <summary>If another version has come first, the target stays outside the history, as after an update of any older version.</summary>

@@ -53,7 +53,7 @@ internal static class FolderNames
     public static FolderHistory? FindHistory(StateSnapshot snapshot, FolderKey key)
     {
         var recorded = snapshot.Folders.Find(key);
-        if (key.Name.Length == 0 || recorded?.Versions.Any(each => !each.IsDropped && FindClaim(snapshot, each) is not null) == true)
+        if (key.Name.Length == 0 || HasPinnedVersion(snapshot, recorded))
             return recorded;
 
         // After all versions were unpinned, the name is free for a later pin. An earlier one would set the folder back.
@@ -64,11 +64,19 @@ internal static class FolderNames
             return recorded;
         }
 
-        FolderVersion[] parents = [.. recorded?.Heads ?? []];
+        return snapshot.Folders.With(CreateFirstVersion(key, pin, [.. recorded?.Heads ?? []])).Find(key);
+    }
+
+    public static bool HasPinnedVersion(StateSnapshot snapshot, FolderHistory? history) =>
+        history?.Versions.Any(version => !version.IsDropped && FindClaim(snapshot, version) is not null) == true;
+
+    /// <summary>Returns the version as which a pin begins a history. Both sides of a partition come to the same one.</summary>
+    public static FolderVersion CreateFirstVersion(FolderKey key, Pin pin, FolderVersion[] parents)
+    {
         var id = FolderRecordCodec.CreateId([$"{pin.Cid}", .. parents.Select(static parent => parent.Id)]);
         var created = pin.Timestamp.UnixSeconds > 0 ? pin.Timestamp.ToDateTimeOffset() : DateTimeOffset.UnixEpoch;
         var first = new FolderVersion(key, id, pin.Cid, FolderVersionKind.First) { Author = pin.Author, Created = created };
-        return snapshot.Folders.With(first.After(parents)).Find(key);
+        return first.After(parents);
     }
 
     /// <exception cref="ClusterException">Nothing has the name.</exception>
