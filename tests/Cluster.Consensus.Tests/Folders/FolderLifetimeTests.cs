@@ -130,6 +130,19 @@ public sealed class FolderLifetimeTests : IAsyncLifetime
         Assert.Equal([1, 2, 3], _folders.ListKept());
     }
 
+    [Fact]
+    public async Task A_user_does_not_pay_again_for_the_old_version_that_a_file_returns_from()
+    {
+        var folder = Docs with { Owner = "alice" };
+        await _folders.AddAsync(folder, 1, bytes: 1000);
+        await _folders.ChangeAsync(folder, 2, bytes: 10);
+
+        await _folders.ChangeAsync(folder, 3, bytes: 10, link: 1);
+
+        using var snapshot = _folders.Peer.State.CreateSnapshot();
+        Assert.Equal(20, snapshot.Owned.GetCharge("alice", TestPeer.Cid(3)).Bytes);
+    }
+
     private async Task<V1.FolderAnswer> AddAsync(FolderKey folder, int content, V1.AddEffect effect)
     {
         await _folders.AddAsync(folder, content);

@@ -65,7 +65,8 @@ internal sealed class FolderPeer : FakePeerCalls, IAsyncLifetime
 
     /// <summary>Stages and commits a version after all heads. With several heads it is a merge.</summary>
     public async Task<V1.FolderAnswer> ChangeAsync(
-        FolderKey folder, int number, bool unpin = false, string path = "file", FolderVersion? parent = null, long bytes = 10)
+        FolderKey folder, int number, bool unpin = false, string path = "file", FolderVersion? parent = null, long bytes = 10,
+        int? link = null)
     {
         FolderVersion[] heads = parent is null ? [.. GetHistory(folder).Heads] : [parent];
         var version = new V1.NewVersion
@@ -86,6 +87,8 @@ internal sealed class FolderPeer : FakePeerCalls, IAsyncLifetime
             Run = new() { Id = version.Id, TrustsBase = true },
             Sources = { heads.Skip(1).Select(head => head.Cid.ToByteString()) },
         };
+        if (link is { } linked)
+            stage.Sources.Add(TestPeer.Cid(linked).ToByteString());
         version.IsStaged = await Peer.Get<VersionStager>().StageAsync(GetScope(folder), stage, default);
         return await ActAsync(folder, new() { Commit = version });
     }

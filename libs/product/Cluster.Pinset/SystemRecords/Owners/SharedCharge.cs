@@ -61,6 +61,18 @@ public static class SharedCharge
         return lineage with { Ancestors = [.. ancestors.DistinctBy(static each => each.Cid).Take(Lineage.MaxAncestors)] };
     }
 
+    /// <summary>
+    /// Returns the lineage of a content that links a part of an ancestor of its base, as when a file returns from an old version. It adds
+    /// to that ancestor only what its base has added, and its own new blocks.
+    /// </summary>
+    public static Lineage CreditLinkedAncestor(Lineage lineage, Cid parent, Cid linked, long newBytes, Func<Cid, ContentCharge> getCharge)
+    {
+        var credited = (getCharge(parent).Lineage?.Ancestors ?? []).Where(each => each.Cid == linked)
+            .Select(each => each with { AddedBytes = each.AddedBytes + newBytes });
+        var ancestors = credited.Concat(lineage.Ancestors).DistinctBy(static each => each.Cid);
+        return lineage with { Ancestors = [.. ancestors.Take(Lineage.MaxAncestors)] };
+    }
+
     /// <summary>Returns the lineage that counts if two peers have each given one to a content. All peers choose the same.</summary>
     public static Lineage? Choose(Lineage? first, Lineage? second) => first is null || second is null
         ? first ?? second

@@ -73,6 +73,12 @@ internal sealed class DerivationRule(
             var lineage = SharedCharge.AddCommonAncestors(charge.Lineage, sources.Base, other, bytes, getCharge);
             charge = charge with { Lineage = lineage, Growth = SharedCharge.GetCost(charge.EstimatedBytes, lineage, getCharge) };
         }
+        else if (sources.Links is [var old] && charge.Lineage is not null)
+        {
+            var lineage = SharedCharge.CreditLinkedAncestor(charge.Lineage, sources.Base, old, bytes, getCharge);
+            var cost = SharedCharge.GetCost(charge.EstimatedBytes, lineage, getCharge);
+            charge = charge with { Lineage = lineage, Growth = Math.Min(charge.Growth, cost) };
+        }
 
         // All that the root links is paid for, so no holder has to count the bytes while it pins. Its table of blocks gives the size.
         var mayUpdate = sources.IsBaseSound && findPin(intent.Root.Cid) is null;
