@@ -33,7 +33,8 @@ public sealed partial class PlannerTests
     }
 
     private static bool IsPlanner(string path) => path.StartsWith(Planner, StringComparison.Ordinal)
-        && (path.EndsWith("Planner.cs", StringComparison.Ordinal) || Path.GetFileName(path) is "PlannedWrite.cs" or "PinOperations.cs");
+        && Path.GetFileName(path).Split('.')[0] is var type
+        && (type is "PlannedWrite" or "PinOperations" || type.EndsWith("Planner", StringComparison.Ordinal));
 
     private static IEnumerable<string> ListSources(string folder) =>
         RepositoryFiles.In(folder).Where(static path => path.EndsWith(".cs", StringComparison.Ordinal));

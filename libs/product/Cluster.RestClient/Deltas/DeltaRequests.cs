@@ -142,7 +142,12 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
         SpooledCar? car = null;
         long reported = 0;
         UploadPart[] parts = [new("blocks.car", MultipartUpload.FileType, OpenAsync)];
-        var upload = new MultipartUpload(parts.ToAsyncEnumerable()) { Progress = Report, OnSingleCopy = options.OnSingleCopy };
+        var upload = new MultipartUpload(parts.ToAsyncEnumerable())
+        {
+            Progress = Report,
+            OnSingleCopy = options.OnSingleCopy,
+            OnExistingPin = options.OnExistingPin,
+        };
         try
         {
             var peers = await client.AddPartAsync(CreateQuery(isPiece ? "piece" : "delta"), upload, cancellationToken);
