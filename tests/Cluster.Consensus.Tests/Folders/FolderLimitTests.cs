@@ -89,7 +89,7 @@ public sealed class FolderLimitTests : IAsyncLifetime
         await _folders.Peer.Get<LimitWorker>().StepAsync(default);
         Assert.Equal([3], _folders.ListKept());
 
-        Task PlaceAsync(int number, int holder) => _folders.Peer.ForceAsync(
+        async Task PlaceAsync(int number, int holder) => await _folders.Peer.ForceAsync(
             TestPeer.Request(number, new() { Name = Docs.Name, Replication = new(1, 1) }) with { Allocations = [TestPeer.Id(holder)] });
     }
 
@@ -147,7 +147,7 @@ public sealed class FolderLimitTests : IAsyncLifetime
 
         var error = await Record.ExceptionAsync(() => _folders.ChangeAsync(folder, 3, bytes: 100));
 
-        Assert.Equal(fits ? null : ErrorCause.QuotaExceeded, error is null ? null : Assert.IsType<ClusterException>(error).Cause);
+        Assert.Equal<ErrorCause?>(fits ? null : ErrorCause.QuotaExceeded, error is null ? null : Assert.IsType<ClusterException>(error).Cause);
     }
 
     [Fact]
