@@ -351,7 +351,7 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
         using (var session = _pins.BeginUpload())
         {
             var claim = new UploadClaims(() => CreateEnd(UploadPinning.Roots)).Create(AnchorBuilder.CreateNode([]).Cid, isLast: true);
-            Assert.Empty(await session.ClaimAsync(claim, default));
+            Assert.Empty(await session.DeclareAsync(claim, default));
             await _connector.Client.UnpinAsync(new() { Cid = Root.ToByteString() });
         }
 

@@ -68,12 +68,12 @@ public sealed class RequestTests : IDisposable
         var content = RequestedContent.Mark(StoreFixture.Pin(5));
         var request = Request(1, 5);
         _fixture.Put(content, request.ToPin());
-        Assert.False(Store.Requests.WaitForUnsettledAsync(CancellationToken.None).IsCompleted);
+        Assert.False(Store.Requests.WaitForReviewsAsync(CancellationToken.None).IsCompleted);
 
         Remove(request);
-        Assert.True(Store.Requests.WaitForUnsettledAsync(CancellationToken.None).IsCompletedSuccessfully);
+        Assert.True(Store.Requests.WaitForReviewsAsync(CancellationToken.None).IsCompletedSuccessfully);
         using (var snapshot = Store.CreateSnapshot())
-            Assert.Equal([content.Cid], snapshot.Requests.Unsettled(10));
+            Assert.Equal([content.Cid], snapshot.Requests.ListToReview(10));
 
         using (var transaction = Store.Begin())
         {
@@ -85,9 +85,9 @@ public sealed class RequestTests : IDisposable
         }
 
         Store.Requests.ResetUnsettled();
-        Assert.False(Store.Requests.WaitForUnsettledAsync(CancellationToken.None).IsCompleted);
+        Assert.False(Store.Requests.WaitForReviewsAsync(CancellationToken.None).IsCompleted);
         using var after = Store.CreateSnapshot();
-        Assert.Empty(after.Requests.Unsettled(10));
+        Assert.Empty(after.Requests.ListToReview(10));
     }
 
     [Fact]

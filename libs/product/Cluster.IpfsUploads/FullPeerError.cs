@@ -11,18 +11,18 @@ public static class FullPeerError
     /// <summary>Returns the error for a peer and the size of its repository.</summary>
     /// <param name="peerName">The name of the peer.</param>
     /// <param name="stat">The size of its repository.</param>
-    /// <param name="hold">What keeps it from freeing space, with the cure; null if a garbage collection would help.</param>
-    public static RpcException Create(string peerName, RepoStat stat, string? hold = null)
+    /// <param name="obstacle">What keeps it from freeing space, with the cure; null if a garbage collection would help.</param>
+    public static RpcException Create(string peerName, RepoStat stat, string? obstacle = null)
     {
-        var state = stat.StoreError is { } error ? $"cannot store anything: {error}" : $"is full: {Describe(stat, hold)}";
+        var state = stat.StoreError is { } error ? $"cannot store anything: {error}" : $"is full: {Describe(stat, obstacle)}";
         return new Status(StatusCode.ResourceExhausted, $"peer \"{peerName}\" {state}").ToException(ErrorCause.PeerFull);
     }
 
-    private static string Describe(RepoStat stat, string? hold)
+    private static string Describe(RepoStat stat, string? obstacle)
     {
-        var cure = hold is null
+        var cure = obstacle is null
             ? "Free space with \"ipfs-cluster-ctl ipfs gc\", or"
-            : $"It cannot free space, because {hold}. You can also";
+            : $"It cannot free space, because {obstacle}. You can also";
         return stat.IsLimitedByDisk
             ? $"the disk of its IPFS daemon has run out of space or inodes. {cure} enlarge the disk"
             : $"its IPFS daemon uses {Format(stat.RepoSize)} and may use {Format(stat.StorageMax)}. {cure} raise its Datastore.StorageMax";

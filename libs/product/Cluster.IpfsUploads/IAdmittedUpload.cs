@@ -7,14 +7,15 @@ namespace Cluster.IpfsUploads;
 /// <summary>An upload that may send blocks to the IPFS daemon until it is disposed. Not thread-safe.</summary>
 public interface IAdmittedUpload : IImportPacer, IDisposable
 {
-    /// <summary>The roots of the last claim that the IPFS daemon had pinned before this upload.</summary>
+    /// <summary>The roots of the last declaration that the IPFS daemon had pinned before this upload.</summary>
     IReadOnlyCollection<Cid> KnownRoots { get; }
 
     /// <summary>Returns the CIDs that the current request must pin. The connector has journalled them, and unpins none meanwhile.</summary>
-    /// <param name="claim">The anchors of all requests so far, and with the last request the roots.</param>
+    /// <param name="declaration">The anchors of all requests so far, and with the last request the roots.</param>
     /// <param name="isNewContent">Whether the IPFS daemon is known to lack every block of the roots, which can save look-ups.</param>
     /// <param name="cancellationToken">Cancelled with the upload.</param>
-    Task<IReadOnlyList<Cid>> ClaimAsync(KeepUploadRequest.Types.Claim claim, bool isNewContent, CancellationToken cancellationToken);
+    Task<IReadOnlyList<Cid>> DeclareAsync(
+        KeepUploadRequest.Types.Claim declaration, bool isNewContent, CancellationToken cancellationToken);
 
     /// <summary>Reports that the blocks are stored and pinned.</summary>
     Task CompleteAsync(KuboImportResult stored);

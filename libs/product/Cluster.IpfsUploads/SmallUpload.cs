@@ -3,7 +3,7 @@ using Cluster.Contracts.V1;
 using Grpc.Core;
 using Ipld;
 using KuboRpc;
-using Claim = Cluster.Contracts.V1.KeepUploadRequest.Types.Claim;
+using Declaration = Cluster.Contracts.V1.KeepUploadRequest.Types.Claim;
 
 namespace Cluster.IpfsUploads;
 
@@ -20,12 +20,12 @@ internal sealed class SmallUpload
     {
         _blocks = blocks;
         _anchor = AnchorBuilder.CreateAnchor(blocks);
-        Claim = UploadClaims.CreateForWhole(blocks, end, _anchor.Cid);
+        Declaration = UploadClaims.CreateForWhole(blocks, end, _anchor.Cid);
         CanShareImport = Inspect();
     }
 
-    /// <summary>The claim that decides what is pinned.</summary>
-    public Claim Claim { get; }
+    /// <summary>The declaration that decides what is pinned.</summary>
+    public Declaration Declaration { get; }
 
     /// <summary>
     /// Whether the upload is known to harm no others in its request. Kubo rejects a whole request for one block that has the wrong hash or
@@ -34,7 +34,7 @@ internal sealed class SmallUpload
     public bool CanShareImport { get; }
 
     /// <summary>Whether the upload is known to have every block of its roots.</summary>
-    public bool IsWhole => CanShareImport && Claim.End.Pinning == UploadPinning.Roots;
+    public bool IsWhole => CanShareImport && Declaration.End.Pinning == UploadPinning.Roots;
 
     /// <summary>The blocks.</summary>
     public IReadOnlyList<KuboBlock> Blocks => _blocks;
@@ -62,7 +62,7 @@ internal sealed class SmallUpload
         return new SmallUpload(blocks, request.End);
     }
 
-    /// <summary>Returns the import that makes the pins which the claim was granted.</summary>
+    /// <summary>Returns the import that makes the pins which the declaration was granted.</summary>
     public KuboImport CreateImport(IReadOnlyList<Cid> pins) => new(pins.Contains(_anchor.Cid) ? [.. _blocks, _anchor] : _blocks, pins)
     {
         StatedSizes = [.. pins.Where(_statedSizes.ContainsKey).Select(pin => (pin, _statedSizes[pin]))],
@@ -91,7 +91,7 @@ internal sealed class SmallUpload
     /// <summary>Notes the stated sizes, and returns whether all blocks are valid and no pin reaches beyond them.</summary>
     private bool Inspect()
     {
-        var linked = Claim.End.Roots.Select(static root => root.ToCid()).ToList();
+        var linked = Declaration.End.Roots.Select(static root => root.ToCid()).ToList();
         foreach (var block in _blocks)
         {
             if (ReadLinks(block) is not { } links)
@@ -101,6 +101,6 @@ internal sealed class SmallUpload
         }
 
         // The other kinds of uploads pin at most their anchor, which links each block as raw data.
-        return Claim.End.Pinning != UploadPinning.Roots || linked.TrueForAll(_statedSizes.ContainsKey);
+        return Declaration.End.Pinning != UploadPinning.Roots || linked.TrueForAll(_statedSizes.ContainsKey);
     }
 }

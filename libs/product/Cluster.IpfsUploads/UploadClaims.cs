@@ -14,21 +14,21 @@ public sealed class UploadClaims(Func<UploadEnd?> getEnd)
     public const int MaxRoots = 20_000;
 
     private readonly RootCandidates _candidates = new();
-    private readonly KeepUploadRequest.Types.Claim _claim = new();
+    private readonly KeepUploadRequest.Types.Claim _declaration = new();
 
-    /// <summary>The end that the sender has named, or a guess at its roots; null before the last claim.</summary>
-    public UploadEnd? End => _claim.End;
+    /// <summary>The end that the sender has named, or a guess at its roots; null before the last declaration.</summary>
+    public UploadEnd? End => _declaration.End;
 
     /// <summary>The number and the size of the blocks that <see cref="ObserveAsync"/> has passed on.</summary>
     public KuboImportResult Observed { get; private set; }
 
-    /// <summary>Returns the only claim of an upload whose blocks are all at hand.</summary>
+    /// <summary>Returns the only declaration of an upload whose blocks are all at hand.</summary>
     public static KeepUploadRequest.Types.Claim CreateForWhole(IEnumerable<KuboBlock> blocks, UploadEnd? end, Cid anchor)
     {
-        var claims = new UploadClaims(() => end);
+        var declarations = new UploadClaims(() => end);
         foreach (var block in blocks)
-            claims._candidates.Add(block.Cid);
-        return claims.Create(anchor, isLast: true);
+            declarations._candidates.Add(block.Cid);
+        return declarations.Create(anchor, isLast: true);
     }
 
     /// <summary>Passes the blocks on, and notes those that may be the root.</summary>
@@ -43,19 +43,19 @@ public sealed class UploadClaims(Func<UploadEnd?> getEnd)
         }
     }
 
-    /// <summary>Returns the claim at the end of a request to the IPFS daemon.</summary>
+    /// <summary>Returns the declaration at the end of a request to the IPFS daemon.</summary>
     public KeepUploadRequest.Types.Claim Create(Cid anchor, bool isLast)
     {
-        _claim.Anchors.Add(anchor.ToByteString());
+        _declaration.Anchors.Add(anchor.ToByteString());
         if (isLast)
         {
-            _claim.End = getEnd() ?? new UploadEnd
+            _declaration.End = getEnd() ?? new UploadEnd
             {
                 Pinning = UploadPinning.Candidates,
                 Roots = { _candidates.ToList().Select(static cid => cid.ToByteString()) },
             };
         }
 
-        return _claim.Clone();
+        return _declaration.Clone();
     }
 }

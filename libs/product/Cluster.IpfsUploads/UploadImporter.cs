@@ -6,7 +6,7 @@ using KuboRpc;
 namespace Cluster.IpfsUploads;
 
 /// <summary>
-/// Takes an upload into the IPFS daemon of a destination: admit, compare with the stored blocks, claim, import, and heal, or fail.
+/// Takes an upload into the IPFS daemon of a destination: admit, compare with the stored blocks, declare, import, and heal, or fail.
 /// The destination may acknowledge the upload when a method of this class returns. Thread-safe.
 /// </summary>
 /// <param name="kubo">The IPFS daemon.</param>
@@ -86,28 +86,29 @@ public sealed class UploadImporter(IKuboImporter kubo, IUploadKeeper keeper, Tim
         }
     }
 
-    /// <summary>Compares the blocks on their way. Each request ends with a claim, and the IPFS daemon pins only after that.</summary>
+    /// <summary>Compares the blocks on their way. Each request ends with a declaration, and the IPFS daemon pins only after that.</summary>
     private async Task<(KuboImportResult, UploadEnd)> SendStreamAsync(
         IAdmittedUpload upload, IAsyncEnumerable<KuboBlock> blocks, Func<UploadEnd?> getEnd, BlockComparison? comparison,
         Func<long, Task>? reportWritten, CancellationToken cancellationToken)
     {
-        var claims = new UploadClaims(getEnd);
-        var observed = claims.ObserveAsync(blocks, cancellationToken);
+        var declarations = new UploadClaims(getEnd);
+        var observed = declarations.ObserveAsync(blocks, cancellationToken);
         var compared = comparison?.ObserveAsync(observed, cancellationToken) ?? observed;
-        await foreach (var written in kubo.StoreBlocksAsync(compared, ClaimAsync, upload, cancellationToken))
+        await foreach (var written in kubo.StoreBlocksAsync(compared, DeclareAsync, upload, cancellationToken))
         {
             if (reportWritten is not null)
                 await reportWritten(written);
         }
 
-        return (claims.Observed, claims.End ?? throw new InvalidOperationException("the import has ended without its last claim"));
+        var end = declarations.End ?? throw new InvalidOperationException("the import has ended without its last declaration");
+        return (declarations.Observed, end);
 
-        Task<IReadOnlyList<Cid>> ClaimAsync(Cid anchor, bool isLast, CancellationToken requestEnded)
+        Task<IReadOnlyList<Cid>> DeclareAsync(Cid anchor, bool isLast, CancellationToken requestEnded)
         {
-            var claim = claims.Create(anchor, isLast);
+            var declaration = declarations.Create(anchor, isLast);
             if (comparison is not null)
-                claim.End = comparison.LimitPinning(claim.End);
-            return upload.ClaimAsync(claim, isNewContent: false, requestEnded);
+                declaration.End = comparison.LimitPinning(declaration.End);
+            return upload.DeclareAsync(declaration, isNewContent: false, requestEnded);
         }
     }
 
@@ -119,11 +120,11 @@ public sealed class UploadImporter(IKuboImporter kubo, IUploadKeeper keeper, Tim
         if (comparison.HasSpares)
             throw new RpcException(new Status(StatusCode.Aborted, "a stored block of this upload is corrupt: stream it"));
 
-        var pins = await upload.ClaimAsync(small.Claim, isNewContent: small.IsWhole && comparison.AreAllMissing, cancellationToken);
+        var pins = await upload.DeclareAsync(small.Declaration, isNewContent: small.IsWhole && comparison.AreAllMissing, cancellationToken);
         if (small.CanShareImport)
             await _imports.ImportAsync(small.CreateImport(pins), cancellationToken);
         else
             await _imports.ImportAloneAsync(small.CreateImport(pins), cancellationToken);
-        return (new(small.BlockCount, small.Bytes), small.Claim.End);
+        return (new(small.BlockCount, small.Bytes), small.Declaration.End);
     }
 }

@@ -34,16 +34,18 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, ILiven
         }
         catch (RpcException error) when (MayGoOn(error, cancellationToken))
         {
-            // The connector may be restarting, and is not needed before the claim.
+            // The connector may be restarting, and is not needed before the declaration.
             UploadLog.NotReported(logger, error.Status.Detail);
         }
     }
 
-    /// <summary>Returns the CIDs to pin. A claim describes the whole upload, so that a restarted connector can continue with it.</summary>
-    public async Task<IReadOnlyList<Cid>> ClaimAsync(
-        KeepUploadRequest.Types.Claim claim, bool isNewContent, CancellationToken cancellationToken)
+    /// <summary>
+    /// Returns the CIDs to pin. A declaration describes the whole upload, so that a restarted connector can continue with it.
+    /// </summary>
+    public async Task<IReadOnlyList<Cid>> DeclareAsync(
+        KeepUploadRequest.Types.Claim declaration, bool isNewContent, CancellationToken cancellationToken)
     {
-        var request = new KeepUploadRequest { Claim = claim };
+        var request = new KeepUploadRequest { Claim = declaration };
         KeepUploadResponse response;
         try
         {
@@ -119,7 +121,7 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, ILiven
         _isOpen = true;
     }
 
-    /// <summary>Returns null if the connector is away. The upload then goes on without pauses until its next claim.</summary>
+    /// <summary>Returns null if the connector is away. The upload then goes on without pauses until its next declaration.</summary>
     private async Task<KeepUploadResponse?> TrySendAsync(KeepUploadRequest request, CancellationToken cancellationToken)
     {
         try

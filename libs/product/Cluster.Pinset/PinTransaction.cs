@@ -81,7 +81,7 @@ public sealed class PinTransaction : IDisposable
             return staged.Record is null ? null : PinRecord.Read(staged.Record);
         var pin = _store.Find(cid);
 
-        // A hold reads a content before it writes the pin and its request, which need not read it again.
+        // A strengthening reads a content before it writes the pin and its request, which need not read it again.
         if (pin is null)
             _staged[cid] = default;
         return pin;
@@ -90,7 +90,9 @@ public sealed class PinTransaction : IDisposable
     /// <summary>Writes a system record, or a plain pin, which replaces the administrator's claim for its CID. Gives its number.</summary>
     public ulong Put(Pin pin) => TryPutSystemRecord(pin) ? _sequence : Write(pin, ClaimRule.ReadOwn(pin), isPlain: true);
 
-    /// <summary>Writes a hold or an automatic write. Neither is a claim, so the administrator's claim is given beside it.</summary>
+    /// <summary>
+    /// Writes a strengthening or an automatic write. Neither is a claim, so the administrator's claim is given beside it.
+    /// </summary>
     public ulong Put(Pin stored, Pin? own) => TryPutSystemRecord(stored) ? _sequence : Write(stored, own, isPlain: false);
 
     /// <summary>Writes as <see cref="Put(Pin, Pin?)"/> does, unless nothing would change. Returns whether it has written.</summary>

@@ -56,8 +56,8 @@ public sealed partial class HashCheck
         _hasPostponed |= _isLenient && verdict != HashVerdict.Counts;
 
         // A young block that is not in doubt after the end of its life has reached the disk.
-        var isSettled = adopted.YoungAt < _table.History.LifeBegan;
-        return adopted with { IsInDoubt = verdict == HashVerdict.InDoubt, YoungAt = isSettled ? 0 : adopted.YoungAt };
+        var isFlushed = adopted.YoungAt < _table.History.LifeBegan;
+        return adopted with { IsInDoubt = verdict == HashVerdict.InDoubt, YoungAt = isFlushed ? 0 : adopted.YoungAt };
     }
 
     /// <summary>Returns the mark with this copy as a holder; null if no copy has held its blocks ever since.</summary>

@@ -9,7 +9,7 @@ namespace Cluster.Connector.Blocks;
 internal sealed record HashHistory
 {
     /// <summary>A new block has reached the disk after this time, even if the IPFS daemon does not sync.</summary>
-    public static readonly TimeSpan SettlingTime = TimeSpan.FromMinutes(10);
+    public static readonly TimeSpan FlushTime = TimeSpan.FromMinutes(10);
 
     private const int MaxDoubts = 32;
 
@@ -72,7 +72,7 @@ internal sealed record HashHistory
     /// <summary>Ends the present life.</summary>
     public HashHistory Restart(long now, bool wasClean)
     {
-        var doubts = Doubts.Add((Math.Max(LifeBegan, AliveAt - SettlingTime.Ticks), now));
+        var doubts = Doubts.Add((Math.Max(LifeBegan, AliveAt - FlushTime.Ticks), now));
         return this with
         {
             Life = null,

@@ -66,7 +66,7 @@ public sealed partial class Deleter
         private const int MaxLinks = 512;
 
         private readonly List<UploadPin> _anchors = [];
-        private readonly List<IDisposable> _holds = [];
+        private readonly List<IDisposable> _leases = [];
         private readonly WholenessCheck _wholeness = new(client, deleter.Blocks.Table);
         private StoredPartsWalk _walk = new(client, deleter.Blocks.Table);
 
@@ -113,8 +113,8 @@ public sealed partial class Deleter
 
         private void ReleaseAnchors()
         {
-            _holds.ForEach(static hold => hold.Dispose());
-            _holds.Clear();
+            _leases.ForEach(static lease => lease.Dispose());
+            _leases.Clear();
         }
 
         private IAsyncEnumerable<Cid> ListKeptAsync(CancellationToken cancellationToken) =>
@@ -149,7 +149,7 @@ public sealed partial class Deleter
                 return;
 
             // After a failure or a crash, the sweeper finds the anchor in the journal.
-            _holds.Add((await uploads.Gate.HoldAsync(cid, cancellationToken)).Hold);
+            _leases.Add((await uploads.Gate.LeaseAsync(cid, cancellationToken)).Lease);
             _anchors.Add(new UploadPin(cid, Root: default, timeProvider.GetUtcNow()) { IsAbandoned = true });
             uploads.Journal.TryAdd(_anchors[^1]);
             await (isPaused ? PinOnceAsync(cancellationToken) : deleter.Fetches.RunAsync(cid, PinOnceAsync, cancellationToken));

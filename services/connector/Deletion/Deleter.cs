@@ -92,7 +92,7 @@ public sealed partial class Deleter(
         if (await IsOwnPinAsync(entry, cancellationToken))
         {
             var anchor = AnchorBuilder.CreateNode([entry.Root]);
-            using var hold = (await uploads.Gate.HoldAsync(anchor.Cid, cancellationToken)).Hold;
+            using var lease = (await uploads.Gate.LeaseAsync(anchor.Cid, cancellationToken)).Lease;
             await client.PutBlockAsync(anchor, cancellationToken);
             _journal.TryAdd(entry = entry with { Pin = anchor.Cid });
             await client.PinAsync(new KuboPinRequest { Cid = anchor.Cid }, null, cancellationToken);
@@ -123,7 +123,7 @@ public sealed partial class Deleter(
     private async Task<bool> RemoveAnchorAsync(UploadPin entry, CancellationToken cancellationToken)
     {
         if (!Invariant.Holds(entry.IsAnchor, "the pin of a root is never removed as an anchor", entry.Pin, logger)
-            || uploads.Gate.IsHeld(entry.Pin) || _journal.TryRemoveShared(entry))
+            || uploads.Gate.IsLeased(entry.Pin) || _journal.TryRemoveShared(entry))
         {
             return false;
         }

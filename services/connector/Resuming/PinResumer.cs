@@ -60,7 +60,7 @@ internal sealed class PinResumer(
         // The anchor has the links of the root, so an update from it finds no difference to walk.
         var node = AnchorBuilder.CreateNode(root.Links);
         var anchor = new UploadPin(node.Cid, Root: default, timeProvider.GetUtcNow()) { IsAbandoned = true };
-        var hold = (await uploads.Gate.HoldAsync(node.Cid, cancellationToken)).Hold;
+        var lease = (await uploads.Gate.LeaseAsync(node.Cid, cancellationToken)).Lease;
         uploads.Journal.TryAdd(anchor, syncs: true);
 
         // Kubo may complete an aborted request later. So this one is left to end, and the sweeper is kept away until it has.
@@ -78,7 +78,7 @@ internal sealed class PinResumer(
         finally
         {
             _ = anchoring.ContinueWith(
-                _ => hold.Dispose(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+                _ => lease.Dispose(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         }
 
         await RemoveAsync(anchor, cancellationToken);

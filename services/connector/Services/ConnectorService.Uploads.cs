@@ -82,7 +82,7 @@ public sealed partial class ConnectorService
         switch (request.StepCase)
         {
             case Step.Claim:
-                var granted = await upload.ClaimAsync(request.Claim, isNewContent: false, cancellationToken);
+                var granted = await upload.DeclareAsync(request.Claim, isNewContent: false, cancellationToken);
                 response.Pins.Add(granted.Select(static pin => pin.ToByteString()));
                 response.KnownRoots.Add(upload.KnownRoots.Select(static root => root.ToByteString()));
                 break;

@@ -63,7 +63,7 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
         }
     }
 
-    /// <summary>Admits a small upload. Its only claim follows at once, and refuses it if the peer is full.</summary>
+    /// <summary>Admits a small upload. Its only declaration follows at once, and refuses it if the peer is full.</summary>
     /// <exception cref="RpcException">The peer has failed to free space.</exception>
     public async Task<Upload> BeginSmallAsync(CancellationToken cancellationToken)
     {

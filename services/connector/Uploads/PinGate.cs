@@ -3,7 +3,7 @@ using Ipld;
 namespace Cluster.Connector.Uploads;
 
 /// <summary>
-/// Orders the changes of one pin. While an upload holds a CID nothing else changes its pin, and a <c>pin/add</c> that was running starts
+/// Orders the changes of one pin. While an upload leases a CID nothing else changes its pin, and a <c>pin/add</c> that was running starts
 /// anew afterwards: Kubo does not show imported blocks to a request that waits for them. It is cancelled before the upload pins, because a
 /// cancelled request can drop an existing pin. Thread-safe.
 /// </summary>
@@ -40,15 +40,15 @@ internal sealed class PinGate
         }
     }
 
-    /// <summary>Starts a removal, which lasts until the result is disposed. Returns null while an upload holds the CID.</summary>
+    /// <summary>Starts a removal, which lasts until the result is disposed. Returns null while an upload leases the CID.</summary>
     public IDisposable? BeginRemoval(Cid cid)
     {
         lock (_lock)
-            return IsHeld(cid) ? null : Enter(cid, Purpose.Removal, out _);
+            return IsLeased(cid) ? null : Enter(cid, Purpose.Removal, out _);
     }
 
-    /// <summary>Returns whether an upload holds a CID.</summary>
-    public bool IsHeld(Cid cid)
+    /// <summary>Returns whether an upload leases a CID.</summary>
+    public bool IsLeased(Cid cid)
     {
         lock (_lock)
             return _leases.TryGetValue(cid, out var leases) && leases.Exists(static lease => lease.Purpose == Purpose.Upload);
@@ -61,9 +61,9 @@ internal sealed class PinGate
             return _leases.TryGetValue(cid, out var leases) && leases.Exists(static lease => lease.Purpose == Purpose.Removal);
     }
 
-    /// <summary>Interrupts running pins, then holds a CID until the result is disposed.</summary>
-    /// <returns>The hold, and whether a removal is still running.</returns>
-    public async Task<(IDisposable Hold, bool IsBeingRemoved)> HoldAsync(Cid cid, CancellationToken cancellationToken)
+    /// <summary>Interrupts running pins, then leases a CID until the result is disposed.</summary>
+    /// <returns>The lease, and whether a removal is still running.</returns>
+    public async Task<(IDisposable Lease, bool IsBeingRemoved)> LeaseAsync(Cid cid, CancellationToken cancellationToken)
     {
         var lease = Enter(cid, Purpose.Upload, out var earlier);
         try

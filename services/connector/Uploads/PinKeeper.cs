@@ -90,7 +90,7 @@ public sealed class PinKeeper(
     }
 
     /// <summary>Returns whether a pin belongs to an upload or a collection, so that the connector removes it by itself.</summary>
-    public bool IsTemporary(Ipld.Cid pin) => _journal.HasPin(pin) || uploads.Gate.IsHeld(pin);
+    public bool IsTemporary(Ipld.Cid pin) => _journal.HasPin(pin) || uploads.Gate.IsLeased(pin);
 
     /// <summary>Settles an upload that has failed, and marks its pins as spare.</summary>
     public Task AbortAsync(ByteString uploadId, CancellationToken cancellationToken)

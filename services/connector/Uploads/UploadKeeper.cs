@@ -61,8 +61,8 @@ public sealed class UploadKeeper(UploadAdmission admission, PinKeeper pins, Canc
 
         public IReadOnlyCollection<Cid> KnownRoots => _session.KnownRoots;
 
-        public async Task<IReadOnlyList<Cid>> ClaimAsync(
-            KeepUploadRequest.Types.Claim claim, bool isNewContent, CancellationToken cancellationToken)
+        public async Task<IReadOnlyList<Cid>> DeclareAsync(
+            KeepUploadRequest.Types.Claim declaration, bool isNewContent, CancellationToken cancellationToken)
         {
             // Only an upload that can pause may wait for room.
             if (!pacer.IsPaced && await pins.Room.FindFullAsync(cancellationToken) is { } stat)
@@ -70,7 +70,7 @@ public sealed class UploadKeeper(UploadAdmission admission, PinKeeper pins, Canc
 
             // A pin of content that has no stored block keeps nothing. It matters only if the tracker has to hear of its healing.
             _session.SkipsPinLookups = isNewContent && keeper.Damage?.IsAbsent() == true;
-            return await _session.ClaimAsync(claim, cancellationToken);
+            return await _session.DeclareAsync(declaration, cancellationToken);
         }
 
         public ValueTask<bool> MustPauseAsync(bool isLast, CancellationToken cancellationToken) =>

@@ -92,7 +92,7 @@ internal sealed class UploadPinSweeper(
     private bool IsOrphan(UploadPin entry) =>
         entry.IsAbandoned || (_ages.TryGetValue(GetListKey(entry), out var age) ? age.Settled : GetAge(entry)) >= SpaceUseLimits.OrphanTtl;
 
-    private List<UploadPin> ListEnded() => [.. uploads.Journal.GetAll().Where(entry => !uploads.Gate.IsHeld(entry.Pin))];
+    private List<UploadPin> ListEnded() => [.. uploads.Journal.GetAll().Where(entry => !uploads.Gate.IsLeased(entry.Pin))];
 
     /// <summary>Puts the entries on the tracker's list of what holds space, and reads their ages from it.</summary>
     private async Task NoteAsync(List<UploadPin> entries, bool needsAges, CancellationToken cancellationToken)

@@ -6,7 +6,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
 using KuboRpc;
-using Claim = Cluster.Contracts.V1.KeepUploadRequest.Types.Claim;
+using Declaration = Cluster.Contracts.V1.KeepUploadRequest.Types.Claim;
 
 namespace Cluster.Connector.Uploads;
 
@@ -15,8 +15,8 @@ namespace Cluster.Connector.Uploads;
 /// </summary>
 /// <remarks>
 /// An upload reaches the IPFS daemon in one or more requests. Each request ends with an <i>anchor</i>, a node that links all of its blocks,
-/// and with a <i>claim</i> that asks this class what to pin. Every such pin is written to the journal first, so that the
-/// <see cref="UploadPinSweeper"/> can find it if the add never reaches the pinset. The session also holds these CIDs in the
+/// and with a <i>declaration</i> that asks this class what to pin. Every such pin is written to the journal first, so that the
+/// <see cref="UploadPinSweeper"/> can find it if the add never reaches the pinset. The session also leases these CIDs in the
 /// <see cref="PinGate"/> until it is disposed, so that the tracker does not change their pins in the middle of the upload.
 /// </remarks>
 internal sealed class UploadSession(
@@ -29,10 +29,10 @@ internal sealed class UploadSession(
     /// <summary>The root of a journal entry for an anchor whose upload has not named its roots yet.</summary>
     private static Cid UnknownRoot => default;
 
-    private readonly ConcurrentQueue<IDisposable> _holds = new();
+    private readonly ConcurrentQueue<IDisposable> _leases = new();
     private readonly ConcurrentQueue<UploadPin> _entries = new();
     private readonly ConcurrentQueue<Cid> _knownRoots = new();
-    private readonly HashSet<Cid> _heldAnchors = [];
+    private readonly HashSet<Cid> _leasedAnchors = [];
 
     /// <summary>Returns whether healing has removed the pin of a CID for a while.</summary>
     public Func<Cid, bool> IsSuspended { get; init; } = static _ => false;
@@ -40,31 +40,31 @@ internal sealed class UploadSession(
     /// <summary>Whether the roots count as unpinned without asking the IPFS daemon.</summary>
     public bool SkipsPinLookups { get; set; }
 
-    /// <summary>The sender's name of the upload; empty before its last claim.</summary>
+    /// <summary>The sender's name of the upload; empty before its last declaration.</summary>
     public ByteString UploadId { get; private set; } = ByteString.Empty;
 
-    /// <summary>The claimed roots that the IPFS daemon had pinned before this upload.</summary>
+    /// <summary>The declared roots that the IPFS daemon had pinned before this upload.</summary>
     public IReadOnlyCollection<Cid> KnownRoots => _knownRoots;
 
     /// <summary>The entries that this upload has written to the journal.</summary>
     public IEnumerable<UploadPin> Entries => _entries;
 
     /// <summary>Returns the CIDs that the upload must pin at the end of its current request.</summary>
-    /// <param name="claim">The anchors of all requests so far. The claim of the last request also names the roots.</param>
-    /// <param name="cancellationToken">Cancels the claim.</param>
-    public async Task<IReadOnlyList<Cid>> ClaimAsync(Claim claim, CancellationToken cancellationToken)
+    /// <param name="declaration">The anchors of all requests so far. The declaration of the last request also names the roots.</param>
+    /// <param name="cancellationToken">Cancels the declaration.</param>
+    public async Task<IReadOnlyList<Cid>> DeclareAsync(Declaration declaration, CancellationToken cancellationToken)
     {
-        Validate(claim);
-        UploadId = claim.End?.UploadId ?? ByteString.Empty;
-        Cid[] anchors = [.. claim.Anchors.Select(static anchor => anchor.ToCid())];
+        Validate(declaration);
+        UploadId = declaration.End?.UploadId ?? ByteString.Empty;
+        Cid[] anchors = [.. declaration.Anchors.Select(static anchor => anchor.ToCid())];
         foreach (var anchor in anchors)
         {
-            if (_heldAnchors.Add(anchor))
-                await HoldAsync(anchor, cancellationToken);
+            if (_leasedAnchors.Add(anchor))
+                await LeaseAsync(anchor, cancellationToken);
         }
 
-        if (claim.End is { } end)
-            return await ClaimLastRequestAsync(anchors, end, cancellationToken);
+        if (declaration.End is { } end)
+            return await DeclareLastRequestAsync(anchors, end, cancellationToken);
 
         // More blocks will follow, so only the anchor can keep those of this request.
         TryRecord(new UploadPin(anchors[^1], UnknownRoot, timeProvider.GetUtcNow()));
@@ -74,21 +74,21 @@ internal sealed class UploadSession(
     /// <summary>Ends the upload's holds. Its pins and their entries stay.</summary>
     public void Dispose()
     {
-        while (_holds.TryDequeue(out var hold))
-            hold.Dispose();
+        while (_leases.TryDequeue(out var lease))
+            lease.Dispose();
     }
 
-    private void Validate(Claim claim)
+    private void Validate(Declaration declaration)
     {
-        if (claim.Anchors.Count == 0
-            || claim.End is { Roots.Count: 0 or > UploadClaims.MaxRoots } or { UploadId.Length: > MaxUploadIdLength })
+        if (declaration.Anchors.Count == 0
+            || declaration.End is { Roots.Count: 0 or > UploadClaims.MaxRoots } or { UploadId.Length: > MaxUploadIdLength })
         {
             throw new RpcException(new Status(
                 StatusCode.InvalidArgument,
                 $"an upload needs an anchor, 1 to {UploadClaims.MaxRoots} roots and an ID of at most {MaxUploadIdLength} bytes"));
         }
 
-        var newEntries = (long)claim.Anchors.Count * (claim.End?.Roots.Count ?? 1);
+        var newEntries = (long)declaration.Anchors.Count * (declaration.End?.Roots.Count ?? 1);
         if (journal.Count + newEntries > MaxJournalEntries)
         {
             throw new RpcException(new Status(
@@ -96,21 +96,21 @@ internal sealed class UploadSession(
         }
     }
 
-    private async Task<IReadOnlyList<Cid>> ClaimLastRequestAsync(Cid[] anchors, UploadEnd end, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<Cid>> DeclareLastRequestAsync(Cid[] anchors, UploadEnd end, CancellationToken cancellationToken)
     {
         var roots = end.Roots.Select(static root => root.ToCid()).Distinct();
         if (end.Pinning == UploadPinning.Unspecified)
         {
             // The user wants no pin. Holding the roots still restarts any pin that waits for these blocks, so that it finds them.
             foreach (var chunk in roots.Chunk(MaxConcurrentRoots))
-                await Task.WhenAll(chunk.Select(root => HoldAsync(root, cancellationToken)));
+                await Task.WhenAll(chunk.Select(root => LeaseAsync(root, cancellationToken)));
             journal.Update(_entries, static entry => entry with { IsAbandoned = true });
             return [];
         }
 
         var pins = new List<Cid?>();
         foreach (var chunk in roots.Chunk(MaxConcurrentRoots))
-            pins.AddRange(await Task.WhenAll(chunk.Select(root => ClaimRootAsync(root, anchors, end, cancellationToken))));
+            pins.AddRange(await Task.WhenAll(chunk.Select(root => DeclareRootAsync(root, anchors, end, cancellationToken))));
 
         // The anchors of the earlier requests now have an entry for each root, which replaces the one without a root.
         foreach (var anchor in anchors)
@@ -121,9 +121,9 @@ internal sealed class UploadSession(
     /// <summary>
     /// Returns the CID to pin for a root: the root itself, the last anchor, or null if the root is safely pinned already.
     /// </summary>
-    private async Task<Cid?> ClaimRootAsync(Cid root, Cid[] anchors, UploadEnd end, CancellationToken cancellationToken)
+    private async Task<Cid?> DeclareRootAsync(Cid root, Cid[] anchors, UploadEnd end, CancellationToken cancellationToken)
     {
-        var isBeingUnpinned = await HoldAsync(root, cancellationToken);
+        var isBeingUnpinned = await LeaseAsync(root, cancellationToken);
         if (end.Pinning == UploadPinning.Candidates)
             unsettled.VoidChecks(root);
         else
@@ -168,10 +168,10 @@ internal sealed class UploadSession(
     }
 
     /// <summary>Holds a CID until the session ends, and returns whether an unpin of it is still running.</summary>
-    private async Task<bool> HoldAsync(Cid cid, CancellationToken cancellationToken)
+    private async Task<bool> LeaseAsync(Cid cid, CancellationToken cancellationToken)
     {
-        var (hold, isBeingUnpinned) = await gate.HoldAsync(cid, cancellationToken);
-        _holds.Enqueue(hold);
+        var (lease, isBeingUnpinned) = await gate.LeaseAsync(cid, cancellationToken);
+        _leases.Enqueue(lease);
         return isBeingUnpinned;
     }
 

@@ -17,7 +17,9 @@ internal sealed class UploadSettler(
     private readonly Dictionary<ByteString, Task<bool>> _requests = [];
     private int _receiving;
 
-    /// <summary>Counts an upload that begins to store blocks, or with -1 one that ends. It is unsettled only from its claim on.</summary>
+    /// <summary>
+    /// Counts an upload that begins to store blocks, or with -1 one that ends. It is unsettled only from its declaration on.
+    /// </summary>
     public void CountReceiving(int change) => Interlocked.Add(ref _receiving, change);
 
     public async Task RunAsync(CancellationToken cancellationToken)

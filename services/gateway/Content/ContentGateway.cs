@@ -41,7 +41,7 @@ internal sealed class ContentGateway : IDisposable
 
     public async ValueTask HandleAsync(RequestContext context)
     {
-        ResponseHead.AllowAllOrigins(context);
+        ContentHeaders.AllowAllOrigins(context);
         Download? download = null;
         try
         {
@@ -84,8 +84,8 @@ internal sealed class ContentGateway : IDisposable
         {
             // The headers may describe the content that could not be sent.
             context.ResponseHeaders.Clear();
-            ResponseHead.AllowAllOrigins(context);
-            ResponseHead.Describe(download);
+            ContentHeaders.AllowAllOrigins(context);
+            ContentHeaders.Describe(download);
         }
 
         // These errors may name the pin or another directory above the entry that a link shares.
@@ -268,7 +268,7 @@ internal sealed class ContentGateway : IDisposable
         var isAdmitted = verdict is ServingVerdict.Pinned or ServingVerdict.Sharded
             || (GetServe(request) == ServedContent.Stored && (isUnpinned || verdict == ServingVerdict.Direct))
             || (format == ResponseFormat.Raw && (servesBlock || (request.IsRoot && verdict == ServingVerdict.Direct)));
-        ResponseHead.Describe(download);
+        ContentHeaders.Describe(download);
         if (acceptedName is not null && format != ResponseFormat.Page && !context.Query.Has("format"))
         {
             var query = context.Target.Query + (context.Target.Query.Length > 0 ? "&format=" : "format=") + acceptedName;

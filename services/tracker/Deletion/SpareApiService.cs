@@ -12,7 +12,7 @@ namespace Cluster.Tracker.Deletion;
 
 /// <summary>The contract <c>SpareService</c>.</summary>
 public sealed class SpareApiService(
-    PinTracker tracker, FindingsReader reader, SpaceUseReport holds, LeftoverPins leftovers, TimeProvider timeProvider)
+    PinTracker tracker, FindingsReader reader, SpaceUseReport spaceReport, LeftoverPins leftovers, TimeProvider timeProvider)
     : V1.SpareService.SpareServiceBase
 {
     private const int MaxCidBytes = 2 << 20;
@@ -74,7 +74,7 @@ public sealed class SpareApiService(
     public PeerSpareCopies Report(long cidBytes, CancellationToken cancellationToken)
     {
         Dictionary<(SpareReason Reason, string Peer, bool CanBePurged), SpareGroup> groups = [];
-        foreach (var copy in tracker.ListSpare().Concat(holds.ListUploads()))
+        foreach (var copy in tracker.ListSpare().Concat(spaceReport.ListUploads()))
         {
             var (cid, spareSince, size, obstacle) = copy;
             cancellationToken.ThrowIfCancellationRequested();
@@ -100,6 +100,6 @@ public sealed class SpareApiService(
             cidBytes -= group.Cids[^1].Length;
         }
 
-        return holds.Complete(groups.Values);
+        return spaceReport.Complete(groups.Values);
     }
 }

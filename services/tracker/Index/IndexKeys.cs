@@ -16,9 +16,9 @@ internal static class IndexKeys
     /// <summary>Maximum length of a key in a stack buffer; CIDs with inline data may be longer.</summary>
     public const int StackLength = 256;
 
-    public const int RetryHead = 9;
+    public const int RetryPrefixLength = 9;
 
-    public const int ScrubHead = 10;
+    public const int ScrubPrefixLength = 10;
 
     public static ReadOnlySpan<byte> Rows => "p"u8;
 
@@ -36,7 +36,7 @@ internal static class IndexKeys
 
     public static byte[] Mark(Cid cid) => [(byte)'k', .. cid.Bytes];
 
-    public static int Length(Cid cid) => ScrubHead + cid.Bytes.Length;
+    public static int Length(Cid cid) => ScrubPrefixLength + cid.Bytes.Length;
 
     public static ReadOnlySpan<byte> Row(Span<byte> buffer, Cid cid)
     {
@@ -57,8 +57,8 @@ internal static class IndexKeys
     {
         buffer[0] = (byte)'r';
         BinaryPrimitives.WriteInt64BigEndian(buffer[1..], at.UtcTicks);
-        cid.Bytes.CopyTo(buffer[RetryHead..]);
-        return buffer[..(RetryHead + cid.Bytes.Length)];
+        cid.Bytes.CopyTo(buffer[RetryPrefixLength..]);
+        return buffer[..(RetryPrefixLength + cid.Bytes.Length)];
     }
 
     public static ReadOnlySpan<byte> Scrub(Span<byte> buffer, ScrubPosition position)
@@ -66,7 +66,7 @@ internal static class IndexKeys
         buffer[0] = (byte)'c';
         buffer[1] = (byte)position.Queue;
         BinaryPrimitives.WriteInt64BigEndian(buffer[2..], position.Order);
-        position.Cid.Bytes.CopyTo(buffer[ScrubHead..]);
+        position.Cid.Bytes.CopyTo(buffer[ScrubPrefixLength..]);
         return buffer[..Length(position.Cid)];
     }
 

@@ -15,12 +15,12 @@ public sealed partial class PinIndex
         var due = new List<TrackedPin>();
 
         // Not from the first key: the deleted keys of all earlier retries would be walked each time.
-        var start = IndexKeys.Retry(stackalloc byte[IndexKeys.RetryHead], _nextRetry.Value, default);
+        var start = IndexKeys.Retry(stackalloc byte[IndexKeys.RetryPrefixLength], _nextRetry.Value, default);
         using (var cursor = _database.CreateCursor(CursorRange.FromRange(start, KeyRange.EndOfPrefix(IndexKeys.Retries))))
         {
             while (due.Count < limit && cursor.MoveNext() && IndexKeys.RetryTime(cursor.Key) <= now)
             {
-                var cid = Cid.FromBytes(cursor.Key[IndexKeys.RetryHead..]);
+                var cid = Cid.FromBytes(cursor.Key[IndexKeys.RetryPrefixLength..]);
                 if (TryGetCommitted(cid, out var pin))
                     due.Add(pin);
             }

@@ -20,12 +20,12 @@ public sealed partial class PinIndex
         if (Copies.GetCount(after.Queue) == 0)
             return [];
         byte[] start = [.. IndexKeys.Scrub(new byte[IndexKeys.Length(after.Cid)], after), 0];
-        var end = IndexKeys.Scrub(new byte[IndexKeys.ScrubHead], new ScrubPosition(after.Queue + 1));
+        var end = IndexKeys.Scrub(new byte[IndexKeys.ScrubPrefixLength], new ScrubPosition(after.Queue + 1));
         var page = new List<TrackedPin>();
         using var cursor = _database.CreateCursor(CursorRange.FromRange(start, end));
         while (page.Count < limit && cursor.MoveNext())
         {
-            if (TryGetCommitted(Cid.FromBytes(cursor.Key[IndexKeys.ScrubHead..]), out var pin))
+            if (TryGetCommitted(Cid.FromBytes(cursor.Key[IndexKeys.ScrubPrefixLength..]), out var pin))
                 page.Add(pin);
         }
 

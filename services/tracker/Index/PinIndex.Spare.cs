@@ -55,7 +55,7 @@ public sealed partial class PinIndex
         using var retries = _database.CreateCursor(CursorRange.Prefix(IndexKeys.Retries));
         while (retries.MoveNext())
         {
-            if (TryGetCommitted(Cid.FromBytes(retries.Key[IndexKeys.RetryHead..]), out var pin) && pin.Spare == SpareKind.Narrowed)
+            if (TryGetCommitted(Cid.FromBytes(retries.Key[IndexKeys.RetryPrefixLength..]), out var pin) && pin.Spare == SpareKind.Narrowed)
                 yield return pin;
         }
     }
@@ -83,12 +83,12 @@ public sealed partial class PinIndex
 
         // The end of a grace is stored among the retries of failed operations.
         var last = after?.Cid ?? default;
-        var start = IndexKeys.Retry(new byte[IndexKeys.RetryHead + last.Bytes.Length], first, last);
+        var start = IndexKeys.Retry(new byte[IndexKeys.RetryPrefixLength + last.Bytes.Length], first, last);
         using var cursor = _database.CreateCursor(CursorRange.FromRange(start, KeyRange.EndOfPrefix(IndexKeys.Retries)));
         var oldest = new List<TrackedPin>();
         while (oldest.Count < wanted && cursor.MoveNext())
         {
-            var cid = Cid.FromBytes(cursor.Key[IndexKeys.RetryHead..]);
+            var cid = Cid.FromBytes(cursor.Key[IndexKeys.RetryPrefixLength..]);
             if (cid != last && TryGetCommitted(cid, out var pin) && pin.State == TrackedPinState.InGrace)
                 oldest.Add(pin);
         }

@@ -14,8 +14,8 @@ namespace Cluster.Tracker.Services;
 
 /// <summary>Tells the connector what a garbage collection must spare, because the IPFS daemon can lose its pins. Thread-safe.</summary>
 public sealed class KeptRootApiService(
-    PinTracker tracker, PinReconciler reconciler, UntrackedBlocks untrackedBlocks, StalePins stalePins, SpaceUseReport holds, State.StateClient state,
-    TimeProvider timeProvider) : KeptRootService.KeptRootServiceBase
+    PinTracker tracker, PinReconciler reconciler, UntrackedBlocks untrackedBlocks, StalePins stalePins, SpaceUseReport spaceReport,
+    State.StateClient state, TimeProvider timeProvider) : KeptRootService.KeptRootServiceBase
 {
     private const int CidsPerMessage = 512;
 
@@ -50,7 +50,7 @@ public sealed class KeptRootApiService(
         bool isOrdered, bool withPinned, IServerStreamWriter<UnpinnedRoots> responseStream, ServerCallContext context)
     {
         // A volunteer's wait ends with the catching up, and so may that of an order.
-        if (Share is null && (!isOrdered || untrackedBlocks is { Holding.Epoch.IsEmpty: false, NeedsNoPermission: false }))
+        if (Share is null && (!isOrdered || untrackedBlocks is { KeptOrigin.Epoch.IsEmpty: false, NeedsNoPermission: false }))
             ThrowIfBlocksAreOld(isOrdered);
         var pinset = await CatchUpAsync(context.CancellationToken);
         untrackedBlocks.CompleteUpgrade(pinset.Source);
@@ -82,10 +82,11 @@ public sealed class KeptRootApiService(
 
     private void ThrowIfBlocksAreOld(bool isOrdered)
     {
-        if (holds.FindUntrackedBlocks() is not { } hold || (isOrdered && untrackedBlocks is { NeedsNoPermission: true, Holding.AdmitsOrders: true }))
+        if (spaceReport.FindUntrackedBlocks() is not { } use
+            || (isOrdered && untrackedBlocks is { NeedsNoPermission: true, KeptOrigin.AdmitsOrders: true }))
             return;
         untrackedBlocks.OnRefused();
-        throw new RpcException(new Status(StatusCode.FailedPrecondition, SpaceUseText.Advise(hold)));
+        throw new RpcException(new Status(StatusCode.FailedPrecondition, SpaceUseText.Advise(use)));
     }
 
     private async IAsyncEnumerable<(Cid Cid, bool IfWhole)> FindUnpinnedAsync([EnumeratorCancellation] CancellationToken cancellationToken)

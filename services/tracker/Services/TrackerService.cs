@@ -71,7 +71,7 @@ public sealed class TrackerService(
     public override Task<QueueSizeResponse> QueueSize(Empty request, ServerCallContext context)
     {
         var counts = tracker.Counts;
-        var holds = report.ListHolds();
+        var uses = report.ListUses();
         return Task.FromResult(new QueueSizeResponse
         {
             PinQueued = (ulong)(counts.PriorityQueued + counts.NormalQueued),
@@ -83,8 +83,9 @@ public sealed class TrackerService(
             UnpinErrors = (ulong)tracker.Count(TrackedPinState.UnpinError),
             UnexpectedlyUnpinned = (ulong)tracker.CountContent(TrackedPinState.UnexpectedlyUnpinned),
             Sequence = tracker.Sequence.Current,
-            PeersDelayingDeletion = { holds.Where(static hold => hold is { NeedsOperator: true, AwaitedPeer.Length: > 0 }).Select(static hold => hold.AwaitedPeer).Distinct() },
-            Holds = { holds },
+            PeersDelayingDeletion = { uses.Where(static use => use is { NeedsOperator: true, AwaitedPeer.Length: > 0 })
+                .Select(static use => use.AwaitedPeer).Distinct() },
+            Holds = { uses },
             SecondsSinceCollection = (ulong)Math.Max(0, report.TimeSinceCollection.TotalSeconds),
             IpfsCollections = report.IpfsCollections,
         });

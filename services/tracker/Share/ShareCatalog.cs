@@ -139,8 +139,8 @@ internal sealed class ShareCatalog(ShareOptions options, LocalPeer peer, ILogger
 
             // A restart must match these updates again, because only that keeps the copies of the former versions.
             var awaited = _former.Values.Select(static pin => pin.Rank).ToHashSet();
-            var settled = Entries.Where(pin => !_unmatched.Contains(pin.Rank) && !(pin.IsMatched && awaited.Contains(pin.Rank)));
-            foreach (var pin in settled.Concat(_former.Values))
+            var decided = Entries.Where(pin => !_unmatched.Contains(pin.Rank) && !(pin.IsMatched && awaited.Contains(pin.Rank)));
+            foreach (var pin in decided.Concat(_former.Values))
                 output.WriteMessage(ToRecord(pin));
         }
 

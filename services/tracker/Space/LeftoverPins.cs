@@ -38,7 +38,7 @@ public sealed class LeftoverPins(
     public async Task<SpareGroup?> FindAsync(CancellationToken cancellationToken)
     {
         // Beside old blocks the pinset may be incomplete, and no operator must be told to remove what it lacks.
-        if (untrackedBlocks.Holding is not null)
+        if (untrackedBlocks.KeptOrigin is not null)
             return null;
         Task<SpareGroup?> search;
         lock (_lock)

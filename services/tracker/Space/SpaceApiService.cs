@@ -6,7 +6,8 @@ using Grpc.Core;
 namespace Cluster.Tracker.Space;
 
 /// <summary>The contract <c>SpaceService</c>.</summary>
-public sealed class SpaceApiService(SpaceUseList holds, UntrackedBlocks untrackedBlocks, State.StateClient state, TimeProvider timeProvider)
+public sealed class SpaceApiService(
+    SpaceUseList spaceUses, UntrackedBlocks untrackedBlocks, State.StateClient state, TimeProvider timeProvider)
     : SpaceService.SpaceServiceBase
 {
     private const int MaxObstacleLength = 1000;
@@ -33,7 +34,7 @@ public sealed class SpaceApiService(SpaceUseList holds, UntrackedBlocks untracke
     public override async Task<AllowCollectionsResponse> AllowCollections(AllowCollectionsRequest request, ServerCallContext context)
     {
         var called = timeProvider.GetTimestamp();
-        if (holds.Record.Origin is { IsProvisional: true } || untrackedBlocks.Holding is { IsAllowed: false })
+        if (spaceUses.Record.Origin is { IsProvisional: true } || untrackedBlocks.KeptOrigin is { IsAllowed: false })
         {
             var source = await CatchUpAsync(context.CancellationToken);
             untrackedBlocks.CompleteUpgrade(source);
@@ -43,22 +44,22 @@ public sealed class SpaceApiService(SpaceUseList holds, UntrackedBlocks untracke
 
         var began = timeProvider.GetTimestamp();
         var wait = TimeSpan.FromTicks(Math.Min(OfferTimeout.Ticks, (CallTimeout - timeProvider.GetElapsedTime(called)).Ticks));
-        while (untrackedBlocks.Holding is not null && timeProvider.GetElapsedTime(began) < wait)
+        while (untrackedBlocks.KeptOrigin is not null && timeProvider.GetElapsedTime(began) < wait)
             await Task.Delay(OfferPollInterval, timeProvider, context.CancellationToken);
-        return new() { Offering = untrackedBlocks.Holding is not null };
+        return new() { Offering = untrackedBlocks.KeptOrigin is not null };
     }
 
     /// <inheritdoc/>
     public override Task<Empty> NoteCollection(NoteCollectionRequest request, ServerCallContext context)
     {
-        holds.NoteCollection(request.Succeeded, request.Obstacle[..Math.Min(request.Obstacle.Length, MaxObstacleLength)]);
+        spaceUses.NoteCollection(request.Succeeded, request.Obstacle[..Math.Min(request.Obstacle.Length, MaxObstacleLength)]);
         return Task.FromResult(new Empty());
     }
 
     /// <inheritdoc/>
     public override Task<NoteUploadsResponse> NoteUploads(NoteUploadsRequest request, ServerCallContext context) =>
         request.Uploads.All(static upload => Ipld.Cid.TryFromBytes(upload.Root.Span, out _, out _))
-            ? Task.FromResult(holds.NoteUploads(request.Uploads))
+            ? Task.FromResult(spaceUses.NoteUploads(request.Uploads))
             : throw new RpcException(new Status(StatusCode.InvalidArgument, "the root of an upload is no CID"));
 
     private async Task<PinsetSource> CatchUpAsync(CancellationToken cancellationToken)

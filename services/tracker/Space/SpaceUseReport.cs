@@ -10,7 +10,8 @@ using Google.Protobuf.WellKnownTypes;
 namespace Cluster.Tracker.Space;
 
 /// <summary>Reads the <see cref="SpaceUseList"/>, and gives each entry the time or the command that ends it. Thread-safe.</summary>
-public sealed class SpaceUseReport(PinTracker tracker, SpaceUseList holds, UntrackedBlocks untrackedBlocks, LocalPeer peer, TimeProvider timeProvider)
+public sealed class SpaceUseReport(
+    PinTracker tracker, SpaceUseList spaceUses, UntrackedBlocks untrackedBlocks, LocalPeer peer, TimeProvider timeProvider)
 {
     internal const string PurgeCommand = $"{Program} pin purge CID";
 
@@ -19,17 +20,17 @@ public sealed class SpaceUseReport(PinTracker tracker, SpaceUseList holds, Untra
     /// <summary>A reboot of another peer takes less, and needs no operator.</summary>
     private static readonly TimeSpan MaxOrdinaryWait = TimeSpan.FromHours(1);
 
-    public TimeSpan TimeSinceCollection => holds.GetAge(holds.Record.CollectedMs);
+    public TimeSpan TimeSinceCollection => spaceUses.GetAge(spaceUses.Record.CollectedMs);
 
-    public Contracts.V1.IpfsCollections IpfsCollections => holds.DescribeIpfsCollections();
+    public Contracts.V1.IpfsCollections IpfsCollections => spaceUses.DescribeIpfsCollections();
 
     private string LocalId => peer.Id.IsEmpty ? "" : ApiFields.FormatPeer(ByteString.CopyFrom(peer.Id.Span));
 
     /// <summary>Lists the entries that wait for an operator or for another peer. It reads no row, so they have no counts.</summary>
-    public List<SpareGroup> ListHolds() =>
+    public List<SpareGroup> ListUses() =>
     [
-        .. ListCollectionHolds(),
-        .. holds.ListAwaitedPeers().Where(obstacle => obstacle.Peer != LocalId)
+        .. ListCollectionObstacles(),
+        .. spaceUses.ListAwaitedPeers().Where(obstacle => obstacle.Peer != LocalId)
             .Select(obstacle => AddEnd(new() { Reason = obstacle.Reason, AwaitedPeer = obstacle.Peer })),
     ];
 
@@ -37,28 +38,31 @@ public sealed class SpaceUseReport(PinTracker tracker, SpaceUseList holds, Untra
     public IEnumerable<SpareCopy> ListUploads()
     {
         var listed = tracker.ListSpareUploads().Select(static upload => upload.Cid).ToHashSet();
-        foreach (var upload in holds.Record.Uploads.Reverse())
+        foreach (var upload in spaceUses.Record.Uploads.Reverse())
         {
             // A row that has a copy or wants one speaks for the same blocks.
             var root = upload.Root.ToCid();
             if (!listed.Add(root) || tracker.View(root).Pin is { State: not (TrackedPinState.Remote or TrackedPinState.Sharded) })
                 continue;
-            var since = timeProvider.GetUtcNow() - holds.GetAge(upload.ListedMs);
+            var since = timeProvider.GetUtcNow() - spaceUses.GetAge(upload.ListedMs);
             yield return upload.HasAwaitedPeer
                 ? new(root, since, 0, new(SpareReason.Upload, upload.AwaitedPeer))
-                : new(root, since, 0, new(SpareReason.NoRecord)) { Remaining = SpaceUseLimits.OrphanTtl - holds.GetAge(upload.SettledMs) };
+                : new(root, since, 0, new(SpareReason.NoRecord))
+                {
+                    Remaining = SpaceUseLimits.OrphanTtl - spaceUses.GetAge(upload.SettledMs),
+                };
         }
     }
 
     /// <summary>Returns the whole list, given the counted copies.</summary>
     public PeerSpareCopies Complete(IEnumerable<SpareGroup> copies)
     {
-        holds.ListAwaitedPeers();
+        spaceUses.ListAwaitedPeers();
         var counted = copies.OrderBy(static group => group.Reason).Select(AddEnd);
-        var report = new PeerSpareCopies { Groups = { counted, ListCollectionHolds() } };
+        var report = new PeerSpareCopies { Groups = { counted, ListCollectionObstacles() } };
         if (report.Groups.Any(SpaceUseText.StopsCollections))
             return report;
-        report.Garbage = Create(SpareReason.Garbage, holds.Record.CollectedMs, $"{Program} ipfs gc");
+        report.Garbage = Create(SpareReason.Garbage, spaceUses.Record.CollectedMs, $"{Program} ipfs gc");
         if (tracker.Settings.GcInterval > TimeSpan.Zero)
         {
             var (interval, rest) = (tracker.Settings.GcInterval - TimeSinceCollection, CollectionRest.GetRemaining(IpfsCollections));
@@ -71,33 +75,36 @@ public sealed class SpaceUseReport(PinTracker tracker, SpaceUseList holds, Untra
     /// <summary>Returns the entry for the blocks that are older than the records; null if there are none.</summary>
     public SpareGroup? FindUntrackedBlocks()
     {
-        if (untrackedBlocks.Holding is not { } origin)
+        if (untrackedBlocks.KeptOrigin is not { } origin)
             return null;
         var isManual = !tracker.IsVolunteer && !origin.IsAllowed;
-        var hold = Create(SpareReason.OldBlocks, origin.FoundMs, isManual ? $"{Program} ipfs allow-gc {LocalId}" : "");
+        var use = Create(SpareReason.OldBlocks, origin.FoundMs, isManual ? $"{Program} ipfs allow-gc {LocalId}" : "");
 
         // A peer that never collects loses nothing by the wait.
-        hold.NeedsOperator = isManual && (origin.HasRefused || tracker.Settings.GcInterval > TimeSpan.Zero);
+        use.NeedsOperator = isManual && (origin.HasRefused || tracker.Settings.GcInterval > TimeSpan.Zero);
         if (untrackedBlocks.GetRemainingRetention(origin) > TimeSpan.Zero)
-            (hold.Message, hold.NeedsOperator) = ("it keeps them until it has run for its replicas.min_retention", false);
+        {
+            use.Message = "it keeps them until it has run for its replicas.min_retention";
+            use.NeedsOperator = false;
+        }
         else if (tracker.IsVolunteer)
-            hold.Message = "it waits for the pinset";
+            use.Message = "it waits for the pinset";
         else if (OriginRule.IsLastOfferDue(origin))
-            hold.Message = "it is still pinning those of listed pins" + (untrackedBlocks.OfferError is { } error ? $": {error}" : "");
+            use.Message = "it is still pinning those of listed pins" + (untrackedBlocks.OfferError is { } error ? $": {error}" : "");
         else if (untrackedBlocks.NeedsNoPermission)
-            hold.Message = "only \"ipfs gc\" collects" + (origin.AdmitsOrders ? "" : ", once the peer has the pinset of those it names");
-        return hold;
+            use.Message = "only \"ipfs gc\" collects" + (origin.AdmitsOrders ? "" : ", once the peer has the pinset of those it names");
+        return use;
     }
 
     private static long ToSeconds(TimeSpan time) => Math.Max(0, (long)time.TotalSeconds);
 
-    private IEnumerable<SpareGroup> ListCollectionHolds()
+    private IEnumerable<SpareGroup> ListCollectionObstacles()
     {
         if (FindUntrackedBlocks() is { } old)
         {
             yield return old;
         }
-        else if (holds.Record is { CollectionObstacle.Length: > 0 } record)
+        else if (spaceUses.Record is { CollectionObstacle.Length: > 0 } record)
         {
             var failure = Create(SpareReason.Collection, record.FailingSinceMs, $"{Program} ipfs gc");
             (failure.Message, failure.NeedsOperator) = (record.CollectionObstacle, true);
@@ -109,8 +116,8 @@ public sealed class SpaceUseReport(PinTracker tracker, SpaceUseList holds, Untra
     {
         Reason = reason,
         Command = command,
-        WaitedSeconds = ToSeconds(holds.GetAge(sinceMs)),
-        OldestTime = new Timestamp { Seconds = Math.Max(0, (timeProvider.GetUtcNow() - holds.GetAge(sinceMs)).ToUnixTimeSeconds()) },
+        WaitedSeconds = ToSeconds(spaceUses.GetAge(sinceMs)),
+        OldestTime = new Timestamp { Seconds = Math.Max(0, (timeProvider.GetUtcNow() - spaceUses.GetAge(sinceMs)).ToUnixTimeSeconds()) },
     };
 
     private SpareGroup AddEnd(SpareGroup group)
@@ -132,10 +139,10 @@ public sealed class SpaceUseReport(PinTracker tracker, SpaceUseList holds, Untra
         if (group.AwaitedPeer.Length == 0)
             return group;
         group.Command = $"{Program} peers drain {group.AwaitedPeer}";
-        if (holds.Record.Waits.FirstOrDefault(each => each.Peer == group.AwaitedPeer) is { } wait)
-            group.WaitedSeconds = ToSeconds(holds.GetAge(wait.SinceMs));
+        if (spaceUses.Record.Waits.FirstOrDefault(each => each.Peer == group.AwaitedPeer) is { } wait)
+            group.WaitedSeconds = ToSeconds(spaceUses.GetAge(wait.SinceMs));
         group.NeedsOperator = group.WaitedSeconds >= MaxOrdinaryWait.TotalSeconds;
-        if (group.Reason == SpareReason.Member && holds.HasMajority && holds.FindSilence(group.AwaitedPeer) is { } silence)
+        if (group.Reason == SpareReason.Member && spaceUses.HasMajority && spaceUses.FindSilence(group.AwaitedPeer) is { } silence)
             group.RemainingSeconds = ToSeconds(DeletionRule.MaxSilence - silence);
         return group;
     }

@@ -16,7 +16,7 @@ namespace Cluster.Tracker.Space;
 /// Removes the pins without content from a list of pins that is from another time than the blocks. Each of them would make every garbage
 /// collection fail, and would pass for a copy if its CID were pinned again. Thread-safe.
 /// </summary>
-public sealed class StalePins(PinTracker tracker, SpaceUseList holds, CallInvoker connector, TimeProvider timeProvider, ILogger logger)
+public sealed class StalePins(PinTracker tracker, SpaceUseList spaceUses, CallInvoker connector, TimeProvider timeProvider, ILogger logger)
 {
     private const int PinsPerCall = 512;
     private const int MaxPinsPerPass = 100_000;
@@ -35,7 +35,7 @@ public sealed class StalePins(PinTracker tracker, SpaceUseList holds, CallInvoke
     /// <exception cref="RpcException">That takes long.</exception>
     public async Task WaitAsync(CancellationToken cancellationToken)
     {
-        for (var began = timeProvider.GetTimestamp(); holds.Record.StalePinLists > 0 && timeProvider.GetElapsedTime(began) < MaxWait;)
+        for (var began = timeProvider.GetTimestamp(); spaceUses.Record.StalePinLists > 0 && timeProvider.GetElapsedTime(began) < MaxWait;)
             await Task.Delay(PollInterval, timeProvider, cancellationToken);
         ThrowIfPending();
     }
@@ -44,7 +44,7 @@ public sealed class StalePins(PinTracker tracker, SpaceUseList holds, CallInvoke
     public void ThrowIfPending()
     {
         const string Reason = "this peer is still comparing Kubo's list of pins with its blocks, after a restore of one; try again later";
-        if (holds.Record.StalePinLists > 0)
+        if (spaceUses.Record.StalePinLists > 0)
             throw new RpcException(new Status(StatusCode.Unavailable, Reason));
     }
 
@@ -53,7 +53,7 @@ public sealed class StalePins(PinTracker tracker, SpaceUseList holds, CallInvoke
     {
         while (true)
         {
-            var lists = holds.Record.StalePinLists;
+            var lists = spaceUses.Record.StalePinLists;
             if (lists == 0)
             {
                 await Due.WaitAsync(cancellationToken);
@@ -63,7 +63,7 @@ public sealed class StalePins(PinTracker tracker, SpaceUseList holds, CallInvoke
             try
             {
                 if (await DropAsync(cancellationToken) < MaxPinsPerPass)
-                    holds.Update(record => record.StalePinLists -= lists);
+                    spaceUses.Update(record => record.StalePinLists -= lists);
             }
             catch (RpcException error)
             {

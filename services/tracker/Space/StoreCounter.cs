@@ -6,7 +6,7 @@ namespace Cluster.Tracker.Space;
 /// Keeps one counter in the records, beside the blocks and beside Kubo's list of pins, and raises it whenever the copies have changed.
 /// A snapshot has the right mark, so only this counter tells it from the present state. Thread-safe.
 /// </summary>
-public sealed class StoreCounter(PinTracker tracker, SpaceUseList holds, TimeProvider timeProvider, ILogger logger)
+public sealed class StoreCounter(PinTracker tracker, SpaceUseList spaceUses, TimeProvider timeProvider, ILogger logger)
 {
     /// <summary>Each step syncs several files, so the steps take at most one part in so many of a disk's time.</summary>
     private const int RestFactor = 50;
@@ -31,13 +31,13 @@ public sealed class StoreCounter(PinTracker tracker, SpaceUseList holds, TimePro
         {
             if (_counters?.Read() is not { } found)
                 return false;
-            var mismatch = CounterRule.Judge(found, holds.Record);
+            var mismatch = CounterRule.Judge(found, spaceUses.Record);
             if (mismatch == StoreMismatch.None || found == _handled)
                 return true;
 
             // The hashes go first, so that a crash in between only repeats this step.
             tracker.ForgetStore();
-            holds.Update(record => CounterRule.Accept(found, mismatch, record));
+            spaceUses.Update(record => CounterRule.Accept(found, mismatch, record));
             _handled = found;
             SpaceLog.StoreMismatch(logger, Describe(mismatch));
             MismatchFound?.Invoke();
@@ -86,14 +86,14 @@ public sealed class StoreCounter(PinTracker tracker, SpaceUseList holds, TimePro
             {
                 if (!Compare())
                     return true;
-                var count = holds.Record.BegunCount + 1;
-                holds.Update(record => record.BegunCount = count);
+                var count = spaceUses.Record.BegunCount + 1;
+                spaceUses.Update(record => record.BegunCount = count);
 
                 // Without the sync, a power cut would leave the blocks newer than the records.
                 if (!tracker.TrySync())
                     return false;
                 _counters!.Write(count);
-                holds.Update(record => record.WrittenCount = count);
+                spaceUses.Update(record => record.WrittenCount = count);
                 _handled = null;
                 return true;
             }

@@ -19,8 +19,8 @@ namespace Cluster.Tracker.Space;
 /// pinned gets the row of a copy that has lost its pin, so that collections spare its blocks for just as long.
 /// </summary>
 internal sealed class UntrackedBlockOffer(
-    PinTracker tracker, SpaceUseList holds, UntrackedBlocks untrackedBlocks, CopyFinder finder, FindingsReader reader, CallInvoker consensus,
-    CallInvoker connector, LocalPeer peer, TimeProvider timeProvider, ILogger logger)
+    PinTracker tracker, SpaceUseList spaceUses, UntrackedBlocks untrackedBlocks, CopyFinder finder, FindingsReader reader,
+    CallInvoker consensus, CallInvoker connector, LocalPeer peer, TimeProvider timeProvider, ILogger logger)
 {
     private const int PinsPerPage = 2048;
     private const int PinsPerCall = 128;
@@ -69,30 +69,30 @@ internal sealed class UntrackedBlockOffer(
             }
 
             var ticks = Math.Clamp(timeProvider.GetElapsedTime(began).Ticks * RestFactor, MinRest.Ticks, MaxRest.Ticks);
-            var isUrgent = holds.Record.Origin is not { HasOldBlocks: true } origin || OriginRule.IsLastOfferDue(origin);
+            var isUrgent = spaceUses.Record.Origin is not { HasOldBlocks: true } origin || OriginRule.IsLastOfferDue(origin);
             rest = untrackedBlocks.OfferError is not null && isUrgent ? MinRest
-                : untrackedBlocks.Holding is null or { AdmitsOrders: true } ? Timeout.InfiniteTimeSpan
+                : untrackedBlocks.KeptOrigin is null or { AdmitsOrders: true } ? Timeout.InfiniteTimeSpan
                 : TimeSpan.FromTicks(ticks);
         }
     }
 
     private async Task StepAsync(bool mustInspect, CancellationToken cancellationToken)
     {
-        if (holds.Record.Origin is { IsProvisional: true })
+        if (spaceUses.Record.Origin is { IsProvisional: true })
         {
             var caughtUp = await CallAsync(token => _state.CatchUpAsync(new(), cancellationToken: token).ResponseAsync, cancellationToken);
             untrackedBlocks.CompleteUpgrade(caughtUp.Source);
         }
 
         // The pinset has caught up before the permission or the order was stored.
-        var isLast = untrackedBlocks.Holding is { } held && OriginRule.IsLastOfferDue(held);
+        var isLast = untrackedBlocks.KeptOrigin is { } held && OriginRule.IsLastOfferDue(held);
         var pinset = await CallAsync(token => _state.InfoAsync(new(), cancellationToken: token).ResponseAsync, cancellationToken);
         untrackedBlocks.NoteStart(pinset);
         if (mustInspect)
             await untrackedBlocks.InspectAsync(pinset.Epoch, cancellationToken);
 
         // A volunteer chooses its share again, and finds the blocks by itself.
-        if (untrackedBlocks.Holding is not { } origin || tracker.IsVolunteer || OriginRule.IsLastOfferDue(origin) != isLast
+        if (untrackedBlocks.KeptOrigin is not { } origin || tracker.IsVolunteer || OriginRule.IsLastOfferDue(origin) != isLast
             || (!isLast && (origin.AdmitsOrders || pinset.Sequence <= origin.OfferedSequence)))
         {
             return;
@@ -202,7 +202,7 @@ internal sealed class UntrackedBlockOffer(
     private bool TryUpdate(StoreOrigin begun, Action<StoreOrigin> change)
     {
         var isSame = false;
-        holds.Update(record =>
+        spaceUses.Update(record =>
         {
             isSame = (record.Origin.FoundMs, record.Origin.IsAllowed, record.Origin.IsOrdered)
                 == (begun.FoundMs, begun.IsAllowed, begun.IsOrdered);

@@ -11,7 +11,7 @@ namespace Cluster.Tracker.Space;
 /// Thread-safe.
 /// </summary>
 public sealed class UntrackedBlocks(
-    PinTracker tracker, SpaceUseList holds, StoreCounter counter, Connector.ConnectorClient connector, TimeProvider timeProvider,
+    PinTracker tracker, SpaceUseList spaceUses, StoreCounter counter, Connector.ConnectorClient connector, TimeProvider timeProvider,
     ILogger logger)
 {
     private static readonly TimeSpan InspectionTimeout = TimeSpan.FromSeconds(30);
@@ -30,14 +30,14 @@ public sealed class UntrackedBlocks(
     /// A volunteer has no operator, and its IPFS daemon has nothing of its owner. It cannot write pins, so any pinset that it has is that
     /// of its cluster.
     /// </remarks>
-    public StoreOrigin? Holding => holds.Record.Origin is { HasOldBlocks: true } origin
+    public StoreOrigin? KeptOrigin => spaceUses.Record.Origin is { HasOldBlocks: true } origin
         && !(tracker.IsVolunteer && tracker.Sequence.Current > 0 && GetRemainingRetention(origin) <= TimeSpan.Zero) ? origin : null;
 
     /// <inheritdoc cref="OriginRule.NeedsNoPermission"/>
-    public bool NeedsNoPermission => OriginRule.NeedsNoPermission(holds.Record, tracker.Settings);
+    public bool NeedsNoPermission => OriginRule.NeedsNoPermission(spaceUses.Record, tracker.Settings);
 
     /// <summary>Old blocks may belong to removed content, so a minimum retention covers them from the time when they were found.</summary>
-    public TimeSpan GetRemainingRetention(StoreOrigin origin) => tracker.Settings.MinRetention - holds.GetAge(origin.FoundMs);
+    public TimeSpan GetRemainingRetention(StoreOrigin origin) => tracker.Settings.MinRetention - spaceUses.GetAge(origin.FoundMs);
 
     /// <summary>Looks at the store if it is another one, or if the records are, and stores what it finds.</summary>
     /// <param name="epoch">The present epoch of the pinset; empty if the caller cannot wait for it.</param>
@@ -51,11 +51,11 @@ public sealed class UntrackedBlocks(
         try
         {
             CompareCounters();
-            var knownId = OriginRule.GetKnownId(holds.Record.Origin, tracker.Settings.BlockMarks, epoch);
+            var knownId = OriginRule.GetKnownId(spaceUses.Record.Origin, tracker.Settings.BlockMarks, epoch);
             var store = await RequestAsync(knownId ?? string.Empty, cancellationToken);
             var isKnown = knownId is not null && (knownId.Length == 0 || knownId == store.IpfsId);
-            var before = holds.Record.Origin;
-            holds.Update(record =>
+            var before = spaceUses.Record.Origin;
+            spaceUses.Update(record =>
             {
                 record.Origin = isKnown ? record.Origin : CreateOrigin(hasOldBlocks: !store.IsEmpty, isFirst: record.Origin is null);
                 record.Origin.IpfsId = store.IpfsId;
@@ -63,7 +63,7 @@ public sealed class UntrackedBlocks(
             });
             if (!isKnown && !store.IsEmpty)
                 SpaceLog.OldBlocksFound(logger);
-            if (!isKnown || before.Epoch != holds.Record.Origin.Epoch)
+            if (!isKnown || before.Epoch != spaceUses.Record.Origin.Epoch)
                 Changed.Set();
         }
         finally
@@ -88,17 +88,17 @@ public sealed class UntrackedBlocks(
     /// <inheritdoc cref="OriginRule.CompleteUpgrade"/>
     public void CompleteUpgrade(PinsetSource source)
     {
-        if (holds.Record.Origin is not { IsProvisional: true })
+        if (spaceUses.Record.Origin is not { IsProvisional: true })
             return;
-        holds.Update(record => OriginRule.CompleteUpgrade(record.Origin, source));
+        spaceUses.Update(record => OriginRule.CompleteUpgrade(record.Origin, source));
         Changed.Set();
     }
 
     /// <summary>Remembers a first start, because the IPFS daemon may answer only after the next one.</summary>
     public void NoteStart(StateInfoResponse pinset)
     {
-        if (pinset.IsFirstStart && holds.Record.FirstEpoch.IsEmpty)
-            holds.Update(record => record.FirstEpoch = pinset.Epoch);
+        if (pinset.IsFirstStart && spaceUses.Record.FirstEpoch.IsEmpty)
+            spaceUses.Update(record => record.FirstEpoch = pinset.Epoch);
     }
 
     /// <summary>Makes the last offer for a collection that an operator has ordered, if that needs no permission.</summary>
@@ -108,31 +108,31 @@ public sealed class UntrackedBlocks(
     {
         NoteStart(pinset);
         await InspectAsync(pinset.Epoch, cancellationToken);
-        if (!NeedsNoPermission || Holding is not { AdmitsOrders: false, IsAllowed: false } origin)
+        if (!NeedsNoPermission || KeptOrigin is not { AdmitsOrders: false, IsAllowed: false } origin)
             return;
         if (!origin.IsOrdered)
         {
             // A peer that names others may stand beside the surviving disk of a member, with the last copies of their pins.
             if (pinset is { Source: not PinsetSource.Cluster, StandsAlone: false })
                 return;
-            holds.Update(static record => (record.Origin.IsOrdered, record.Origin.OfferAfter) = (true, ByteString.Empty));
+            spaceUses.Update(static record => (record.Origin.IsOrdered, record.Origin.OfferAfter) = (true, ByteString.Empty));
         }
 
         OfferError = null;
         Changed.Set();
-        while (Holding is { IsOrdered: true, AdmitsOrders: false } && OfferError is null)
+        while (KeptOrigin is { IsOrdered: true, AdmitsOrders: false } && OfferError is null)
             await Task.Delay(OfferPollInterval, timeProvider, cancellationToken);
     }
 
     /// <summary>Notes that the old blocks have kept a collection from running.</summary>
-    public void OnRefused() => holds.Update(static record => record.Origin.HasRefused = true);
+    public void OnRefused() => spaceUses.Update(static record => record.Origin.HasRefused = true);
 
     /// <summary>Notes an operator's permission. It takes effect when the blocks have been offered once more.</summary>
     /// <param name="isPinsetComplete">Whether another peer has sent the pinset, or the operator vouches for it.</param>
     /// <returns>The reason for a refusal; null if there is none.</returns>
     public string? Allow(bool isPinsetComplete)
     {
-        if (Holding is not { IsAllowed: false } origin)
+        if (KeptOrigin is not { IsAllowed: false } origin)
             return null;
         if (GetRemainingRetention(origin) is { Ticks: > 0 } remaining)
         {
@@ -149,7 +149,7 @@ public sealed class UntrackedBlocks(
                 + "shows all that you need, as on a single peer, repeat the command with --force";
         }
 
-        holds.Update(static record => (record.Origin.IsAllowed, record.Origin.OfferAfter) = (true, ByteString.Empty));
+        spaceUses.Update(static record => (record.Origin.IsAllowed, record.Origin.OfferAfter) = (true, ByteString.Empty));
         Changed.Set();
         return null;
     }
@@ -172,7 +172,7 @@ public sealed class UntrackedBlocks(
         IsFirst = isFirst,
         Marks = tracker.Settings.BlockMarks,
         HasOldBlocks = hasOldBlocks,
-        FoundMs = holds.Now,
+        FoundMs = spaceUses.Now,
         FoundTime = timeProvider.GetUtcNow().ToUnixTimeSeconds(),
     };
 

@@ -51,7 +51,7 @@ public sealed class ObserverTests : IAsyncLifetime
         var healing = new V1.Healing { Number = 7, Cid = Cid(1).ToByteString(), Damage = "rot" };
         var demand = new CopyDemand(Peer.State, Peer.Clock);
         Assert.Empty(await StepAsync(Observe()));
-        using var reader = demand.Hold();
+        using var reader = demand.Register();
         Assert.Equal(["pin.healed p2 rot"], await StepAsync(Observe()));
         Assert.Empty(await StepAsync(Observe()));
 
@@ -68,7 +68,7 @@ public sealed class ObserverTests : IAsyncLifetime
         Assert.Empty(await StepAsync(copies));
         var idle = copies.WaitAsync(default);
         Assert.False(idle.IsCompleted);
-        demand.Hold().Dispose();
+        demand.Register().Dispose();
         await idle;
         await _cluster.PinAsync([1]);
         Assert.Single(await StepAsync(copies));
@@ -76,7 +76,7 @@ public sealed class ObserverTests : IAsyncLifetime
         _cluster.Pass(TimeSpan.FromHours(1));
         await _cluster.PinAsync([1], count: 600);
         Assert.Empty(await StepAsync(copies));
-        using var reader = demand.Hold();
+        using var reader = demand.Register();
         Assert.Equal(600, (await StepAsync(copies)).Length);
     }
 
@@ -178,7 +178,7 @@ public sealed class ObserverTests : IAsyncLifetime
     private CopyObserver ObserveCopies()
     {
         var demand = new CopyDemand(Peer.State, Peer.Clock);
-        demand.Hold().Dispose();
+        demand.Register().Dispose();
         return Peer.Create<CopyObserver>(demand);
     }
 

@@ -79,7 +79,7 @@ public sealed class ReplicatedRequestTests : IAsyncLifetime
         await MeetAsync();
         Assert.True(_a.State.Contains(one.Cid));
 
-        await _b.State.Requests.WaitForUnsettledAsync(CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(60));
+        await _b.State.Requests.WaitForReviewsAsync(CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(60));
         Assert.Equal(1, await SettlerOf(_b).RunOnceAsync(CancellationToken.None));
         await CrdtTestPeer.ConvergeAsync(_a, _b);
         Assert.Equal("", _a.Export());

@@ -51,7 +51,7 @@ public sealed class ContentCacheTests : IDisposable
                 _cache.Add(Key(number), "page", bytes);
                 Assert.True(Has(number));
             }
-            else if (_cache.TryHold(Key(number), bytes) is { } hold)
+            else if (_cache.TryLease(Key(number), bytes) is { } hold)
             {
                 holds.Add((number, hold, isStored));
             }

@@ -88,7 +88,7 @@ public sealed class ContentGatewayTests
 
         using var response = await content.GetAsync($"{Link}?filename={name}");
 
-        Assert.Equal(isSandboxed ? ResponseHead.Sandbox : "", response.GetHeader("Content-Security-Policy"));
+        Assert.Equal(isSandboxed ? ContentHeaders.Sandbox : "", response.GetHeader("Content-Security-Policy"));
     }
 
     [Theory]
@@ -121,7 +121,7 @@ public sealed class ContentGatewayTests
         using var response = await content.GetAsync(path, $"Host: {host}");
 
         Assert.Equal(text, await response.Content.ReadAsStringAsync());
-        Assert.Equal((ResponseHead.SiteCaching, ""), (response.GetHeader("Cache-Control"), response.GetHeader("Last-Modified")));
+        Assert.Equal((ContentHeaders.SiteCaching, ""), (response.GetHeader("Cache-Control"), response.GetHeader("Last-Modified")));
         Assert.Equal(host == "127.0.0.1", response.Headers.Contains("Content-Security-Policy"));
         Assert.Equal("200 ", await content.ReadAsync("/hosts?domain=docs.example.org"));
         Assert.StartsWith("404 this gateway serves only sites", await content.ReadAsync(Link));

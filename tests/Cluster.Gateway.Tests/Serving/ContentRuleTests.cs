@@ -87,6 +87,6 @@ public sealed class ContentRuleTests
         if (KuboAnswers.ParseRoots(value, Cid.Parse(Root)) is { } roots)
             Assert.Equal(Cid.Parse(Root).Multihash, roots[0].Multihash);
         Assert.Matches(
-            @"^inline; filename=""[^""\\\s;]*""; filename\*=UTF-8''[!#-:<-~]*\z", ResponseHead.FormatDisposition("inline", value));
+            @"^inline; filename=""[^""\\\s;]*""; filename\*=UTF-8''[!#-:<-~]*\z", ContentHeaders.FormatDisposition("inline", value));
     }
 }

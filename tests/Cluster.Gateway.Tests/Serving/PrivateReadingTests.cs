@@ -70,7 +70,7 @@ public sealed class PrivateReadingTests : IAsyncLifetime
 
         string[] names = ["Cache-Control", "Referrer-Policy", "Content-Security-Policy"];
         Assert.Equal(200, (int)response.StatusCode);
-        Assert.Equal(["private, no-cache", "no-referrer", ResponseHead.Sandbox], names.Select(response.GetHeader));
+        Assert.Equal(["private, no-cache", "no-referrer", ContentHeaders.Sandbox], names.Select(response.GetHeader));
     }
 
     [Theory]

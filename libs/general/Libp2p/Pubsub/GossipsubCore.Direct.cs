@@ -24,7 +24,7 @@ public sealed partial class GossipsubCore
     private bool IsPatient(string topic) => _options.PatientTopics.Contains(topic);
 
     /// <summary>A peer that has just restarted has forgotten what it received, and would get old messages after newer ones.</summary>
-    private bool IsSettled(PeerId peer) => _peers[peer].Heartbeats > _options.HistoryGossip;
+    private bool IsEstablished(PeerId peer) => _peers[peer].Heartbeats > _options.HistoryGossip;
 
     /// <summary>Returns all subscribers if an own message is to be sent to them directly, and otherwise null.</summary>
     private HashSet<PeerId>? FindDirectTargets(PubsubMessage message)
@@ -68,7 +68,7 @@ public sealed partial class GossipsubCore
             .Where(entry => entry.Message.Recipients is not null && !entry.Message.From.Span.SequenceEqual(_self.Bytes));
         foreach (var messages in direct.GroupBy(entry => FindSuccessor(entry.Message)))
         {
-            if (messages.Key is { } peer && IsSettled(peer))
+            if (messages.Key is { } peer && IsEstablished(peer))
                 Offer(peer, topic, messages.Where(entry => entry.Message.Recipients!.Contains(peer)), output);
         }
     }
@@ -80,7 +80,7 @@ public sealed partial class GossipsubCore
         if (direct.Count == 0)
             return;
 
-        foreach (var peer in Choose(MeshPeersOf(topic).Where(IsSettled), CheckedPeers))
+        foreach (var peer in Choose(MeshPeersOf(topic).Where(IsEstablished), CheckedPeers))
             Offer(peer, topic, direct.Where(entry => entry.Message.Recipients!.Contains(peer)), output);
     }
 }

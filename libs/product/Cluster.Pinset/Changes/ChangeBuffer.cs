@@ -11,7 +11,7 @@ internal sealed class ChangeBuffer
 
     private readonly Lock _lock = new();
     private StateChange[] _ring = new StateChange[64];
-    private int _head;
+    private int _oldest;
     private int _count;
     private long _bytes;
     private ulong _last;
@@ -30,7 +30,7 @@ internal sealed class ChangeBuffer
                     DropOldest();
                 else if (_count == _ring.Length)
                     Grow();
-                _ring[(_head + _count++) % _ring.Length] = change;
+                _ring[(_oldest + _count++) % _ring.Length] = change;
                 _bytes += change.Record.Length;
             }
 
@@ -69,12 +69,12 @@ internal sealed class ChangeBuffer
             if (after >= _last)
                 return true;
             // Numbers follow each other without gaps, so the place of one is known.
-            if (_count == 0 || _ring[_head].Sequence > after + 1)
+            if (_count == 0 || _ring[_oldest].Sequence > after + 1)
                 return false;
             var bytes = 0;
-            for (var i = (int)(after + 1 - _ring[_head].Sequence); i < _count; i++)
+            for (var i = (int)(after + 1 - _ring[_oldest].Sequence); i < _count; i++)
             {
-                ref readonly var change = ref _ring[(_head + i) % _ring.Length];
+                ref readonly var change = ref _ring[(_oldest + i) % _ring.Length];
                 if (into.Count == maxChanges || (into.Count > 0 && bytes + change.Record.Length > maxBytes))
                     break;
                 bytes += change.Record.Length;
@@ -94,15 +94,15 @@ internal sealed class ChangeBuffer
 
     private void Grow()
     {
-        _ring = [.. _ring.AsSpan(_head), .. _ring.AsSpan(0, _head), .. new StateChange[_ring.Length]];
-        _head = 0;
+        _ring = [.. _ring.AsSpan(_oldest), .. _ring.AsSpan(0, _oldest), .. new StateChange[_ring.Length]];
+        _oldest = 0;
     }
 
     private void DropOldest()
     {
-        _bytes -= _ring[_head].Record.Length;
-        _ring[_head] = default;
-        _head = (_head + 1) % _ring.Length;
+        _bytes -= _ring[_oldest].Record.Length;
+        _ring[_oldest] = default;
+        _oldest = (_oldest + 1) % _ring.Length;
         _count--;
     }
 

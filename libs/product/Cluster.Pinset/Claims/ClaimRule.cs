@@ -87,9 +87,9 @@ public static class ClaimRule
     }
 
     /// <summary>
-    /// Returns the write of a hold: the present pin with the copies, holders and origins that it lacks of the planned one.
+    /// Returns the write of a strengthening: the present pin with the copies, holders and origins that it lacks of the planned one.
     /// </summary>
-    /// <param name="shown">The pin in the pinset when the hold is carried out; null if there is none.</param>
+    /// <param name="shown">The pin in the pinset when the strengthening is carried out; null if there is none.</param>
     /// <param name="planned">The pin that one request would get alone.</param>
     public static Pin Strengthen(Pin? shown, Pin planned)
     {

@@ -11,7 +11,8 @@ namespace Cluster.Pinset.CrdtStore;
 /// <summary>
 /// The rule that no automatic write undoes a user's. The set merges as in v1.1.6, where the highest addition wins. The pinset shows the
 /// highest that is, or is based on, the best user's addition. A key where the two differ is a conflict until a correcting write ends it.
-/// A hold is the best addition only if <see cref="StrengtheningRule"/> lets it replace those below. For one transaction. Not thread-safe.
+/// A strengthening is the best addition only if <see cref="StrengtheningRule"/> lets it replace those below. For one transaction. Not
+/// thread-safe.
 /// </summary>
 /// <param name="set">The set.</param>
 /// <param name="pins">The pinset before the changes that are resolved. Without it, the stored values count as the pins.</param>
@@ -97,14 +98,14 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
             if (!change.Existed)
                 return true;
             counts ??= output.Changes.Skip(start).CountBy(each => each.Key).ToDictionary();
-            return counts[change.Key] == 1 && CrdtPinEntry.TryRead(change.Key, value, out var cid, out var hold, out _)
-                && pins?.Find(cid) is { } visible && StrengtheningRule.MayReplace(hold!, ClaimRule.GetStored(visible));
+            return counts[change.Key] == 1 && CrdtPinEntry.TryRead(change.Key, value, out var cid, out var strengthening, out _)
+                && pins?.Find(cid) is { } visible && StrengtheningRule.MayReplace(strengthening!, ClaimRule.GetStored(visible));
         }
     }
 
     /// <summary>
-    /// Writes a value. A user's pin replaces all earlier additions, a hold the holds and what is based on them, and an automatic write
-    /// those with its base.
+    /// Writes a value. A user's pin replaces all earlier additions, a strengthening the earlier ones and what is based on them, and an
+    /// automatic write those with its base.
     /// </summary>
     public void Put(string key, ReadOnlyMemory<byte> value, DagNodeWriter nodes)
     {
@@ -121,8 +122,9 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
         }
         else if (StrengtheningCodec.IsStrengthening(value.Span))
         {
-            var holds = earlier.Where(each => StrengtheningCodec.IsStrengthening(each.Value)).Take(MaxReplaced).Select(each => each.Node).ToHashSet();
-            earlier = earlier.Where(each => holds.Contains(GetBase(each).Id));
+            var strengthenings = earlier.Where(each => StrengtheningCodec.IsStrengthening(each.Value)).Take(MaxReplaced)
+                .Select(each => each.Node).ToHashSet();
+            earlier = earlier.Where(each => strengthenings.Contains(GetBase(each).Id));
         }
 
         nodes.Replace(key, value, earlier.Take(MaxReplaced).Select(each => new NodeRef(each.Node, each.Stamp)));
@@ -190,7 +192,7 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
             nodes.Remove(DeltaTombstone.Create(key, node) with { Note = note });
     }
 
-    /// <summary>Returns whether a value is a hold or an automatic write.</summary>
+    /// <summary>Returns whether a value is a strengthening or an automatic write.</summary>
     internal static bool MayBeHidden(ReadOnlySpan<byte> winner) => StrengtheningCodec.IsStrengthening(winner) || BasedOnCodec.Read(winner) is not null;
 
     private static Pin? ReadOwn(string key, ReadOnlySpan<byte> value) =>
@@ -201,12 +203,13 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
         // A pin replaces all below it, so only the holds above the highest one are compared.
         var byUsers = additions.Where(IsByUser);
         var pin = byUsers.Where(each => !StrengtheningCodec.IsStrengthening(each.Value)).Max(Addition.Rank);
-        var holds = byUsers.Where(each => pin is null || Addition.Rank.Compare(each, pin) > 0).Order(Addition.Rank);
-        return holds.Aggregate(pin, static (best, next) => MayReplace(next, best) ? next : best);
+        var strengthenings = byUsers.Where(each => pin is null || Addition.Rank.Compare(each, pin) > 0).Order(Addition.Rank);
+        return strengthenings.Aggregate(pin, static (best, next) => MayReplace(next, best) ? next : best);
     }
 
-    private static bool MayReplace(Addition next, Addition? best) => best is null || !PinProtobuf.TryParse(next.Value, out var hold, out _)
-        || !PinProtobuf.TryParse(best.Value, out var other, out _) || StrengtheningRule.MayReplace(hold!, other!);
+    private static bool MayReplace(Addition next, Addition? best) =>
+        best is null || !PinProtobuf.TryParse(next.Value, out var strengthening, out _)
+        || !PinProtobuf.TryParse(best.Value, out var other, out _) || StrengtheningRule.MayReplace(strengthening!, other!);
 
     private static NodeRef GetBase(Addition addition) => BasedOnCodec.Read(addition.Value) ?? new(addition.Node, addition.Stamp);
 
@@ -229,7 +232,8 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
         var visible = additions.Where(each => GetBase(each).Id == best?.Node || IsAheadOfBase(each)).Max(Addition.Rank);
         return visible is null ? null : (visible.Value, GetBase(visible));
 
-        // Nodes arrive out of order, and a base that is not merged yet may be the best. It may be a hold, so the same rule applies.
+        // Nodes arrive out of order, and a base that is not merged yet may be the best. It may be a strengthening, so the same rule
+        // applies.
         bool IsAheadOfBase(Addition each) => !IsByUser(each) && _additions.IsAwaited(key, GetBase(each)) && MayReplace(each, best);
     }
 }

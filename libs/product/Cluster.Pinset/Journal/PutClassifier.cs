@@ -14,7 +14,8 @@ internal static class PutClassifier
     /// <summary>Returns the kind of a put; null if it is bookkeeping that changes nothing for readers.</summary>
     /// <param name="old">The record before; empty for a new pin.</param>
     /// <param name="record">The record now.</param>
-    /// <param name="isPlain">Whether it is an administrator's write, as opposed to a hold, an automatic write or a recomputation.</param>
+    /// <param name="isPlain">Whether it is an administrator's write, as opposed to a strengthening, an automatic write or a
+    /// recomputation.</param>
     internal static JournalKind? GetKind(ReadOnlySpan<byte> old, ReadOnlySpan<byte> record, bool isPlain)
     {
         if (old.IsEmpty)

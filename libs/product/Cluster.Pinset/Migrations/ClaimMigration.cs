@@ -28,7 +28,7 @@ internal static class ClaimMigration
         // Raft members must have equal pins, so there only entries of the log change them.
         if (RaftStateRows.ReadPosition(store) == default)
         {
-            var contents = ListKeys(database, generation, RequestKeys.Counts).Concat(ListKeys(database, generation, RequestKeys.Unsettled));
+            var contents = ListKeys(database, generation, RequestKeys.Counts).Concat(ListKeys(database, generation, RequestKeys.ToReview));
             foreach (var page in contents.Chunk(PinsPerTransaction))
                 Recompute(store, page);
         }

@@ -8,16 +8,16 @@ namespace Cluster.Pinset.RaftStore;
 /// <param name="Term">Term of the leader that made it.</param>
 /// <param name="PayloadBytes">Length of its payload.</param>
 /// <param name="IsConfiguration">Whether it changes the members.</param>
-public readonly record struct RaftLogHead(long Index, long Term, int PayloadBytes, bool IsConfiguration);
+public readonly record struct RaftEntryHeader(long Index, long Term, int PayloadBytes, bool IsConfiguration);
 
 /// <summary>
 /// The Raft log in the database of the pinset. Both share the engine's write-ahead log, so that a synced write of entries also makes durable what was applied
-/// before, and an entry is never removed before its changes are durable. Heads and payloads are apart, because a start reads all heads.
+/// before, and an entry is never removed before its changes are durable. Headers and payloads are apart, because a start reads all headers.
 /// </summary>
 public static class RaftLogRows
 {
     private const byte Log = 0x30;
-    private const byte Heads = (byte)'h';
+    private const byte Headers = (byte)'h';
     private const byte Payloads = (byte)'p';
     private const byte Version = 1;
 
@@ -46,23 +46,23 @@ public static class RaftLogRows
     }
 
     /// <summary>Adds an entry.</summary>
-    public static void Write(WriteBatch batch, RaftLogHead head, ReadOnlySpan<byte> payload)
+    public static void Write(WriteBatch batch, RaftEntryHeader header, ReadOnlySpan<byte> payload)
     {
         ArgumentNullException.ThrowIfNull(batch);
         Span<byte> value = stackalloc byte[13];
-        BinaryPrimitives.WriteInt64LittleEndian(value, head.Term);
-        BinaryPrimitives.WriteInt32LittleEndian(value[8..], head.PayloadBytes);
-        value[12] = head.IsConfiguration ? (byte)1 : (byte)0;
-        batch.Put(Key(Heads, head.Index), value);
+        BinaryPrimitives.WriteInt64LittleEndian(value, header.Term);
+        BinaryPrimitives.WriteInt32LittleEndian(value[8..], header.PayloadBytes);
+        value[12] = header.IsConfiguration ? (byte)1 : (byte)0;
+        batch.Put(Key(Headers, header.Index), value);
         if (payload.Length > 0)
-            batch.Put(Key(Payloads, head.Index), payload);
+            batch.Put(Key(Payloads, header.Index), payload);
     }
 
     /// <summary>Removes the entries from one index to another, both included.</summary>
     public static void Delete(WriteBatch batch, long first, long last)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        batch.DeleteRange(Key(Heads, first), Key(Heads, last + 1));
+        batch.DeleteRange(Key(Headers, first), Key(Headers, last + 1));
         batch.DeleteRange(Key(Payloads, first), Key(Payloads, last + 1));
     }
 
@@ -73,30 +73,30 @@ public static class RaftLogRows
         return database.GetBytes(Key(Payloads, index));
     }
 
-    /// <summary>The heads of all entries, in order.</summary>
+    /// <summary>The headers of all entries, in order.</summary>
     /// <exception cref="FormatException">An entry is missing or damaged.</exception>
-    public static IReadOnlyList<RaftLogHead> ReadHeads(Database database)
+    public static IReadOnlyList<RaftEntryHeader> ReadHeaders(Database database)
     {
         ArgumentNullException.ThrowIfNull(database);
-        var heads = new List<RaftLogHead>();
-        using var cursor = database.CreateCursor(CursorRange.Prefix([Log, Heads]), fillCache: false);
+        var headers = new List<RaftEntryHeader>();
+        using var cursor = database.CreateCursor(CursorRange.Prefix([Log, Headers]), fillCache: false);
         while (cursor.MoveNext())
         {
             var key = cursor.Key;
             var value = cursor.Value;
             if (key.Length != 10 || value.Length != 13)
                 throw new FormatException("the Raft log is damaged");
-            var head = new RaftLogHead(
+            var header = new RaftEntryHeader(
                 BinaryPrimitives.ReadInt64BigEndian(key[2..]),
                 BinaryPrimitives.ReadInt64LittleEndian(value),
                 BinaryPrimitives.ReadInt32LittleEndian(value[8..]),
                 value[12] != 0);
-            if (heads.Count > 0 && head.Index != heads[^1].Index + 1)
-                throw new FormatException($"the Raft log lacks the entries between {heads[^1].Index} and {head.Index}");
-            heads.Add(head);
+            if (headers.Count > 0 && header.Index != headers[^1].Index + 1)
+                throw new FormatException($"the Raft log lacks the entries between {headers[^1].Index} and {header.Index}");
+            headers.Add(header);
         }
 
-        return heads;
+        return headers;
     }
 
     private static byte[] Key(byte kind, long index)

@@ -91,7 +91,7 @@ public sealed class KuboSetup(
             if (sockets is not null)
                 start = UseSockets(start, sockets, kubo, serviceEnvironment);
             _repository.Write(kubo);
-            SettleCollections();
+            RecoverFromCollections();
             await _repository.UpgradeAsync(binary, notify, cancellationToken);
             await _stores.RenewAsync(binary, cancellationToken);
             _stores.Remember(isCreated: false);
@@ -104,13 +104,13 @@ public sealed class KuboSetup(
                 BeforeRestart = token =>
                 {
                     RequireStores();
-                    SettleCollections();
+                    RecoverFromCollections();
                     sockets?.Clear();
                     return _repository.UpgradeAsync(binary, notify, token);
                 },
                 AfterStop = () =>
                 {
-                    SettleCollections();
+                    RecoverFromCollections();
                     sockets?.Release();
                 },
             };
@@ -146,7 +146,7 @@ public sealed class KuboSetup(
     }
 
     /// <summary>Returns the files that an interrupted collection has left in the trash, and tells Kubo what was deleted.</summary>
-    private void SettleCollections()
+    private void RecoverFromCollections()
     {
         try
         {

@@ -4,7 +4,7 @@ using Ipld;
 namespace Cluster.Connector.Deletion;
 
 /// <summary>
-/// A set of hashes that takes under five bytes for each. It never denies a hash that was added. Among twenty million, it wrongly claims
+/// A set of hashes that takes under five bytes for each. It never denies a hash that was added. Among twenty million, it wrongly reports
 /// one in 14 million others, and each seed chooses different ones. Not thread-safe.
 /// </summary>
 internal sealed class FingerprintSet(long seed)

@@ -177,7 +177,7 @@ public readonly record struct StateOperation(StateOperationKind Kind, Cid Cid, P
     /// <summary>The ID of the key that the author or the remover has used, if there is one.</summary>
     public string? KeyId { get; init; }
 
-    /// <summary>Whether this hold comes from <see cref="Relabel"/>, and so must not bring back a pin that is gone.</summary>
+    /// <summary>Whether this strengthening comes from <see cref="Relabel"/>, and so must not bring back a pin that is gone.</summary>
     public bool OnlyRelabels { get; private init; }
 
     /// <summary>

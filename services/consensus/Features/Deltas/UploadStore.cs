@@ -124,8 +124,8 @@ internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinP
             if (snapshot.Uploads.FindAdopter(pin) is not { } adopter || consensus.State.Sites.Current.FindDenial(pin.Cid) is not null)
                 continue;
             var options = pin.Options with { Name = adopter.Name, Metadata = UploadPiece.RemoveFalseMark(adopter) };
-            var hold = StateOperation.Strengthen(RequestedContent.Mark(pin with { Options = options, Basis = null }));
-            await pins.WriteAsync(PinScope.Background, pin.Cid, [hold], cancellationToken);
+            var strengthening = StateOperation.Strengthen(RequestedContent.Mark(pin with { Options = options, Basis = null }));
+            await pins.WriteAsync(PinScope.Background, pin.Cid, [strengthening], cancellationToken);
         }
     }
 

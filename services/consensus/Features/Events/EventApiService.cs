@@ -18,7 +18,7 @@ internal sealed class EventApiService(
     public override async Task<ListEventsResponse> ListEvents(ListEventsRequest request, ServerCallContext context)
     {
         var filter = CreateFilter(context, request.Types_, request.Cid);
-        using var interest = filter.NeedsCopies ? demand.Hold() : null;
+        using var interest = filter.NeedsCopies ? demand.Register() : null;
         return await EventLister.ListAsync(state, index, request, filter, context.CancellationToken);
     }
 
@@ -47,7 +47,7 @@ internal sealed class EventApiService(
         string cursor, EventFilter filter, IServerStreamWriter<WatchEventsResponse> stream, CancellationToken cancellationToken)
     {
         var position = feed.Locate(cursor);
-        using var interest = filter.NeedsCopies ? demand.Hold() : null;
+        using var interest = filter.NeedsCopies ? demand.Register() : null;
         await stream.WriteAsync(new() { Cursor = position.ToString() }, cancellationToken);
         for (; ; await feed.WaitAsync(position, filter, cancellationToken))
         {

@@ -78,7 +78,7 @@ internal sealed class EventFeed(PinStore state, CopyDemand demand, OwnerEventInd
         string cursor, EventFilter filter, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var position = Locate(cursor);
-        using var interest = filter.NeedsCopies ? demand.Hold() : null;
+        using var interest = filter.NeedsCopies ? demand.Register() : null;
         yield return new([], position);
         for (var sent = position; ; await WaitAsync(position, filter, cancellationToken))
         {

@@ -74,8 +74,8 @@ public sealed class PeerFiguresReader(
         var (size, max) = (long.CreateSaturating(space?.RepoSize ?? 0), long.CreateSaturating(space?.StorageMax ?? 0));
         if (new Space.RepoSpace(size, max).IsShort)
         {
-            var awaited = queue.Holds.Where(static hold => hold.AwaitedPeer.Length > 0 && Hosting.Stores.SpaceUseText.IsLasting(hold));
-            queue.PeersDelayingDeletion.Add(awaited.Select(static hold => hold.AwaitedPeer));
+            var awaited = queue.Holds.Where(static use => use.AwaitedPeer.Length > 0 && Hosting.Stores.SpaceUseText.IsLasting(use));
+            queue.PeersDelayingDeletion.Add(awaited.Select(static use => use.AwaitedPeer));
         }
 
         queue.Holds.Clear();

@@ -39,7 +39,7 @@ public sealed class TrackerCountsHandler(
     public async Task<V1.TrackerCounts> HandleAsync(PeerId caller, V1.TrackerCountsRequest request, CancellationToken cancellationToken)
     {
         var queue = await tracker.QueueSizeAsync(new V1.Empty(), cancellationToken: cancellationToken);
-        var obstacle = queue.Holds.FirstOrDefault(static hold => hold.NeedsOperator && SpaceUseText.StopsCollections(hold));
+        var obstacle = queue.Holds.FirstOrDefault(static use => use.NeedsOperator && SpaceUseText.StopsCollections(use));
         var healingNote = TryReadAsync(options => healing.DescribeHealingAsync(new(), options), cancellationToken);
         var awaited = TryReadAsync(options => connector.ListAwaitedUploadsAsync(new(), options), cancellationToken);
         await Task.WhenAll(healingNote, awaited);

@@ -43,7 +43,7 @@ internal static class LabelPlanner
             if (PinningRequestId.TryFromEntry(cid.Bytes, out var id))
                 changes[id] = entry is not null && PinningRequest.TryFromPin(entry, out var request) ? request : null;
             else if (kind is StateOperationKind.Pin or StateOperationKind.Unpin)
-                contents.Remove(cid); // An administrator's write comes first, and the hold must not undo an unpin.
+                contents.Remove(cid); // An administrator's write comes first, and the strengthening must not undo an unpin.
         }
 
         var before = changes.Keys.Select(id => snapshot.Requests.FindRequest(id)).Where(static request => request is { Owner.Length: > 0 });

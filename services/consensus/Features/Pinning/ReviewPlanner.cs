@@ -8,10 +8,10 @@ namespace Cluster.Consensus.Pinning;
 /// <summary>Plans the automatic write that makes a pin equal to its claims, and chooses the holders for it. Thread-safe.</summary>
 public sealed class ReviewPlanner(PinPlanner planner, LoweringPlanner lowering)
 {
-    /// <summary>Returns the operation that settles a pin; null if it needs fewer holders and none can be chosen now.</summary>
+    /// <summary>Returns the operation that reviews a pin; null if it needs fewer holders and none can be chosen now.</summary>
     public async Task<StateOperation?> PlanAsync(Pin shown, RequestTally requests, CancellationToken cancellationToken)
     {
-        // Settling a pin that needs no write takes it off the list.
+        // Reviewing a pin that needs no write takes it off the list.
         if (!ClaimRule.NeedsReview(shown, requests))
             return StateOperation.Review(shown.Cid);
         if (ClaimRule.GetWanted(shown, requests) is not { } wanted)

@@ -154,7 +154,7 @@ public sealed class UserWriteBatch
             _hasStrengthenings |= operation.Kind == StateOperationKind.Strengthen;
             var name = author ?? string.Empty;
 
-            // A hold drops no holder.
+            // A strengthening drops no holder.
             var pin = operation.Kind == StateOperationKind.Pin ? _planner.KeepHolders(operation.Pin!) : operation.Pin;
             _operations.Add(pin is null
                 ? operation with { Remover = author, KeyId = keyId }
@@ -182,8 +182,8 @@ public sealed class UserWriteBatch
     }
 
     /// <summary>
-    /// Names the surplus holders of uploaded contents as leaving. It also adds the receivers that a hold has not added, because another
-    /// write of the same content came between its plan and its commit. It drops no holder.
+    /// Names the surplus holders of uploaded contents as leaving. It also adds the receivers that a strengthening has not added, because
+    /// another write of the same content came between its plan and its commit. It drops no holder.
     /// </summary>
     private async ValueTask<ulong> PlaceUploadsAsync(ulong sequence)
     {

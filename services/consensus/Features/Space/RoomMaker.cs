@@ -10,7 +10,7 @@ namespace Cluster.Consensus.Space;
 public sealed class RoomMaker(
     V1.Tracker.TrackerClient tracker,
     V1.GraceService.GraceServiceClient grace,
-    V1.SpaceService.SpaceServiceClient holds,
+    V1.SpaceService.SpaceServiceClient space,
     V1.Connector.ConnectorClient connector,
     TimeProvider timeProvider,
     ILogger logger)
@@ -19,7 +19,7 @@ public sealed class RoomMaker(
 
     /// <summary>Returns whether the IPFS daemon has blocks that are older than this peer's records, which forbids collections.</summary>
     public async Task<bool> HasOldBlocksAsync(CancellationToken cancellationToken) =>
-        (await ReadQueueAsync(cancellationToken)).Holds.Any(static hold => hold.Reason == SpareReason.OldBlocks);
+        (await ReadQueueAsync(cancellationToken)).Holds.Any(static use => use.Reason == SpareReason.OldBlocks);
 
     /// <summary>Returns the running time since the last collection, which includes that of earlier runs.</summary>
     public async Task<TimeSpan> GetTimeSinceCollectionAsync(CancellationToken cancellationToken) =>
@@ -34,7 +34,7 @@ public sealed class RoomMaker(
     public async Task NoteObstacleAsync(string obstacle, CancellationToken cancellationToken)
     {
         using var deadline = new Deadline(CallTimeout, timeProvider, cancellationToken);
-        await holds.NoteCollectionAsync(new() { Obstacle = obstacle }, cancellationToken: deadline.Token);
+        await space.NoteCollectionAsync(new() { Obstacle = obstacle }, cancellationToken: deadline.Token);
     }
 
     /// <summary>Returns whether the tracker has unpins to make or to complete.</summary>

@@ -72,9 +72,9 @@ public static class RestoreRule
         var live = isNamed
             ? [.. requests.Select(request => HasExpired(request.ExpireAt, now) ? request with { ExpireAt = GoTime.Zero } : request)]
             : Select(requests, now);
-        var hold = ClaimRule.MarkAsRequested(content) with { Timestamp = now, RemovedBy = string.Empty };
+        var strengthening = ClaimRule.MarkAsRequested(content) with { Timestamp = now, RemovedBy = string.Empty };
         var dropsExpiry = isNamed && requests.Any(request => HasExpired(request.ExpireAt, now));
-        return new(hold, IsClaim: false, live) { Skipped = live.Length == 0 ? Expired : null, DropsExpiry = dropsExpiry };
+        return new(strengthening, IsClaim: false, live) { Skipped = live.Length == 0 ? Expired : null, DropsExpiry = dropsExpiry };
     }
 
     /// <summary>Returns whether a user may undo a removal without an administrator: it must be the work of this very account.</summary>
@@ -96,7 +96,7 @@ public static class RestoreRule
 
 /// <summary>What a restore writes for one CID.</summary>
 /// <param name="Pin">The pin.</param>
-/// <param name="IsClaim">Whether the pin is the administrator's claim, as opposed to a hold for requests.</param>
+/// <param name="IsClaim">Whether the pin is the administrator's claim, as opposed to a strengthening for requests.</param>
 /// <param name="Requests">The requests that come back.</param>
 public sealed record RestorePlan(Pin Pin, bool IsClaim, IReadOnlyList<PinningRequest> Requests)
 {

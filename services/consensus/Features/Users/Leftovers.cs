@@ -86,7 +86,7 @@ internal sealed class Leftovers(IConsensus consensus, PinOperations pins)
         var authored = PinIndex.ByCid.Scan(before, IndexRange.All, record => record.IndexOf(name) >= 0).Where(pin => pin.Author == user);
         foreach (var page in authored.Where(pin => Relabel(before, pin) is not null).Chunk(MaxLabelsPerCommit))
         {
-            // The scan may be old by now, and a hold must not bring back a pin that was removed since.
+            // The scan may be old by now, and a strengthening must not bring back a pin that was removed since.
             using var now = State.CreateSnapshot();
             var relabeled = page.Select(pin => now.Find(pin.Cid) is { } present ? Relabel(now, present) : null).OfType<Model.Pin>();
             var batch = pins.BeginBatch();

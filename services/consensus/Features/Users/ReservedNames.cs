@@ -14,7 +14,7 @@ public sealed class ReservedNames(IConsensus consensus, MemberExchange exchange,
 {
     private static readonly TimeSpan ReservationTtl = TimeSpan.FromDays(90);
 
-    /// <summary>Returns whether a record is the hold of a name, and so old that it may be removed.</summary>
+    /// <summary>Returns whether a record is the reservation of a name, and so old that it may be removed.</summary>
     public static bool HasLapsed(KeyRevocation record, DateTimeOffset now) =>
         record.FirstId == GetId(record.User) && now - record.Created > ReservationTtl;
 

@@ -12,7 +12,7 @@ internal static class UsersRegistration
 {
     public static void AddUsers(this IServiceCollection services, ClusterOptions options)
     {
-        // Keys and holds came with the same version.
+        // Keys and strengthenings came with the same version.
         services.AddSingleton(static provider => ActivatorUtilities.CreateInstance<UserAdministration>(
             provider, (PeerId peer) => provider.GetRequiredService<INetworkView>().HasAnnounced(peer, StateOperationKind.Strengthen)));
         services.AddSingleton<PendingRevocations>();

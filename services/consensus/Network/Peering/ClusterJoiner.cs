@@ -64,7 +64,7 @@ public sealed class ClusterJoiner(
         metrics.AddTemporaryPing(peer, settings.PingLife);
         metrics.Repeat();
         keeper.Wake();
-        Track(SettleAsync(_stopping.Token));
+        Track(CompleteJoinAsync(_stopping.Token));
         PeeringLog.Joined(_cluster, network.Host.Id, peer);
     }
 
@@ -165,7 +165,7 @@ public sealed class ClusterJoiner(
     }
 
     /// <summary>Completes a join in the background.</summary>
-    private async Task SettleAsync(CancellationToken cancellationToken)
+    private async Task CompleteJoinAsync(CancellationToken cancellationToken)
     {
         try
         {
@@ -184,7 +184,7 @@ public sealed class ClusterJoiner(
         }
         catch (Exception e)
         {
-            PeeringLog.NotSettled(_cluster, e.Message);
+            PeeringLog.JoinNotCompleted(_cluster, e.Message);
         }
     }
 

@@ -99,7 +99,7 @@ internal static partial class PeeringLog
     internal static partial void ClockDiffers(ILogger logger, PeerId peer, double minutes, string direction);
 
     [LoggerMessage(1244, LogLevel.Warning, "post-join task failed: {Reason}")]
-    internal static partial void NotSettled(ILogger logger, string reason);
+    internal static partial void JoinNotCompleted(ILogger logger, string reason);
 
     [LoggerMessage(1203, LogLevel.Warning, "{Remote} connected with a different cluster secret; if it belongs to this cluster, set its cluster.secret to the value of this peer")]
     internal static partial void Stranger(ILogger logger, Multiaddr remote);

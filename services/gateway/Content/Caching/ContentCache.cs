@@ -26,7 +26,7 @@ internal sealed class ContentCache : IDisposable
     private readonly EvictedArrays _evicted;
     private readonly ITimer _sweeps;
     private long _usedBytes;
-    private long _heldBytes;
+    private long _leasedBytes;
     private long _probationBytes;
 
     public ContentCache(long capacity, TimeProvider timeProvider)
@@ -43,7 +43,7 @@ internal sealed class ContentCache : IDisposable
     public long UsedBytes => Volatile.Read(ref _usedBytes);
 
     // Slow readers must leave room for the directories that every request needs.
-    private long MaxHeldBytes => _capacity / 4 * 3;
+    private long MaxLeasedBytes => _capacity / 4 * 3;
 
     public bool TryGet<T>(CacheKey key, [MaybeNullWhen(false)] out T value)
     {
@@ -81,32 +81,32 @@ internal sealed class ContentCache : IDisposable
     {
         lock (_lock)
         {
-            if (_heldBytes + bytes > MaxHeldBytes)
+            if (_leasedBytes + bytes > MaxLeasedBytes)
                 return null;
             MakeRoom(bytes);
             _usedBytes += bytes;
-            _heldBytes += bytes;
-            return new Hold(this, null, bytes);
+            _leasedBytes += bytes;
+            return new Lease(this, null, bytes);
         }
     }
 
     /// <summary>Keeps an entry while it is sent, or reserves its bytes if it is not stored. Returns null without room.</summary>
-    public IDisposable? TryHold(CacheKey key, long bytes)
+    public IDisposable? TryLease(CacheKey key, long bytes)
     {
         lock (_lock)
         {
             if (!_entries.TryGetValue(key, out var entry))
                 return TryReserve(bytes);
-            if (entry.Holds == 0 && _heldBytes + entry.Bytes > MaxHeldBytes)
+            if (entry.Leases == 0 && _leasedBytes + entry.Bytes > MaxLeasedBytes)
                 return null;
-            _heldBytes += entry.Holds++ == 0 ? entry.Bytes : 0;
-            return new Hold(this, entry, entry.Bytes);
+            _leasedBytes += entry.Leases++ == 0 ? entry.Bytes : 0;
+            return new Lease(this, entry, entry.Bytes);
         }
     }
 
     public void Dispose() => _sweeps.Dispose();
 
-    /// <summary>Evicts entries. It ends because the held bytes and the wanted ones never exceed the capacity together.</summary>
+    /// <summary>Evicts entries. It ends because the leased bytes and the wanted ones never exceed the capacity together.</summary>
     private void MakeRoom(long bytes)
     {
         // Hits take no lock, so they could keep giving every entry another chance.
@@ -115,7 +115,7 @@ internal sealed class ContentCache : IDisposable
             var isOnProbation = _probation.Count > 0 && (_probationBytes > _capacity / 10 || _proven.Count == 0 || chances <= 0);
             var entry = (isOnProbation ? _probation : _proven).Dequeue();
             _probationBytes -= isOnProbation ? entry.Bytes : 0;
-            if (entry.Holds > 0 || (entry.WasUsed && chances > 0))
+            if (entry.Leases > 0 || (entry.WasUsed && chances > 0))
             {
                 entry.WasUsed = false;
                 _proven.Enqueue(entry);
@@ -152,7 +152,7 @@ internal sealed class ContentCache : IDisposable
         for (var left = queue.Count; left > 0; left--)
         {
             var entry = queue.Dequeue();
-            if (++entry.IdleSweeps >= SweepsPerTtl && entry.Holds == 0)
+            if (++entry.IdleSweeps >= SweepsPerTtl && entry.Leases == 0)
                 Remove(entry);
             else
                 queue.Enqueue(entry);
@@ -167,7 +167,7 @@ internal sealed class ContentCache : IDisposable
         lock (_lock)
         {
             _usedBytes -= entry is null ? bytes : 0;
-            _heldBytes -= entry is null || --entry.Holds == 0 ? bytes : 0;
+            _leasedBytes -= entry is null || --entry.Leases == 0 ? bytes : 0;
         }
     }
 
@@ -183,10 +183,10 @@ internal sealed class ContentCache : IDisposable
 
         public int IdleSweeps { get; set; }
 
-        public int Holds { get; set; }
+        public int Leases { get; set; }
     }
 
-    private sealed class Hold(ContentCache cache, Entry? entry, long bytes) : IDisposable
+    private sealed class Lease(ContentCache cache, Entry? entry, long bytes) : IDisposable
     {
         private int _isReleased;
 

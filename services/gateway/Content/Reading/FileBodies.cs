@@ -6,9 +6,9 @@ using Cluster.Web.Routing;
 namespace Cluster.Gateway.Content.Reading;
 
 /// <summary>Bytes in memory, which the cache counts until they are disposed.</summary>
-internal readonly record struct HeldBytes(ReadOnlyMemory<byte> Bytes, IDisposable? Hold) : IDisposable
+internal readonly record struct LeasedBytes(ReadOnlyMemory<byte> Bytes, IDisposable? Lease) : IDisposable
 {
-    public void Dispose() => Hold?.Dispose();
+    public void Dispose() => Lease?.Dispose();
 }
 
 /// <summary>Keeps small files in memory, hashed, with their compressed forms. Thread-safe.</summary>
@@ -28,24 +28,24 @@ internal sealed class FileBodies(ContentCache cache, DagWalks walks, TimeProvide
     private int _isCompressing;
 
     /// <summary>Returns the bytes of a file; null if it must be streamed, because it is too large or there is no room.</summary>
-    public async ValueTask<HeldBytes?> GetAsync(Download download, SiteEntry file, int maxBytes)
+    public async ValueTask<LeasedBytes?> GetAsync(Download download, SiteEntry file, int maxBytes)
     {
         if (file.Node is { Links.Count: 0, Fields.BlockSizes.Count: 0 } or { IsSymbolicLink: true })
-            return Hold(new(file.Cid, CacheForm.Node), file.Node.Data, isRequired: file.Node.IsSymbolicLink);
+            return Lease(new(file.Cid, CacheForm.Node), file.Node.Data, isRequired: file.Node.IsSymbolicLink);
         if (!download.IsPinned || file.Node!.Size > maxBytes)
             return null;
         var key = new CacheKey(file.Cid, CacheForm.Body);
         if (!cache.TryGet<byte[]?>(key, out var body))
             body = await LoadAsync(download, file, key);
-        return body is null ? null : Hold(key, body, isRequired: false);
+        return body is null ? null : Lease(key, body, isRequired: false);
     }
 
     /// <summary>Returns a file in a compressed form; null while another file is being compressed, or if there is no room.</summary>
-    public async ValueTask<HeldBytes?> GetCompressedAsync(Download download, SiteEntry file, CacheForm form)
+    public async ValueTask<LeasedBytes?> GetCompressedAsync(Download download, SiteEntry file, CacheForm form)
     {
         var key = new CacheKey(file.Cid, form);
         if (cache.TryGet<byte[]>(key, out var known))
-            return Hold(key, known, isRequired: false);
+            return Lease(key, known, isRequired: false);
         using var plain = await GetAsync(download, file, MaxCompressedBytes);
 
         // One compression at a time leaves the other cores to the readers.
@@ -55,7 +55,7 @@ internal sealed class FileBodies(ContentCache cache, DagWalks walks, TimeProvide
         {
             var compressed = await Task.Run(() => Compress(bytes.Span, form), CancellationToken.None);
             cache.Add(key, compressed, compressed.Length);
-            return Hold(key, compressed, isRequired: false);
+            return Lease(key, compressed, isRequired: false);
         }
         finally
         {
@@ -110,9 +110,9 @@ internal sealed class FileBodies(ContentCache cache, DagWalks walks, TimeProvide
     }
 
     /// <summary>A small body is copied to the connection at once, so only a larger one is counted while it is sent.</summary>
-    private HeldBytes? Hold(CacheKey key, ReadOnlyMemory<byte> bytes, bool isRequired)
+    private LeasedBytes? Lease(CacheKey key, ReadOnlyMemory<byte> bytes, bool isRequired)
     {
-        var hold = bytes.Length <= BudgetLease.FreeBytes ? null : cache.TryHold(key, bytes.Length);
-        return hold is not null || isRequired || bytes.Length <= BudgetLease.FreeBytes ? new(bytes, hold) : null;
+        var lease = bytes.Length <= BudgetLease.FreeBytes ? null : cache.TryLease(key, bytes.Length);
+        return lease is not null || isRequired || bytes.Length <= BudgetLease.FreeBytes ? new(bytes, lease) : null;
     }
 }

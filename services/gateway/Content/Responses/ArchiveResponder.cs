@@ -24,8 +24,8 @@ internal sealed class ArchiveResponder(
         if (top.Codec is not (Multicodec.Raw or Multicodec.DagPb))
             throw new ContentException(406, $"{top} is neither a file nor a directory: request it with ?format=car");
         var tag = $"W/\"{top}.x-tar\"";
-        ResponseHead.Begin(download, Preconditions.Evaluate(context.RequestHeaders, tag), ResponseFormats.TarType, tag, roots);
-        ResponseHead.SetAttachment(download, $"{top}.tar");
+        ContentHeaders.Begin(download, Preconditions.Evaluate(context.RequestHeaders, tag), ResponseFormats.TarType, tag, roots);
+        ContentHeaders.SetAttachment(download, $"{top}.tar");
         if (context.Status == 304 || context.Method == "HEAD")
             return;
 
@@ -47,8 +47,8 @@ internal sealed class ArchiveResponder(
         var name = !request.IsRoot ? UrlPath.ToText(request.Path.TrimEnd('/').Split('/')[^1])
             : request.Name.Length > 0 ? request.Name
             : "files";
-        ResponseHead.Begin(download, Preconditions.Evaluate(context.RequestHeaders, tag), "application/zip", tag, roots);
-        ResponseHead.SetAttachment(download, name + ".zip");
+        ContentHeaders.Begin(download, Preconditions.Evaluate(context.RequestHeaders, tag), "application/zip", tag, roots);
+        ContentHeaders.SetAttachment(download, name + ".zip");
         if (context.Status == 304 || context.Method == "HEAD")
             return;
 
@@ -170,8 +170,8 @@ internal sealed class ArchiveResponder(
             throw new ContentException(501, $"no trusted peer has all of {root}, so only its whole CAR is served: omit path and scope");
 
         var (type, tag) = ($"{ResponseFormats.CarType}; version=1; order=dfs; dups=n", $"W/\"{root}.car\"");
-        ResponseHead.Begin(download, Preconditions.Evaluate(context.RequestHeaders, tag), type, tag, roots);
-        ResponseHead.SetAttachment(download, $"{root}.car");
+        ContentHeaders.Begin(download, Preconditions.Evaluate(context.RequestHeaders, tag), type, tag, roots);
+        ContentHeaders.SetAttachment(download, $"{root}.car");
         if (context.Status == 304 || context.Method == "HEAD")
             return;
         await using var body = new ResponseBody(context);

@@ -50,8 +50,8 @@ internal sealed class BlockResponder(BlockReader blocks, ContentRelay relay, Tim
     private static FileSelection Begin(Download download, string type, string fileName, string etag, long size, string roots)
     {
         var selection = FileSelection.FromHeaders(download.Context.RequestHeaders, etag, size, takesFirstRange: true);
-        ResponseHead.SetRange(ResponseHead.Begin(download, selection.Status, type, etag, roots), selection, size);
-        ResponseHead.SetAttachment(download, fileName);
+        ContentHeaders.SetRange(ContentHeaders.Begin(download, selection.Status, type, etag, roots), selection, size);
+        ContentHeaders.SetAttachment(download, fileName);
         return selection;
     }
 }

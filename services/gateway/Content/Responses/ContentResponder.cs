@@ -47,7 +47,7 @@ internal sealed class ContentResponder
         download.Context.SendEmpty(status, json: false);
         headers.Location = location;
         if (!download.Request.IsImmutable)
-            headers.CacheControl = ResponseHead.GetCaching(download.Request);
+            headers.CacheControl = ContentHeaders.GetCaching(download.Request);
         if (download.Style == SiteStyle.Ipfs)
             headers.Vary = "Accept";
     }
@@ -75,7 +75,7 @@ internal sealed class ContentResponder
         if (route is ForeignRoute { Rest.Length: > 0 } foreign)
         {
             var cids = await _kubo.ResolveAsync(download, foreign);
-            var above = foreign.Entry.Parent is { } parent ? ResponseHead.FormatRoots(parent) + "," : "";
+            var above = foreign.Entry.Parent is { } parent ? ContentHeaders.FormatRoots(parent) + "," : "";
             outerRoots = above + string.Concat(cids.SkipLast(1).Select(static cid => $"{cid},"));
 
             // Only Kubo knows whether the path ends inside a block of another codec.
@@ -119,18 +119,18 @@ internal sealed class ContentResponder
             case FileRoute file:
                 return _files.SendAsync(download, file, outerRoots);
             case ListingRoute { Directory: var directory }:
-                return new(_listings.SendAsync(download, directory, outerRoots + ResponseHead.FormatRoots(directory)));
+                return new(_listings.SendAsync(download, directory, outerRoots + ContentHeaders.FormatRoots(directory)));
             case RedirectRoute redirect:
                 Redirect(download, redirect.Status, redirect.Location);
-                ResponseHead.Apply(download.Context.ResponseHeaders, route.Headers);
-                ResponseHead.HideVersion(download);
+                ContentHeaders.Apply(download.Context.ResponseHeaders, route.Headers);
+                ContentHeaders.HideVersion(download);
                 return ValueTask.CompletedTask;
             case ForeignRoute { Entry.Cid: { Codec: Multicodec.DagPb } cid }:
                 throw new ContentException(500, $"{cid} is neither a file nor a directory: request it with ?format=raw");
             case ForeignRoute { Entry: var entry }:
-                return new(_kubo.RenderAsync(download, entry.Cid, "", outerRoots + ResponseHead.FormatRoots(entry)));
+                return new(_kubo.RenderAsync(download, entry.Cid, "", outerRoots + ContentHeaders.FormatRoots(entry)));
             case EntryRoute { Entry: var entry }:
-                var roots = outerRoots + ResponseHead.FormatRoots(entry);
+                var roots = outerRoots + ContentHeaders.FormatRoots(entry);
                 return new(format switch
                 {
                     ResponseFormat.Raw => _blocks.SendAsync(download, entry.Cid, roots),

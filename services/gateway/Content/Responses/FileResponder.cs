@@ -47,20 +47,20 @@ internal sealed class FileResponder(FileTypes types, FileBodies bodies, ContentR
         else if (coding is not null && selection.Status != 304)
             (coding, selection) = (null, Select(context, route.Status, FileTag.Format(name, null), size, modified));
 
-        var roots = isWeb ? "" : outerRoots + (tagged.Parent is null ? name : $"{ResponseHead.FormatRoots(tagged.Parent)},{name}");
-        var headers = ResponseHead.Begin(download, selection.Status, type, FileTag.Format(name, coding), roots);
-        ResponseHead.SetRange(headers, selection, size);
+        var roots = isWeb ? "" : outerRoots + (tagged.Parent is null ? name : $"{ContentHeaders.FormatRoots(tagged.Parent)},{name}");
+        var headers = ContentHeaders.Begin(download, selection.Status, type, FileTag.Format(name, coding), roots);
+        ContentHeaders.SetRange(headers, selection, size);
         if (compressed is not null)
             headers.ContentEncoding = coding;
         if (chosenName.Length > 0)
-            headers.ContentDisposition = ResponseHead.FormatDisposition(IsDownload(context) ? "attachment" : "inline", chosenName);
+            headers.ContentDisposition = ContentHeaders.FormatDisposition(IsDownload(context) ? "attachment" : "inline", chosenName);
         if (modified is { } time)
             headers.LastModified = time.ToString("R", CultureInfo.InvariantCulture);
         if (selection.Status != 416)
-            ResponseHead.Apply(headers, route.Headers);
+            ContentHeaders.Apply(headers, route.Headers);
         if (varies)
             headers.Append("Vary", "Accept-Encoding");
-        ResponseHead.HideVersion(download);
+        ContentHeaders.HideVersion(download);
 
         if (context.Method == "HEAD" || selection.Length == 0)
             return;

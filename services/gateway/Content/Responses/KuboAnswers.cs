@@ -27,7 +27,7 @@ internal sealed class KuboAnswers(
             throw new ContentException(status >= 400 ? status : 502, await ReadErrorAsync(download, response, timeProvider));
         if (Preconditions.Evaluate(download.Context.RequestHeaders, GetSafe(response, "ETag")) is not 200 and var unmet)
             status = unmet;
-        var headers = ResponseHead.Begin(download, status, GetSafe(response, "Content-Type"), GetSafe(response, "ETag"), roots);
+        var headers = ContentHeaders.Begin(download, status, GetSafe(response, "Content-Type"), GetSafe(response, "ETag"), roots);
         foreach (var name in RelayedHeaders)
         {
             if (GetSafe(response, name) is { Length: > 0 } value)

@@ -27,10 +27,10 @@ internal sealed class ListingResponder(DagWalks walks, RouteResolver routes, Tak
             : null;
         var own = $"\"DirIndex-3{end}";
         var status = Preconditions.Evaluate(context.RequestHeaders, known ?? own);
-        var headers = ResponseHead.Begin(download, status, "text/html; charset=utf-8", own, roots);
+        var headers = ContentHeaders.Begin(download, status, "text/html; charset=utf-8", own, roots);
         if (download.Request.IsImmutable)
             headers.CacheControl = Caching;
-        ResponseHead.HideVersion(download);
+        ContentHeaders.HideVersion(download);
         if (status == 304 || context.Method == "HEAD")
             return;
 

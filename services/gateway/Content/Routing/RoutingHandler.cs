@@ -139,12 +139,12 @@ internal sealed class RoutingHandler(ServiceClients clients, string publicUrl, T
         headers.CacheControl =
             string.Create(CultureInfo.InvariantCulture, $"public, max-age={maxAge}, stale-if-error={remaining - maxAge}");
         var fileName = context.GetParameter("filename") is { Length: > 0 } chosen ? chosen : $"{name.ToCidBase36()}.ipns-record";
-        headers.ContentDisposition = ResponseHead.FormatDisposition("attachment", fileName);
+        headers.ContentDisposition = ContentHeaders.FormatDisposition("attachment", fileName);
         headers.Expires = record.Expiry.ToString("R", CultureInfo.InvariantCulture);
         headers.ETag = $"\"{Convert.ToHexStringLower(SHA256.HashData(record.Bytes.Span), 0, 16)}\"";
         if (Preconditions.Evaluate(context.RequestHeaders, headers.ETag.ToString()) is not 200 and var status)
         {
-            context.SendEmpty(status == 304 ? status : throw ResponseHead.CreateUnmet(), json: false);
+            context.SendEmpty(status == 304 ? status : throw ContentHeaders.CreateUnmet(), json: false);
             return;
         }
 

@@ -108,7 +108,7 @@ public sealed class BlockFetcherTests : IAsyncLifetime
             if (i == arrived.Count)
                 arrived.Add(Assert.IsType<CrdtInput.BlockReceived>(await DeliveredAsync()));
             Assert.Equal(chain[i].Block, arrived[i].Block);
-            _fetcher.Settled(arrived[i].Block, arrived[i].Size);
+            _fetcher.OnDone(arrived[i].Block, arrived[i].Size);
         }
 
         Assert.Equal(BlockFetcher.MinChainLength, _network.Answers);

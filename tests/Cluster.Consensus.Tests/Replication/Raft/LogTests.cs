@@ -74,9 +74,10 @@ public sealed class LogTests : IDisposable
             await log.Entries.WaitForStoreAsync(6, CancellationToken.None);
             log.Entries.Commit(2);
             var replacement = Entry(13);
-            log.Entries.Replace([new RaftLogEntry(new RaftLogHead(3, 2, replacement.Length, false), replacement)]);
+            log.Entries.Replace([new RaftLogEntry(new RaftEntryHeader(3, 2, replacement.Length, false), replacement)]);
             await log.Entries.WaitForStoreAsync(3, CancellationToken.None);
-            Assert.Throws<InvalidOperationException>(() => log.Entries.Replace([new RaftLogEntry(new RaftLogHead(2, 2, replacement.Length, false), replacement)]));
+            Assert.Throws<InvalidOperationException>(() => log.Entries.Replace([new RaftLogEntry(new RaftEntryHeader(2, 2,
+                replacement.Length, false), replacement)]));
         }
 
         using (var log = await OpenAsync())
@@ -110,7 +111,8 @@ public sealed class LogTests : IDisposable
         using var reopened = await OpenAsync();
         var entries = reopened.Entries.Read(reopened.Entries.StartIndex + 1, 200, withPayloads: true, new RaftLogLimits(4, 1 << 20));
         Assert.Equal(4, entries.Length);
-        Assert.All(entries, static entry => Assert.Equal(entry.Head.PayloadBytes, RaftEntry.Parse(entry.Payload.Span) is null ? 0 : entry.Payload.Length));
+        Assert.All(entries, static entry => Assert.Equal(entry.Header.PayloadBytes,
+            RaftEntry.Parse(entry.Payload.Span) is null ? 0 : entry.Payload.Length));
         Assert.Single(reopened.Entries.Read(reopened.Entries.StartIndex + 1, 200, withPayloads: true, new RaftLogLimits(4, 1)));
     }
 

@@ -24,7 +24,7 @@ internal sealed class SimUploadKeeper(IUploadKeeper inner, PeerProcess process) 
 
         public IReadOnlyCollection<Cid> KnownRoots => inner.KnownRoots;
 
-        public Task<IReadOnlyList<Cid>> ClaimAsync(Claim claim, bool isNewContent, CancellationToken cancellationToken)
+        public Task<IReadOnlyList<Cid>> DeclareAsync(Claim claim, bool isNewContent, CancellationToken cancellationToken)
         {
             if (process.Machine.Cluster.BrokenFeature != BrokenFeature.ImportsBeforeClaim || claim.End?.Pinning != UploadPinning.Roots)
                 return inner.ClaimAsync(claim, isNewContent, cancellationToken);

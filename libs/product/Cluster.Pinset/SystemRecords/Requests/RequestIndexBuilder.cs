@@ -72,7 +72,7 @@ internal sealed class RequestIndexBuilder(Database database, WriteBatch batch, b
         var row = database.GetBytes(_key.Begin(generation, StateKeys.Pins).Add(content.Bytes).Span);
         var pin = row is null ? null : PinRecord.Read(row.AsSpan(sizeof(ulong)));
         var isPinned = pin is not null && ClaimRule.CanBeRequested(pin.Type);
-        _key.Begin(generation, RequestKeys.Unsettled).Add(content.Bytes);
+        _key.Begin(generation, RequestKeys.ToReview).Add(content.Bytes);
         if (isPinned && ClaimRule.NeedsReview(pin!, tally))
             batch.Put(_key.Span, default);
         else

@@ -19,8 +19,8 @@ internal static class RequestKeys
     /// <summary>CID → <see cref="Claims.RequestTally"/>.</summary>
     internal const byte Counts = (byte)'w';
 
-    /// <summary>CID → nothing: its pin does not fit its requests and is to be settled.</summary>
-    internal const byte Unsettled = (byte)'s';
+    /// <summary>CID → nothing: its pin does not fit its requests and is to be reviewed.</summary>
+    internal const byte ToReview = (byte)'s';
 
     /// <summary>1 if the parent is a request and else 0, length of the parent's CID (2 bytes), that CID, id of a hidden request → nothing.</summary>
     internal const byte ByParent = (byte)'h';

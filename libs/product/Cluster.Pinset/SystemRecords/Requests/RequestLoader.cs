@@ -28,7 +28,7 @@ internal sealed class RequestLoader(Database database, WriteBatch batch, byte ge
     public void OnPinAdded(Pin pin)
     {
         if (pin.Basis is not null || RequestedContent.IsMarked(pin))
-            batch.Put(_key.Begin(generation, RequestKeys.Unsettled).Add(pin.Cid.Bytes).Span, default);
+            batch.Put(_key.Begin(generation, RequestKeys.ToReview).Add(pin.Cid.Bytes).Span, default);
     }
 
     public void Finish()

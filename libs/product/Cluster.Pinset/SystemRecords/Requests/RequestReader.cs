@@ -143,10 +143,10 @@ public readonly struct RequestReader(StateSnapshot snapshot)
     }
 
     /// <summary>Contents whose pins may need a write, in the order of their bytes: see <see cref="ClaimRule.NeedsReview"/>.</summary>
-    public IReadOnlyList<Cid> Unsettled(int max, Cid after = default)
+    public IReadOnlyList<Cid> ListToReview(int max, Cid after = default)
     {
         var cids = new List<Cid>();
-        var prefix = new KeyBuilder().Begin(Generation, RequestKeys.Unsettled).Span;
+        var prefix = new KeyBuilder().Begin(Generation, RequestKeys.ToReview).Span;
         var range = CursorRange.FromRange([.. prefix, .. after.Bytes, 0], KeyRange.EndOfPrefix(prefix));
         using var cursor = Database.CreateCursor(range, Native);
         while (cids.Count < max && cursor.MoveNext())

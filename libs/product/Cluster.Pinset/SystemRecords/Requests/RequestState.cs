@@ -3,12 +3,12 @@ using Ipld;
 
 namespace Cluster.Pinset.SystemRecords;
 
-/// <summary>The part of the requests that is kept in memory: their totals, and a signal for unsettled pins. Thread-safe.</summary>
+/// <summary>The part of the requests that is kept in memory: their totals, and a signal for pins to review. Thread-safe.</summary>
 public sealed class RequestState(PinStore store)
 {
     private readonly Lock _lock = new();
     private RequestTotals _requests;
-    private TaskCompletionSource _unsettled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource _reviewDue = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Numbers of the requests now.</summary>
     public RequestTotals Totals
@@ -25,40 +25,40 @@ public sealed class RequestState(PinStore store)
         Totals.Requests == 0 ? RequestTally.Empty : RequestTally.Read(store.Database, store.Totals.Generation, content.Bytes);
 
     /// <summary>
-    /// Completes when there is a pin that does not fit its requests (<see cref="RequestReader.Unsettled"/>): changes of other peers
+    /// Completes when there is a pin that does not fit its requests (<see cref="RequestReader.ListToReview"/>): changes of other peers
     /// can leave one.
     /// </summary>
-    public Task WaitForUnsettledAsync(CancellationToken cancellationToken)
+    public Task WaitForReviewsAsync(CancellationToken cancellationToken)
     {
         lock (_lock)
-            return _unsettled.Task.WaitAsync(cancellationToken);
+            return _reviewDue.Task.WaitAsync(cancellationToken);
     }
 
-    internal void Publish(RequestTotals totals, bool unsettled)
+    internal void Publish(RequestTotals totals, bool isReviewDue)
     {
         lock (_lock)
         {
             _requests = totals;
-            if (unsettled)
-                _unsettled.TrySetResult();
+            if (isReviewDue)
+                _reviewDue.TrySetResult();
         }
     }
 
-    /// <summary>Starts to wait again; completes immediately if a request is still unsettled.</summary>
-    public void ResetUnsettled()
+    /// <summary>Starts to wait again; completes immediately if a request still needs a review.</summary>
+    public void ResetReviewSignal()
     {
         lock (_lock)
         {
-            if (_unsettled.Task.IsCompleted)
-                _unsettled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            if (_reviewDue.Task.IsCompleted)
+                _reviewDue = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         }
 
         // A commit from here on completes the new one.
         using var snapshot = store.CreateSnapshot();
-        if (snapshot.Requests.Unsettled(1).Count == 0)
+        if (snapshot.Requests.ListToReview(1).Count == 0)
             return;
         lock (_lock)
-            _unsettled.TrySetResult();
+            _reviewDue.TrySetResult();
     }
 
     /// <summary>Reads the requests on disk, before the first write.</summary>
@@ -70,6 +70,6 @@ public sealed class RequestState(PinStore store)
         store.Lists.Load();
         store.Owners.Signal();
         using var snapshot = store.CreateSnapshot();
-        Publish(snapshot.Requests.Totals, snapshot.Requests.Unsettled(1).Count > 0);
+        Publish(snapshot.Requests.Totals, snapshot.Requests.ListToReview(1).Count > 0);
     }
 }

@@ -22,7 +22,7 @@ public sealed class RequestWriter : ISystemRecordWriter
     private readonly bool _hasStoredRequests;
     private readonly ListIndexWriter? _lists;
     private RequestTotals _requests;
-    private bool _unsettled;
+    private bool _reviewDue;
     private bool _hasStoredUnpinned; // if not, a content without a pin has no stored request
     private (Cid Content, RequestTally Tally) _lastRead = (default, RequestTally.Empty);
     private bool _hasOwnedOrHiddenChanges;
@@ -69,7 +69,7 @@ public sealed class RequestWriter : ISystemRecordWriter
         return true;
     }
 
-    /// <summary>Takes a content off the list of those to be settled; the commit puts it there again if it still is.</summary>
+    /// <summary>Takes a content off the list of those to be reviewed; the commit puts it there again if it still is.</summary>
     public void Touch(Cid content) => _touchedContents[content] = _touchedContents.GetValueOrDefault(content) with { MayBeListed = true };
 
     /// <summary>Returns the tally of a content, as this transaction leaves it.</summary>
@@ -150,7 +150,7 @@ public sealed class RequestWriter : ISystemRecordWriter
         foreach (var (content, touched) in _touchedContents)
         {
             var pin = touched.Written ?? _transaction.Find(content);
-            WriteUnsettled(content, pin, touched.MayBeListed);
+            WriteReviewRow(content, pin, touched.MayBeListed);
             if (pin is null && touched.WasUnpinned && GetTally(content).Count > 0)
                 ReportUnpin(content);
         }
@@ -162,7 +162,7 @@ public sealed class RequestWriter : ISystemRecordWriter
 
     void ISystemRecordWriter.Publish()
     {
-        _store.Requests.Publish(_requests, _unsettled);
+        _store.Requests.Publish(_requests, _reviewDue);
         if (_hasOwnedOrHiddenChanges)
             _store.Owners.Signal();
     }
@@ -208,16 +208,16 @@ public sealed class RequestWriter : ISystemRecordWriter
             _transaction.PutIfChanged(ClaimRule.GetStored(shown), ClaimRule.GetOwn(shown));
     }
 
-    private void WriteUnsettled(Cid content, Pin? pin, bool mayBeListed)
+    private void WriteReviewRow(Cid content, Pin? pin, bool mayBeListed)
     {
-        var isUnsettled = pin is not null && (_transaction.ComputesPins
+        var needsReview = pin is not null && (_transaction.ComputesPins
             ? ClaimRule.CanBeRequested(pin.Type) && ClaimRule.NeedsReview(pin, GetTally(content))
             : TryReview(content, GoTime.Zero, out _));
-        _unsettled |= isUnsettled;
-        _key.Begin(_generation, RequestKeys.Unsettled).Add(content.Bytes);
+        _reviewDue |= needsReview;
+        _key.Begin(_generation, RequestKeys.ToReview).Add(content.Bytes);
 
-        // Should an earlier pin of the CID have left a row, the next settling drops it.
-        if (isUnsettled)
+        // Should an earlier pin of the CID have left a row, the next review drops it.
+        if (needsReview)
             Batch.Put(_key.Span, default);
         else if (mayBeListed && _store.Database.Contains(_key.Span))
             Batch.Delete(_key.Span);
@@ -258,7 +258,7 @@ public sealed class RequestWriter : ISystemRecordWriter
     }
 
     /// <summary>A content whose pin or requests this transaction has changed.</summary>
-    /// <param name="MayBeListed">Whether it had a pin before, and so may have a row among the unsettled.</param>
+    /// <param name="MayBeListed">Whether it had a pin before, and so may have a row among those to review.</param>
     /// <param name="Written">The pin that this transaction has written last, if any.</param>
     /// <param name="WasUnpinned">Whether this transaction has removed its pin.</param>
     private readonly record struct TouchedContent(bool MayBeListed, Pin? Written = null, bool WasUnpinned = false);

@@ -62,10 +62,10 @@ public sealed class SampleMisses(TimeProvider timeProvider)
             _misses[miss] = entry with { IsAdmitted = true };
     });
 
-    /// <summary>Settles a miss, because the block has arrived or its pin has left the pinset.</summary>
+    /// <summary>Ends a miss, because the block has arrived or its pin has left the pinset.</summary>
     public void Remove(SampleMiss miss) => Change(() => _misses.Remove(miss));
 
-    /// <summary>Notes that the pin has moved away from the follower. That settles only a miss that it has admitted.</summary>
+    /// <summary>Notes that the pin has moved away from the follower. That ends only a miss that it has admitted.</summary>
     public void OnReleased(SampleMiss miss) => Change(() =>
     {
         if (_misses.GetValueOrDefault(miss).IsAdmitted)

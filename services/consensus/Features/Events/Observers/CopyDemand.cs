@@ -28,7 +28,7 @@ internal sealed class CopyDemand(PinStore state, TimeProvider timeProvider)
     }
 
     /// <summary>Counts a reader until the result is disposed of.</summary>
-    public IDisposable Hold()
+    public IDisposable Register()
     {
         lock (_lock)
         {

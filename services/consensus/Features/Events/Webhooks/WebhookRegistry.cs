@@ -106,7 +106,7 @@ internal sealed class WebhookRegistry(WebhookDependencies dependencies) : IHoste
         public RunningWebhook(WebhookWorker worker, WorkerRunner runner)
         {
             _worker = worker;
-            worker.HoldInterest();
+            worker.RegisterInterest();
             _running = runner.RunAsync(worker, _stopping.Token);
         }
 

@@ -47,7 +47,7 @@ internal sealed class WebhookWorker(Webhook webhook, WebhookDependencies depende
     private bool CanRetry => _running.Count < MaxRunning && _running.Count(attempt => attempt.Failures > 0) < MaxRunning / 2;
 
     /// <summary>Has copies counted until the disposal, if the webhook's events need that.</summary>
-    public void HoldInterest() => _interest = _filter.NeedsCopies && !_webhook.Disabled ? dependencies.Demand.Hold() : null;
+    public void RegisterInterest() => _interest = _filter.NeedsCopies && !_webhook.Disabled ? dependencies.Demand.Register() : null;
 
     public void Dispose() => Interlocked.Exchange(ref _interest, null)?.Dispose();
 

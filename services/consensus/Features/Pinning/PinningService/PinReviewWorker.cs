@@ -8,7 +8,7 @@ using Ipld;
 namespace Cluster.Consensus.PinningService;
 
 /// <summary>
-/// Settles the pins whose stored write is not what their claims add up to: a request that needed more copies has ended, or changes of
+/// Reviews the pins whose stored write is not what their claims add up to: a request that needed more copies has ended, or changes of
 /// several peers have met. It removes a pin without claims and rewrites any other. It reads no clock. Without a majority it only makes
 /// pins stronger, and the others stay on its list.
 /// </summary>
@@ -47,9 +47,9 @@ public sealed class PinReviewWorker(
     }
 
     /// <inheritdoc/>
-    public Task WaitAsync(CancellationToken cancellationToken) => consensus.State.Requests.WaitForUnsettledAsync(cancellationToken);
+    public Task WaitAsync(CancellationToken cancellationToken) => consensus.State.Requests.WaitForReviewsAsync(cancellationToken);
 
-    /// <summary>Settles the next page of the unsettled pins.</summary>
+    /// <summary>Reviews the next page of the pins to review.</summary>
     /// <returns>Number of contents looked at.</returns>
     public async Task<int> RunOnceAsync(CancellationToken cancellationToken)
     {
@@ -67,14 +67,14 @@ public sealed class PinReviewWorker(
 
         await gate.CommitAsync(operations, cancellationToken);
         _after = page.Length == PageSize ? page[^1].Cid : default;
-        consensus.State.Requests.ResetUnsettled();
+        consensus.State.Requests.ResetReviewSignal();
         return page.Length;
     }
 
     private (Cid Cid, Pin? Pin, RequestTally Requests)[] ReadPage()
     {
         using var snapshot = consensus.State.CreateSnapshot();
-        var contents = snapshot.Requests.Unsettled(PageSize, _after);
+        var contents = snapshot.Requests.ListToReview(PageSize, _after);
         return [.. contents.Select(cid => (cid, snapshot.Find(cid), snapshot.Requests.GetTally(cid.Bytes)))];
     }
 }

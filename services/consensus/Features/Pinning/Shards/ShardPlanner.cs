@@ -14,7 +14,7 @@ namespace Cluster.Consensus.Pinning;
 /// write its parts again too, because another peer can receive them before the root, and remove them together with another file.
 /// </remarks>
 public sealed class ShardPlanner(
-    PinStore state, IClusterDagReader dags, ReviewPlanner settling, TimeProvider timeProvider, ILogger logger)
+    PinStore state, IClusterDagReader dags, ReviewPlanner reviews, TimeProvider timeProvider, ILogger logger)
 {
     /// <summary>A plan with fewer holders asks them for their copies.</summary>
     private const int MaxConcurrentPlans = 16;
@@ -151,6 +151,6 @@ public sealed class ShardPlanner(
         return placed;
 
         Task<Pin?> PlaceOneAsync(Pin part, Pin changed) =>
-            settling.PlaceAsync(changed.IsOnAllPeers ? changed : ClaimRule.WithPlacement(changed, part), part, cancellationToken);
+            reviews.PlaceAsync(changed.IsOnAllPeers ? changed : ClaimRule.WithPlacement(changed, part), part, cancellationToken);
     }
 }

@@ -53,7 +53,7 @@ public sealed class MoveCoordinator(
             return false;
         var candidates = GetCandidates();
         var ttl = isIdle ? IdleResultTtl : ResultTtl;
-        if (_last is { } last && last.Candidates.SequenceEqual(candidates) && timeProvider.GetElapsedTime(last.HeldAt) < ttl)
+        if (_last is { } last && last.Candidates.SequenceEqual(candidates) && timeProvider.GetElapsedTime(last.DecidedAt) < ttl)
             return last.IsWon;
 
         var isWon = await WinsAsync(candidates, rank, cancellationToken);
@@ -90,5 +90,5 @@ public sealed class MoveCoordinator(
         }
     }
 
-    private sealed record Election(PeerId[] Candidates, long HeldAt, bool IsWon);
+    private sealed record Election(PeerId[] Candidates, long DecidedAt, bool IsWon);
 }

@@ -94,7 +94,7 @@ internal sealed partial class BlockFetcher : IAsyncDisposable
     }
 
     /// <summary>Releases a block that was merged or is no longer needed.</summary>
-    internal void Settled(BlockId block, int bytes)
+    internal void OnDone(BlockId block, int bytes)
     {
         lock (_lock)
         {

@@ -33,7 +33,7 @@ public sealed class CrdtNetwork : ICrdtNetwork, IHostObserver, IAsyncDisposable
         Ancestors = new AncestorProtocol(network.Host, replica, loggers.CreateLogger("crdt"));
         _heads = new HeadsProtocol(network.Host, replica, loggers.CreateLogger("crdt"));
 
-        // Other peers receive a hold or an automatic write as a pin with a field that they may skip, and an expiry as an unpin.
+        // Other peers receive a strengthening or an automatic write as a pin with a field that they may skip, and an expiry as an unpin.
         StateOperationKind[] readable =
         [
             StateOperationKind.Reallocate, StateOperationKind.Strengthen, StateOperationKind.Recompute, StateOperationKind.FailRequest,

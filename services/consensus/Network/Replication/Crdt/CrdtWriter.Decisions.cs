@@ -31,7 +31,7 @@ internal sealed partial class CrdtWriter
 
     private static string GetNote(StateOperation removal) => KeyAttribution.CreateNote(removal.Remover, removal.KeyId);
 
-    /// <summary>Writes the holds into the open node, which has their requests. The pinset must show the merges already.</summary>
+    /// <summary>Writes the strengthenings into the open node, which has their requests. The pinset must show the merges already.</summary>
     private static void Strengthen(IReadOnlyList<CommitRequest> requests, LocalWrite write)
     {
         var operations = requests.SelectMany(request => request.Operations).ToArray();
@@ -42,17 +42,18 @@ internal sealed partial class CrdtWriter
                 written[cid] = (pin, IsPlain: pin is not null);
         }
 
-        foreach (var hold in operations.Where(each => each is { Kind: StateOperationKind.Strengthen, OnlyRelabels: false }))
+        foreach (var strengthening in operations.Where(each => each is { Kind: StateOperationKind.Strengthen, OnlyRelabels: false }))
         {
-            var (_, cid, planned) = hold;
+            var (_, cid, planned) = strengthening;
 
-            // A node has one value for a key. An administrator's pin in it protects the request as well as a hold would.
+            // A node has one value for a key. An administrator's pin in it protects the request as well as a strengthening would.
             var (present, isPlain) = written.TryGetValue(cid, out var earlier) ? earlier : (write.Pins.Find(cid), false);
             if (isPlain)
                 continue;
             var pin = ClaimRule.Strengthen(present, planned!);
             written[cid] = (pin, IsPlain: false);
-            var value = KeyAttribution.AddToValue(StrengtheningCodec.Write(pin), pin.Author == planned!.Author ? hold.KeyId : null);
+            var keyId = pin.Author == planned!.Author ? strengthening.KeyId : null;
+            var value = KeyAttribution.AddToValue(StrengtheningCodec.Write(pin), keyId);
             write.Automatic.Put(CrdtPinEntry.FromCid(cid), value, write.Nodes);
         }
     }
@@ -87,14 +88,15 @@ internal sealed partial class CrdtWriter
 
     /// <summary>
     /// Returns whether the pinset is too incomplete for an operation, because a pin may have arrived before its claims. The content then
-    /// stays unsettled or expired, and a worker tries again.
+    /// stays unreviewed or expired, and a worker tries again.
     /// </summary>
     private bool MustWaitForMerge(StateOperationKind kind) =>
         kind is StateOperationKind.Recompute or StateOperationKind.Review or StateOperationKind.Expire && _core.IsCatchingUp;
 
     /// <summary>
     /// Returns whether a request for a content may be in a node that could not be fetched. Its hold normally survives the removal of the
-    /// pin. But with a bounded history a later write replaces that hold, and an expiry also removes the base of an automatic write.
+    /// pin. But with a bounded history a later write replaces that strengthening, and an expiry also removes the base of an automatic
+    /// write.
     /// </summary>
     private bool MayLackClaim(Cid cid, LocalWrite write) => _core.Missing.Count > 0
         && write.Automatic.LacksEarlierWrite(CrdtPinEntry.FromCid(cid)) && MissingNodes.IsAnyAwaited(_core.Missing);

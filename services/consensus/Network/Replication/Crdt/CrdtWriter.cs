@@ -211,8 +211,8 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         var nodes = new DagNodeWriter(_core, set, output);
         var write = new LocalWrite(transaction, set, automatic, nodes, output);
         List<StateOperation>? conditional = null;
-        var holds = requests.Any(request => request.Operations.Any(operation => operation.Kind == StateOperationKind.Strengthen));
-        if (holds)
+        var strengthens = requests.Any(request => request.Operations.Any(operation => operation.Kind == StateOperationKind.Strengthen));
+        if (strengthens)
             Project(write);
         foreach (var request in requests)
         {
@@ -243,7 +243,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
             }
         }
 
-        if (holds)
+        if (strengthens)
             Strengthen(requests, write);
         Project(write);
         if (conditional is not null)
@@ -423,7 +423,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
     private void Complete(CrdtInput input)
     {
         if (input is CrdtInput.BlockReceived arrived)
-            _links?.Fetcher.Settled(arrived.Block, arrived.Bytes.Length);
+            _links?.Fetcher.OnDone(arrived.Block, arrived.Bytes.Length);
         (input as CrdtInput.Step)?.Done.TrySetResult();
     }
 

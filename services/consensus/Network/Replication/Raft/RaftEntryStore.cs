@@ -28,7 +28,7 @@ internal sealed class RaftEntryStore : IDisposable
     private readonly IndexSignal _applied = new();
     private Func<RaftLogEntry, CancellationToken, ValueTask>? _configure;
     private Replacement? _replacement;
-    private RaftLogHead _start;
+    private RaftEntryHeader _start;
     private long _bytes;
 
     /// <summary>First payload in memory, and the bytes of all.</summary>
@@ -58,15 +58,15 @@ internal sealed class RaftEntryStore : IDisposable
         _trimming = trimming;
         _start = state.LogStart;
         _thread = new Thread(Run) { Name = "raft log", IsBackground = true };
-        foreach (var head in RaftLogRows.ReadHeads(_database))
+        foreach (var header in RaftLogRows.ReadHeaders(_database))
         {
             // A kill may leave entries that a new state made superfluous.
-            if (head.Index <= _start.Index)
+            if (header.Index <= _start.Index)
                 continue;
-            if (_entries.Count == 0 && head.Index != _start.Index + 1)
-                throw new FormatException($"the Raft log begins at {head.Index} and not after {_start.Index}");
-            _entries.Add(new RaftLogEntry(head, null));
-            _bytes += head.PayloadBytes;
+            if (_entries.Count == 0 && header.Index != _start.Index + 1)
+                throw new FormatException($"the Raft log begins at {header.Index} and not after {_start.Index}");
+            _entries.Add(new RaftLogEntry(header, null));
+            _bytes += header.PayloadBytes;
         }
 
         _lastRow = _writing = LastIndex;
@@ -109,8 +109,9 @@ internal sealed class RaftEntryStore : IDisposable
     {
         // A kill may have come between an entry and its effect on the members.
         _configure = configure;
-        foreach (var entry in _entries.Where(entry => entry.IsConfiguration && entry.Head.Index <= _handled).ToArray())
-            await configure(Load(entry) ?? throw new FormatException($"the Raft log lacks the payload of {entry.Head.Index}"), cancellationToken);
+        foreach (var entry in _entries.Where(entry => entry.IsConfiguration && entry.Header.Index <= _handled).ToArray())
+            await configure(Load(entry) ?? throw new FormatException($"the Raft log lacks the payload of {entry.Header.Index}"),
+                cancellationToken);
         if (_schedule is null)
             _thread.Start();
     }
@@ -121,7 +122,7 @@ internal sealed class RaftEntryStore : IDisposable
         lock (_lock)
         {
             var index = LastIndex + 1;
-            Add(new RaftLogEntry(new RaftLogHead(index, term, payload.Length, isConfiguration), payload));
+            Add(new RaftLogEntry(new RaftEntryHeader(index, term, payload.Length, isConfiguration), payload));
             Wake();
             return index;
         }
@@ -138,9 +139,9 @@ internal sealed class RaftEntryStore : IDisposable
     }
 
     /// <summary>Returns whether the log has another entry at the index of the given one.</summary>
-    internal bool ConflictsWith(RaftLogEntry entry) => entry.Head.Index <= LastIndex
-        && Read(entry.Head.Index, entry.Head.Index, withPayloads: true) is [{ IsSnapshot: false } own]
-        && (own.Head != entry.Head || !own.Payload.Span.SequenceEqual(entry.Payload.Span));
+    internal bool ConflictsWith(RaftLogEntry entry) => entry.Header.Index <= LastIndex
+        && Read(entry.Header.Index, entry.Header.Index, withPayloads: true) is [{ IsSnapshot: false } own]
+        && (own.Header != entry.Header || !own.Payload.Span.SequenceEqual(entry.Payload.Span));
 
     /// <summary>Returns whether a point of another peer's log shows a fork. One that is not applied here yet shows none.</summary>
     internal bool ConflictsWith(RaftLogPoint? point) => point is not null && GetPoint(point.Index).ConflictsWith(point);
@@ -163,7 +164,7 @@ internal sealed class RaftEntryStore : IDisposable
     {
         lock (_lock)
         {
-            var first = entries[0].Head.Index;
+            var first = entries[0].Header.Index;
             if (first > LastIndex + 1 || first <= _agreed)
                 throw new InvalidOperationException($"entry {first} does not fit into a log of {LastIndex} entries, {_agreed} of them committed");
             if (first <= LastIndex)
@@ -228,7 +229,8 @@ internal sealed class RaftEntryStore : IDisposable
     /// <summary>Makes a fetched state the present one, with the log that follows an index.</summary>
     internal Task InstallAsync(long index, long term, CancellationToken cancellationToken)
     {
-        var replacement = new Replacement(new RaftLogHead(index, term, 0, false), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        var replacement = new Replacement(new RaftEntryHeader(index, term, 0, false),
+            new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         lock (_lock)
         {
             ObjectDisposedException.ThrowIf(_closed, this);
@@ -262,7 +264,7 @@ internal sealed class RaftEntryStore : IDisposable
     private static int CountWithin(RaftLogEntry[] entries, long bytes)
     {
         var count = 0;
-        while (count < entries.Length && ((bytes -= entries[count].Head.PayloadBytes) >= 0 || count == 0))
+        while (count < entries.Length && ((bytes -= entries[count].Header.PayloadBytes) >= 0 || count == 0))
             count++;
         return count;
     }
@@ -273,8 +275,8 @@ internal sealed class RaftEntryStore : IDisposable
     {
         ObjectDisposedException.ThrowIf(_closed, this);
         _entries.Add(entry);
-        _bytes += entry.Head.PayloadBytes;
-        _loadedBytes += entry.Head.PayloadBytes;
+        _bytes += entry.Header.PayloadBytes;
+        _loadedBytes += entry.Header.PayloadBytes;
     }
 
     private void Truncate(long first)
@@ -290,9 +292,9 @@ internal sealed class RaftEntryStore : IDisposable
 
     private void Forget(RaftLogEntry entry)
     {
-        _bytes -= entry.Head.PayloadBytes;
+        _bytes -= entry.Header.PayloadBytes;
         if (entry.IsLoaded)
-            _loadedBytes -= entry.Head.PayloadBytes;
+            _loadedBytes -= entry.Header.PayloadBytes;
     }
 
     private bool AdvanceCommit()
@@ -308,10 +310,10 @@ internal sealed class RaftEntryStore : IDisposable
     {
         if (entry.IsLoaded)
             return entry;
-        if (entry.Head.PayloadBytes == 0)
-            return new RaftLogEntry(entry.Head, ReadOnlyMemory<byte>.Empty);
-        return RaftLogRows.ReadPayload(_database, entry.Head.Index) is { } payload && payload.Length == entry.Head.PayloadBytes
-            ? new RaftLogEntry(entry.Head, payload)
+        if (entry.Header.PayloadBytes == 0)
+            return new RaftLogEntry(entry.Header, ReadOnlyMemory<byte>.Empty);
+        return RaftLogRows.ReadPayload(_database, entry.Header.Index) is { } payload && payload.Length == entry.Header.PayloadBytes
+            ? new RaftLogEntry(entry.Header, payload)
             : null;
     }
 
@@ -390,7 +392,7 @@ internal sealed class RaftEntryStore : IDisposable
             if (first <= lastRow)
                 RaftLogRows.Delete(batch, first, lastRow);
             foreach (var entry in entries)
-                RaftLogRows.Write(batch, entry.Head, entry.Payload.Span);
+                RaftLogRows.Write(batch, entry.Header, entry.Payload.Span);
             _database.Write(batch, Durability.Synced);
         }
 
@@ -415,7 +417,7 @@ internal sealed class RaftEntryStore : IDisposable
             _state.Apply(entries);
         lock (_lock)
         {
-            _handled = entries[^1].Head.Index;
+            _handled = entries[^1].Header.Index;
             for (; _loadedBytes > MaxLoadedBytes && _loadedFrom <= _handled; _loadedFrom++)
                 Unload(_loadedFrom);
         }
@@ -430,8 +432,8 @@ internal sealed class RaftEntryStore : IDisposable
         var entry = At(index);
         if (!entry.IsLoaded)
             return;
-        _loadedBytes -= entry.Head.PayloadBytes;
-        _entries[(int)(index - _start.Index - 1)] = new RaftLogEntry(entry.Head, null);
+        _loadedBytes -= entry.Header.PayloadBytes;
+        _entries[(int)(index - _start.Index - 1)] = new RaftLogEntry(entry.Header, null);
     }
 
     /// <summary>The next entries to apply: one that changes the members, or some others.</summary>
@@ -447,34 +449,34 @@ internal sealed class RaftEntryStore : IDisposable
                 if (entry.IsConfiguration && entries.Count > 0)
                     break;
                 entries.Add(entry);
-                bytes += entry.Head.PayloadBytes;
+                bytes += entry.Header.PayloadBytes;
                 if (entry.IsConfiguration)
                     break;
             }
         }
 
         for (var i = 0; i < entries.Count; i++)
-            entries[i] = Load(entries[i]) ?? throw new FormatException($"the Raft log lacks the payload of {entries[i].Head.Index}");
+            entries[i] = Load(entries[i]) ?? throw new FormatException($"the Raft log lacks the payload of {entries[i].Header.Index}");
         return entries;
     }
 
     /// <summary>Forgets old entries when there are many.</summary>
     private void Trim()
     {
-        RaftLogHead start;
+        RaftEntryHeader start;
         long first;
         lock (_lock)
         {
             first = _start.Index + 1;
-            if (_state.IsLogHeld
+            if (_state.IsLogRetained
                 || (_handled - _start.Index < _trimming.TrailingEntries + _trimming.ThresholdEntries && _bytes < 2 * _trimming.TrailingBytes))
                 return;
             var (count, bytes) = (0, _bytes);
             while (_start.Index + count < _handled && (_handled - _start.Index - count > _trimming.TrailingEntries || bytes > _trimming.TrailingBytes))
-                bytes -= _entries[count++].Head.PayloadBytes;
+                bytes -= _entries[count++].Header.PayloadBytes;
             if (count == 0)
                 return;
-            start = _entries[count - 1].Head;
+            start = _entries[count - 1].Header;
         }
 
         // The changes of these entries come before this write in the engine's log.
@@ -489,7 +491,7 @@ internal sealed class RaftEntryStore : IDisposable
             MoveStart(start);
     }
 
-    private void MoveStart(RaftLogHead start)
+    private void MoveStart(RaftEntryHeader start)
     {
         var count = (int)Math.Min(start.Index - _start.Index, _entries.Count);
         for (var i = 0; i < count; i++)
@@ -535,5 +537,5 @@ internal sealed class RaftEntryStore : IDisposable
         return true;
     }
 
-    private sealed record Replacement(RaftLogHead Start, TaskCompletionSource Done);
+    private sealed record Replacement(RaftEntryHeader Start, TaskCompletionSource Done);
 }

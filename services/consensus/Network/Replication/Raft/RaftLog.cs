@@ -40,7 +40,8 @@ internal sealed class RaftLog(string folder, RaftEntryStore entries, RaftStateMa
     long IAuditTrail.LastEntryIndex => entries.LastIndex;
 
     Task IAuditTrail.InitializeAsync(CancellationToken token) => entries.StartAsync(
-        async (entry, cancellationToken) => await ConfigurationStorage!.SaveConfigurationAsync(entry, entry.Head.Index, cancellationToken), token);
+        async (entry, cancellationToken) => await ConfigurationStorage!.SaveConfigurationAsync(entry, entry.Header.Index,
+            cancellationToken), token);
 
     ValueTask<long> IAuditTrail.CommitAsync(long endIndex, CancellationToken token)
     {
@@ -86,7 +87,7 @@ internal sealed class RaftLog(string folder, RaftEntryStore entries, RaftStateMa
             index++;
             var entry = source.Current;
             var payload = await entry.ToByteArrayAsync(token: token);
-            var received = new RaftLogEntry(new RaftLogHead(index, entry.Term, payload.Length, entry.IsConfiguration), payload);
+            var received = new RaftLogEntry(new RaftEntryHeader(index, entry.Term, payload.Length, entry.IsConfiguration), payload);
             if (added.Count == 0 && index <= entries.LastIndex && !entries.ConflictsWith(received))
                 continue;
             if (index <= entries.Committed)
@@ -126,7 +127,7 @@ internal sealed class RaftLog(string folder, RaftEntryStore entries, RaftStateMa
         var replicates = typeof(TResult) == typeof(Result<ReplicationStatus>);
         var read = entries.Read(startIndex, endIndex, !reader.LogEntryMetadataOnly, replicates ? limits : null);
         var sendsSnapshot = read[0].IsSnapshot;
-        var answer = await reader.ReadAsync<RaftLogEntry, RaftLogEntry[]>(read, sendsSnapshot ? read[0].Head.Index : null, token);
+        var answer = await reader.ReadAsync<RaftLogEntry, RaftLogEntry[]>(read, sendsSnapshot ? read[0].Header.Index : null, token);
         if (!replicates || answer is not Result<ReplicationStatus> { Value: var status } result)
             return answer;
         var replicated = status.Result is HeartbeatResult.Replicated or HeartbeatResult.ReplicatedWithLeaderTerm;

@@ -6,11 +6,11 @@ using DotNext.Net.Cluster.Consensus.Raft;
 namespace Cluster.Consensus.RaftReplication;
 
 /// <summary>An entry of the log as the Raft library reads it. Immutable.</summary>
-/// <param name="head">What it is.</param>
+/// <param name="header">What it is.</param>
 /// <param name="payload">Its payload; null if it is only on disk.</param>
-internal sealed class RaftLogEntry(RaftLogHead head, ReadOnlyMemory<byte>? payload) : IRaftLogEntry
+internal sealed class RaftLogEntry(RaftEntryHeader header, ReadOnlyMemory<byte>? payload) : IRaftLogEntry
 {
-    internal RaftLogHead Head { get; } = head;
+    internal RaftEntryHeader Header { get; } = header;
 
     /// <summary>Whether the payload is in memory.</summary>
     internal bool IsLoaded => payload is not null;
@@ -20,11 +20,11 @@ internal sealed class RaftLogEntry(RaftLogHead head, ReadOnlyMemory<byte>? paylo
     /// <summary>Whether it stands for all entries up to its own, which the log no longer has.</summary>
     public bool IsSnapshot { get; init; }
 
-    public long Term => Head.Term;
+    public long Term => Header.Term;
 
-    public bool IsConfiguration => Head.IsConfiguration;
+    public bool IsConfiguration => Header.IsConfiguration;
 
-    long? IDataTransferObject.Length => Head.PayloadBytes;
+    long? IDataTransferObject.Length => Header.PayloadBytes;
 
     bool IDataTransferObject.IsReusable => true;
 

@@ -28,7 +28,7 @@ internal sealed class RaftStateMachine
     private volatile RaftTermMarks _marks;
     private long _applied;
     private bool _hasForked;
-    private int _holds;
+    private int _logReaders;
 
     /// <param name="store">The pinset.</param>
     /// <param name="failed">Called when an entry cannot be stored or applied. Nothing more is applied then: the peer must start again.</param>
@@ -65,16 +65,16 @@ internal sealed class RaftStateMachine
     internal long Applied => Volatile.Read(ref _applied);
 
     /// <summary>The last entry that the log no longer has.</summary>
-    internal RaftLogHead LogStart => new(_position.LogStart, _position.LogStartTerm, 0, false);
+    internal RaftEntryHeader LogStart => new(_position.LogStart, _position.LogStartTerm, 0, false);
 
     /// <summary>Whether a peer fetches the state.</summary>
-    internal bool IsLogHeld => Volatile.Read(ref _holds) > 0;
+    internal bool IsLogRetained => Volatile.Read(ref _logReaders) > 0;
 
     /// <summary>Keeps the log as it is while a peer fetches the state, so that the entries that follow are still there when it is done.</summary>
-    internal void HoldLog() => Interlocked.Increment(ref _holds);
+    internal void RetainLog() => Interlocked.Increment(ref _logReaders);
 
-    /// <summary>Ends a <see cref="HoldLog"/>.</summary>
-    internal void ReleaseLog() => Interlocked.Decrement(ref _holds);
+    /// <summary>Ends a <see cref="RetainLog"/>.</summary>
+    internal void ReleaseLog() => Interlocked.Decrement(ref _logReaders);
 
     /// <summary>Sets <see cref="HasForked"/>.</summary>
     internal void SetForked()
@@ -100,10 +100,10 @@ internal sealed class RaftStateMachine
     /// <summary>Applies entries in one transaction, except those that the state has: one from the leader may be ahead of the log.</summary>
     internal void Apply(IReadOnlyList<RaftLogEntry> entries)
     {
-        var last = entries[^1].Head.Index;
+        var last = entries[^1].Header.Index;
         if (last <= _applied)
             return;
-        if (entries.Any(entry => entry.Head.PayloadBytes > 0 && entry.Head.Index > _applied))
+        if (entries.Any(entry => entry.Header.PayloadBytes > 0 && entry.Header.Index > _applied))
         {
             Write(entries, last);
             if (!_identity.HasChanges || _lastWrites.ContainsKey(RaftIdentityRows.ClusterOrigin))
@@ -115,7 +115,7 @@ internal sealed class RaftStateMachine
 
     /// <summary>Makes a fetched state the present one.</summary>
     /// <param name="start">The last entry before the log that follows.</param>
-    internal void Install(RaftLogHead start)
+    internal void Install(RaftEntryHeader start)
     {
         var applied = Installer.Install(new RaftPosition(0, start.Index, start.Term));
         _position = new RaftPosition(applied, start.Index, start.Term);
@@ -125,7 +125,7 @@ internal sealed class RaftStateMachine
     }
 
     /// <summary>Records that the log no longer has entries up to a given one.</summary>
-    internal void MoveLogStart(WriteBatch batch, RaftLogHead start)
+    internal void MoveLogStart(WriteBatch batch, RaftEntryHeader start)
     {
         _position = new RaftPosition(_applied, start.Index, start.Term);
         RaftStateRows.Write(batch, _store.DagKeyPrefix, _position);
@@ -201,7 +201,7 @@ internal sealed class RaftStateMachine
         _lastWrites.Clear();
         foreach (var entry in entries)
         {
-            if (entry.Head.PayloadBytes == 0 || entry.Head.Index <= _applied)
+            if (entry.Header.PayloadBytes == 0 || entry.Header.Index <= _applied)
                 continue;
             var write = RaftEntry.Parse(entry.Payload.Span);
 

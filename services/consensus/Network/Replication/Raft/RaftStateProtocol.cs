@@ -132,7 +132,7 @@ internal sealed class RaftStateProtocol : IDisposable
 
     private async Task SendAsync(PeerStream stream, CancellationToken cancellationToken)
     {
-        _state.HoldLog();
+        _state.RetainLog();
         try
         {
             using var watch = stream.Watch(cancellationToken);

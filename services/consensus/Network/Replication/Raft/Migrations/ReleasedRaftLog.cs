@@ -22,7 +22,8 @@ internal static class ReleasedRaftLog
     /// <param name="database">The database.</param>
     /// <param name="start">The last entry that the log no longer has.</param>
     /// <param name="cancellationToken">Cancels the start of the peer.</param>
-    internal static async Task<string> MoveAsync(string folder, Database database, RaftLogHead start, CancellationToken cancellationToken)
+    internal static async Task<string> MoveAsync(
+        string folder, Database database, RaftEntryHeader start, CancellationToken cancellationToken)
     {
         var votes = Directory.CreateDirectory(Path.Combine(folder, "votes")).FullName;
         var checkpoint = Path.Combine(folder, "checkpoint");
@@ -50,9 +51,15 @@ internal static class ReleasedRaftLog
         return votes;
     }
 
-    private static async Task CopyAsync(string folder, Database database, WriteBatch batch, RaftLogHead start, CancellationToken cancellationToken)
+    private static async Task CopyAsync(
+        string folder, Database database, WriteBatch batch, RaftEntryHeader start, CancellationToken cancellationToken)
     {
-        var options = new WriteAheadLog.Options { Location = folder, ChunkSize = 1 << 20, HashAlgorithm = WriteAheadLog.IntegrityHashAlgorithm.Crc32 };
+        var options = new WriteAheadLog.Options
+        {
+            Location = folder,
+            ChunkSize = 1 << 20,
+            HashAlgorithm = WriteAheadLog.IntegrityHashAlgorithm.Crc32,
+        };
         await using var log = new WriteAheadLog(options, new Start(start));
         await log.InitializeAsync(cancellationToken);
         for (var index = start.Index + 1; index <= log.LastEntryIndex; index++)
@@ -60,7 +67,7 @@ internal static class ReleasedRaftLog
             using var entries = await log.ReadAsync(index, index, cancellationToken);
             var entry = entries[0];
             var payload = await entry.ToByteArrayAsync(token: cancellationToken);
-            RaftLogRows.Write(batch, new RaftLogHead(index, entry.Term, payload.Length, entry.IsConfiguration), payload);
+            RaftLogRows.Write(batch, new RaftEntryHeader(index, entry.Term, payload.Length, entry.IsConfiguration), payload);
             if (batch.SizeInBytes < BytesPerBatch)
                 continue;
             database.Write(batch, Durability.Buffered);
@@ -69,7 +76,7 @@ internal static class ReleasedRaftLog
     }
 
     /// <summary>Tells the library where its log starts, and applies nothing.</summary>
-    private sealed class Start(RaftLogHead start) : IStateMachine
+    private sealed class Start(RaftEntryHeader start) : IStateMachine
     {
         public ISnapshot? Snapshot { get; } = start.Index > 0 ? new Notice(start) : null;
 
@@ -78,7 +85,7 @@ internal static class ReleasedRaftLog
         public ValueTask ReclaimGarbageAsync(long watermark, CancellationToken token) => default;
     }
 
-    private sealed class Notice(RaftLogHead start) : ISnapshot
+    private sealed class Notice(RaftEntryHeader start) : ISnapshot
     {
         public long Index => start.Index;
 

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Primitives;
 namespace Cluster.Gateway.Content.Responses;
 
 /// <summary>The headers that the answers of the content gateway have in common. Does no I/O.</summary>
-internal static class ResponseHead
+internal static class ContentHeaders
 {
     /// <summary>The policy for links by path, which all share one origin. Their scripts run, without storage or service workers.</summary>
     /// <remarks>

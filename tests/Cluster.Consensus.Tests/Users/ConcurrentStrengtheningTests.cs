@@ -10,7 +10,7 @@ using static Cluster.Consensus.Tests.Users.UserActions;
 namespace Cluster.Consensus.Tests.Users;
 
 /// <summary>Writes of one content on two CRDT peers that are parted. The weak one is on the longer branch, which wins the merge.</summary>
-public sealed class ConcurrentHoldTests
+public sealed class ConcurrentStrengtheningTests
 {
     [Theory]
     [InlineData(true, false)]
