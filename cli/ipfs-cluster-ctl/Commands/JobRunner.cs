@@ -12,11 +12,10 @@ internal sealed class JobRunner(Invocation invocation, CtlContext context)
 {
     private const string Operation = "moving copies";
 
-    private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(500);
-
     /// <summary>A job can find a damaged copy, which blocks its pin until it is healed. That usually takes less than a second.</summary>
     private static readonly TimeSpan MinBlockedTime = TimeSpan.FromSeconds(3);
 
+    private readonly PollPacer _pacer = new();
     private long _totalPins;
     private long _totalBytes;
 
@@ -72,7 +71,7 @@ internal sealed class JobRunner(Invocation invocation, CtlContext context)
     public async Task ShowProgressAsync(IMessage query, Task request, CancellationToken cancellationToken)
     {
         using var bar = ProgressBar.Create(invocation, context);
-        var delay = MinPollInterval * 4;
+        var delay = PollPacer.MinInterval * 4;
         try
         {
             while (await Task.WhenAny(request, Task.Delay(delay, context.Clock, cancellationToken)) != request)
@@ -148,7 +147,8 @@ internal sealed class JobRunner(Invocation invocation, CtlContext context)
     private async Task<(MoveReport Report, TimeSpan Delay)> PollAsync(IMessage query, ProgressBar bar, CancellationToken cancellationToken)
     {
         var started = context.Clock.GetTimestamp();
-        var report = await context.Client.CallAsync<MoveReport>(query, cancellationToken);
+        var answer = context.Client.CallAsync<MoveReport>(query, cancellationToken);
+        var report = await SlowAnswer.WaitAsync(invocation, answer, "the peers to report their copies", bar);
         var (pins, bytes) = (MoveOutput.CountPins(report), report.RemainingBytes);
         (_totalPins, _totalBytes) = (Math.Max(_totalPins, pins), Math.Max(_totalBytes, bytes));
 
@@ -156,7 +156,7 @@ internal sealed class JobRunner(Invocation invocation, CtlContext context)
         var stage = report.Confirming > 0 ? "confirming" : report.Releasing > 0 ? "releasing"
             : report.Fetching > 0 ? "fetching" : report.Queued > 0 ? "queued" : null;
         bar.Report(_totalPins - pins, _totalPins, _totalBytes - bytes, _totalBytes, stage);
-        return (report, MinPollInterval + (context.Clock.GetElapsedTime(started) * 4));
+        return (report, _pacer.GetDelay(context.Clock.GetElapsedTime(started)));
     }
 
     private async Task PrintAsync<T>(T message, Func<T, Func<string, string>, string> format, CancellationToken cancellationToken)

@@ -4,6 +4,7 @@ using Cluster.Contracts.Api.V1;
 using Cluster.Ctl.Commands;
 using Cluster.Ctl.Output;
 using Cluster.RestClient;
+using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 
 namespace Cluster.Ctl.Folders;
@@ -24,6 +25,13 @@ internal sealed class FolderChange(Invocation invocation, FolderPath target, Fol
                 throw new CommandException(string.Empty, PeerErrors.Describe(error));
             }
         });
+
+    /// <summary>Sends a request for a new version, and says so if that takes long.</summary>
+    public static Task<ChangeFolderResponse> SendAsync(Invocation invocation, IMessage request, CancellationToken cancellationToken)
+    {
+        var answer = CtlContext.Get(invocation).Client.CallAsync<ChangeFolderResponse>(request, cancellationToken);
+        return SlowAnswer.WaitAsync(invocation, answer, "the peers to store the new version");
+    }
 
     public static async Task PrintAsync(Invocation invocation, ChangeFolderResponse changed)
     {
@@ -89,7 +97,7 @@ internal sealed class FolderChange(Invocation invocation, FolderPath target, Fol
             Message = invocation.Text("message"),
             Format = format,
         };
-        var changed = await CtlContext.Get(invocation).Client.CallAsync<ChangeFolderResponse>(request, cancellationToken);
+        var changed = await SendAsync(invocation, request, cancellationToken);
         await PrintAsync(invocation, changed);
         if (changed.Cid == changed.Base)
             await NoteAsync(invocation, "the folder has this content already, so there is no new version.");

@@ -160,7 +160,7 @@ internal static class VersionCommands
             ExpectedHeads = { invocation.GetStrings("expect") },
             Message = invocation.Text("message"),
         };
-        await FolderChange.PrintAsync(invocation, await context.Client.CallAsync<ChangeFolderResponse>(request, cancellationToken));
+        await FolderChange.PrintAsync(invocation, await FolderChange.SendAsync(invocation, request, cancellationToken));
     }
 
     private static async Task MergeAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
@@ -174,7 +174,8 @@ internal static class VersionCommands
             Message = invocation.Text("message"),
             Format = FolderOptions.ReadProfile(invocation),
         };
-        var merged = await context.Client.CallAsync<MergeFolderResponse>(request, cancellationToken);
+        var answer = context.Client.CallAsync<MergeFolderResponse>(request, cancellationToken);
+        var merged = await SlowAnswer.WaitAsync(invocation, answer, "the peers to merge the heads");
         var text = request.DryRun ? $"Heads: {merged.HeadCount}. Conflicts: {merged.ConflictCount}.\n" : $"{merged.Version.Cid}\n";
         await ApiCommand.PrintAsync(invocation, context, merged, text);
         await FolderChange.NoteAsync(invocation, merged.Conflicts.Select(static path => $"several heads have changed \"{path}\"."));
