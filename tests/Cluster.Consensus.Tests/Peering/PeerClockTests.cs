@@ -173,6 +173,30 @@ public sealed class PeerClockTests
         Assert.Empty(clocks.GetWrong());
     }
 
+    [Theory]
+    [InlineData(35)]
+    [InlineData(45)]
+    [InlineData(65)]
+    [InlineData(100)]
+    public void Pings_that_a_flapping_link_delays_make_no_clock_wrong(int outage)
+    {
+        var clocks = new PeerClocks(PingLife, _time, _log.CreateLogger("monitor"));
+        var queued = new List<Metric>();
+        for (var second = 0; second < 1000; second++, _time.Advance(TimeSpan.FromSeconds(1)))
+        {
+            if (second % 15 == 0)
+                queued.Add(Ping(TestPeer.Id(1), GoTime.Now(_time), PingLife));
+            if (second % (outage + 20) >= 20)
+                continue;
+            queued.ForEach(ping => clocks.Correct(ping));
+            queued.Clear();
+            Assert.Empty(clocks.GetWrong());
+            Assert.Equal(TimeSpan.Zero, clocks.Lead());
+        }
+
+        Assert.Empty(_log.Lines);
+    }
+
     private static Metric Ping(PeerId peer, GoTime sent, TimeSpan life) =>
         new() { Name = "ping", Peer = peer, Valid = true, Expire = sent.Add(GoDuration.FromTimeSpan(life)).UnixNanoseconds };
 }

@@ -22,6 +22,9 @@ internal sealed class PeerClocks(TimeSpan pingLife, TimeProvider time, ILogger l
     /// <summary>A peer may use a longer interval than this one, so a ping is believed for this much longer than its usual life.</summary>
     private static readonly TimeSpan MaxExtraLife = TimeSpan.FromMinutes(15);
 
+    /// <summary>No message is as late as this, because connections time out and gossip forgets long before.</summary>
+    private static readonly TimeSpan MaxMessageDelay = TimeSpan.FromMinutes(5);
+
     private readonly Lock _lock = new();
     private readonly Dictionary<PeerId, PeerClock> _peers = [];
 
@@ -56,7 +59,10 @@ internal sealed class PeerClocks(TimeSpan pingLife, TimeProvider time, ILogger l
     {
         var silent = GoTime.Now(time).UnixNanoseconds - (2 * Nanoseconds(pingLife));
         lock (_lock)
-            return [.. _peers.Where(peer => peer.Value.Arrived > silent && peer.Value.Behind != TimeSpan.Zero).Select(peer => (peer.Key, peer.Value.Behind))];
+        {
+            var wrong = _peers.Where(peer => peer.Value.Arrived > silent && peer.Value.IsWrong);
+            return [.. wrong.Select(peer => (peer.Key, peer.Value.Behind))];
+        }
     }
 
     private Metric CorrectLocked(Metric metric)
@@ -97,22 +103,41 @@ internal sealed class PeerClocks(TimeSpan pingLife, TimeProvider time, ILogger l
             // Two equal steps, at the pace at which the pings arrive, show their interval, and so when this one was sent.
             var isSteady = step > 0 && IsClose(step, clock.Step) && IsClose(step, now - clock.Arrived);
 
-            // The sender's clock was set ahead or this one back, so the old correction would prolong the ping.
-            if (clock.Behind > TimeSpan.Zero && step - (now - clock.Arrived) > Nanoseconds(Tolerance))
-                clock.Behind = TimeSpan.Zero;
-            (clock.Expire, clock.Step, clock.Arrived) = (expire, step, now);
+            clock.Expire = expire;
+            clock.Step = step;
+            clock.Arrived = now;
             if (isSteady)
             {
+                // A link that flaps can lose and delay the same number of pings each time. The ping then has no more than the known life.
+                var hasLostPings = clock.Interval > 0 && step > clock.Interval * 3 / 2 && expire - now <= 2 * clock.Interval;
+
                 // If the ping has the usual life left, the steps are gaps, as from a peer that crashes after each start.
-                clock.Interval = IsClose(Nanoseconds(pingLife), expire - now) ? Nanoseconds(pingLife / 2) : step;
-                var behind = TimeSpan.FromTicks((now + (2 * clock.Interval) - expire) / 100);
-                clock.Behind = behind.Duration() < Tolerance && expire > now ? TimeSpan.Zero : behind;
+                if (!hasLostPings)
+                    clock.Interval = IsClose(Nanoseconds(pingLife), expire - now) ? Nanoseconds(pingLife / 2) : step;
+                clock.Behind = GetLateness(clock);
+                clock.IsMeasured = !hasLostPings;
+            }
+            else if (clock.Behind > TimeSpan.Zero)
+            {
+                // A clock is never further behind than its promptest ping is late. The others were delayed, or the clock has been set.
+                clock.Behind = TimeSpan.FromTicks(Math.Clamp(GetLateness(clock).Ticks, 0, clock.Behind.Ticks));
             }
         }
 
-        // Expired on arrival: gossip takes seconds at most.
+        // The ping has expired on arrival. The peer must not seem dead if its clock is behind, but the ping may also just be late.
         if (expire + Nanoseconds(clock.Behind) <= now)
+        {
             clock.Behind = TimeSpan.FromTicks((now - expire) / 100) + pingLife;
+            clock.IsMeasured = false;
+        }
+    }
+
+    /// <summary>Returns how long after its date the last ping has arrived; zero if it was valid and that is within the tolerance.</summary>
+    private TimeSpan GetLateness(PeerClock clock)
+    {
+        var life = clock.Interval > 0 ? 2 * clock.Interval : Nanoseconds(pingLife);
+        var lateness = TimeSpan.FromTicks((clock.Arrived + life - clock.Expire) / 100);
+        return lateness.Duration() < Tolerance && clock.Expire > clock.Arrived ? TimeSpan.Zero : lateness;
     }
 
     private void Report(PeerId peer, PeerClock clock)
@@ -125,7 +150,7 @@ internal sealed class PeerClocks(TimeSpan pingLife, TimeProvider time, ILogger l
 
         // This process may have been suspended for a while: then only what had waited for it seems to be late.
         clock.WrongSince ??= clock.Arrived;
-        if (clock.IsReported || clock.Arrived - clock.WrongSince < Nanoseconds(pingLife))
+        if (clock.IsReported || !clock.IsWrong || clock.Arrived - clock.WrongSince < Nanoseconds(pingLife))
             return;
         clock.IsReported = true;
         var (minutes, direction) = (Math.Round(clock.Behind.Duration().TotalMinutes, 1), clock.Behind > TimeSpan.Zero ? "behind" : "ahead of");
@@ -148,6 +173,12 @@ internal sealed class PeerClocks(TimeSpan pingLife, TimeProvider time, ILogger l
 
         /// <summary>Delay of the clock relative to this machine's; zero within the tolerance.</summary>
         public TimeSpan Behind { get; set; }
+
+        /// <summary>Whether <see cref="Behind"/> comes from pings that have arrived at their pace, which delayed ones do not.</summary>
+        public bool IsMeasured { get; set; }
+
+        /// <summary>Whether there is evidence against the clock. A late message is none.</summary>
+        public bool IsWrong => Behind != TimeSpan.Zero && (IsMeasured || Behind > MaxMessageDelay);
 
         public long? WrongSince { get; set; }
 
