@@ -10,6 +10,8 @@ internal abstract class FakePeerCalls : IPeerCalls
 
     public virtual bool IsConnected(PeerId peer) => true;
 
+    public virtual TimeSpan? GetRoundTrip(PeerId peer) => null;
+
     public virtual Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
         PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
         where TRequest : class

@@ -70,6 +70,9 @@ public sealed class PeerConnection
     /// <summary>The last measured round trip; zero if none was yet.</summary>
     public TimeSpan RoundTrip => _session.RoundTrip;
 
+    /// <summary>The shortest measured round trip, which tells the distance of the peer; zero if none was yet.</summary>
+    public TimeSpan ShortestRoundTrip => _session.ShortestRoundTrip;
+
     /// <summary>The signs of life of the remote peer on this connection. The probe is a ping of the multiplexer.</summary>
     public ILiveness Liveness => _session.Liveness;
 

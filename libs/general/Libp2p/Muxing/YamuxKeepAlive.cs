@@ -26,8 +26,11 @@ internal sealed class YamuxKeepAlive(YamuxSession session, LinkActivity activity
     private uint? _pending;
     private bool _stopped;
     private long _roundTripTicks;
+    private long _shortestTicks;
 
     public TimeSpan RoundTrip => new(Volatile.Read(ref _roundTripTicks));
+
+    public TimeSpan ShortestRoundTrip => new(Volatile.Read(ref _shortestTicks));
 
     public TimeSpan Silence
     {
@@ -83,6 +86,7 @@ internal sealed class YamuxKeepAlive(YamuxSession session, LinkActivity activity
             // Smoothed as in TCP; the first sample is taken as it is. Never zero, which means unknown.
             long old = _roundTripTicks;
             Volatile.Write(ref _roundTripTicks, Math.Max(1, old == 0 ? sample.Ticks : old / 2 + sample.Ticks / 2));
+            if (_shortestTicks == 0 || sample.Ticks < _shortestTicks) Volatile.Write(ref _shortestTicks, Math.Max(1, sample.Ticks));
         }
     }
 

@@ -63,6 +63,9 @@ internal sealed class YamuxSession : IAsyncDisposable
     /// <summary>The last measured round trip; zero before the first.</summary>
     public TimeSpan RoundTrip => _keepAlive.RoundTrip;
 
+    /// <summary>The shortest measured round trip, which queues and stalls do not distort; zero before the first.</summary>
+    public TimeSpan ShortestRoundTrip => _keepAlive.ShortestRoundTrip;
+
     public ILiveness Liveness => _keepAlive;
 
     /// <summary>The timestamp of the last sign of life.</summary>

@@ -13,6 +13,9 @@ public interface IPeerCalls
     /// <summary>Returns whether a call to another peer needs no dial, which takes long if its machine is off.</summary>
     bool IsConnected(PeerId peer);
 
+    /// <summary>Returns the shortest round trip to another peer; null if there is no connection, or no measurement yet.</summary>
+    TimeSpan? GetRoundTrip(PeerId peer) => null;
+
     /// <summary>Calls a method that has one response.</summary>
     Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
         PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)

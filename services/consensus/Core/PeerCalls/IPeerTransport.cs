@@ -14,6 +14,9 @@ public interface IPeerTransport
     /// <inheritdoc cref="IPeerCalls.IsConnected"/>
     bool IsConnected(PeerId peer);
 
+    /// <inheritdoc cref="IPeerCalls.GetRoundTrip"/>
+    TimeSpan? GetRoundTrip(PeerId peer) => null;
+
     /// <summary>Returns the time since the last sign of life from a peer; null if the transport has no connection to observe.</summary>
     TimeSpan? GetSilence(PeerId peer) => null;
 

@@ -20,6 +20,9 @@ public sealed partial class PeerCallClient(IPeerTransport transport, PeerCallSer
     public bool IsConnected(PeerId peer) => transport.IsConnected(peer);
 
     /// <inheritdoc/>
+    public TimeSpan? GetRoundTrip(PeerId peer) => transport.GetRoundTrip(peer);
+
+    /// <inheritdoc/>
     public async Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
         PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
         where TRequest : class

@@ -63,8 +63,8 @@ internal sealed class ContentLocator(
     }
 
     /// <summary>
-    /// Returns the peers to ask: those that the pin is allocated to, then other members, which may retain a copy. In each group the local
-    /// peer comes first, and the rest are shuffled to spread the load. Relayed files are not hashed again, so only trusted peers count.
+    /// Returns the peers to ask: those that the pin is allocated to, then other members, which may retain a copy. In each group the nearest
+    /// come first, and equally near ones are shuffled to spread the load. Relayed files are not hashed again, so only trusted peers count.
     /// </summary>
     public async Task<IEnumerable<V1.ContentHolder>> ChooseHoldersAsync(Pin? pin, CancellationToken cancellationToken)
     {
@@ -73,16 +73,20 @@ internal sealed class ContentLocator(
             ? []
             : (await consensus.PeersAsync(cancellationToken)).Concat(pin?.Allocations ?? []).Where(consensus.IsTrusted).Shuffle();
         return others.Prepend(calls.LocalPeer).Distinct()
+            .NearestFirst(calls, peer => (IsOffline(peer), !IsAllocated(peer)))
+            .Take(MaxHolders)
             .Select(peer => new V1.ContentHolder
             {
                 Peer = peer.ToByteString(),
                 PeerName = metrics.PingOf(peer).PeerName,
                 Local = peer == calls.LocalPeer,
-                Allocated = pin is not null && !pin.IsRemoteFor(peer),
-                Offline = peer != calls.LocalPeer && !calls.IsConnected(peer) && !metrics.IsServing(peer),
-            })
-            .OrderBy(static holder => (holder.Offline, !holder.Allocated))
-            .Take(MaxHolders);
+                Allocated = IsAllocated(peer),
+                Offline = IsOffline(peer),
+            });
+
+        bool IsAllocated(PeerId peer) => pin is not null && !pin.IsRemoteFor(peer);
+
+        bool IsOffline(PeerId peer) => peer != calls.LocalPeer && !calls.IsConnected(peer) && !metrics.IsServing(peer);
     }
 
     public static ServingVerdict Judge(Pin? pin) => pin switch

@@ -15,6 +15,9 @@ public sealed class Libp2pPeerTransport(Libp2pHost host) : IPeerTransport
     public bool IsConnected(PeerId peer) => host.IsConnected(peer);
 
     /// <inheritdoc/>
+    public TimeSpan? GetRoundTrip(PeerId peer) => host.FindConnection(peer)?.ShortestRoundTrip is { Ticks: > 0 } measured ? measured : null;
+
+    /// <inheritdoc/>
     public TimeSpan? GetSilence(PeerId peer) => host.FindConnection(peer)?.Liveness.Silence;
 
     /// <inheritdoc/>

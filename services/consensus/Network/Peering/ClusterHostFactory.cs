@@ -41,7 +41,7 @@ internal static class ClusterHostFactory
                     Grace = marks.GracePeriod.ToTimeSpan(),
                 },
 
-                // The round trip only tunes windows. At the usual 30 seconds, its pings would be as many as all other frames of idle peers.
+                // The round trip rarely changes. At the usual 30 seconds, its pings would be as many as all other frames of idle peers.
                 Yamux = new YamuxOptions { RoundTripInterval = TimeSpan.FromMinutes(5), TargetBytesPerSecond = 160 << 20 },
                 Transports = settings.Transports,
                 Relay = true,

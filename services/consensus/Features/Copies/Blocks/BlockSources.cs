@@ -32,11 +32,13 @@ public sealed class BlockSources(IConsensus consensus, IPeerCalls calls, MetricC
     internal IEnumerable<PeerId> Choose(Pin? pin, IReadOnlyList<PeerId> members) =>
         members.Where(peer => pin is { Type: PinType.Meta } || IsHolder(pin, peer) || IsOnline(peer)).Union(pin?.Allocations ?? []);
 
-    /// <summary>Puts the holders first. Among them and among the others, those that are offline or have just failed come last.</summary>
+    /// <summary>
+    /// Puts the holders first. Among them and among the others, near peers come first, and those that are offline or have just failed last.
+    /// </summary>
     internal PeerId[] Sort(Pin? pin, IEnumerable<PeerId> peers)
     {
         var last = pin is not null && _lastSources.TryGet(pin.Cid, out var known) ? known : default;
-        return [.. peers.Distinct().OrderBy(peer => (
+        return [.. peers.Distinct().NearestFirst(calls, peer => (
             !IsHolder(pin, peer),
             !IsOnline(peer) || _failed.TryGet(peer, out _),
             peer != last,
