@@ -238,6 +238,28 @@ public sealed class CopyCensusTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Pins_that_could_be_in_more_regions_get_a_note_even_if_they_are_in_two()
+    {
+        Consensus.Members.Add(TestPeer.Id(3));
+        Consensus.Trusted.Add(TestPeer.Id(3));
+        _reports.Set(3);
+        string[] regions = ["eu", "eu", "us", "asia"];
+        var metric = new Metric { Name = "freespace", Peer = TestPeer.Self, Valid = true, Expire = long.MaxValue };
+        _peer.Metrics.Reset(regions.SelectMany((region, peer) => new[]
+        {
+            metric with { Peer = TestPeer.Id(peer), Value = "1000", Weight = 1000 },
+            metric with { Peer = TestPeer.Id(peer), Value = region, Name = "tag:group", Partitionable = true },
+        }));
+        var chosen = CreatePin(4, 2, 0, 1) with { HasUserAllocations = true };
+        await _peer.ForceAsync(CreatePin(1, 2, 0, 1), CreatePin(2, 3, 0, 1, 2), CreatePin(3, 2, 0, 2), chosen, CreatePin(5, -1));
+
+        var summary = await Census.TakeAsync(new(), null, default);
+
+        var note = Assert.Single(Figures.RegionNotes.Find(summary.InTooFewRegions));
+        Assert.Equal("2 pins are in fewer regions than they could be. \"ipfs-cluster-ctl rebalance start\" spreads them.", note);
+    }
+
+    [Fact]
     public async Task A_stop_needs_a_good_copy_on_another_trusted_peer()
     {
         await _peer.ForceAsync(CreatePin(1, 2, 0, 1), CreatePin(2, 2, 1, 2), CreatePin(3, 1, 7));

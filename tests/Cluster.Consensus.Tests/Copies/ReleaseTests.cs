@@ -123,9 +123,10 @@ public sealed class ReleaseTests : IAsyncLifetime
         other.Serve(options, PeerHandler.ForCall(ConfirmationHandler.Method, handler.HandleAsync));
         var samples = local.Core.Create<SampleClient>(calls, local.Core.Create<FollowerSampler>(calls, options));
         var client = new ConfirmationClient(calls, local.Consensus, local.Remote, samples, TimeProvider.System);
+        var returns = local.Core.Get<Cluster.Consensus.Census.IAwaitedReturns>();
         var trusted = new TrustedRecords(calls, local.Consensus, options, new Random(1));
         var service = new ReleaseApiService(
-            calls, local.Consensus, options, local.Core.Daemon, client, links, trusted, TimeProvider.System);
+            calls, local.Consensus, options, local.Core.Daemon, client, links, trusted, returns, TimeProvider.System);
         return Assert.Single(await service.FindObstaclesAsync([TestPeer.Cid(1)], CancellationToken.None));
     }
 

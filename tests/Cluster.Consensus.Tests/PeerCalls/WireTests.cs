@@ -74,6 +74,15 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         Assert.Equal(Parse("0b 0a020805 12020807 a00101"), await server.ExchangeAsync(server.Trusted, "counts", Parse("02 0801")));
 
     [Fact]
+    public async Task A_witness_names_no_peer_that_it_does_not_reach()
+    {
+        var request = Parse("08 0a06 0004'peer'");
+        Assert.Equal(Parse("00"), await server.ExchangeAsync(server.Trusted, "witness", request));
+        await Assert.ThrowsAnyAsync<IOException>(() => server.ExchangeAsync(server.Untrusted, "witness", request));
+        Assert.Equal(request[1..], WitnessHandler.Method.Response.Encode(new() { Peers = { ByteString.CopyFrom(request[3..]) } }));
+    }
+
+    [Fact]
     public async Task Only_a_trusted_peer_gets_files_or_a_tunnel()
     {
         var read = Parse($"0c 120a 0a08{Cid}");

@@ -25,6 +25,15 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
 
     public Dictionary<PeerId, byte> Ranks { get; } = [];
 
+    /// <summary>The peers that every witness reaches.</summary>
+    public HashSet<PeerId> Reached { get; } = [];
+
+    /// <inheritdoc cref="PinCensus.Unanswered"/>
+    public HashSet<PeerId> Unanswered { get; } = [];
+
+    /// <summary>Runs at the end of each census of named pins.</summary>
+    public Action? AfterCount { get; set; }
+
     public HashSet<PeerId> Linked { get; } = [];
 
     /// <summary>The number of copies of each pin that peers without an allocation retain.</summary>
@@ -81,12 +90,17 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
                 BreaksRule = BreaksRule(pin),
                 LacksAllocations = copies.Count < needed,
                 AwaitsReplacement = awaitsReplacement,
+                MayRegainRegion = pin.ReplacedPeers.Count > 0,
             };
             copies.AddRange(Retaining.Except(pin.Allocations!).Select(peer => new PeerCopy(peer, CopyState.Retained) { Size = Size }));
             lastCopies += count.LosesLastCopy ? 1 : 0;
-            if (visit is not null && query.Filter?.Invoke(count) != false && !await visit(new PinCensus(pin, count, copies)))
+            var counted = new PinCensus(pin, count, copies) { Unanswered = Unanswered };
+            if (visit is not null && query.Filter?.Invoke(count) != false && !await visit(counted))
                 break;
         }
+
+        if (query.Cids is not null)
+            AfterCount?.Invoke();
 
         var lagging = States.Where(peer => peer.Value == CopyState.Unknown)
             .Select(peer => new PeerCensus(peer.Key, PeerPresence.Lagging, "it lags", new Dictionary<CopyState, long>()));
@@ -96,6 +110,9 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
     }
 
     public Task<byte> GetRankAsync(PeerId peer, CancellationToken cancellationToken) => Task.FromResult(Ranks.GetValueOrDefault(peer));
+
+    public Task<PeerId[]> FindReachedAsync(PeerId witness, PeerId[] missing, CancellationToken cancellationToken) =>
+        Task.FromResult(Array.FindAll(missing, Reached.Contains));
 
     public Task<IReadOnlyList<bool>> ConfirmAsync(PeerId peer, IReadOnlyList<Pin> pins, CancellationToken cancellationToken)
     {

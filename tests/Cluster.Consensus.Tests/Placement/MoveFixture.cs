@@ -46,6 +46,9 @@ internal sealed class MoveFixture : IAsyncDisposable
 
     public FakePeersetConsensus Peerset => (FakePeersetConsensus)Peer.Consensus;
 
+    /// <summary>The region of each peer, by its number. The peers that are up publish it whenever time passes.</summary>
+    public string[] Regions { get; set; } = [];
+
     public MoveStarter Starter { get; private set; } = null!;
 
     public PlacementCommands Commands => Peer.Get<PlacementCommands>();
@@ -93,6 +96,9 @@ internal sealed class MoveFixture : IAsyncDisposable
     {
         Peer.Clock.Advance(time);
         Peer.HaveFreeSpace([.. _up]);
+        var tags = _up.Where(peer => peer < Regions.Length)
+            .Select(peer => Peer.Metrics.Find(Id(peer), "ping")! with { Name = "tag:group", Value = Regions[peer], Partitionable = true });
+        Peer.Metrics.Update([.. tags], []);
     }
 
     /// <summary>Lets a peer publish another amount of free space, a second later. It holds until time passes again.</summary>

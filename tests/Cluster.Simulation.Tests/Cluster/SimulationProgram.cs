@@ -49,12 +49,19 @@ internal static class SimulationProgram
                 .GetAwaiter().GetResult();
         }
 
+        if (args is ["regions", .. var range] && SeedOptions.ParseAll(range) is [var ranged])
+        {
+            Scheduler.UseOneThread();
+            return Task.Run(() => PlaySeedsAsync(ranged, StrikeRegionsAsync)).GetAwaiter().GetResult();
+        }
+
         var runs = SeedOptions.ParseAll(args);
         if (runs is null)
         {
             Console.Error.WriteLine(
                 $"usage: dotnet Cluster.Simulation.Tests.dll {SeedOptions.Usage} | traffic PEERS [mesh] | scripts [trace|FEATURE]"
-                + " | script NAME[,NAME] [trace|FEATURE] | folders SEED [COUNT] | names SEED [COUNT] [FEATURE [until=TEXT]]");
+                + " | script NAME[,NAME] [trace|FEATURE] | folders SEED [COUNT] | names SEED [COUNT] [FEATURE [until=TEXT]]"
+                + " | regions SEED [COUNT]");
             return 2;
         }
 
@@ -181,6 +188,13 @@ internal static class SimulationProgram
             BrokenFeature = broken,
         },
         cluster => new NameScenario(cluster).RunAsync());
+
+    private static Task<SimCluster> StrikeRegionsAsync(int seed, TextWriter? trace, BrokenFeature broken) => RunAsync(
+        folder => new(seed, folder, trace, RegionScenario.CreateSettings(seed), RegionScenario.ListFeatures(seed))
+        {
+            BrokenFeature = broken,
+        },
+        cluster => new RegionScenario(cluster).RunAsync());
 
     private static Task<SimCluster> MeasureTrafficAsync(int peers, bool isDirect)
     {

@@ -20,7 +20,10 @@ public sealed record Pin
     /// <summary>Those of the allocations that are removed when the others have confirmed their copies. Not part of the JSON form.</summary>
     public IReadOnlyList<PeerId> LeavingPeers { get; init; } = [];
 
-    /// <summary>The holders that a repair has replaced while they were away, and that may come back. Not part of the JSON form.</summary>
+    /// <summary>
+    /// The former holders that may get the pin back: those that a repair has replaced while they were away, and the replacements that
+    /// have left again. Not part of the JSON form.
+    /// </summary>
     public IReadOnlyList<PeerId> ReplacedPeers { get; init; } = [];
 
     /// <summary>Whether a user chose the allocations, so that rebalancing leaves them alone. Not part of the JSON form.</summary>

@@ -35,6 +35,7 @@ public sealed class CopyQueries(
         var count = CopyMapper.ToMessage(ToMessage(summary));
         (count.Pins.BreakingRule, count.Pins.LimitedByRule) = (summary.BreakingRule, summary.LimitedByRule);
         count.Pins.OnOneMachine = summary.OnOneMachine;
+        count.Pins.InTooFewRegions = summary.InTooFewRegions;
         (count.Pins.LastCopy, count.Pins.LastCopyAtMinimum) = (summary.DownToOneCopy, summary.DownToOneCopyAtMinimum);
         count.Pins.LackingSecondCopy = summary.LackingSecondCopy;
         if (summary.Peers.Count(peer => metrics.IsVolunteer(peer.Peer)) is > 0 and var volunteers)

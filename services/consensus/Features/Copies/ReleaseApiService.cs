@@ -15,8 +15,10 @@ namespace Cluster.Consensus.Copies;
 /// <summary>The contract <c>ReleaseService</c>.</summary>
 public sealed class ReleaseApiService(
     IPeerCalls calls, IConsensus consensus, ClusterOptions options, IIpfsConnector ipfs, ConfirmationClient client, IpfsLinkWorker links,
-    TrustedRecords trusted, TimeProvider timeProvider) : V1.ReleaseService.ReleaseServiceBase
+    TrustedRecords trusted, IAwaitedReturns returns, TimeProvider timeProvider) : V1.ReleaseService.ReleaseServiceBase
 {
+    private const string Returning = "this peer may get the pin back, because no other holder is known to be in its region";
+
     /// <inheritdoc/>
     public override async Task<V1.CheckReleasesResponse> CheckReleases(V1.CheckReleasesRequest request, ServerCallContext context)
     {
@@ -92,16 +94,17 @@ public sealed class ReleaseApiService(
         var pins = findPins(cids).ToDictionary(pin => pin.Cid);
         position ??= ByteString.CopyFrom(consensus.GetPosition());
         var local = calls.LocalPeer;
-        var requests = pins.Values
+        var returning = returns.Filter(pins.Values).Select(static pin => pin.Cid).ToHashSet();
+        var requests = pins.Values.Where(pin => !returning.Contains(pin.Cid))
             .SelectMany(pin => (pin.Allocations ?? []).Distinct(), (pin, peer) => (Pin: pin, Peer: peer))
             .Where(copy => copy.Peer != local)
             .GroupBy(copy => copy.Peer, copy => copy.Pin)
             .Select(async group => (group.Key, await RequestAsync(group.Key, [.. group], position, cancellationToken)));
         var responses = (await Task.WhenAll(requests)).ToDictionary();
-        return
-        [
-            .. cids.Select(cid => ReleaseRule.FindObstacle(pins.GetValueOrDefault(cid), local, daemon.Id, peer => responses[peer][cid])),
-        ];
+        return [.. cids.Select(cid => returning.Contains(cid) ? Returning : FindObstacle(cid))];
+
+        string? FindObstacle(Cid cid) =>
+            ReleaseRule.FindObstacle(pins.GetValueOrDefault(cid), local, daemon.Id, peer => responses[peer][cid]);
     }
 
     private async Task<Dictionary<Cid, PeerConfirmation>> RequestAsync(

@@ -10,6 +10,9 @@ public interface IMovePeers
     /// <summary>Returns the <see cref="MoveCoordinator.GetRank"/> of another peer; 0 if it is older or does not respond.</summary>
     Task<byte> GetRankAsync(PeerId peer, CancellationToken cancellationToken);
 
+    /// <summary>Returns those of some peers that another one reaches; none if it is older or does not respond.</summary>
+    Task<PeerId[]> FindReachedAsync(PeerId witness, PeerId[] missing, CancellationToken cancellationToken);
+
     /// <summary>Returns for up to 256 pins whether a peer, which may be the local one, confirms its copy.</summary>
     Task<IReadOnlyList<bool>> ConfirmAsync(PeerId peer, IReadOnlyList<Pin> pins, CancellationToken cancellationToken);
 

@@ -1,6 +1,7 @@
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Copies;
 using Cluster.Consensus.PeerCalls;
+using Cluster.Contracts;
 using Cluster.Hosting.Workers;
 using Cluster.Model;
 using Libp2p;
@@ -26,6 +27,17 @@ public sealed class MovePeers(
             return result.Value.FirstOrDefault();
         PlacementLog.PeerLeftOut(logger, result.Error.Message);
         return 0;
+    }
+
+    /// <inheritdoc/>
+    public async Task<PeerId[]> FindReachedAsync(PeerId witness, PeerId[] missing, CancellationToken cancellationToken)
+    {
+        var request = new V1.WitnessedPeers { Peers = { missing.Select(static peer => peer.ToByteString()) } };
+        var result = await calls.CallAsync(witness, WitnessHandler.Method, request, cancellationToken);
+        if (result.Succeeded)
+            return Array.FindAll(missing, peer => result.Value.Peers.Contains(peer.ToByteString()));
+        PlacementLog.PeerLeftOut(logger, result.Error.Message);
+        return [];
     }
 
     /// <inheritdoc/>

@@ -1,3 +1,4 @@
+using Cluster.Consensus.Census;
 using Cluster.Consensus.Jobs;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Hosting;
@@ -15,9 +16,11 @@ internal static class PlacementRegistration
         services.AddSingleton<ClusterJobWriter>();
         services.AddSingleton<MoveCommitter>();
 
-        // A rebalancer holds the queue of the starter that owns it.
+        // These two hold the state of the starter that owns them.
         services.AddTransient<Rebalancer>();
+        services.AddTransient<Witnesses>();
         services.AddSingleton<FaultClock>();
+        services.AddSingleton<IAwaitedReturns, AwaitedReturns>();
         services.AddSingleton<MoveCoordinator>();
         services.AddSingleton<MoveStarter>();
         services.AddSingleton<MoveFinisher>();
@@ -28,6 +31,8 @@ internal static class PlacementRegistration
         services.AddSingleton<IJobHandler, PeerRepinner>();
         services.AddSingleton<RankHandler>();
         services.AddPeerHandler(RankHandler.Method, static provider => provider.GetRequiredService<RankHandler>().HandleAsync);
+        services.AddSingleton<WitnessHandler>();
+        services.AddPeerHandler(WitnessHandler.Method, static provider => provider.GetRequiredService<WitnessHandler>().HandleAsync);
         services.AddWorker<MoveStartWorker>();
         services.AddWorker<MoveFinishWorker>();
         services.AddWorker<UpdateClearingWorker>();

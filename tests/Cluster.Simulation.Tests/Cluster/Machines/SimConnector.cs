@@ -130,7 +130,8 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
 
     /// <summary>Returns whether bitswap finds a block. A receiver discards a rotten one.</summary>
     public bool IsOffered(Content content, SimBlock block) => (content.IsPublished && (_machine.Side == 0 || !_cluster.HasLimits))
-        || _cluster.Machines.Any(other => other.IsIpfsUp && other.Side == _machine.Side && other.Repo.HasWhole(block));
+        || _cluster.Machines.Any(other => other.IsIpfsUp && other.Side == _machine.Side && other.Repo.HasWhole(block)
+            && _cluster.Network.Links.CarriesBothWays(other, _machine));
 
     /// <summary>Like the real connector, it does not see damage in the blocks that the tracker calls sound.</summary>
     private async Task<VerifyContentResponse> VerifyDeltaAsync(VerifyContentRequest request, CancellationToken cancellationToken)

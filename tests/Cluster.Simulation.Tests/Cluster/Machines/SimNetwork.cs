@@ -20,6 +20,8 @@ internal sealed class SimNetwork(SimCluster cluster)
     /// <summary>The machines that are cut off; null without a partition. Each partition has an array of its own.</summary>
     public Machine[]? Cut { get; set; }
 
+    public BrokenLinks Links { get; } = new(cluster);
+
     /// <summary>Returns the other peers that a peer can reach now.</summary>
     public IEnumerable<PeerProcess> GetNeighbors(PeerProcess process) =>
         cluster.Machines.Select(machine => machine.Process).OfType<PeerProcess>().Where(other => AreConnected(process, other));
@@ -27,10 +29,11 @@ internal sealed class SimNetwork(SimCluster cluster)
     public PeerProcess? FindNeighbor(PeerProcess process, PeerId peer) =>
         cluster.Machines.Find(machine => machine.Id == peer)?.Process is { } other && AreConnected(process, other) ? other : null;
 
-    /// <summary>Sends gossip to all neighbors. The messages of one link keep their order.</summary>
+    /// <summary>Sends gossip to all peers that it can reach. The messages of one link keep their order.</summary>
     public void Broadcast(PeerProcess sender, Action<PeerProcess> receive)
     {
-        foreach (var receiver in GetNeighbors(sender))
+        var others = cluster.Machines.Select(machine => machine.Process).OfType<PeerProcess>();
+        foreach (var receiver in others.Where(other => CarriesGossip(sender, other)))
             Send(sender, receiver, receive);
     }
 
@@ -49,19 +52,23 @@ internal sealed class SimNetwork(SimCluster cluster)
     /// <summary>Waits for a request to arrive at a peer, and returns that peer.</summary>
     public async Task<PeerProcess> RequestAsync(PeerProcess caller, PeerId peer, CancellationToken cancellationToken)
     {
-        var server = FindNeighbor(caller, peer);
-        await TravelAsync(caller, server, cancellationToken);
+        var server = cluster.Machines.Find(machine => machine.Id == peer)?.Process is { } other && Carries(caller, other) ? other : null;
+        await TravelAsync(caller, server, isRequest: true, cancellationToken);
         return server!;
     }
+
+    /// <summary>Waits for a response to come back. It can be lost although its request has arrived.</summary>
+    public Task TravelAsync(PeerProcess caller, PeerProcess? server, CancellationToken cancellationToken) =>
+        TravelAsync(caller, server, isRequest: false, cancellationToken);
 
     /// <summary>
     /// Waits for a message between a caller and its server. A lost one fails after a timeout, which varies as that of a dial.
     /// </summary>
-    public async Task TravelAsync(PeerProcess caller, PeerProcess? server, CancellationToken cancellationToken)
+    private async Task TravelAsync(PeerProcess caller, PeerProcess? server, bool isRequest, CancellationToken cancellationToken)
     {
         if (server is not null)
             await Task.Delay(GetLatency(caller, server), caller.Clock, cancellationToken);
-        if (server is not null && AreConnected(caller, server))
+        if (server is not null && (isRequest ? Carries(caller, server) : Carries(server, caller)))
             return;
         await Task.Delay(cluster.Random.Seconds(0.001, cluster.Random.OneIn(2) ? 0.1 : 10), caller.Clock, cancellationToken);
         throw new PeerError(PeerFailure.Unreachable, "the connection failed").ToException();
@@ -70,8 +77,14 @@ internal sealed class SimNetwork(SimCluster cluster)
     public TimeSpan GetLatency(PeerProcess one, PeerProcess other) =>
         one.Machine.IsSlow || other.Machine.IsSlow ? cluster.Random.Seconds(0.1, 2) : cluster.Random.Seconds(0.001, 0.03);
 
-    private static bool AreConnected(PeerProcess one, PeerProcess other) =>
+    private static bool AreOnOneSide(PeerProcess one, PeerProcess other) =>
         one != other && one.IsAlive && other.IsAlive && one.Machine.Side == other.Machine.Side;
+
+    private bool AreConnected(PeerProcess one, PeerProcess other) => Carries(one, other) && Carries(other, one);
+
+    private bool Carries(PeerProcess from, PeerProcess to) => AreOnOneSide(from, to) && Links.Carries(from.Machine, to.Machine);
+
+    private bool CarriesGossip(PeerProcess from, PeerProcess to) => AreOnOneSide(from, to) && Links.CarriesGossip(from.Machine, to.Machine);
 
     private void Introduce(PeerProcess sender, PeerProcess receiver)
     {
@@ -91,7 +104,7 @@ internal sealed class SimNetwork(SimCluster cluster)
         _lastArrivals[link] = arrival = arrival > previous ? arrival : previous + TimeSpan.FromMilliseconds(1);
         cluster.Scheduler.Schedule(arrival - now, () =>
         {
-            if (AreConnected(sender, receiver))
+            if (CarriesGossip(sender, receiver))
                 receive(receiver);
         });
     }

@@ -60,6 +60,8 @@ public enum Script
     PeerMissesVersions,
     PeerMissesVersionsOfUser,
     HolderReturnsDuringRepair,
+    RegionFlaps,
+    LinkBetweenRegionsBreaks,
     RepairWaitsForRoom,
     DeltaHasRuledBase,
     RestoreSpreadsRuledPin,

@@ -6,7 +6,7 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
-/// <summary>Plays one <see cref="Script"/> on two to four trusted peers. Most calls go through the first.</summary>
+/// <summary>Plays one <see cref="Script"/> on two to six trusted peers. Most calls go through the first.</summary>
 internal sealed partial class ScriptedScenario(SimCluster cluster)
 {
     private static readonly V1.Caller Bob = new() { User = "bob", Role = V1.Role.Pin };
@@ -20,7 +20,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
     private Pin? Recorded => Peer.Consensus.State.Find(Subject.Root.Cid);
 
     public static ClusterSettings CreateSettings(Script script) =>
-        new(CountPeers(script), Regions: 1, CreateOptions(script), new(), new())
+        new(CountPeers(script), CountRegions(script), CreateOptions(script), new(), new())
         {
             Followers = script is Script.LoweringDropsLyingFollower or Script.FollowerLosesAllBlocks or Script.LastPublisherIsDrained
                 or Script.FollowerHasGapOfLostPeer ? 1 : script is Script.FollowerHasOrphanedChanges ? 2 : 0,
@@ -74,6 +74,8 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
         // The peers that are left after the drain must be a majority.
         Script.DeadSenderIsDrained or Script.WitnessPassesRecordOn or Script.KeysChangeInPartition => 4,
         Script.DeadPartnerIsDrained => 2,
+        Script.RegionFlaps => 5,
+        Script.LinkBetweenRegionsBreaks => 6,
         _ => 3,
     };
 
@@ -81,7 +83,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
     {
         DisableRepinning = script is not (Script.LimitedUserLosesHolder or Script.HolderReturnsDuringRepair
             or Script.CrowdHasShortBacklog or Script.CrowdHasLongBacklog or Script.UnfindableRequestOutlastsOutage
-            or Script.RepairWaitsForRoom),
+            or Script.RepairWaitsForRoom or Script.RegionFlaps or Script.LinkBetweenRegionsBreaks),
         GcInterval = script is Script.WaitsOutlastRestarts or Script.CollectionAwaitsLostHead or Script.LongCollectionIsRare
             or Script.ChurnEndsNoOtherGrace or Script.ChurnWithoutQuotaEndsNoOtherGrace
             or Script.OtherPeerHasUpdate or Script.OtherPeerLacksUpdate
@@ -171,6 +173,8 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.OtherPeerHasUpdate => NeedSpaceOfOldVersionAsync(isUpdateWhole: true),
             Script.OtherPeerLacksUpdate => NeedSpaceOfOldVersionAsync(isUpdateWhole: false),
             Script.HolderReturnsDuringRepair => ReturnDuringRepairsAsync(),
+            Script.RegionFlaps => FlapRegionAsync(),
+            Script.LinkBetweenRegionsBreaks => BreakLinksAsync(),
             Script.RepairWaitsForRoom => RepairWithoutRoomAsync(),
             Script.DeltaHasRuledBase => AddOnRuledBaseAsync(),
             Script.RestoreSpreadsRuledPin => RestoreRuledOnAllPeersAsync(),

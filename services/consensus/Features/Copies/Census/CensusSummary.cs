@@ -33,6 +33,9 @@ public sealed record CensusSummary(IReadOnlyDictionary<PinHealth, long> Pins, lo
     /// <summary>The number of pins that have several good copies, and all their holders on one machine.</summary>
     public long OnOneMachine { get; init; }
 
+    /// <summary>The number of pins with two holders in one region, although a peer in a region without a holder could take one.</summary>
+    public long InTooFewRegions { get; init; }
+
     /// <summary>
     /// The number of pins that ask for several copies and have one, while a member or a holder is missing. Their health does not show
     /// that, because the target of a pin on all peers shrinks with the survivors.

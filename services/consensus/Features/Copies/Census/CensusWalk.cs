@@ -23,6 +23,9 @@ internal sealed class CensusWalk(
     /// <inheritdoc cref="PinCensus.StandingAfterDrains"/>
     public Standing StandingAfterDrains { get; init; } = Standing.Minority;
 
+    /// <inheritdoc cref="PinCensus.Unanswered"/>
+    public IReadOnlyCollection<PeerId> Unanswered { get; init; } = [];
+
     /// <summary>Counts all pins, against reports that list only the copies that are not good.</summary>
     /// <param name="before">The pinset before the reports were requested. Every reporting peer knows these allocations.</param>
     /// <param name="after">The pinset after they have begun. Its pins are the ones that are counted.</param>
@@ -97,6 +100,7 @@ internal sealed class CensusWalk(
         {
             Standing = standing,
             StandingAfterDrains = StandingAfterDrains,
+            Unanswered = Unanswered,
             NeverHadCopy = neverHadCopy,
             IsProvenUnfetched = neverHadCopy && counter.IsUnfetched(pin),
             IsMovingRequest = neverHadCopy && decoded.LeavingPeers.Count > 0 && counter.IsRequestedByCid(decoded.Cid),

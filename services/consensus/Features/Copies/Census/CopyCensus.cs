@@ -87,6 +87,7 @@ public sealed class CopyCensus(
         var walk = new CensusWalk(consensus.State, counter, rules, streams, query, knownMembers.GetStanding(quorum, answered), visit)
         {
             StandingAfterDrains = knownMembers.GetStandingAfterDrains(quorum, answered, query.Leaving),
+            Unanswered = reports.Where(static report => report.IsSilent).Select(static report => report.Peer).ToHashSet(),
         };
         var checksRoots = cids is null && (visit is null || query.VisitsRoots);
         var faultyRoots = checksRoots ? await roots.FindFaultsAsync(after, cancellationToken) : [];

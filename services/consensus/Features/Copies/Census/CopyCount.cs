@@ -30,6 +30,9 @@ public readonly record struct CopyCount(PinHealth Health, int Good, int Needed, 
     /// <summary>Whether a repair has replaced a holder that was away, and an allocated peer has no good copy yet.</summary>
     public bool AwaitsReplacement { get; init; }
 
+    /// <summary>Whether a repair has replaced holders, and the pin has fewer regions than its maximum and the cluster allow.</summary>
+    public bool MayRegainRegion { get; init; }
+
     /// <summary>Whether no copy counts, but a trusted peer is pinning a spare one again whose pin it had lost.</summary>
     public bool AwaitsSpareCopy { get; init; }
 }

@@ -21,6 +21,7 @@ public sealed class CopyCounter
     private readonly Holder[] _holders;
     private readonly long[] _pinsByHealth = new long[Healths.Length + 1];
     private readonly int _memberDaemons;
+    private readonly RegionAudit _regions;
     private readonly Contracts.Api.V1.VolunteerCoverage _coverage = new();
     private readonly List<(Cid, bool)> _unsized = [];
 
@@ -31,6 +32,7 @@ public sealed class CopyCounter
     private long _breakingRule;
     private long _limitedByRule;
     private long _onOneMachine;
+    private long _inTooFewRegions;
     private long _downToOneCopy;
     private long _downToOneCopyAtMinimum;
     private long _lackingSecondCopy;
@@ -48,6 +50,7 @@ public sealed class CopyCounter
                 CanLeaveRegion = report.Region is not null && regions.Count > (regions.Contains(report.Region) ? 1 : 0),
             }),
         ];
+        _regions = new(reports);
         foreach (var holder in _holders)
             holder.Daemon.ServesLeavingPeer |= holder.Report.IsLeaving;
         _memberDaemons = _holders.Where(holder => holder.Report.IsMember).Select(holder => holder.Daemon).Distinct().Count();
@@ -120,6 +123,7 @@ public sealed class CopyCounter
         var lacksSecondCopy = MissesMember && pin.Replication.IsAllPeers && good >= needed && CountTrustedCopies() < SecondCopies.Promised;
         _lackingSecondCopy += lacksSecondCopy ? 1 : 0;
         _onOneMachine += good > 1 && AreHoldersOnOneMachine() ? 1 : 0;
+        _inTooFewRegions += _regions.CouldSpread(pin, rule?.Rule) ? 1 : 0;
         _breakingRule += breaksRule ? 1 : 0;
         _limitedByRule += health != PinHealth.Healthy && rule?.Possible.Count < needed ? 1 : 0;
         return new CopyCount(health, good, needed, reliable, isOnLeaving, hasFault)
@@ -132,6 +136,7 @@ public sealed class CopyCounter
             BreaksRule = breaksRule,
             AwaitsReplacement = pin.HasReplacedPeers
                 && _involved.Exists(static holder => holder is { IsAllocated: true, State: not CopyState.Good }),
+            MayRegainRegion = pin.HasReplacedPeers && _regions.HasRoomForRegion(pin),
             LacksAllocations = health == PinHealth.Misplaced && _involved.Count(static holder => holder.IsAllocated) < needed,
         };
     }
@@ -193,6 +198,7 @@ public sealed class CopyCounter
             BreakingRule = _breakingRule,
             LimitedByRule = _limitedByRule,
             OnOneMachine = _onOneMachine,
+            InTooFewRegions = _inTooFewRegions,
             DownToOneCopy = _downToOneCopy,
             DownToOneCopyAtMinimum = _downToOneCopyAtMinimum,
             LackingSecondCopy = _lackingSecondCopy,

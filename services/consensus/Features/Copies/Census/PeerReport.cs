@@ -55,6 +55,9 @@ public sealed class PeerReport(PeerId peer)
     /// <summary>Whether the peer itself has sent anything, if only an error. It is then on this side of any partition.</summary>
     public bool HasAnswered { get; private set; }
 
+    /// <summary>Whether the call to the peer has failed or has timed out without an answer.</summary>
+    public bool IsSilent => Presence == PeerPresence.Unreachable || (Presence == PeerPresence.Lagging && !HasAnswered);
+
     /// <summary>Whether the peer may retain copies that it does not report, as any peer without a complete report may.</summary>
     public bool MayRetainMore => _mayRetainMore || Presence is not (PeerPresence.Present or PeerPresence.Legacy);
 

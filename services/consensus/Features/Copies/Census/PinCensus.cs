@@ -16,6 +16,9 @@ public sealed record PinCensus(Pin Pin, CopyCount Count, IReadOnlyList<PeerCopy>
     /// </summary>
     public Standing StandingAfterDrains { get; init; } = Standing.Minority;
 
+    /// <summary>The peers that were asked in this census and did not answer, although their pings may arrive.</summary>
+    public IReadOnlyCollection<PeerId> Unanswered { get; init; } = [];
+
     /// <summary>Whether it is certain that no peer has ever had a copy. Unlike a pending pin, its fetches may all have failed.</summary>
     public bool NeverHadCopy { get; init; }
 

@@ -91,6 +91,7 @@ internal sealed class OverviewBuilder(
         overview.Notes.Add(CollectionNotes.Find(figures.Peers));
         overview.Notes.Add(DetourNotes.Find(figures.Peers));
         overview.Notes.Add(MachineNotes.Find(count?.Pins.OnOneMachine ?? 0, peers, metrics.GetMachine));
+        overview.Notes.Add(RegionNotes.Find(count?.Pins.InTooFewRegions ?? 0));
         overview.Problems.Add(figures.UnservedSites.Select(site => ProblemFinder.DescribeUnserved(site.Name, site.Reason)));
 
         // Changes arrive newest first, so a folder seems to have two heads while some are on their way.

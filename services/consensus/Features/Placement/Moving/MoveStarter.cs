@@ -3,7 +3,9 @@ using Cluster.Consensus.Copies;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
+using Cluster.Hosting;
 using Cluster.Pinset.SystemRecords;
+using Ipld;
 using Libp2p;
 
 namespace Cluster.Consensus.Placement;
@@ -15,7 +17,7 @@ namespace Cluster.Consensus.Placement;
 public sealed class MoveStarter(
     IConsensus consensus, MetricCache metrics, ICopyCensus census, PlacementReader placement, ClusterJobWriter jobWriter,
     MoveCommitter committer, Rebalancer rebalancer, ClusterOptions options, TimeProvider timeProvider, ILogger logger,
-    MoveCoordinator coordinator, FaultClock faults, SampleMisses misses)
+    MoveCoordinator coordinator, FaultClock faults, SampleMisses misses, Witnesses witnesses)
 {
     /// <summary>Time for the metrics of the other peers to arrive after a start. Without them every holder would look dead.</summary>
     public static readonly TimeSpan StartDelay = TimeSpan.FromSeconds(30);
@@ -30,10 +32,15 @@ public sealed class MoveStarter(
 
     private readonly MoveWindow _window = new(options.ConcurrentMoves, placement.GetRoom, timeProvider);
     private readonly List<Move> _queue = [];
+
+    /// <summary>The receivers of repairs. A record does not name one that was cancelled, or whose write lost to a concurrent one.</summary>
+    private readonly ExpiringCache<(Cid, PeerId), bool> _received = new(TimeSpan.FromDays(1), timeProvider, capacity: 32_768);
+
     private volatile Dictionary<MoveReason, int> _pending = [];
     private HashSet<PeerId> _ipfsDown = [];
     private RepairScan? _scan;
     private Situation? _scanned;
+    private bool _hasWavered;
     private long _scannedAt;
     private long _changedAt;
     private long _unrepairable;
@@ -61,6 +68,7 @@ public sealed class MoveStarter(
             var standing = await placement.GetStandingAsync(cancellationToken);
             if (Observe(standing) is not { } situation || !await coordinator.IsLocalAsync(IsIdle(situation), cancellationToken))
                 return false;
+            situation = await SpareReachedAsync(situation, precedesWrite: false, cancellationToken);
             var progressed = await AdvanceAsync(situation, cancellationToken);
             _pending = _queue.Concat(rebalancer.Queue).Concat(_window.Moves).CountBy(static move => move.Reason).ToDictionary();
             keepsPlans = true;
@@ -88,6 +96,8 @@ public sealed class MoveStarter(
     private bool IsIdle(Situation situation) => situation is { Jobs: [], Lost: [] } && !IsStarting && _queue.Count == 0
         && rebalancer.Queue.Count == 0 && !_window.Moves.Any() && !situation.HasMoves;
 
+    private bool HasReceived(Cid cid, PeerId peer) => _received.TryGet((cid, peer), out _);
+
     /// <summary>Times the faults of peers. Returns null if no allocation may change now.</summary>
     private Situation? Observe(Standing standing)
     {
@@ -108,7 +118,7 @@ public sealed class MoveStarter(
         var ipfsDown = holders.Intersect(live)
             .Where(peer => !metrics.IsServing(peer) || _ipfsDown.Contains(peer) || misses.IsFailing(peer));
         faults.Observe(missing, ipfsDown, hasMajority: standing == Standing.Majority);
-        var present = placement.CreateView() with { Standing = standing };
+        var present = placement.CreateView() with { Standing = standing, HasReceived = HasReceived };
         PeerId[] lost = [.. holders.Where(peer => faults.IsOverdue(peer) || present.IsRemoved(peer))];
         if (IsStarting && missing.Except(lost).Any())
             return null;
@@ -119,7 +129,32 @@ public sealed class MoveStarter(
         return new(view, jobs, lost, receivers, [.. live.Where(view.IsEligible).Order()], holders.Any(view.Draining.Contains))
         {
             HasMoves = hasMoves,
+            Missing = [.. missing.Where(peer => !present.IsRemoved(peer))],
         };
+    }
+
+    /// <summary>Returns a situation in which no holder is lost that other peers still reach.</summary>
+    private async Task<Situation> SpareReachedAsync(Situation situation, bool precedesWrite, CancellationToken cancellationToken)
+    {
+        var view = situation.View;
+        var reached = await witnesses.FindReachedAsync(situation.Missing, view, precedesWrite, cancellationToken);
+        return situation with
+        {
+            Lost = [.. situation.Lost.Except(reached)],
+            View = view with { IsOverdue = (cid, copy) => !reached.Contains(copy.Peer) && view.IsOverdue(cid, copy) },
+        };
+    }
+
+    /// <summary>Returns the view for a write. A census waits long for a silent peer, whose pings may have returned since.</summary>
+    private async Task<PlacementView?> ObserveAgainAsync(CancellationToken cancellationToken)
+    {
+        if (Observe(await placement.GetStandingAsync(cancellationToken)) is not { } situation)
+            return null;
+        situation = await SpareReachedAsync(situation, precedesWrite: true, cancellationToken);
+
+        // The plans that this view drops are needed again if the next step finds the situation of the scan.
+        _hasWavered |= !situation.IsLike(_scanned!);
+        return situation.View;
     }
 
     private async Task<bool> AdvanceAsync(Situation situation, CancellationToken cancellationToken)
@@ -128,7 +163,7 @@ public sealed class MoveStarter(
         await ScanAsync(situation, cancellationToken);
         var freed = _window.Update(await census.CountAsync(_window.Moves.Select(static move => move.Cid), cancellationToken));
         if (_queue.Count > 0 || !_scan!.IsCompleted)
-            return await StartQueuedAsync(view, cancellationToken) || freed;
+            return await StartQueuedAsync(cancellationToken) || freed;
 
         if (placement.FindJob(ClusterJobType.Repair) is { } job && situation.Jobs.Contains(job) && MayEnd(job) && !NeedsRescan(job))
             await jobWriter.RemoveAsync(ClusterJobType.Repair, default, cancellationToken);
@@ -149,7 +184,8 @@ public sealed class MoveStarter(
         // A peer that had not heard of the drain yet may have allocated more.
         var isOpen = situation.IsDraining || situation.Jobs.Any(NeedsRescan);
         var interval = isOpen && _queue.Count == 0 ? Min(regular, MaxJobScanInterval) : regular;
-        var hasChanged = _scan is null || !situation.IsLike(_scanned!);
+        var hasChanged = _scan is null || _hasWavered || !situation.IsLike(_scanned!);
+        _hasWavered = false;
         if (hasChanged)
             _changedAt = timeProvider.GetTimestamp();
 
@@ -181,25 +217,31 @@ public sealed class MoveStarter(
             PlacementLog.NoRoom(logger, _unrepairable);
     }
 
-    private async Task<bool> StartQueuedAsync(PlacementView view, CancellationToken cancellationToken)
+    private async Task<bool> StartQueuedAsync(CancellationToken cancellationToken)
     {
         // A plan may have waited long, and the copy that it relied on may be gone.
         var due = _window.SelectFitting(_queue).Take(CopyLimits.MaxCids).Select(static move => move.Cid).ToHashSet();
-        var moves = Plan((await census.CountAsync(due, cancellationToken)).Values, view);
+        var pins = await census.CountAsync(due, cancellationToken);
+        if (due.Count == 0 || await ObserveAgainAsync(cancellationToken) is not { } view)
+            return false;
+        var moves = Plan(pins.Values, view);
         var fitting = _window.SelectFitting(moves);
         foreach (var move in await committer.StartAsync(fitting, cancellationToken))
         {
             _window.Add(move);
             rebalancer.Interrupt();
-            if (move.Reason == MoveReason.Repair)
-                rebalancer.OnRepaired(move);
+            if (move.Reason != MoveReason.Repair)
+                continue;
+            rebalancer.OnRepaired(move);
+            foreach (var receiver in move.Receivers)
+                _received.Set((move.Cid, receiver), true, timeProvider.GetTimestamp());
         }
 
         var waiting = moves.Except<Move>(fitting, ReferenceEqualityComparer.Instance).ToDictionary(static move => move.Cid);
         _queue.RemoveAll(move => due.Contains(move.Cid) && !waiting.ContainsKey(move.Cid));
         for (var i = 0; i < _queue.Count; i++)
             _queue[i] = waiting.GetValueOrDefault(_queue[i].Cid, _queue[i]);
-        return due.Count > 0;
+        return true;
     }
 
     /// <summary>Keeps a job from before the start until the peers that could take its moves are known.</summary>
@@ -213,6 +255,9 @@ public sealed class MoveStarter(
         PlacementView View, ClusterJob[] Jobs, PeerId[] Lost, PeerId[] Receivers, PeerId[] Eligible, bool IsDraining)
     {
         public bool HasMoves { get; init; }
+
+        /// <summary>The holders that are members and have no valid ping.</summary>
+        public PeerId[] Missing { get; init; } = [];
 
         public bool IsLike(Situation other) => View.Standing == other.View.Standing && Eligible.SequenceEqual(other.Eligible)
             && Jobs.SequenceEqual(other.Jobs) && Lost.SequenceEqual(other.Lost) && Receivers.SequenceEqual(other.Receivers);

@@ -34,7 +34,7 @@ internal sealed class RepairScan(ICopyCensus census)
     /// <summary>Whether a peer lagged in any walk, so that faults of its copies may have been missed.</summary>
     public bool HasGaps { get; private set; }
 
-    /// <summary>Whether a replaced holder is up again while its replacement goes on. It may not have reported its copy yet.</summary>
+    /// <summary>Whether a replaced holder is up again and may get its place back. It may not have reported its copy yet.</summary>
     public bool AwaitsReturn { get; private set; }
 
     /// <summary>Number of pins below their minimum for which no peer has room.</summary>
@@ -70,6 +70,7 @@ internal sealed class RepairScan(ICopyCensus census)
         {
             _after = pin.Pin.Cid;
             AwaitsReturn |= pin.Count.AwaitsReplacement && pin.Pin.ReplacedPeers.Any(view.IsEligible);
+            AwaitsReturn |= pin.Pin.ReplacedPeers.Any(peer => RegionReturnRule.Awaits(pin.Pin, peer, view));
             if (ReplicaPlanner.Plan(pin, view) is not null)
                 found.Add(pin.Pin.Cid);
             else if (view.Repairs && LacksRoom(pin, view))
@@ -83,7 +84,8 @@ internal sealed class RepairScan(ICopyCensus census)
         && !view.Metrics.Peers.Except(pin.Pin.Allocations ?? []).Any(view.CanReceive);
 
     private static bool NeedsMove(CopyCount count) => count.Health is PinHealth.Degraded or PinHealth.Unavailable or PinHealth.Unfetched
-        || count.HasFault || count.IsOnLeaving || count.LacksAllocations || count.BreaksRule || count.AwaitsReplacement;
+        || count.HasFault || count.IsOnLeaving || count.LacksAllocations || count.BreaksRule || count.AwaitsReplacement
+        || count.MayRegainRegion;
 
     /// <summary>Returns whether a pin belongs to the current walk, and notes the level of one that belongs to a later walk.</summary>
     private bool SelectCurrentLevel(CopyCount count)

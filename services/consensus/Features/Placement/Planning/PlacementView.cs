@@ -44,6 +44,9 @@ public sealed record PlacementView(PeerMetrics Metrics)
     /// <summary>Returns whether a peer holds another version of a pin, and so may have most of its blocks.</summary>
     public Func<Pin, PeerId, bool> HoldsVersion { get; init; } = static (_, _) => false;
 
+    /// <summary>Returns whether a recent repair has given a pin to a peer, which may therefore still have its blocks.</summary>
+    public Func<Cid, PeerId, bool> HasReceived { get; init; } = static (_, _) => false;
+
     /// <summary>Whether peers collect garbage and end graces by themselves when a pin waits for room.</summary>
     public bool PeersMakeRoom { get; init; }
 
@@ -57,6 +60,21 @@ public sealed record PlacementView(PeerMetrics Metrics)
     /// <summary>Returns whether a peer may get new copies.</summary>
     public bool CanReceive(PeerId peer) =>
         Metrics.Has(peer) && IsEligible(peer) && !Draining.Contains(peer) && !InMaintenance.Contains(peer);
+
+    /// <summary>Returns whether the copy of a former holder could be relied on once it is allocated again.</summary>
+    public bool MayReturn(PeerId peer) => RelianceRule.Accepts(new CopyEvidence(CopyState.Good)
+    {
+        IsUntrusted = !IsReliable(peer),
+        IsLeaving = IsRemoved(peer) || Draining.Contains(peer) || InMaintenance.Contains(peer),
+    });
+
+    /// <summary>Returns whether a peer is known to be in a region that none of some holders is known to be in.</summary>
+    public bool AddsRegion(PeerId peer, IEnumerable<PeerId> holders) =>
+        Metrics.GetRegion(peer) is { } region && holders.All(holder => Metrics.GetRegion(holder) != region);
+
+    /// <summary>Returns whether a peer is known to be in the region of another one of some holders.</summary>
+    public bool SharesRegion(PeerId peer, IEnumerable<PeerId> holders) =>
+        Metrics.GetRegion(peer) is { } region && holders.Any(holder => holder != peer && Metrics.GetRegion(holder) == region);
 
     /// <summary>
     /// Returns whether all these holders run v1.1.6. Only a repair may move a pin to them alone, because they cannot hash their copies,

@@ -25,7 +25,7 @@ public static class ReplicaPlanner
         // Pings outlive a partition by some seconds, and answers return before them when it heals. So both must show a majority.
         var standing = view.Standing < census.Standing ? view.Standing : census.Standing;
         return standing == Standing.Majority
-            ? ReturnRule.Plan(census, view) ?? PlanReplacement(census, view)
+            ? ReturnRule.Plan(census, view) ?? PlanReplacement(census, view) ?? RegionReturnRule.Plan(census, view)
             : PlanTemporaryCopies(census, view, standing);
     }
 
@@ -39,7 +39,7 @@ public static class ReplicaPlanner
         var staying = pin.GetStayingPeers();
         var hasEnoughHolders = staying.Length >= Math.Max(1, pin.Options.Replication.Minimum);
         var mayFinish = pin.LeavingPeers.Count > 0 && hasEnoughHolders && staying.All(hasConfirmed);
-        return mayFinish ? new Reallocation(pin, staying) : null;
+        return mayFinish ? new Reallocation(pin, staying) { ReplacedPeers = pin.ReplacedPeers } : null;
     }
 
     /// <summary>Returns whether a move of the pin has begun or a drain asks for one. Such a pin is planned even without repairs.</summary>
@@ -72,8 +72,7 @@ public static class ReplicaPlanner
         var dropped = FindDroppable(census, lost, view).Except(staying);
         PeerId[] allocations = [.. pin.GetAllocatedPeers().Except(dropped).Union(staying)];
         var away = lost.Where(peer => census.GetCopy(peer).State == CopyState.Absent && !view.IsRemoved(peer));
-        var move = CreateMove(census, view, allocations, leaving: [.. allocations.Except(staying)], reason);
-        return move is null ? null : move with { Write = move.Write with { ReplacedPeers = ReturnRule.ListAwaited(pin, away, staying) } };
+        return CreateMove(census, view, allocations, leaving: [.. allocations.Except(staying)], replaced: away, reason);
     }
 
     /// <summary>
@@ -93,7 +92,11 @@ public static class ReplicaPlanner
         PeerId[] sound = [.. allocated.Except(LostHolderRule.FindLost(census, allocated, view))];
         var missingCopies = census.Count.Needed - sound.Length;
         var receivers = ChooseReceivers(census, sound, missingCopies, view, MoveReason.Repair);
-        return CreateMove(census, view, [.. allocated, .. receivers], leaving: [.. pin.LeavingPeers, .. receivers], MoveReason.Repair);
+
+        // The receivers are remembered, so that the next outage finds their blocks. One that adds a region would stay for good instead.
+        var remembered = receivers.Where(peer => !pin.HasUserAllocations && view.SharesRegion(peer, sound.Except(pin.LeavingPeers)));
+        PeerId[] leaving = [.. pin.LeavingPeers, .. receivers];
+        return CreateMove(census, view, [.. allocated, .. receivers], leaving, remembered, MoveReason.Repair);
     }
 
     /// <summary>Returns the number of holders that the pin is to have after the move.</summary>
@@ -113,18 +116,47 @@ public static class ReplicaPlanner
     private static PeerId[] ChooseReceivers(PinCensus census, PeerId[] holders, int count, PlacementView view, MoveReason reason)
     {
         var pin = census.Pin;
-        var roomy = Choose(holders, count, peer => view.Fits(census, peer));
+
+        // The pings of a peer can outlast its link by half a minute, or arrive by way of others. Such a peer comes last.
+        var best = ChooseFrom(IsReady, MayFit, Fits);
+        if (!view.Metrics.Peers.Any(IsFormerHolder))
+            return best;
+
+        // A former holder probably still has the blocks, so a link that flaps makes no bytes travel again. That must cost no region.
+        var former = ChooseFrom(peer => IsFormerHolder(peer) && IsReady(peer), IsReady, MayFit, Fits);
+        return former.Length >= best.Length && CountRegions(former) >= CountRegions(best) ? former : best;
+
+        int CountRegions(PeerId[] receivers) => view.Metrics.CountRegions([.. holders, .. receivers]);
+
+        bool IsFormerHolder(PeerId peer) => pin.ReplacedPeers.Contains(peer) || view.HasReceived(pin.Cid, peer);
+
+        bool Fits(PeerId peer) => view.Fits(census, peer);
+
+        bool IsReady(PeerId peer) => Fits(peer) && !census.Unanswered.Contains(peer);
 
         // Only a peer itself can measure what it shares with another version, or what it can free. It frees that for a pin that waits.
-        return [.. roomy, .. Choose([.. holders, .. roomy], count - roomy.Length, MayFit)];
+        bool MayFit(PeerId peer) =>
+            !Fits(peer) && !census.Unanswered.Contains(peer) && (view.PeersMakeRoom || view.HoldsVersion(pin, peer));
 
-        bool MayFit(PeerId peer) => !view.Fits(census, peer) && (view.PeersMakeRoom || view.HoldsVersion(pin, peer));
+        PeerId[] ChooseFrom(params ReadOnlySpan<Func<PeerId, bool>> tiers)
+        {
+            List<PeerId> chosen = [.. holders];
+            foreach (var isInTier in tiers)
+            {
+                var more = holders.Length + count - chosen.Count;
+                if (more <= 0)
+                    break;
+                chosen.AddRange(
+                    Allocator.Choose(pin.Cid, chosen, more, view.Metrics, peer => IsCandidate(peer) && isInTier(peer), view.GetRule(pin)));
+            }
 
-        PeerId[] Choose(PeerId[] chosen, int more, Func<PeerId, bool> hasRoom) => more > 0
-            ? [.. Allocator.Choose(pin.Cid, chosen, more, view.Metrics, peer => IsCandidate(peer) && hasRoom(peer), view.GetRule(pin))]
-            : [];
+            return [.. chosen.Skip(holders.Length)];
+        }
 
-        bool IsCandidate(PeerId peer) => !pin.IsAllocatedTo(peer) && view.CanReceive(peer) && IsUseful(peer);
+        bool IsCandidate(PeerId peer) =>
+            (!pin.IsAllocatedTo(peer) || IsLeavingReplacement(peer)) && view.CanReceive(peer) && IsUseful(peer);
+
+        bool IsLeavingReplacement(PeerId peer) => pin.ReplacedPeers.Contains(peer) && census.GetCopy(peer).IsGood();
 
         bool IsUseful(PeerId peer) => reason == MoveReason.Repair || (view.IsReliable(peer) && !view.AreAllOlder([peer, .. holders]));
     }
@@ -163,7 +195,8 @@ public static class ReplicaPlanner
     }
 
     /// <summary>Returns the move to the given allocations; null if the pin has them already.</summary>
-    private static Move? CreateMove(PinCensus census, PlacementView view, PeerId[] allocations, PeerId[] leaving, MoveReason reason)
+    private static Move? CreateMove(
+        PinCensus census, PlacementView view, PeerId[] allocations, PeerId[] leaving, IEnumerable<PeerId> replaced, MoveReason reason)
     {
         var pin = census.Pin;
         var isUnchanged = AreSamePeers(allocations, pin.GetAllocatedPeers()) && AreSamePeers(leaving, pin.LeavingPeers);
@@ -171,7 +204,12 @@ public static class ReplicaPlanner
             return null;
 
         var hasUncountedCopy = census.Copies.Any(static copy => copy.State == CopyState.Unknown);
-        return new Move(new Reallocation(pin, allocations) { LeavingPeers = leaving }, reason, census.GetSize())
+        var write = new Reallocation(pin, allocations)
+        {
+            LeavingPeers = leaving,
+            ReplacedPeers = ReturnRule.ListReplaced(pin, replaced, staying: [.. allocations.Except(leaving)]),
+        };
+        return new Move(write, reason, census.GetSize())
         {
             HasSource = view.HasGoodCopy(census) || hasUncountedCopy,
         };
