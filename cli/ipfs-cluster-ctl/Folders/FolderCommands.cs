@@ -69,7 +69,7 @@ internal static class FolderCommands
         var paths = await FolderPath.ResolveAllAsync(invocation, cancellationToken);
         return paths.TrueForAll(static path => path.Path.Length > 0) ? paths : throw new CommandException(
             "parsing arguments",
-            "give paths within one folder, such as photos/2026. For a whole folder, use \"add -r --name\" or \"pin rm\".");
+            "give paths within one folder, such as photos/2026. For a whole folder, use \"folder create\" or \"folder delete\".");
     }
 
     private static async Task RemoveAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)

@@ -42,6 +42,18 @@ public sealed class FolderPurgeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_upload_of_an_administrator_into_a_users_folder_is_purged()
+    {
+        var folder = Docs with { Owner = Alice.Name };
+        await CreateAsync(folder);
+        await AddAndRemoveAsync(Docs with { Name = FolderUploads.PinName }, 4, earlier: 1);
+
+        var done = await _folders.PurgeAsync(folder, [2], ForAlice);
+
+        Assert.Equal([$"{TestPeer.Cid(4)}"], done.RemovedPins);
+    }
+
+    [Fact]
     public async Task A_user_unpins_but_purges_nothing()
     {
         var folder = Docs with { Owner = Alice.Name };

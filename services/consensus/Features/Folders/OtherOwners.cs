@@ -20,8 +20,10 @@ internal static class OtherOwners
         {
             return find();
         }
-        catch (ClusterException error) when (error.Cause == ErrorCause.NotPinned && scope.Owner is null && owner.Length == 0)
+        catch (ClusterException error) when (error.Cause == ErrorCause.NotPinned && scope.Owner is null)
         {
+            if (owner.Length > 0)
+                throw new ClusterException(error.Kind, error.Cause, $"the user {owner} has no pin or version \"{text}\". See 'folder ls'");
             var names = snapshot.Folders.Histories.Keys.Where(key => Selects(text, key.Name)).ToList();
             if (names is not [var first, ..] || names.Exists(static key => key.Owner.Length == 0))
                 throw;

@@ -95,8 +95,10 @@ internal sealed class VersionPurger(PinStore state, FolderRecorder coordinator, 
             if (pin.Type != PinType.Data || versions.Contains(pin.Cid))
                 continue;
             var isBuiltOnVersion = pin.Ancestry is { } ancestry && versions.Contains(ancestry.Parent);
-            var name = pin.Options.Name;
-            if ((name == folder.Name || (isBuiltOnVersion && name == FolderUploads.PinName)) && IsOwn(pin))
+            var isUpload = isBuiltOnVersion && pin.Options.Name == FolderUploads.PinName;
+
+            // An administrator who puts a large file into a user's folder uploads it as a pin of the administrators.
+            if (((isUpload || pin.Options.Name == folder.Name) && IsOwn(pin)) || (isUpload && ClaimRule.GetOwn(pin) is not null))
                 yield return pin.Cid;
         }
 
