@@ -68,7 +68,7 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.ForgetsLostCopies, "check 3")]
     [InlineData(BrokenFeature.WritesSumAsClaim, "check 7")]
     [InlineData(BrokenFeature.RestoresPins, "check 7")]
-    [InlineData(BrokenFeature.OmitsBasedOn, "check 7")]
+    [InlineData(BrokenFeature.OmitsBasedOn, "check 4")]
     [InlineData(BrokenFeature.GivesUpAlone, "check 15")]
     [InlineData(BrokenFeature.ShardsIgnoreRoots, "check 22")]
     [InlineData(BrokenFeature.EndsGraceInVain, "check 13")]

@@ -13,7 +13,7 @@ namespace Cluster.Consensus.Folders;
 /// <summary>Pins the root of a change, so that its holders can complete and hash it before it becomes a version. Thread-safe.</summary>
 internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHasher hasher)
 {
-    /// <summary>Returns whether it has made the pin. One that the caller has already stays as it is until the commit.</summary>
+    /// <summary>Returns whether it has made the pin. One that the caller has already gets only the factors of the folder.</summary>
     /// <exception cref="ClusterException">The base is no longer a head, or the pin is rejected.</exception>
     public async Task<bool> StageAsync(PinScope scope, V1.StageVersionRequest request, CancellationToken cancellationToken)
     {
@@ -53,7 +53,14 @@ internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHa
                 batch.Add(scope, await pins.PlanAsync(intent, cancellationToken), Tracing.CurrentContext);
             }
 
-            if (first is not null || existing is null)
+            var raised = existing is null ? null : RaiseFactors(existing, pin.Options);
+            if (raised is not null)
+            {
+                var renewal = new PinIntent(scope, raised, new IntentPurpose.Renewal());
+                batch.Add(scope, await pins.PlanAsync(renewal, cancellationToken), Tracing.CurrentContext);
+            }
+
+            if (first is not null || existing is null || raised is not null)
                 await batch.CommitAsync(CancellationToken.None);
             return existing is null;
         }
@@ -62,6 +69,15 @@ internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHa
             batch.Discard();
         }
     }
+
+    /// <summary>
+    /// Returns the write that gives a borrowed pin the factors of the folder; null if it has them. The change waits for that many holders,
+    /// so they cannot be left to its commit. The expiry is, because the change may still fail.
+    /// </summary>
+    private static Pin? RaiseFactors(Pin existing, PinOptions wanted) =>
+        KeepingRule.KeepFactors(wanted.Replication, existing.Options.Replication) == existing.Options.Replication
+            ? null
+            : Pin.WithOptions(existing.Cid, wanted with { ExpireAt = existing.Options.ExpireAt });
 
     /// <summary>Returns what the commit of a user's change will unpin.</summary>
     private static QuotaCredit GetCredit(StateSnapshot snapshot, FolderKey folder, V1.StageVersionRequest request)

@@ -32,9 +32,10 @@ public sealed class OwnedPinPlanner
     /// <param name="delta">The charge for an upload that shares blocks with other content of the user.</param>
     /// <param name="followsBase">Whether the pin must become newer than a base of the same name, even if the user has it already.</param>
     /// <param name="overwrite">What it may do to the user's pin of this CID.</param>
+    /// <param name="takesName">Whether a name that it sets must mean this pin afterwards, even if the user has the pin already.</param>
     public PlannedWrite PlanPin(
         string owner, Pin requested, long? uploadedBytes, DeltaCharge? delta = null, bool followsBase = false,
-        Overwrite overwrite = Overwrite.Replace)
+        Overwrite overwrite = Overwrite.Replace, bool takesName = false)
     {
         // In this order, a request that is being committed is found in one of the two places.
         var pending = _quotas.FindPending(owner, requested.Cid);
@@ -59,8 +60,14 @@ public sealed class OwnedPinPlanner
         // A fetch that begins again gets a new ID, and is measured again.
         var continues = old is { Failure.Length: 0 } && (existing is not null || pending is not null)
             && !RequestExpirer.MayBeExpiring(old, _planner.TimeProvider.GetUtcNow())
-            && !(followsBase && IsBehindBase(old, requested.Options));
-        var request = CreateRequest(owner, continues ? old!.Id : _requests.CreateId(), pin, uploadedBytes ?? 0);
+            && !(followsBase && IsBehindBase(old, requested.Options))
+            && !(takesName && pin.Options.Name == asked.Name && IsBehindNamesake(old, asked));
+        var id = continues ? old!.Id : _requests.CreateId();
+
+        // A write that only borrows a request which is about to expire must not make its name mean that content again.
+        if (!continues && live is not null && pin.Options.Name != asked.Name && IsBehindNamesake(old!, live))
+            id = PinningRequestId.Create(old!.Id.Microseconds + 1);
+        var request = CreateRequest(owner, id, pin, uploadedBytes ?? 0);
 
         // The user may unpin the source of an update at once. Its blocks are needed until the new version is whole, and count as long.
         var keepsSource = source is not null && source.Cid != pin.Cid && !(continues && IsKeptFor(request, source.Cid));
@@ -157,6 +164,14 @@ public sealed class OwnedPinPlanner
         options is { Base.IsDefined: true, Name.Length: > 0 } && options.Base != request.Cid
         && FindNewest(request.Owner, options.Base) is { } followed
         && followed.Name == options.Name && followed.Id.Created.UnixSeconds >= request.Id.Created.UnixSeconds;
+
+    private bool IsBehindNamesake(PinningRequest request, PinOptions options)
+    {
+        if (options is not { Name.Length: > 0, HasDefaultName: false })
+            return false;
+        using var snapshot = _state.CreateSnapshot();
+        return NameOrderRule.IsBehind(snapshot, request.Owner, options.Name, request.ToOwnedPin(null));
+    }
 
     private ClusterException? FindFull(User user, OwnerUsage usage) =>
         _quotas.FindError(user, usage, new OwnerUsage(1, 0), isNewContent: true);

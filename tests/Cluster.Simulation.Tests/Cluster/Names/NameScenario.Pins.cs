@@ -12,6 +12,22 @@ internal sealed partial class NameScenario
 {
     private ExportedPinset? _backup;
 
+    private static async Task<Api.Pin> SendPinAsync(PeerProcess peer, Party party, Content content, PinOptions options)
+    {
+        var request = new Api.CreatePinRequest
+        {
+            Cid = content.CidText,
+            Options = new()
+            {
+                Name = options.Name,
+                MinCopies = options.Replication.Minimum,
+                MaxCopies = options.Replication.Maximum,
+                ExpireTime = options.HasExpiry ? Timestamp.FromDateTimeOffset(options.ExpireAt.ToDateTimeOffset()) : null,
+            },
+        };
+        return await new Api.PinService.PinServiceClient(peer.Channel).CreatePinAsync(request, party.Headers);
+    }
+
     private async Task<bool> TryAddAsync(PeerProcess peer, Party party, Content content, PinOptions options, string kind)
     {
         var text = $"{party} adds {content} as {options.Name} with {ToTerms(options)}";
@@ -20,6 +36,8 @@ internal sealed partial class NameScenario
         async Task<Content> SendAsync()
         {
             await new SimGateway(peer, party.Caller).AddAsync(new() { Options = options }, content, content.Blocks);
+            if (cluster.BrokenFeature == BrokenFeature.UploadsWeakenPins)
+                await SendPinAsync(peer, party, content, options);
             return content;
         }
     }
@@ -40,21 +58,9 @@ internal sealed partial class NameScenario
         if (PickStored() is not { } content)
             return;
         var options = PickOptions() with { Name = _random.Pick(Labels) };
-        var request = new Api.CreatePinRequest
-        {
-            Cid = content.CidText,
-            Options = new()
-            {
-                Name = options.Name,
-                MinCopies = options.Replication.Minimum,
-                MaxCopies = options.Replication.Maximum,
-                ExpireTime = options.HasExpiry ? Timestamp.FromDateTimeOffset(options.ExpireAt.ToDateTimeOffset()) : null,
-            },
-        };
         _oracle.Weaken(party, content, ToTerms(options));
         var text = $"{party} pins {content} as {options.Name} with {ToTerms(options)}";
-        var pins = new Api.PinService.PinServiceClient(peer.Channel);
-        if (await TryAsync("pins by CID", text, () => pins.CreatePinAsync(request, party.Headers).ResponseAsync, true) is not null)
+        if (await TryAsync("pins by CID", text, () => SendPinAsync(peer, party, content, options), mustSucceed: true) is not null)
             await NoteLabelAsync(peer, new(party, content, ToTerms(options)), options.Name, mayYield: false);
     }
 
@@ -82,6 +88,7 @@ internal sealed partial class NameScenario
             ? [.. _oracle.Standing.Where(wish => wish.Content == content && (wish.Party == party || party.Caller is null))]
             : _oracle.ListMeant(meant);
         var request = new Api.DeletePinRequest { Cid = content.CidText, Force = isForced };
+        request.Force |= cluster.BrokenFeature == BrokenFeature.UnpinsTakeAllNames;
         var pins = new Api.PinService.PinServiceClient(peer.Channel);
         var text = $"{party} unpins {meant}{(isForced ? " by force" : "")}";
         if (await TryAsync("unpins", text, () => pins.DeletePinAsync(request, party.Headers).ResponseAsync, isForced) is null)

@@ -162,6 +162,12 @@ public enum BrokenFeature
 
     /// <summary>An upload gives up a peer that takes longer than 15 seconds.</summary>
     TakesSlowForDead,
+
+    /// <summary>An upload replaces the options of a pin that its party has already, as <c>pin add</c> does.</summary>
+    UploadsWeakenPins,
+
+    /// <summary>An unpin takes the content from all its names and parties, even if it is not forced.</summary>
+    UnpinsTakeAllNames,
 }
 
 /// <summary>Breaks a feature by replacing one of its dependencies in the container, so that the product needs no switch for it.</summary>

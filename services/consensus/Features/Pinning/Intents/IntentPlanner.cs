@@ -85,11 +85,25 @@ internal sealed class IntentPlanner(
             IntentPurpose.Edit => Overwrite.Replace,
 
             // A refused publication removes the pin that has the name of its upload, so an earlier pin must not get that name.
-            IntentPurpose.Upload => KeepingRule.IsForSite(options) || MayBecomeVersion(intent) ? Overwrite.Version : Overwrite.Upload,
+            IntentPurpose.Upload when KeepingRule.IsForSite(options) || MayBecomeVersion(intent) => Overwrite.Version,
+            IntentPurpose.Upload => WouldEndWithVersion(intent) ? Overwrite.Update : Overwrite.Upload,
             IntentPurpose.Change or IntentPurpose.Renewal => Overwrite.Version,
             IntentPurpose.Piece or IntentPurpose.SiteVersion or IntentPurpose.Undo or IntentPurpose.Restore =>
                 throw new UnreachableException("these write records of their own, or only those that are missing"),
         };
+    }
+
+    /// <summary>
+    /// Returns whether an upload meets a pin that has only the label of a version. It must then label the pin even if it expires first,
+    /// because the end of the version would otherwise take its content.
+    /// </summary>
+    private bool WouldEndWithVersion(in PinIntent intent)
+    {
+        var owner = intent.Scope.Owner ?? "";
+        if (!intent.Root.Options.HasExpiry || !state.Folders.Current.ListKeepers(owner, intent.Root.Cid).Any())
+            return false;
+        using var snapshot = state.CreateSnapshot();
+        return FolderNames.FindClaim(snapshot, owner, intent.Root.Cid) is { } claim && !EndingRule.HasOwnLabel(snapshot, owner, claim);
     }
 
     private bool IsUpdateOfHead(in PinIntent intent)
@@ -121,8 +135,15 @@ internal sealed class IntentPlanner(
     private ValueTask<PlannedWrite> PlanClaimAsync(in PinIntent intent, Derivation derivation, CancellationToken cancellationToken)
     {
         var isUpload = GetUploadedBytes(intent.Purpose) is not null;
-        var plan = pins.PlanClaim(intent.Root, GetOverwrite(intent), isUpload);
+        var overwrite = GetOverwrite(intent);
+        var plan = pins.PlanClaim(intent.Root, overwrite, isUpload);
         var claim = plan.Claim;
+        if (overwrite is Overwrite.Upload or Overwrite.Version && claim.Options.Name != intent.Root.Options.Name)
+        {
+            using var snapshot = state.CreateSnapshot();
+            claim = NameOrderRule.KeepPlace(snapshot, claim);
+        }
+
         if (intent.Scope.Author is { } author)
             claim = claim with { Author = author };
         if (intent.Purpose is IntentPurpose.Edit edit)
@@ -142,7 +163,9 @@ internal sealed class IntentPlanner(
     {
         var bytes = derivation.UploadedBytes ?? GetUploadedBytes(intent.Purpose);
         var followsBase = intent.Purpose is IntentPurpose.Upload { FollowsBase: true };
-        var write = owned.PlanPin(owner, intent.Root, bytes, derivation.Charge, followsBase, GetOverwrite(intent));
+        var overwrite = GetOverwrite(intent);
+        var takesName = overwrite != Overwrite.Version && intent.Purpose is not IntentPurpose.Edit;
+        var write = owned.PlanPin(owner, intent.Root, bytes, derivation.Charge, followsBase, overwrite, takesName);
         if (bytes is not null)
             write = KeepReceivers(write, intent.Root.Allocations);
         if (derivation.PinUpdate.IsDefined)
