@@ -2,9 +2,9 @@ using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Tests.Folders;
 using Cluster.Contracts;
 using Cluster.Model;
+using Cluster.Pinset.SystemRecords;
 using Ipld;
 using ExistingPin = Cluster.Contracts.Api.V1.ExistingPin;
-using FolderKey = Cluster.Pinset.SystemRecords.FolderKey;
 using PinTerm = Cluster.Contracts.Api.V1.PinTerm;
 
 namespace Cluster.Consensus.Tests.Pinning;
@@ -127,7 +127,7 @@ public sealed class KeepingTests : IAsyncLifetime
         await _folders.ChangeAsync(folder, 2);
         await WriteAsync(owner, 2, TestPeer.Factors(1, 1) with { Name = "photos", ExpireAt = InHours(1) });
 
-        var result = (await _folders.ActAsync(folder, new() { Rollback = new() { Id = "0123456789abcdef" } })).Result;
+        var result = (await _folders.ActAsync(folder, new() { Rollback = new() { Id = FolderRecordCodec.CreateId("call") } })).Result;
 
         Assert.True(FindClaim(owner, TestPeer.Cid(1)).Options is { HasExpiry: false, Replication: (3, 3) });
         Assert.Equal([PinTerm.Expiry, PinTerm.Copies], result.Existing.Kept);
@@ -163,7 +163,8 @@ public sealed class KeepingTests : IAsyncLifetime
 
         var upload = new PinIntent(scope, Pin.WithOptions(Directory, new() { Name = "work" }), new IntentPurpose.Upload(10));
         var write = await Peer.Operations.WriteAsync(upload, default);
-        await _folders.ActAsync(folder, new() { Add = new() { Id = "0123456789abcdef", Root = Directory.ToByteString() } });
+        var version = new Contracts.V1.NewVersion { Id = FolderRecordCodec.CreateId("call"), Root = Directory.ToByteString() };
+        await _folders.ActAsync(folder, new() { Add = version });
 
         Assert.Equal([PinTerm.Name], write.Existing!.Kept);
         Assert.Equal("release-1", FindClaim(owner, Directory).Options.Name);
