@@ -107,17 +107,19 @@ public sealed class ServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Only_the_pin_of_an_upload_is_answered_with_its_record()
+    public async Task The_commit_of_an_upload_shares_a_batch_and_says_that_no_wait_is_needed()
     {
         using var call = _served.Cluster.Calls(cancellationToken: Limit);
-        var preset = new V1.Pin { Cid = Bytes(1), Type = V1.PinType.Data, MaxDepth = -1, Options = new() { Name = "private" } };
-        var upload = new V1.Call { Id = 1, Pin = new() { Cid = preset.Cid, Options = preset.Options, Preset = preset } };
-        await call.RequestStream.WriteAsync(new() { Calls = { upload, new V1.Call { Id = 2, Pin = new() { Cid = Bytes(2) } } } }, Limit);
+        var self = Contracts.IdentifierMapper.ToByteString(TestPeer.Self);
+        var commit = new V1.CommitRequest { Pin = new() { Cid = Bytes(1), Type = V1.PinType.Data, MaxDepth = -1, Options = new() } };
+        commit.Delivery = new() { Route = new() { Peers = { self }, MinCopies = -1 }, Coverage = V1.Coverage.Whole, Pinned = { self } };
+        V1.Call[] calls = [new() { Id = 1, Commit = commit }, new() { Id = 2, Pin = new() { Cid = Bytes(2) } }];
+        await call.RequestStream.WriteAsync(new() { Calls = { calls } }, Limit);
 
         var results = await ReadAsync(call, 2);
-        var recorded = results[1].Recorded;
-        Assert.Equal((preset.Cid, -1, ""), (recorded.Cid, recorded.Options.ReplicationFactorMin, recorded.Options.Name));
-        Assert.Null(results[2].Recorded);
+        Assert.Equal(Bytes(1), results[1].Commit.Pin.Cid);
+        Assert.Null(results[1].Commit.Wait);
+        Assert.Equal(Bytes(2), results[2].Pin.Cid);
     }
 
     [Fact]

@@ -13,7 +13,7 @@ public sealed partial class ConsensusFolderTests
     private static readonly string[] Order =
     [
         "Status", "Copies", "Pinning", "Placement", "Peerset", "Space", "Search", "Pins", "Figures", "Undo", "Events", "Users", "Serving",
-        "Sites", "Names", "Routing", "Backup", "Reach", "Deltas", "Folders", "Links", "Handover",
+        "Sites", "Names", "Routing", "Backup", "Reach", "Deltas", "Folders", "Commits", "Links", "Handover",
     ];
 
     private static readonly Source[] Sources =

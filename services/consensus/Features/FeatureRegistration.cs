@@ -1,4 +1,5 @@
 using Cluster.Consensus.Backup;
+using Cluster.Consensus.Commits;
 using Cluster.Consensus.Copies;
 using Cluster.Consensus.Deltas;
 using Cluster.Consensus.Events;
@@ -76,6 +77,7 @@ public static class FeatureRegistration
         services.AddReach();
         services.AddDeltas(options);
         services.AddFolders(options);
+        services.AddCommits();
         services.AddLinks(identity, options);
         services.AddHandover();
     }

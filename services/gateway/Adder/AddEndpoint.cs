@@ -55,26 +55,26 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
     {
         CancellationToken cancellationToken = exchange.Aborted;
         parameters = parameters with { Length = exchange.RequestHeaders.ContentLength ?? 0 };
-        ClusterDagService session = parameters switch
+        IBlockProducer producer = parameters switch
         {
-            { Delta: DeltaPart.Root } => new DeltaDagService(peer, parameters, logger),
-            { Delta: DeltaPart.Piece } => new PieceDagService(peer, parameters, logger),
-            { Shard: true } => new ShardingDagService(peer, parameters, response, logger),
-            _ => new SingleDagService(peer, parameters, logger),
+            { Delta: DeltaPart.Root } => new DeltaProducer(peer, parameters, logger),
+            { Delta: DeltaPart.Piece } => new PieceProducer(peer, parameters, logger),
+            { Shard: true } => new ShardProducer(peer, parameters, response, logger),
+            _ => new DagProducer(peer, parameters, logger),
         };
-        await using (session)
+        await using (producer)
         {
             try
             {
                 using var reader = new MultipartReader(exchange.Body.AsStream(leaveOpen: true), boundary);
-                using WholeDagCheck? check = parameters.MustBeWhole ? new(session) : null;
+                using WholeDagCheck? check = parameters.MustBeWhole ? new(producer) : null;
                 ImportOptions options = Options(parameters) with { OnSectionBytes = exchange.ReserveMessage };
-                var importer = new Importer(options, (IBlockSink?)check ?? session, new Outputs(session, response));
-                session.Roots = importer.Roots;
+                var importer = new Importer(options, (IBlockSink?)check ?? producer, new Outputs(producer, response));
+                producer.Roots = importer.Roots;
                 await importer.RunAsync(PartsAsync(reader, cancellationToken), cancellationToken);
                 check?.ThrowIfIncomplete(importer.Roots);
-                await session.FinishAsync(cancellationToken);
-                response.HasSingleCopy = session.HasSingleCopy;
+                await producer.FinishAsync(cancellationToken);
+                response.HasSingleCopy = producer.Session.HasSingleCopy;
                 foreach (Cid root in parameters.Delta == DeltaPart.Piece ? [] : importer.Roots) GatewayLog.Added(logger, root);
                 return null;
             }
@@ -154,7 +154,7 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
     }
 
     /// <summary>Adds the allocated peers to the output of the importer, except to progress reports.</summary>
-    private sealed class Outputs(ClusterDagService session, AddResponse response) : IImportOutput
+    private sealed class Outputs(IBlockProducer producer, AddResponse response) : IImportOutput
     {
         public ValueTask WriteAsync(ImportOutput output, CancellationToken cancellationToken) => response.WriteAsync(
             new AddedOutput
@@ -163,7 +163,7 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
                 Cid = output.Cid,
                 Bytes = output.Bytes,
                 Size = output.Size,
-                Allocations = output.Cid.IsDefined ? session.AllocatedPeers : null,
+                Allocations = output.Cid.IsDefined ? producer.Session.AllocatedPeers : null,
             }, cancellationToken);
     }
 }

@@ -9,7 +9,7 @@ namespace Cluster.Gateway.Adder;
 /// <summary>Sends the added files to the client: as a stream, or all at the end.</summary>
 internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter write) : IAddOutput, IDisposable
 {
-    /// <inheritdoc cref="ClusterDagService.HasSingleCopy"/>
+    /// <inheritdoc cref="UploadSession.HasSingleCopy"/>
     public bool HasSingleCopy { get; set; }
 
     protected RequestContext Exchange => exchange;

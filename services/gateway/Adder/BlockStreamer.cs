@@ -21,7 +21,7 @@ internal sealed record UploadRoute(ByteString LocalPeer, PinsetMark? Pinset, IRe
     /// <summary>The ID by which the sender asks for the progress; empty if it does not.</summary>
     public string ProgressId { get; init; } = "";
 
-    /// <inheritdoc cref="CopyGoal.Candidates"/>
+    /// <summary>The peers of which two get a copy if they can, whatever <see cref="Required"/> is; null without that promise.</summary>
     public IReadOnlyList<ByteString>? Candidates { get; init; }
 }
 

@@ -38,7 +38,7 @@ internal static class FailureList
     }
 
     /// <summary>Returns a peer by its name, or by its ID if it has no name that fits into an error.</summary>
-    public static string Name(ByteString peer, string? name) => IsUsable(name) ? $"peer \"{name}\"" : $"peer {peer.ToPeerId()}";
+    private static string Name(ByteString peer, string? name) => IsUsable(name) ? $"peer \"{name}\"" : $"peer {peer.ToPeerId()}";
 
     /// <summary>Returns the list, in which the causes that the sender can do something about come first.</summary>
     public static string Describe(IReadOnlyList<(ByteString Peer, DestinationError Error)> failures, Dictionary<ByteString, string> names)

@@ -26,12 +26,12 @@ public sealed record LagRule(int Required, TimeSpan SourceTime, TimeSpan Pinning
     /// Returns whether a destination has stood still for so long that it cannot take a second copy, as during a garbage collection.
     /// </summary>
     public bool IsStuck(DestinationProgress progress) =>
-        !progress.Ended && TimeSpan.FromMilliseconds(progress.StandstillMillis) >= CopyGoal.IdleTimeout + PinningTime;
+        !progress.Ended && TimeSpan.FromMilliseconds(progress.StandstillMillis) >= CopyTimeouts.Idle + PinningTime;
 
     /// <summary>Returns the destinations to drop.</summary>
     /// <param name="destinations">The progress of those that have not failed.</param>
     /// <param name="wasDropped">Returns whether a peer was dropped from another upload recently.</param>
-    /// <param name="candidates">Those of <see cref="CopyGoal.Candidates"/> that are neither failed, dropped nor stuck.</param>
+    /// <param name="candidates">Those of <see cref="UploadRoute.Candidates"/> that are neither failed, dropped nor stuck.</param>
     public IReadOnlyList<T> FindLaggards<T>(
         IReadOnlyDictionary<T, DestinationProgress> destinations, Func<T, bool> wasDropped, IReadOnlyCollection<T>? candidates = null)
     {

@@ -9,12 +9,6 @@ namespace Cluster.Gateway.Adder;
 /// <summary>A peer that holds an upload up.</summary>
 internal sealed record UploadWait(ByteString Peer, UploadStage Stage, long BytesPerSecond = 0);
 
-/// <summary>The wait of a committed upload for its holders.</summary>
-/// <param name="Root">The content.</param>
-/// <param name="Holders">The peers whose copies do not count yet.</param>
-/// <param name="AwaitsHashes">Whether they must also hash their copies.</param>
-internal sealed record CopyWait(ByteString Root, IReadOnlyList<ByteString> Holders, bool AwaitsHashes);
-
 /// <summary>
 /// Follows the progress of the destinations of one upload. It drops those that <see cref="LagRule"/> names, and tells the sender for which
 /// it waits. It decides for the local IPFS daemon and for the other peers alike, so that they cannot each be dropped in favour of the

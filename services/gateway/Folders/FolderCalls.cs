@@ -25,9 +25,6 @@ internal sealed class FolderCalls(ServiceClients peer)
     public Task<FolderBase> BeginAsync(BeginChangeRequest request, CancellationToken cancellationToken) =>
         WaitAsync(_changes.BeginChangeAsync, new BeginChangeRequest(request) { Id = $"{peer.CreateId():N}" }, cancellationToken);
 
-    public Task<StagedVersion> StageAsync(StageVersionRequest request, CancellationToken cancellationToken) =>
-        peer.SendAsync(_changes.StageVersionAsync, request, cancellationToken);
-
     public Task<Api.ChangeFolderResponse> CommitAsync(NewVersion version, CancellationToken cancellationToken) =>
         WaitAsync(_changes.CommitVersionAsync, version, cancellationToken);
 

@@ -21,13 +21,13 @@ internal sealed class FolderCreator(ServiceClients peer, ILogger logger)
         var root = CreateRoot(request.CidVersion == 0 ? CidPrefix.V0 : CidPrefix.V1, peer.Time.GetUtcNow());
         using var open = peer.OpenUploads.BeginRequest(peer.Time);
         var parameters = ContentApi.ToParameters(new() { Pin = options }) with { CreatesFolder = true };
-        await using var upload = new SingleDagService(peer, parameters, logger);
+        await using var upload = new DagProducer(peer, parameters, logger);
         await upload.WriteAsync(root, cancellationToken);
         upload.Roots = [root.Cid];
         await upload.FinishAsync(cancellationToken);
 
         var listed = await new FolderCalls(peer).ListAsync(new() { Folder = request.Folder, PageSize = 1 }, cancellationToken);
-        var response = new ChangeFolderResponse { Cid = $"{root.Cid}", SingleCopy = upload.HasSingleCopy };
+        var response = new ChangeFolderResponse { Cid = $"{root.Cid}", SingleCopy = upload.Session.HasSingleCopy };
         response.Version = listed.Folder.Heads.FirstOrDefault(head => head.Cid == response.Cid);
         if (response.SingleCopy)
             response.Warnings.Add(SecondCopies.Warning);

@@ -3,7 +3,6 @@ using Cluster.Contracts.V1;
 using Cluster.Gateway.Adder;
 using Cluster.Gateway.Clients;
 using Cluster.Hosting.PublicApi;
-using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
 using Microsoft.Extensions.Logging;
@@ -45,11 +44,8 @@ internal sealed partial class VersionWriter(ServiceClients peer, ILogger logger)
         }
     }
 
-    [LoggerMessage(9700, LogLevel.Warning, "a change of the folder {Name} has failed, and its pin may be left: {Reason}")]
+    [LoggerMessage(9700, LogLevel.Warning, "a change of the folder {Name} has failed, and the next one may have to wait: {Reason}")]
     private static partial void NotEnded(ILogger logger, string name, string reason);
-
-    private static bool IsRefusal(RpcException error) => error.StatusCode is StatusCode.FailedPrecondition or StatusCode.NotFound
-        or StatusCode.AlreadyExists or StatusCode.PermissionDenied or StatusCode.InvalidArgument or StatusCode.ResourceExhausted;
 
     private static void Describe(NewVersion version, FolderBase start, FolderDraft draft)
     {
@@ -66,27 +62,16 @@ internal sealed partial class VersionWriter(ServiceClients peer, ILogger logger)
         FolderBase start, bool unpin, Func<FolderBase, Task<FolderDraft?>> draftAsync, CancellationToken cancellationToken)
     {
         var version = new NewVersion { Id = start.Id, Name = start.Name, Base = start.Cid, ByName = start.ByName, Unpin = unpin };
-        var mayBeCommitted = false;
+        Api.ChangeFolderResponse? response = null;
         try
         {
             if (await draftAsync(start) is not { } draft)
                 return null;
             version.Root = (await draft.Editor.FinishAsync(cancellationToken)).ToByteString();
             Describe(version, start, draft);
-            var hasSingleCopy = await UploadAsync(start, version, draft, cancellationToken);
-            cancellationToken.ThrowIfCancellationRequested();
-            mayBeCommitted = true;
-            var response = await _calls.CommitAsync(version, CancellationToken.None);
+            response = await CommitAsync(start, version, draft, cancellationToken);
             response.Version ??= version.Root == version.Base ? start.Head : null;
-            response.SingleCopy = hasSingleCopy;
-            if (hasSingleCopy)
-                response.Warnings.Add(SecondCopies.Warning);
             return response;
-        }
-        catch (RpcException error) when (IsRefusal(error))
-        {
-            mayBeCommitted = false;
-            throw;
         }
         catch (AddException error) when (error.Cause is ErrorCause.CopyNotHealed or ErrorCause.TooFewCopies)
         {
@@ -98,19 +83,20 @@ internal sealed partial class VersionWriter(ServiceClients peer, ILogger logger)
         }
         finally
         {
-            if (!mayBeCommitted)
+            if (response is null)
                 await EndAsync(version);
         }
     }
 
-    /// <returns>The value of <see cref="ClusterDagService.HasSingleCopy"/>.</returns>
-    private async Task<bool> UploadAsync(FolderBase start, NewVersion version, FolderDraft draft, CancellationToken cancellationToken)
+    /// <summary>Sends the new blocks to the holders of the base. Consensus then waits for the copies, and writes the record.</summary>
+    private async Task<Api.ChangeFolderResponse> CommitAsync(
+        FolderBase start, NewVersion version, FolderDraft draft, CancellationToken cancellationToken)
     {
         // A file that is put again unchanged heals its damaged copy.
         var root = version.Root.ToCid();
         var isSame = version.Root == version.Base;
         if (isSame && (draft.Paths.Count == 0 || !await _calls.IsDamagedAsync(root, cancellationToken)))
-            return false;
+            return await _calls.CommitAsync(version, cancellationToken);
         var blocks = isSame ? draft.Blocks.ListAllNew() : draft.Blocks.ListNew(root);
         if (blocks.Count == 0)
             blocks.Add(new(root, await draft.Blocks.Fetch([root], cancellationToken)[0], 0));
@@ -123,24 +109,31 @@ internal sealed partial class VersionWriter(ServiceClients peer, ILogger logger)
             Run = new() { Id = start.Id, TrustsBase = true },
         };
         using var open = peer.OpenUploads.BeginRequest(peer.Time);
-        await using var upload = new VersionUpload(peer, start, request, logger) { Roots = [root] };
+        await using var session = new UploadSession(peer, new() { Options = start.Options.ToModel() }, logger);
+
+        // The root is left out, because whether other users keep it must make no difference.
+        await session.OpenAsync(root: default, start.Holders, cancellationToken);
         foreach (var block in blocks)
-            await upload.WriteAsync(block, cancellationToken);
-        await upload.FinishAsync(cancellationToken);
-        return upload.HasSingleCopy;
+            await session.PutAsync(block, cancellationToken);
+        await session.StoreAsync([root], Coverage.Delta, UploadKind.Unspecified, cancellationToken);
+        var commit = new CommitRequest { Pin = session.CreatePin(root), Size = session.Bytes, Version = request };
+        commit.Sources = new() { Base = start.Cid, Run = request.Run };
+        var response = (await session.CommitAsync(commit, cancellationToken)).Change!;
+        response.SingleCopy = session.HasSingleCopy;
+        if (session.HasSingleCopy)
+            response.Warnings.Add(SecondCopies.Warning);
+        return response;
     }
 
     private async Task EndAsync(NewVersion version)
     {
-        var request = new EndChangeRequest { Id = version.Id, Name = version.Name };
-        request.StagedRoot = version.IsStaged ? version.Root : ByteString.Empty;
         try
         {
-            await _calls.EndAsync(request, CancellationToken.None);
+            await _calls.EndAsync(new() { Id = version.Id, Name = version.Name }, CancellationToken.None);
         }
         catch (RpcException error)
         {
-            // The caller must get the first error. The turn ends by itself, and the pin is listed as outside the history.
+            // The caller must get the first error. The turn ends by itself.
             NotEnded(logger, version.Name, error.Status.Detail);
         }
     }

@@ -1,4 +1,5 @@
 using System.Text;
+using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
@@ -95,7 +96,7 @@ internal sealed class FirstCopyWait(ServiceClients peer, RequestContext exchange
             status.Copies.Select(static copy => copy.FetchedBytes).Append(fetch.Bytes).Max(),
             hasFailed ? fetch.HopefulAt : elapsed);
         var reason = status.Error.Length > 0 ? status.Error
-            : elapsed - fetch.HopefulAt >= Adder.CopyGoal.ErrorDelay ? status.Copies[0].Error
+            : elapsed - fetch.HopefulAt >= CopyTimeouts.ErrorDelay ? status.Copies[0].Error
             : elapsed >= _timeout ? "context deadline exceeded"
             : null;
         if (reason is not null)

@@ -23,14 +23,14 @@ internal sealed class StoredBlockAdder(ServiceClients peer, IpfsRpcClient daemon
     /// <exception cref="AddException">A block is gone, or has too few copies.</exception>
     public async Task AddAsync(RequestContext exchange, IReadOnlyList<Cid> cids)
     {
-        await using var session = new SingleDagService(peer, Parameters, logger) { Roots = cids };
+        await using var producer = new DagProducer(peer, Parameters, logger) { Roots = cids };
         foreach (Cid cid in cids)
         {
             ReadOnlyMemory<byte> data = await ReadAsync(exchange, cid);
-            await session.WriteAsync(new IpldBlock(cid, data, (ulong)data.Length), exchange.Aborted);
+            await producer.WriteAsync(new IpldBlock(cid, data, (ulong)data.Length), exchange.Aborted);
         }
 
-        await session.FinishAsync(exchange.Aborted);
+        await producer.FinishAsync(exchange.Aborted);
     }
 
     /// <summary>Sends a whole DAG to the allocated peers, and pins its root.</summary>
@@ -40,7 +40,7 @@ internal sealed class StoredBlockAdder(ServiceClients peer, IpfsRpcClient daemon
         if (await exports.FindObstacleAsync(exchange, root) is { } obstacle)
             throw new AddException(obstacle);
         using var deadline = new Deadline(ServiceClients.CollectionDeadline, peer.Time, exchange.Aborted);
-        await using var session = new SingleDagService(peer, new AddParameters { Options = options }, logger) { Roots = [root] };
+        await using var producer = new DagProducer(peer, new AddParameters { Options = options }, logger) { Roots = [root] };
         using HttpRequestMessage request = daemon.CreateCommand(exchange, $"dag/export?arg={root}&offline=true");
         try
         {
@@ -50,7 +50,7 @@ internal sealed class StoredBlockAdder(ServiceClients peer, IpfsRpcClient daemon
             Stream content = await response.Content.ReadAsStreamAsync(deadline.Token);
             using CarReader car = await CarReader.OpenAsync(content, acceptVersion2: false, deadline.Token);
             while (await car.ReadBlockAsync(deadline.Token) is var (cid, data))
-                await session.WriteAsync(new IpldBlock(cid, data, (ulong)data.Length), deadline.Token);
+                await producer.WriteAsync(new IpldBlock(cid, data, (ulong)data.Length), deadline.Token);
             if (response.TrailingHeaders.NonValidated.TryGetValues("X-Stream-Error", out var errors))
                 throw new IOException(errors.ToString());
         }
@@ -59,7 +59,7 @@ internal sealed class StoredBlockAdder(ServiceClients peer, IpfsRpcClient daemon
             throw new AddException($"could not read the whole DAG back by dag/export: {error.Message}", error);
         }
 
-        await session.FinishAsync(deadline.Token);
+        await producer.FinishAsync(deadline.Token);
     }
 
     private async Task<ReadOnlyMemory<byte>> ReadAsync(RequestContext exchange, Cid cid)

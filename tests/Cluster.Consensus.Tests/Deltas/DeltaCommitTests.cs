@@ -1,10 +1,12 @@
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Copies;
 using Cluster.Consensus.Deltas;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Search;
 using Cluster.Consensus.Sites;
 using Cluster.Consensus.Status;
+using Cluster.Consensus.Tests.Commits;
 using Cluster.Consensus.Tests.Sites;
 using Cluster.Consensus.Users;
 using Cluster.Contracts;
@@ -205,18 +207,18 @@ public sealed class DeltaCommitTests : IAsyncLifetime
     public async Task A_version_is_proven_only_by_its_minimum_of_sound_copies()
     {
         await _peer.AddSiteAsync();
-        var (version, prover) = (await _peer.PublishAsync(1), _peer.Get<IVersionProver>());
+        var version = await _peer.PublishAsync(1);
         var holder = _peer.State.Find(version.Cid)!.Allocations![0];
-        Assert.Null(await prover.ProveAsync(version, default));
+        Assert.True(await ProveAsync(version.Cid));
 
         _peer.Copies.States[holder] = CopyState.Damaged;
-        var error = await Assert.ThrowsAsync<ClusterException>(() => prover.ProveAsync(version, default));
+        var error = await Assert.ThrowsAsync<ClusterException>(() => ProveAsync(version.Cid));
         Assert.Equal(ErrorCause.CopyNotHealed, error.Cause);
 
         _peer.Copies.States[holder] = CopyState.Waiting;
-        var proving = prover.ProveAsync(version, default);
-        _peer.Clock.Advance(VersionProver.ProofTimeout);
-        Assert.Contains("have not finished hashing", await proving);
+        var proving = ProveAsync(version.Cid);
+        _peer.Clock.Advance(CopyWaiter.StandstillTimeout);
+        Assert.False(await proving);
     }
 
     [Fact]
@@ -227,10 +229,10 @@ public sealed class DeltaCommitTests : IAsyncLifetime
         ((FakeProver)_peer.Get<ICopyProver>()).Stage = ProofStage.Working;
         _peer.Copies.GetHashedBytes = () => Math.Min(++samples, 4);
 
-        var proving = _peer.Get<IVersionProver>().ProveAsync(version, default);
+        var proving = ProveAsync(version.Cid);
         await Eventually.HoldsAsync(() =>
         {
-            _peer.Clock.Advance(VersionProver.ProofTimeout);
+            _peer.Clock.Advance(CopyWaiter.StandstillTimeout);
             return proving.IsCompleted;
         });
 
@@ -459,8 +461,13 @@ public sealed class DeltaCommitTests : IAsyncLifetime
         await Alice.UnpinAsync(_peer, 1);
     }
 
-    private Task ConfirmAsync(int root) => _peer.Get<UploadConfirmer>()
-        .ConfirmAsync(Alice.GetScope(), new() { Root = TestPeer.Cid(root).ToByteString(), MinCopies = 2, Upload = Key }, default);
+    private Task<bool> ProveAsync(Ipld.Cid root)
+    {
+        var rule = new CopyRule(Math.Max(1, _peer.State.Find(root)!.Options.Replication.Minimum), HasAllBlocks: false, static _ => true);
+        return _peer.Get<CopyWaiter>().WaitWhileHashingAsync(new(root, ProofKind.Hashed, rule), default);
+    }
+
+    private Task<V1.AwaitCopiesResponse> ConfirmAsync(int root) => _peer.ConfirmDeltaAsync(Alice.GetScope(), root, copies: 2, Key);
 
     private long CountSavedBytes()
     {

@@ -1,5 +1,7 @@
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Copies;
 using Cluster.Consensus.Deltas;
+using Cluster.Consensus.Tests.Commits;
 using Cluster.Consensus.Tests.Sites;
 using Cluster.Contracts;
 using Cluster.Model;
@@ -40,12 +42,11 @@ public sealed class ResumableStoreTests : IAsyncLifetime
         Assert.Equal(99, await GetOffsetAsync());
 
         await Alice.UploadAsync(_peer, Root, 100, TestPeer.Factors(1, 1));
-        var confirm = new V1.ConfirmUploadRequest { Root = TestPeer.Cid(Root).ToByteString(), MinCopies = 1, Upload = Key };
-        await _peer.Get<UploadConfirmer>().ConfirmAsync(Alice.GetScope(), confirm, default);
+        await _peer.ConfirmDeltaAsync(Alice.GetScope(), Root, copies: 1, Key);
         Assert.Equal([Head, Root], _peer.GetPinned());
         Assert.Equal(99, await GetOffsetAsync());
 
-        await Store.FinishAsync(Alice.GetScope(), Key, new() { Cid = confirm.Root }, default);
+        await Store.FinishAsync(Alice.GetScope(), Key, new() { Cid = TestPeer.Cid(Root).ToByteString() }, default);
         Assert.Equal(100, await GetOffsetAsync());
         _peer.Copies.States[_peer.State.Find(TestPeer.Cid(Root))!.Allocations![0]] = CopyState.Waiting;
         await AssertFailsWithAsync(ErrorCause.UploadNotFound, GetOffsetAsync());

@@ -201,21 +201,23 @@ public sealed class AddTests
         Assert.Empty(peer.Cluster.Pins);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task An_add_waits_until_a_substitute_or_an_older_peer_has_pinned(bool fails)
+    [Fact]
+    public async Task An_add_reports_what_each_peer_has_done_and_fails_if_its_wait_does()
     {
         await using FakePeer peer = await FakePeer.StartAsync();
-        (peer.Cluster.BlockPeers, peer.Cluster.MinCopies, peer.Cluster.Substitutes) = ([FakePeer.PeerBytes, Others[0]], 2, Others);
+        peer.Cluster.BlockPeers = [FakePeer.PeerBytes, .. Others];
         peer.Network.Pins = false;
-        if (fails) peer.Network.Failing[Others[0]] = "failed to dial";
-        var second = Others[fails ? 1 : 0];
-        var statuses = new Queue<TrackerStatus>([TrackerStatus.Unpinned, TrackerStatus.PinQueued, TrackerStatus.Pinning, TrackerStatus.Pinned]);
-        peer.Cluster.OtherStatuses = () => [new PinInfo { Peer = second, Status = statuses.Dequeue() }];
-        Assert.Empty(peer.Request("POST", "/add", File, Multipart).Trailers);
-        Assert.Empty(statuses);
-        Assert.Equal([FakePeer.PeerBytes, second], Assert.Single(peer.Cluster.Pins.Values).Allocations);
+        peer.Network.Failing[Others[0]] = "failed to dial";
+        Delivery? delivery = null;
+        peer.Cluster.AwaitCopies = request =>
+        {
+            delivery = request.Commit.Delivery;
+            throw new Grpc.Core.RpcException(new(Grpc.Core.StatusCode.Internal, "stored 1 of 2 copies"));
+        };
+
+        Assert.Equal("stored 1 of 2 copies", Assert.Single(peer.Request("POST", "/add", File, Multipart).Trailers).Value);
+        Assert.Equal([FakePeer.PeerBytes], delivery!.Pinned);
+        Assert.Equal([Others[0]], delivery.Failed);
     }
 
     [Fact]
@@ -224,18 +226,6 @@ public sealed class AddTests
         await using FakePeer peer = await FakePeer.StartAsync();
         Assert.Empty(peer.Request("POST", "/add", File, Multipart).Trailers);
         Assert.Equal(File.Length, peer.Cluster.AllocatedBytes);
-    }
-
-    [Fact]
-    public async Task An_add_waits_for_the_holder_that_the_result_of_its_commit_names()
-    {
-        await using FakePeer peer = await FakePeer.StartAsync();
-        peer.Cluster.MinCopies = 1;
-        peer.Cluster.Recorded = new Pin { Allocations = { Others[0] }, Options = new() { ReplicationFactorMin = 1 } };
-        var statuses = new Queue<TrackerStatus>([TrackerStatus.Pinning, TrackerStatus.Pinned]);
-        peer.Cluster.OtherStatuses = () => [new PinInfo { Peer = Others[0], Status = statuses.Dequeue() }];
-        Assert.Empty(peer.Request("POST", "/add", File, Multipart).Trailers);
-        Assert.Empty(statuses);
     }
 
     [Fact]
@@ -250,20 +240,15 @@ public sealed class AddTests
         Assert.Empty(peer.Connector.Blocks);
     }
 
-    [Theory]
-    [InlineData("", true, new[] { 1, 0 })]
-    [InlineData("&user-allocations=12D3KooWRN8KRjpyg9rsW2w7StbBRGper65psTZm68cjud9KAkaW", false, new[] { 1, 2 })]
-    public async Task A_local_add_sends_blocks_to_this_peer_alone(string options, bool replaced, int[] allocations)
+    [Fact]
+    public async Task The_blocks_follow_the_route_and_the_pin_names_the_allocated_peers()
     {
         await using FakePeer peer = await FakePeer.StartAsync();
         peer.Cluster.BlockPeers = Others;
-        RawAnswer answer = peer.Request("POST", $"/add?local=true{options}", File, Multipart);
-        Assert.Empty(answer.Trailers);
+        Assert.Empty(peer.Request("POST", "/add?local=true", File, Multipart).Trailers);
         Assert.NotEmpty(peer.Connector.Blocks);
         Assert.Equal(0, peer.Network.Streams);
-        var pin = Assert.Single(peer.Cluster.Pins.Values);
-        Assert.Equal(replaced, pin.Allocations.Contains(FakePeer.PeerBytes));
-        Assert.Equal(allocations.Select(n => n == 0 ? FakePeer.PeerBytes : Others[n - 1]), pin.Allocations);
+        Assert.Equal(Others, Assert.Single(peer.Cluster.Pins.Values).Allocations);
     }
 
     [Theory]

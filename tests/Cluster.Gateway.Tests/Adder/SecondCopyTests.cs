@@ -56,18 +56,6 @@ public sealed class SecondCopyTests
     }
 
     [Fact]
-    public async Task An_add_waits_until_a_second_peer_of_v1_1_6_has_pinned()
-    {
-        await using var peer = await StartAsync();
-        var polls = 0;
-        peer.Network.Pins = false;
-        peer.Cluster.OtherStatuses = () => [new() { Peer = Other, Status = ++polls < 3 ? TrackerStatus.Pinning : TrackerStatus.Pinned }];
-
-        Assert.Empty(peer.Request("POST", "/add", File, Multipart, AsksForCauses).Trailers);
-        Assert.Equal(3, polls);
-    }
-
-    [Fact]
     public async Task The_list_of_shards_is_sent_to_the_second_peer_too()
     {
         await using var peer = await StartAsync();

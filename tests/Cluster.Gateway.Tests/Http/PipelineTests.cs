@@ -121,7 +121,7 @@ public sealed class PipelineTests : IAsyncLifetime
         await SendAsync("POST", "/add", "ann", upload);
         Assert.Contains(("Connector/PutBlocks", "ann"), _peer.Callers);
         Assert.All(_peer.Callers.Where(seen => seen.Method != "Cluster/Calls"), seen => Assert.Equal("ann", seen.User));
-        Assert.Equal("ann", Assert.Single(_peer.Cluster.Batched, call => call.Pin is not null).Caller.User);
+        Assert.Equal("ann", Assert.Single(_peer.Cluster.Batched, call => call.Commit is not null).Caller.User);
     }
 
     [Theory]

@@ -108,7 +108,7 @@ internal sealed class FakePeer : IAsyncDisposable
         services.MapGrpcService<FakeCluster>();
         services.MapGrpcService<FakeConnector>();
         services.MapGrpcService<FakeNetwork>();
-        services.MapGrpcService<Adder.FakeDeltaService>();
+        services.MapGrpcService<Adder.FakeCommitService>();
         services.MapGrpcService<PublicApi.FakeFileService>();
         services.MapGrpcService<PublicApi.FakeLocator>();
         services.MapGrpcService<PublicApi.FakePinService>();
@@ -228,23 +228,33 @@ internal sealed class FakeCluster : Cluster.Contracts.V1.Cluster.ClusterBase
     /// <summary>The promise of a second copy that comes with an allocation.</summary>
     public SecondCopy? SecondCopy { get; set; }
 
-    /// <summary>The allocator's choice after destinations have failed.</summary>
-    public IReadOnlyList<ByteString> Substitutes { get; set; } = [];
-
-    /// <summary>Returns the statuses of other peers.</summary>
-    public Func<IEnumerable<PinInfo>> OtherStatuses { get; set; } = () => [];
-
     /// <summary>Destinations for the blocks of an add.</summary>
     public IReadOnlyList<ByteString> BlockPeers { get; set; } = [FakePeer.PeerBytes];
 
-    /// <summary>The record that the result of a pin includes.</summary>
-    public Pin? Recorded { get; set; }
+    /// <summary>Answers the wait for copies; null if no commit asks for one.</summary>
+    public Func<AwaitCopiesRequest, AwaitCopiesResponse>? AwaitCopies { get; set; }
+
+    /// <summary>Writes the pins of an upload, unless it has too few receivers. There are no substitutes.</summary>
+    public CommitResponse Commit(CommitRequest request)
+    {
+        var route = request.Delivery.Route;
+        var failed = request.Delivery.Failed;
+        if (route.Peers.Count - failed.Count < route.Awaited)
+            return new() { UnreachableCopies = route.Awaited };
+        foreach (var cid in request.FurtherRoots.Select(root => root.Cid).Append(request.Pin.Cid))
+            Pins[cid] = new Pin(request.Pin) { Cid = cid, Timestamp = new Time { Seconds = 1_700_000_000, Nanos = 5 } };
+        foreach (var root in request.FurtherRoots.Where(root => root.HasName))
+            Pins[root.Cid].Options.Name = root.Name;
+        return new() { Wait = AwaitCopies is null ? null : new(), SingleCopy = route.AwaitsSecondCopy && failed.Count > 0 };
+    }
 
     private BlockAllocateResponse Allocate(BlockAllocateRequest request)
     {
         AllocatedBytes += request.Size;
-        var peers = request.Excluded.Count > 0 ? Substitutes : BlockPeers;
-        return new() { Peers = { peers }, ReplicationFactorMin = MinCopies, SecondCopy = SecondCopy };
+        var route = new BlockRoute { Peers = { request.Local ? [FakePeer.PeerBytes] : BlockPeers }, SecondCopy = SecondCopy };
+        route.Awaited = request.NoPin ? route.Peers.Count : Math.Max(1, MinCopies);
+        route.AwaitsSecondCopy = SecondCopy is not null && !request.Local;
+        return new() { Peers = { BlockPeers }, Route = route, ListRoute = route };
     }
 
     private CallResult Answer(Call call)
@@ -263,6 +273,8 @@ internal sealed class FakeCluster : Cluster.Contracts.V1.Cluster.ClusterBase
                 return Pins.TryRemove(call.Unpin.Cid, out Pin? removed) ? new CallResult { Pin = removed } : notPinned;
             case Call.CallOneofCase.Allocation:
                 return Pins.TryGetValue(call.Allocation.Cid, out Pin? found) ? new CallResult { Pin = found } : notPinned;
+            case Call.CallOneofCase.Commit:
+                return new CallResult { Commit = Commit(call.Commit) };
             case Call.CallOneofCase.BlockAllocate:
                 return new CallResult { BlockAllocate = Allocate(call.BlockAllocate) };
             default:
@@ -273,13 +285,15 @@ internal sealed class FakeCluster : Cluster.Contracts.V1.Cluster.ClusterBase
     private GlobalPinInfo Status(ByteString cid)
     {
         bool pinned = Pins.TryGetValue(cid, out Pin? pin);
+        var status = pinned ? TrackerStatus.Pinned : TrackerStatus.Unpinned;
+        var created = new Time { Seconds = 1_700_000_000 };
         return new GlobalPinInfo
         {
             Cid = cid,
             InPinset = pinned,
             Name = pin?.Options.Name ?? "",
             Created = new Time { Seconds = 1_700_000_000 },
-            Peers = { new PinInfo { Peer = FakePeer.PeerBytes, PeerName = "fake", Status = pinned ? TrackerStatus.Pinned : TrackerStatus.Unpinned, Timestamp = new Time { Seconds = 1_700_000_000 } }, OtherStatuses() },
+            Peers = { new PinInfo { Peer = FakePeer.PeerBytes, PeerName = "fake", Status = status, Timestamp = created } },
         };
     }
 }

@@ -34,6 +34,7 @@ public static class IdempotentMethods
 
         // The gateway chooses the ID of a new request, so a repetition writes the same one.
         .. Qualify(Internal + "PinningService/", "Add", "Get", "Replace", "Remove", "List"),
+        Internal + "CommitService/AwaitCopies",
         .. Qualify(Internal + "GraceService/", "EndGrace", "MeasureGrace"),
     ];
 

@@ -10,6 +10,5 @@ internal static class BackupRegistration
         services.AddSingleton<BackupBlocks>();
         services.AddSingleton<ContentRestorer>();
         services.AddGrpcService<BackupApiService>();
-        services.AddGrpcService<RestoreApiService>();
     }
 }

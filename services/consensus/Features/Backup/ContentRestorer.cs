@@ -144,7 +144,7 @@ internal sealed class ContentRestorer(
         var pin = claims.Combine();
         var bare = pin with { Options = new PinOptions { Replication = pin.Options.Replication, Mode = pin.Options.Mode } };
 
-        // If a destination fails, the gateway asks for a substitute with these options, so they must include the placement rule.
+        // If a destination fails, its substitute is chosen with these options, so they must include the placement rule.
         var plan = new V1.PlannedRestore { Result = claims.Result, Pin = PlacementKeys.Apply(bare, pin.Options.Metadata).ToMessage() };
         try
         {

@@ -129,5 +129,7 @@ internal static class CopiesRegistration
         services.AddPeerHandler(ScrubHandler.Method, static provider => provider.GetRequiredService<ScrubHandler>().HandleAsync);
         services.AddGrpcService<ClusterScrubApiService>();
         services.AddGrpcService<HolderApiService>();
+        services.AddSingleton<ICopyProver, CopyProver>();
+        services.AddSingleton<CopyWaiter>();
     }
 }

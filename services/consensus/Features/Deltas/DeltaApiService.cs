@@ -1,9 +1,6 @@
-using Cluster.Consensus.Copies;
 using Cluster.Consensus.PeerCalls;
-using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Serving;
 using Cluster.Contracts;
-using Cluster.Model;
 using Cluster.Pinset;
 using Grpc.Core;
 using V1 = Cluster.Contracts.V1;
@@ -13,12 +10,8 @@ namespace Cluster.Consensus.Deltas;
 /// <summary>The contract <c>DeltaService</c>.</summary>
 internal sealed class DeltaApiService(
     PinStore state,
-    PinOperations operations,
     DeltaPlanner planner,
     SourceHasher hasher,
-    DeltaCommitter committer,
-    UploadConfirmer confirmer,
-    UploadStore uploads,
     ResumableStore resumables,
     ContentLocator locator,
     IPeerCalls calls)
@@ -54,18 +47,6 @@ internal sealed class DeltaApiService(
         return new();
     }
 
-    public override async Task<V1.Empty> CommitPiece(V1.CommitPieceRequest request, ServerCallContext context)
-    {
-        var (scope, pin, token) = (context.GetScope(), DeltaCommitter.ReadPin(request.Pin), context.CancellationToken);
-        await (request switch
-        {
-            { Terms: { } terms } => resumables.BeginAsync(scope, request.Upload, pin, request.Size, terms, token),
-            { Span: { } span } => resumables.AddPieceAsync(scope, request.Upload, pin, request.Size, span, token),
-            _ => uploads.AddPieceAsync(scope, request.Upload, pin, request.Size, token),
-        });
-        return new();
-    }
-
     public override Task<V1.ResumableState> GetResumable(V1.GetResumableRequest request, ServerCallContext context) =>
         resumables.GetAsync(context.GetScope(), request, context.CancellationToken);
 
@@ -80,34 +61,6 @@ internal sealed class DeltaApiService(
         await resumables.DiscardAsync(context.GetScope(), request.Upload, context.CancellationToken);
         return new();
     }
-
-    public override async Task<V1.Pin> CommitDelta(V1.CommitDeltaRequest request, ServerCallContext context) =>
-        (await committer.CommitAsync(context.GetScope(), request, context.CancellationToken)).ToMessage();
-
-    public override Task<V1.RecordedPins> GetRecordedPins(V1.RecordedPinsRequest request, ServerCallContext context)
-    {
-        CopyLimits.ThrowIfTooMany(request.Roots.Count);
-        var pins = request.Roots.Select(root => operations.FindPlacement(root.ToCid())).OfType<Pin>();
-        return Task.FromResult(new V1.RecordedPins
-        {
-            Pins = { pins.Select(static pin => pin.ToMessage()) },
-            Draining = { operations.GetDraining().Select(static peer => peer.ToByteString()) },
-        });
-    }
-
-    public override async Task<V1.Empty> ExpeditePins(V1.ExpeditePinsRequest request, ServerCallContext context)
-    {
-        CopyLimits.ThrowIfTooMany(request.Roots.Count);
-        var holders = request.Holders.Select(IdentifierMapper.ToPeerId);
-        var report = new V1.ReportCopiesRequest { Cids = { request.Roots.OrderBy(static root => root.ToCid()) }, Expedite = true };
-
-        // The caller polls the statuses, which also show the failure of a holder, so the reports are not used.
-        await calls.CallAllAsync(holders, CopyReportHandler.Method, report, context.CancellationToken);
-        return new();
-    }
-
-    public override Task<V1.ConfirmUploadResponse> ConfirmUpload(V1.ConfirmUploadRequest request, ServerCallContext context) =>
-        confirmer.ConfirmAsync(context.GetScope(), request, context.CancellationToken);
 
     /// <summary>Passes on the list of one holder. Returns null if it was complete.</summary>
     private async Task<PeerError?> ListAsync(

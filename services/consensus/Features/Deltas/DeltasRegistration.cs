@@ -1,5 +1,4 @@
 using Cluster.Consensus.PeerCalls;
-using Cluster.Consensus.Sites;
 using Cluster.Hosting;
 using Cluster.Hosting.Workers;
 using V1 = Cluster.Contracts.V1;
@@ -19,10 +18,8 @@ internal static class DeltasRegistration
         services.AddSingleton<UploadStore>();
         services.AddSingleton<PieceAvailability>();
         services.AddSingleton<ResumableStore>();
-        services.AddSingleton<ICopyProver, CopyProver>();
         services.AddSingleton<SourceHasher>();
-        services.AddSingleton<UploadConfirmer>();
-        services.AddSingleton<IVersionProver, VersionProver>();
+        services.AddSingleton<UploadCloser>();
         services.AddSingleton<DeltaPlanner>();
         services.AddSingleton<DeltaCommitter>();
         services.AddGrpcService<DeltaApiService>();

@@ -1,4 +1,5 @@
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Copies;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
@@ -12,17 +13,15 @@ namespace Cluster.Consensus.Folders;
 
 /// <summary>Gets a change its turn, and finds the version on which it builds. Thread-safe.</summary>
 internal sealed class ChangeStarter(
-    IConsensus consensus, FolderFinder finder, FolderRecorder coordinator, ICopyCensus census, IPeerCalls calls,
-    TimeProvider timeProvider)
+    IConsensus consensus, FolderFinder finder, FolderRecorder coordinator, ICopyCensus census, IPeerCalls calls, CopyWaiter waiter)
 {
     private const int TurnSeconds = 5;
     private const int MaxTurnSeconds = 80;
-    private const int MaxCopyPolls = 240;
 
     /// <summary>The characters of paths that each side of a merge may name.</summary>
     private const int MaxMergedPathsLength = 1 << 19;
 
-    private static readonly TimeSpan CopyPollInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan CopyTimeout = TimeSpan.FromMinutes(2);
 
     /// <exception cref="ClusterException">The folder cannot be changed.</exception>
     public async Task<V1.FolderBase> BeginAsync(PinScope scope, V1.BeginChangeRequest request, CancellationToken cancellationToken)
@@ -58,7 +57,7 @@ internal sealed class ChangeStarter(
 
         ValueTask<bool> VisitAsync(PinCensus counted)
         {
-            states.UnionWith(counted.Copies.Where(copy => consensus.IsTrusted(copy.Peer)).Select(static copy => copy.State));
+            states.UnionWith(ListStates(counted));
             return new(true);
         }
     }
@@ -126,18 +125,17 @@ internal sealed class ChangeStarter(
     /// <summary>A pin by CID is acknowledged before it has a copy, and a script may change it at once.</summary>
     private async Task WaitForCopyAsync(Cid cid, CancellationToken cancellationToken)
     {
-        for (var polls = 0; await CountAsync(cid, cancellationToken) is var copies && IsBeingPinned(copies); polls++)
+        var waiting = await waiter.WaitUntilAsync([cid], counted => !IsBeingPinned(ListStates(counted)), CopyTimeout, cancellationToken);
+        if (waiting.Count > 0)
         {
-            if (polls == MaxCopyPolls)
-            {
-                var text = $"{cid} is still being pinned. Try again when 'status {cid}' shows a copy";
-                throw new ClusterException(ClusterErrorKind.Unavailable, ErrorCause.NoCopyAvailable, text);
-            }
-
-            await Task.Delay(polls < 10 ? CopyPollInterval / 10 : CopyPollInterval, timeProvider, cancellationToken);
+            var text = $"{cid} is still being pinned. Try again when 'status {cid}' shows a copy";
+            throw new ClusterException(ClusterErrorKind.Unavailable, ErrorCause.NoCopyAvailable, text);
         }
 
         static bool IsBeingPinned(HashSet<CopyState> copies) =>
             copies.Contains(CopyState.Waiting) && !copies.Overlaps([CopyState.Good, CopyState.Damaged]);
     }
+
+    private HashSet<CopyState> ListStates(PinCensus? counted) =>
+        [.. (counted?.Copies ?? []).Where(copy => consensus.IsTrusted(copy.Peer)).Select(static copy => copy.State)];
 }

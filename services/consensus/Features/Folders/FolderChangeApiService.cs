@@ -12,7 +12,7 @@ namespace Cluster.Consensus.Folders;
 
 /// <summary>The contract <c>FolderChangeService</c>.</summary>
 internal sealed class FolderChangeApiService(
-    PinStore state, FolderFinder finder, ChangeStarter starter, VersionStager stager, FolderRecorder coordinator, VersionPurger purger,
+    PinStore state, FolderFinder finder, ChangeStarter starter, FolderRecorder coordinator, VersionPurger purger,
     UploadPurger uploads, ClusterBlockReader blocks, Random random)
     : V1.FolderChangeService.FolderChangeServiceBase
 {
@@ -30,9 +30,6 @@ internal sealed class FolderChangeApiService(
 
     public override Task<V1.FolderBase> BeginChange(V1.BeginChangeRequest request, ServerCallContext context) => starter.BeginAsync(
         context.GetScope(), new(request) { Id = FolderRecordCodec.CreateId(request.Id) }, context.CancellationToken);
-
-    public override async Task<V1.StagedVersion> StageVersion(V1.StageVersionRequest request, ServerCallContext context) =>
-        new() { IsStaged = await stager.StageAsync(context.GetScope(), request, context.CancellationToken) };
 
     public override async Task<Api.ChangeFolderResponse> CommitVersion(V1.NewVersion request, ServerCallContext context) =>
         (await CallAsync(request.Name, new() { Commit = request }, context)).Result;

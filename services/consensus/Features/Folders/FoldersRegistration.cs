@@ -21,7 +21,9 @@ internal static class FoldersRegistration
         foreach (var method in new[] { FolderRecorder.Method, FolderRecorder.TurnMethod })
             services.AddPeerHandler(method, static provider => provider.GetRequiredService<FolderRecorder>().HandleAsync);
         services.AddSingleton<ChangeStarter>();
+        services.AddSingleton<StagedRoots>();
         services.AddSingleton<VersionStager>();
+        services.AddSingleton<VersionFinisher>();
         services.AddSingleton<VersionPurger>();
         services.AddSingleton<UploadPurger>();
         services.AddSingleton<EndingCalls>();

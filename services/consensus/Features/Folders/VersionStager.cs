@@ -11,7 +11,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Folders;
 
 /// <summary>Pins the root of a change, so that its holders can complete and hash it before it becomes a version. Thread-safe.</summary>
-internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHasher hasher)
+internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHasher hasher, StagedRoots staged)
 {
     /// <summary>Returns whether it has made the pin. One that the caller has already gets only the factors of the folder.</summary>
     /// <exception cref="ClusterException">The base is no longer a head, or the pin is rejected.</exception>
@@ -39,6 +39,7 @@ internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHa
                 batch.Add(scope.ForCheckedRecord(), first.RecordCid, null, StateOperation.Put(first.ToPin()));
             if (existing is null)
             {
+                pin = pin with { Options = await staged.ShortenAsync(pin.Options, cancellationToken) };
                 var intent = new PinIntent(scope, pin, new IntentPurpose.Change(request.Size))
                 {
                     Sources = new()

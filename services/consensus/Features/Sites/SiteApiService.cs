@@ -1,3 +1,4 @@
+using Cluster.Consensus.Copies;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts.Api.V1;
 using Cluster.Hosting.Workers;
@@ -10,7 +11,7 @@ namespace Cluster.Consensus.Sites;
 /// <summary>The contract <c>ipfscluster.api.v1.SiteService</c>. The gateway checks the caller's role and relays it.</summary>
 internal sealed class SiteApiService(
     SiteStore sites, SiteAdministration administration, SitePublisher publisher, SiteMapper mapper, VersionCopies copies,
-    VersionChecker checker, IConsensus consensus, ISiteNames names, IVersionProver prover, TimeProvider timeProvider)
+    VersionChecker checker, IConsensus consensus, ISiteNames names, CopyWaiter waiter, ClusterOptions options, TimeProvider timeProvider)
     : SiteService.SiteServiceBase
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
@@ -65,9 +66,10 @@ internal sealed class SiteApiService(
 
         // People publish a site again when it is broken. An upload has had its copies hashed already, but a bare CID has not.
         if (await publishing is { IsUnchanged: true, Version.IsWaiting: false } same && !request.EndUpload
-            && await prover.ProveAsync(same.Version, context.CancellationToken) is { } warning)
+            && !await waiter.WaitWhileHashingAsync(CreateGoal(same.Version), context.CancellationToken))
         {
-            message.Warnings.Add(warning);
+            message.Warnings.Add(
+                $"the holders have not finished hashing this version, so it may be damaged: see 'status {same.Version.Cid}' later");
         }
 
         return message;
@@ -156,5 +158,13 @@ internal sealed class SiteApiService(
         {
             // The caller gets the version as it is, and may ask again.
         }
+    }
+
+    private CopyGoal CreateGoal(Pinset.SystemRecords.SiteVersion version)
+    {
+        using var snapshot = consensus.State.CreateSnapshot();
+        var required = Math.Max(1, snapshot.Requests.FindRequest(version.Id)?.Replication.Minimum ?? 0);
+        var rule = new CopyRule(required, HasAllBlocks: false, new TrustPolicy(consensus, options).CountsCopiesOf);
+        return new(version.Cid, ProofKind.Hashed, rule);
     }
 }

@@ -11,7 +11,7 @@ namespace Cluster.Consensus.Undo;
 public delegate Task PurgeRecorder(Ipld.Cid root, CancellationToken cancellationToken);
 
 /// <summary>Lists, restores and purges removed pins for clients.</summary>
-public sealed class UndoRequests(
+internal sealed class UndoRequests(
     IConsensus consensus, PinRestorer restorer, PinPurger purger, Func<RestoreConfirmer> createConfirmer,
     PurgeRecorder recordPurge, ILoggerFactory loggers)
 {

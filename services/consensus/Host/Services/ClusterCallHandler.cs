@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cluster.Consensus.Commits;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Status;
 using Cluster.Contracts;
@@ -15,8 +16,8 @@ namespace Cluster.Consensus.Services;
 /// Handles batches of calls. The writes of a batch are one commit, and commits of all streams that are waiting share an fsync.
 /// </summary>
 internal sealed class ClusterCallHandler(
-    PinOperations operations, AllocationReader allocations, GlobalStatus statuses, BlockAllocator blocks, V1.Caller? streamCaller,
-    ILogger logger)
+    PinOperations operations, AllocationReader allocations, GlobalStatus statuses, UploadRouter blocks, ContentCommitter committer,
+    V1.Caller? streamCaller, ILogger logger)
 {
     /// <summary>
     /// Number of calls of a stream without a result from which on no further batch is read. Results count until they are sent, so that
@@ -34,7 +35,7 @@ internal sealed class ClusterCallHandler(
     {
         var writes = operations.BeginBatch();
         var written = new List<V1.CallResult>();
-        List<V1.CallResult>? uploads = null;
+        List<(SentUpload Upload, V1.CallResult Result)>? uploads = null;
         List<Activity>? spans = null;
         List<Task>? others = null;
         var (caller, scope) = (streamCaller, PinScope.FromCaller(streamCaller));
@@ -59,8 +60,22 @@ internal sealed class ClusterCallHandler(
                         }
 
                         written.Add(AddWrite(writes, writer, call.Id, planning.Result, span));
-                        if (call.Pin is { Preset: not null })
-                            (uploads ??= []).Add(written[^1]);
+                        break;
+                    case V1.Call.CallOneofCase.Commit when committer.FindBatchable(call.Commit) is { } upload:
+                        var uploadSpan = StartWrite(call, ref spans);
+                        var pinning = committer.PlanAsync(scope, call.Commit, cancellationToken);
+                        if (!pinning.IsCompletedSuccessfully)
+                        {
+                            var writing = WriteAsync(scope, pinning, uploadSpan, cancellationToken);
+                            (others ??= []).Add(SendResultAsync(results, call.Id, RespondAsync(upload, writing)));
+                            break;
+                        }
+
+                        written.Add(AddWrite(writes, scope, call.Id, pinning.Result, uploadSpan));
+                        (uploads ??= []).Add((upload, written[^1]));
+                        break;
+                    case V1.Call.CallOneofCase.Commit:
+                        (others ??= []).Add(SendResultAsync(results, call.Id, CommitAloneAsync(scope, call, cancellationToken)));
                         break;
                     case V1.Call.CallOneofCase.Allocation:
                         var finding = allocations.FindAsync(scope, call.Allocation, cancellationToken);
@@ -101,18 +116,14 @@ internal sealed class ClusterCallHandler(
     }
 
     private async Task CommitAsync(
-        BatchResultQueue<V1.CallResult> results, UserWriteBatch writes, List<V1.CallResult> written, List<V1.CallResult>? uploads,
-        CancellationToken cancellationToken)
+        BatchResultQueue<V1.CallResult> results, UserWriteBatch writes, List<V1.CallResult> written,
+        List<(SentUpload Upload, V1.CallResult Result)>? uploads, CancellationToken cancellationToken)
     {
         try
         {
             await writes.CommitAsync(cancellationToken);
-            foreach (var result in uploads ?? [])
-            {
-                result.Recorded = operations.FindPlacement(result.Pin.Cid.ToCid())?.ToMessage();
-                result.Draining.Add(operations.GetDraining().Select(static peer => peer.ToByteString()));
-            }
-
+            foreach (var (upload, result) in uploads ?? [])
+                result.Commit = committer.Respond(upload, result.Pin);
             results.Add(written);
         }
         catch (Exception e)
@@ -154,6 +165,16 @@ internal sealed class ClusterCallHandler(
         return result;
     }
 
+    private async Task<V1.CallResult> RespondAsync(SentUpload upload, Task<V1.CallResult> writing) =>
+        new() { Commit = committer.Respond(upload, (await writing).Pin) };
+
+    /// <summary>Commits an upload that needs substitutes, for which other peers have to be asked.</summary>
+    private async Task<V1.CallResult> CommitAloneAsync(PinScope scope, V1.Call call, CancellationToken cancellationToken)
+    {
+        using var span = Tracing.Continue("cluster/Pin", call.TraceParent);
+        return new() { Commit = await committer.CommitAsync(scope, call.Commit, cancellationToken) };
+    }
+
     private static async Task<V1.CallResult> AllocationAsync(ValueTask<Pin?> finding) => CreateAllocation(0, await finding);
 
     private static V1.CallResult CreateAllocation(ulong id, Pin? found) => new()
@@ -177,7 +198,8 @@ internal sealed class ClusterCallHandler(
     /// <summary>Starts the span of a write, which ends when the writes of the batch are committed. Returns its context.</summary>
     private static string? StartWrite(V1.Call call, ref List<Activity>? spans)
     {
-        if (call.TraceParent.Length == 0 || Tracing.ContinueDetached($"cluster/{call.CallCase}", call.TraceParent) is not { } span)
+        var name = call.CallCase == V1.Call.CallOneofCase.Unpin ? "cluster/Unpin" : "cluster/Pin";
+        if (call.TraceParent.Length == 0 || Tracing.ContinueDetached(name, call.TraceParent) is not { } span)
             return null;
         (spans ??= []).Add(span);
         return span.Id;

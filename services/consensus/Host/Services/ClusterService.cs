@@ -1,3 +1,4 @@
+using Cluster.Consensus.Commits;
 using Cluster.Consensus.Peering;
 using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Pinning;
@@ -10,7 +11,7 @@ using Cluster.Hosting.Batching;
 using Cluster.Model;
 using Cluster.Pinset;
 using Grpc.Core;
-using Libp2p;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using V1 = Cluster.Contracts.V1;
@@ -23,8 +24,7 @@ public class ClusterService(
     IConsensus consensus,
     PinOperations operations,
     AllocationReader allocations,
-    PinPlanner planner,
-    SecondCopyPlanner secondCopies,
+    IServiceProvider services,
     GlobalStatus statuses,
     GlobalStatusListing listing,
     PeersetService membership,
@@ -38,7 +38,8 @@ public class ClusterService(
     : V1.Cluster.ClusterBase
 {
     private readonly ILogger _logger = loggers.CreateLogger("cluster");
-    private readonly BlockAllocator _blocks = new(consensus, operations, planner, secondCopies, membership, self.Id);
+    private readonly UploadRouter _blocks = services.GetRequiredService<UploadRouter>();
+    private readonly ContentCommitter _uploads = services.GetRequiredService<ContentCommitter>();
 
     /// <summary>See the contract.</summary>
     public override Task<V1.PeerInfo> Id(V1.IdRequest request, ServerCallContext context) =>
@@ -99,20 +100,6 @@ public class ClusterService(
     }
 
     /// <summary>See the contract.</summary>
-    public override async Task<V1.Empty> PinRoots(V1.PinRootsRequest request, ServerCallContext context)
-    {
-        var options = request.Options.ToModel() with { Mode = PinMode.Recursive };
-        var roots = request.Roots.Select(root =>
-        {
-            PeerId[] allocations = [.. (root.Allocations.Count > 0 ? root.Allocations : request.Allocations).Select(IdentifierMapper.ToPeerId)];
-            var named = root.Name.Length > 0 ? options with { Name = root.Name } : options;
-            return (Model.Pin.WithOptions(root.Cid.ToCid(), named) with { Allocations = allocations }, root.Size);
-        });
-        await operations.PinRootsAsync(context.GetScope(), [.. roots], context.CancellationToken);
-        return new V1.Empty();
-    }
-
-    /// <summary>See the contract.</summary>
     public override Task<V1.Pin> Unpin(V1.UnpinRequest request, ServerCallContext context) =>
         UnpinAsync(context.GetScope().WithForce(request.Force), request.Cid.ToCid(), context.CancellationToken);
 
@@ -143,7 +130,7 @@ public class ClusterService(
         IAsyncStreamReader<V1.CallBatch> requestStream, IServerStreamWriter<V1.CallResultBatch> responseStream, ServerCallContext context) =>
         BatchServer.ServeBatchesAsync(
             BatchAdapters.Cluster, requestStream, responseStream,
-            new ClusterCallHandler(operations, allocations, statuses, _blocks, context.GetCaller(), _logger).HandleAsync,
+            new ClusterCallHandler(operations, allocations, statuses, _blocks, _uploads, context.GetCaller(), _logger).HandleAsync,
             ClusterCallHandler.MaxPendingCalls, lifetime.ApplicationStopping, context.CancellationToken);
 
     /// <summary>See the contract.</summary>

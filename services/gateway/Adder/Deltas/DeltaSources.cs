@@ -20,6 +20,24 @@ internal sealed class DeltaSources(ServiceClients peer, ILogger logger)
     public Task<DeltaPlan> PlanAsync(PlanDeltaRequest request, CancellationToken cancellationToken) =>
         peer.SendAsync(_deltas.PlanDeltaAsync, request, cancellationToken);
 
+    /// <summary>Plans a piece or a delta, and opens its session towards the peers that hold the earlier pieces or the base.</summary>
+    /// <param name="session">The upload, whose base, key and run complete the request.</param>
+    /// <param name="request">The root or the folder, as far as they are known.</param>
+    /// <param name="fallback">The peers to choose if there is no piece and no base yet.</param>
+    /// <param name="cancellationToken">Cancels the streams too.</param>
+    public async Task<DeltaPlan> OpenAsync(
+        UploadSession session, PlanDeltaRequest request, IEnumerable<ByteString> fallback, CancellationToken cancellationToken)
+    {
+        request.Base = session.Parameters.Base.ToByteString();
+        request.Upload = session.Parameters.UploadKey;
+        request.Run = session.Parameters.Run;
+        var plan = await PlanAsync(request, cancellationToken);
+
+        // The caller has not shown yet that it has the root, so whether others keep that must make no difference.
+        await session.OpenAsync(root: default, plan.PreferredPeers.Count > 0 ? plan.PreferredPeers : fallback, cancellationToken);
+        return plan;
+    }
+
     /// <summary>Plans an upload that has all its blocks. Returns null if its base cannot be used, which it does not need.</summary>
     public async Task<DeltaPlan?> FindBaseAsync(Cid named, CancellationToken cancellationToken)
     {
@@ -70,12 +88,6 @@ internal sealed class DeltaSources(ServiceClients peer, ILogger logger)
     /// <summary>Names a piece to its peers. Call it before they get its node, because only a later pin can count as its hash.</summary>
     public Task AnnounceAsync(AnnouncePieceRequest request, CancellationToken cancellationToken) =>
         peer.SendAsync(_deltas.AnnouncePieceAsync, request, cancellationToken);
-
-    public Task CommitAsync(CommitPieceRequest request, CancellationToken cancellationToken) =>
-        peer.SendAsync(_deltas.CommitPieceAsync, request, cancellationToken);
-
-    public Task CommitAsync(CommitDeltaRequest request, CancellationToken cancellationToken) =>
-        peer.SendAsync(_deltas.CommitDeltaAsync, request, cancellationToken);
 
     private async ValueTask<bool> MoveNextAsync(IAsyncEnumerator<BlockList> pages, Cid source)
     {

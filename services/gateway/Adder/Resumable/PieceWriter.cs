@@ -21,7 +21,7 @@ internal sealed class PieceWriter(ServiceClients peer, AddParameters parameters,
 {
     private readonly long _pieceBytes = DeltaFormat.GetPieceBytes(parameters.Length);
     private IEnumerable<ByteString> _peers = state.Peers;
-    private PieceDagService? _piece;
+    private PieceProducer? _piece;
 
     /// <summary>The chain with the new pieces. They are all committed once <see cref="CompleteAsync"/> has returned.</summary>
     public List<FileSpan> Spans { get; } = [.. state.Spans.Where(span => span.Start < start)];
@@ -52,7 +52,7 @@ internal sealed class PieceWriter(ServiceClients peer, AddParameters parameters,
             return;
         (span.Piece, span.End) = (piece.Node.Cid.ToByteString(), End);
         Spans.Add(span);
-        _peers = [.. piece.AllocatedPeers.Select(static id => id.ToByteString())];
+        _peers = [.. piece.Session.AllocatedPeers.Select(static id => id.ToByteString())];
         _piece = null;
         await using (piece)
             await piece.FinishAsync(cancellationToken);

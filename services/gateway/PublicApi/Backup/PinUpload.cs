@@ -22,14 +22,13 @@ internal sealed class PinUpload(
 
     private readonly DagCompleteness _completeness = new();
     private readonly List<Api.RestoredBlock> _queued = [];
+    private readonly UploadSession _session = new(peer, new() { Options = Model.PinOptions.Default }, logger);
     private PlannedRestore? _plan;
     private PinsetMark? _pinset;
-    private BlockStreamer? _destinations;
-    private long _sentBytes;
     private double _statedBytes;
 
     /// <summary>The version whose blocks may be left out, with the run in which the holders hash the rest; null if there is none.</summary>
-    private ConfirmUploadRequest? _sources;
+    private UploadSources? _sources;
 
     /// <summary>Set as soon as the outcome is known. Further blocks are then dropped.</summary>
     private Api.RestoreResult? _result;
@@ -66,7 +65,7 @@ internal sealed class PinUpload(
     }
 
     /// <summary>Has the peers remove the blocks again, unless the pin was committed.</summary>
-    public ValueTask DisposeAsync() => _destinations?.DisposeAsync() ?? ValueTask.CompletedTask;
+    public ValueTask DisposeAsync() => _session.DisposeAsync();
 
     private static Api.RestoreResult Fail(string reason, ErrorCause cause)
     {
@@ -115,11 +114,11 @@ internal sealed class PinUpload(
             if (_plan.Peers.Count == 0)
                 throw new AddException("the root of a sharded file has no blocks of its own");
             _completeness.Add(block);
-            _sentBytes += block.Data.Length;
             if (_sources is not null && queued.Cid == _plan.Pin.Cid && block.Cid.Codec == Multicodec.DagPb)
                 _statedBytes = DagPbNode.Decode(block.Data.Span).Links.Sum(static link => (double)link.Size);
-            _destinations ??= await OpenAsync(cancellationToken);
-            await _destinations.PutAsync(new SharedBlock(block.Cid, block.Data, null), cancellationToken);
+            if (!_session.IsOpen)
+                await _session.OpenAsync(_plan.Route, _pinset, cancellationToken);
+            await _session.PutAsync(new SharedBlock(block.Cid, block.Data, null), cancellationToken);
         }
 
         _queued.Clear();
@@ -136,63 +135,37 @@ internal sealed class PinUpload(
             : throw new AddException("its base has no good copy: send all its blocks") { Cause = ErrorCause.FullUploadNeeded };
     }
 
-    private async Task<BlockStreamer> OpenAsync(CancellationToken cancellationToken)
-    {
-        var goal = CreateGoal(isWhole: true);
-        var route = new UploadRoute(await peer.GetLocalPeerIdAsync(cancellationToken), _pinset, _plan!.Peers, goal.Required);
-        return await BlockStreamer.OpenAsync(peer, route with { Candidates = goal.Candidates }, logger, cancellationToken);
-    }
-
-    private CopyGoal CreateGoal(bool isWhole) =>
-        CopyGoal.Create(_plan!.Pin.Options.ReplicationFactorMin, isLocal: false, isWhole, peer.AddRequiresMinimum, _plan.SecondCopy);
-
     private async Task CommitAsync(CancellationToken cancellationToken)
     {
-        if (_destinations is null)
-        {
-            _result = await CommitClaimsAsync([], cancellationToken);
-            return;
-        }
-
-        // The blocks of shards and direct pins link others, so they are kept by an anchor until the tracker pins them.
         var pin = _plan!.Pin;
-        Cid[] roots = [pin.Cid.ToCid()];
-        var isRecursive = pin is { Type: PinType.Data, MaxDepth: not 0 };
-        var isWhole = isRecursive && _completeness.IsWhole(roots);
-        var isVersion = isRecursive && _sources is not null;
-        if (pin.Type != PinType.Data)
-            _destinations.Kind = UploadKind.Shard;
-        await _destinations.FinishAsync(roots, isWhole ? UploadPinning.Roots : UploadPinning.Blocks, cancellationToken);
-        pin.Allocations.Add(_plan.Peers);
-        var goal = CreateGoal(isWhole || isVersion);
-        Api.RestoreResult? committed = null;
-        var committer = new UploadCommitter(peer, _destinations, goal with { CanWait = goal.CanWait || (isVersion && !isWhole) }, [])
-        {
-            Write = WriteAsync,
-            IsRestore = true,
-            IsAnchored = isVersion && !isWhole,
-            Sources = isVersion ? _sources : null,
-        };
-        await committer.CommitAsync([pin], cancellationToken);
-        _result = new(committed) { Completed = isVersion, SingleCopy = committer.HasSingleCopy };
-
-        async Task WriteAsync(Pin placed, CancellationToken token)
-        {
-            committed = await CommitClaimsAsync(placed.Allocations, token);
-
-            // The pin has expired or was denied during its upload.
-            if (committed.Outcome != Api.RestoreOutcome.Restored)
-                throw new AddException(committed.Reason);
-        }
-    }
-
-    private Task<Api.RestoreResult> CommitClaimsAsync(IEnumerable<ByteString> holders, CancellationToken cancellationToken)
-    {
-        var request = new CommitRestoreRequest { Options = options, Lines = lines, Allocations = { holders }, Size = _sentBytes };
+        var restore = new CommitRestoreRequest { Options = options, Lines = lines };
+        var request = new CommitRequest { Pin = pin, Size = _session.Bytes, Restore = restore };
 
         // A request whose whole size is no more than what was uploaded might never be measured.
         if (_sources is not null)
-            request.WholeSize = Math.Max(_sentBytes + 1, (long)Math.Min(_statedBytes, MaxStatedBytes));
-        return peer.SendAsync(consensus.CommitRestoreAsync, request, cancellationToken);
+            restore.WholeSize = Math.Max(_session.Bytes + 1, (long)Math.Min(_statedBytes, MaxStatedBytes));
+        if (_session.IsOpen)
+            await StoreAsync(request, cancellationToken);
+        var result = (await _session.CommitAsync(request, cancellationToken)).Commit.Restored;
+
+        // The pin has expired or was denied during its upload.
+        if (_session.IsOpen && result.Outcome != Api.RestoreOutcome.Restored)
+            throw new AddException(result.Reason);
+        _result = new(result) { Completed = request.Sources is not null, SingleCopy = _session.HasSingleCopy };
+    }
+
+    private ValueTask StoreAsync(CommitRequest request, CancellationToken cancellationToken)
+    {
+        // The blocks of shards and direct pins link others, so they are kept by an anchor until the tracker pins them.
+        var pin = request.Pin;
+        Cid[] roots = [pin.Cid.ToCid()];
+        var isRecursive = pin is { Type: PinType.Data, MaxDepth: not 0 };
+        pin.Allocations.Add(_plan!.Peers);
+        request.Sources = isRecursive ? _sources : null;
+        var coverage = isRecursive && _completeness.IsWhole(roots) ? Coverage.Whole
+            : request.Sources is not null ? Coverage.Delta
+            : Coverage.Part;
+        var kind = pin.Type == PinType.Data ? UploadKind.Unspecified : UploadKind.Shard;
+        return _session.StoreAsync(roots, coverage, kind, cancellationToken);
     }
 }

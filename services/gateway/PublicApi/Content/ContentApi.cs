@@ -141,7 +141,7 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
     {
         var parameters = ToParameters(add);
         await using var reader = new AddRequestReader(requests);
-        await using var session = new SingleDagService(peer, parameters, logger);
+        await using var session = new DagProducer(peer, parameters, logger);
         var output = new RootCollector(session);
         HashSet<Cid> existing;
         try
@@ -183,7 +183,7 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
             Cid = cid.ToString(),
             SizeBytes = (long)entry.Size,
             Existed = existing.Contains(cid),
-            SingleCopy = session.HasSingleCopy,
+            SingleCopy = session.Session.HasSingleCopy,
         };
     }
 
@@ -214,7 +214,7 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
     }
 
     /// <summary>Keeps the last output of each top-level entry, which is that of its root.</summary>
-    private sealed class RootCollector(ClusterDagService session) : IImportOutput
+    private sealed class RootCollector(IBlockProducer session) : IImportOutput
     {
         public SortedList<int, ImportOutput> Last { get; } = [];
 

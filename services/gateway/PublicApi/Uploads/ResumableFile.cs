@@ -41,7 +41,7 @@ internal sealed class ResumableFile(ServiceClients peer, FolderApi folders, stri
         await ThrowIfOverQuotaAsync(cancellationToken);
 
         // All pieces follow the head to the holders of the folder.
-        await using var head = new PieceDagService(peer, parameters with { Delta = DeltaPart.Piece, Run = null }, logger)
+        await using var head = new PieceProducer(peer, parameters with { Delta = DeltaPart.Piece, Run = null }, logger)
         {
             Folder = request.File?.Folder ?? "",
             Terms = new() { Size = request.SizeBytes, Request = request.ToByteString(), TusMetadata = tusMetadata },
@@ -76,11 +76,11 @@ internal sealed class ResumableFile(ServiceClients peer, FolderApi folders, stri
             parameters = parameters with { Options = parameters.Options with { Base = Cid.Parse(plan.Base), ExpireAt = expiry } };
         }
 
-        await using var session = new DeltaDagService(peer, parameters, logger);
+        await using var session = new DeltaProducer(peer, parameters, logger);
         var leaves = new StoredPieces(peer, spans).ListLeavesAsync(cancellationToken);
         var root = await ImportAsync(parameters, leaves, session, cancellationToken);
         await session.FinishAsync(cancellationToken);
-        _hasSingleCopy = session.HasSingleCopy;
+        _hasSingleCopy = session.Session.HasSingleCopy;
         GatewayLog.Added(logger, root);
         return root;
     }
@@ -208,7 +208,7 @@ internal sealed class ResumableFile(ServiceClients peer, FolderApi folders, stri
 
     /// <summary>Makes the blocks above the leaves. Without a session it only checks the options.</summary>
     private async Task<Cid> ImportAsync(
-        AddParameters parameters, IAsyncEnumerable<FileLeaf> leaves, DeltaDagService? session, CancellationToken cancellationToken)
+        AddParameters parameters, IAsyncEnumerable<FileLeaf> leaves, DeltaProducer? session, CancellationToken cancellationToken)
     {
         var name = request.File is not null ? id : parameters.Wrap ? request.Filename : "file";
         await using var stored = leaves.GetAsyncEnumerator(cancellationToken);

@@ -29,11 +29,11 @@ internal sealed class UploadProgressReader(ServiceClients peer)
         return new() { AwaitedPeers = { peers } };
     }
 
-    private async Task<IEnumerable<UploadWait>> ReadHoldersAsync(CopyWait wait, CancellationToken cancellationToken)
+    private async Task<IEnumerable<UploadWait>> ReadHoldersAsync(V1.CopyWait wait, CancellationToken cancellationToken)
     {
         var status = (await peer.CallAsync(new V1.Call { Status = new() { Cid = wait.Root } }, cancellationToken)).Status;
         return status.Peers
-            .Where(info => wait.Holders.Contains(info.Peer))
+            .Where(info => !wait.Counted.Contains(info.Peer))
             .Where(info => info.Status is V1.TrackerStatus.PinQueued or V1.TrackerStatus.Pinning
                 || (info.Status == V1.TrackerStatus.Pinned && wait.AwaitsHashes))
             .Select(static info => new UploadWait(

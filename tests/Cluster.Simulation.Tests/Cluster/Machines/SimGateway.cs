@@ -67,11 +67,11 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
         var owner = _caller is { Role: Role.Pin } ? _caller.User : null;
         var checkRule = _cluster.Rules.WatchUpload(_process.Machine, content, parameters.Base, owner);
         Committed += _ => checkRule();
-        await using ClusterDagService session = parameters.Delta switch
+        await using IBlockProducer session = parameters.Delta switch
         {
-            DeltaPart.Root => new DeltaDagService(_clients, parameters, _logger),
-            DeltaPart.Piece => new PieceDagService(_clients, parameters, _logger),
-            _ => new SingleDagService(_clients, parameters, _logger),
+            DeltaPart.Root => new DeltaProducer(_clients, parameters, _logger),
+            DeltaPart.Piece => new PieceProducer(_clients, parameters, _logger),
+            _ => new DagProducer(_clients, parameters, _logger),
         };
 
         // A CAR file names its root first, but the root of a file is known only at its end.
@@ -82,7 +82,7 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
         if (BeforeFinish is not null)
             await BeforeFinish();
         await session.FinishAsync(cancellationToken);
-        HasSecondCopy = _secondCopy is not null && _clients.AddRequiresMinimum && !parameters.Local && !session.HasSingleCopy;
+        HasSecondCopy = _secondCopy is not null && _clients.AddRequiresMinimum && !parameters.Local && !session.Session.HasSingleCopy;
         return true;
     });
 
@@ -130,14 +130,15 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
     public async ValueTask<CallResult> CallAsync(Call call, CancellationToken cancellationToken)
     {
         // The gateway counts the few real bytes of a block, but most runs pretend that it is large.
-        if (call.Pin is { Size: > 0 } upload)
-            upload.Size = _cluster.FindContent(upload.Cid).Bytes;
+        if (call.Commit is { Size: > 0 } upload)
+            upload.Size = _cluster.FindContent(upload.Pin.Cid).Bytes;
         var (client, options) = (_clients.Cluster, new CallOptions(cancellationToken: cancellationToken));
         return call.CallCase switch
         {
             Call.CallOneofCase.BlockAllocate =>
                 new() { BlockAllocate = Note(await client.BlockAllocateAsync(call.BlockAllocate, options)) },
-            Call.CallOneofCase.Pin => new() { Pin = await client.PinAsync(call.Pin, options) },
+            Call.CallOneofCase.Commit =>
+                new() { Commit = await new CommitService.CommitServiceClient(_clients.Consensus).CommitAsync(call.Commit, options) },
             Call.CallOneofCase.Status => new() { Status = await client.StatusAsync(call.Status, options) },
             _ => throw new NotSupportedException($"the simulated gateway does not send {call.CallCase}"),
         };
@@ -152,12 +153,10 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
     public override AsyncUnaryCall<TOut> AsyncUnaryCall<TIn, TOut>(
         TIn request, ClientInterceptorContext<TIn, TOut> context, AsyncUnaryCallContinuation<TIn, TOut> continuation)
     {
-        if (request is CommitDeltaRequest { Base.IsEmpty: false, HasResentBytes: false } delta && delta.Base != delta.Pin.Cid)
-            UsedBase = _cluster.FindContent(delta.Base);
-        if (request is RecordedPinsRequest records && _cluster.BrokenFeature == BrokenFeature.UploadsKeepOldHolders)
-            records.Roots.Clear();
+        if (request is CommitRequest { Delta: { Base.IsEmpty: false, HasResentBytes: false } delta } commit)
+            UsedBase = delta.Base == commit.Pin.Cid ? UsedBase : _cluster.FindContent(delta.Base);
         var call = continuation(request, context);
-        return request is PinRequest or CommitDeltaRequest or CommitRestoreRequest
+        return request is CommitRequest { Piece: null, Version: null }
             ? new(WatchCommitAsync(call.ResponseAsync), call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose)
             : call;
     }
@@ -168,7 +167,11 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
         try
         {
             var response = await commit;
-            Committed?.Invoke((IMessage)response!);
+            var result = (CommitResponse)(object)response!;
+            if (result.UnreachableCopies == 0)
+                Committed?.Invoke((IMessage?)result.Restored ?? result.Pin);
+            if (_cluster.BrokenFeature == BrokenFeature.UploadsKeepOldHolders)
+                result.Wait = null;
             _isCommitOpen = false;
             return response;
         }

@@ -1,4 +1,4 @@
-using Cluster.Consensus.Deltas;
+using Cluster.Contracts;
 using Cluster.Pinset.SystemRecords;
 
 namespace Cluster.Simulation.Tests.Clusters;
@@ -12,7 +12,7 @@ internal sealed class DeltaOracle(SimCluster cluster)
     private readonly List<(Content Base, Content Root, long Bytes)> _shares = [];
 
     /// <summary>The time after which the upload may fail. That releases the base before the sender has the answer.</summary>
-    private TimeSpan NeededUntil => cluster.Scheduler.Now + ProofRule.ErrorDelay;
+    private TimeSpan NeededUntil => cluster.Scheduler.Now + CopyTimeouts.ErrorDelay;
 
     /// <summary>A further call may go through a peer that does not know the delta, or give the content another base.</summary>
     public void OnCalling(Content content)

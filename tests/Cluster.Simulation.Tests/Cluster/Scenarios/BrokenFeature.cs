@@ -2,7 +2,6 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Copies;
-using Cluster.Consensus.Deltas;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts.V1;

@@ -77,8 +77,9 @@ internal sealed partial class ScriptedScenario
     {
         var (pins, next) = (Peer.Get<PinOperations>(), cluster.Contents[1]);
         await new SimGateway(Peer, Bob).AddAsync(new() { Options = Copies(2) }, Subject, Subject.Blocks);
-        var delta = new V1.CommitDeltaRequest { Pin = CreatePin(next, Peer.Machine).ToMessage(), Base = Subject.Cid, Upload = "key" };
-        await new V1.DeltaService.DeltaServiceClient(Peer.Channel).CommitDeltaAsync(delta, [CallerHeader.Create(Bob)]);
+        var delta = new V1.CommitRequest { Pin = CreatePin(next, Peer.Machine).ToMessage() };
+        delta.Delta = new() { Base = Subject.Cid, Upload = "key" };
+        await new V1.CommitService.CommitServiceClient(Peer.Channel).CommitAsync(delta, [CallerHeader.Create(Bob)]);
         await pins.UnpinAsync(PinScope.FromCaller(Bob), Subject.Root.Cid, default);
         var saved = Save();
         await new Api.UploadService.UploadServiceClient(Peer.Channel).DiscardPiecesAsync(new(), [CallerHeader.Create(Bob)]);

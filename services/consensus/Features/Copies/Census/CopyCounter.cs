@@ -172,7 +172,7 @@ public sealed class CopyCounter
             Error = holder.AwaitsSample ? NotSampled : holder.Report.Current?.Error ?? holder.Report.Error,
             LacksSpace = holder.Report.Current is { State: CopyState.Failed } failed
                 && (failed.HasLacksSpace ? failed.LacksSpace : OlderPeerErrors.RecognizeStatus(failed.Error) == ErrorCause.DiskFull),
-            IsQueued = holder.Report is { Presence: PeerPresence.Present, Current.State: CopyState.Waiting },
+            IsQueued = holder.Report is { Presence: PeerPresence.Present, Current.State: CopyState.Waiting } or { Current.Queued: true },
             IsLateHolder = holder.IsLate,
             Since = ToTime(holder.Report.Current?.Since),
             Size = holder.HasOnlyRoot ? 0 : holder.Report.Current?.Size ?? 0,

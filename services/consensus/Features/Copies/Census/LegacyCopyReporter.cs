@@ -63,6 +63,7 @@ public sealed class LegacyCopyReporter(IRemotePeers peers, PinStore state, Metri
         Error = status.Error,
         Since = status.Timestamp,
         Attempts = status.AttemptCount,
+        Queued = status.Status == V1.TrackerStatus.PinQueued,
         Fetch = status.Status == V1.TrackerStatus.Pinning ? new() : null,
         State = status.Status switch
         {

@@ -41,7 +41,7 @@ public sealed record PeerCopy(PeerId Peer, CopyState State)
     /// <summary>The reason why the copy is not good.</summary>
     public string Error { get; init; } = string.Empty;
 
-    /// <summary>Whether the peer has the pin in its queue, or is working on it. A peer of v1.1.6 does not tell.</summary>
+    /// <summary>Whether the peer has the pin in its queue, or is working on it. A peer of v1.1.6 tells only of its queue.</summary>
     public bool IsQueued { get; init; }
 
     /// <summary>Whether the peer has joined the holders late, and waits to be told whether there has been a copy.</summary>

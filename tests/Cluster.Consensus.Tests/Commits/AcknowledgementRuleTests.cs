@@ -1,8 +1,8 @@
+using Cluster.Consensus.Commits;
 using Cluster.Contracts.V1;
-using Cluster.Gateway.Adder;
 using Google.Protobuf;
 
-namespace Cluster.Gateway.Tests.Adder;
+namespace Cluster.Consensus.Tests.Commits;
 
 /// <summary>Each letter is a peer. The upload was submitted for the peers a and b, with a minimum of two copies.</summary>
 public sealed class AcknowledgementRuleTests
@@ -22,7 +22,7 @@ public sealed class AcknowledgementRuleTests
     [InlineData(PinType.Data, false)]
     public void A_shard_needs_recorded_holders_but_a_part_of_a_split_DAG_does_not(PinType type, bool waits)
     {
-        var sent = Send("a", "b") with { Goal = CopyGoal.Create(2, isLocal: false, isWhole: false, requiresMinimum: true) };
+        var sent = Send("a", "b") with { Promise = CopyPromise.Create(2, isLocal: false, isWhole: false, requiresMinimum: true) };
         sent.Pin.Type = type;
         Assert.Equal((false, false), Decide(sent, Record("ab")));
         Assert.Equal((waits, false), Decide(sent, Record("ac")));
@@ -38,7 +38,7 @@ public sealed class AcknowledgementRuleTests
     [Fact]
     public void A_local_add_a_pin_on_all_peers_and_an_unpinned_root_wait_for_nothing()
     {
-        var local = Send("c") with { Goal = CopyGoal.Create(2, isLocal: true, isWhole: true, requiresMinimum: true) };
+        var local = Send("c") with { Promise = CopyPromise.Create(2, isLocal: true, isWhole: true, requiresMinimum: true) };
         Assert.Equal((false, false), Decide(local, Record("ab")));
         Assert.Equal((false, false), Decide(Send("ab"), Record("", minimum: -1)));
         Assert.Equal((false, false), Decide(Send("ab"), null));
@@ -51,11 +51,12 @@ public sealed class AcknowledgementRuleTests
     [InlineData(-1, true)]
     public void A_peer_that_is_being_drained_never_counts(int minimum, bool isLocal)
     {
-        var sent = Send(isLocal || minimum < 0 ? "a" : "ab") with { Goal = CopyGoal.Create(minimum, isLocal, true, requiresMinimum: true) };
+        var promise = CopyPromise.Create(minimum, isLocal, isWhole: true, requiresMinimum: true);
+        var sent = Send(isLocal || minimum < 0 ? "a" : "ab") with { Promise = promise };
         var record = Record(minimum < 0 ? "" : "ab", minimum);
         Assert.False(AcknowledgementRule.Decide(sent, record, Parse("c")).AwaitsPins);
         var terms = AcknowledgementRule.Decide(sent, record, Parse("a"));
-        Assert.True(terms is { AwaitsPins: true, FollowsMove: true });
+        Assert.True(terms.AwaitsPins);
         Assert.Equal(Parse("b"), terms.Holders);
     }
 
@@ -69,7 +70,7 @@ public sealed class AcknowledgementRuleTests
     public void A_dropped_peer_makes_the_second_copy_if_no_receiver_does(
         string pinned, string dropped, bool isWhole, string candidates, bool awaitsHashes)
     {
-        var goal = CopyGoal.Create(-1, isLocal: false, isWhole, requiresMinimum: true, new() { Candidates = { Parse("abc") } });
+        var goal = CopyPromise.Create(-1, isLocal: false, isWhole, requiresMinimum: true, new() { Candidates = { Parse("abc") } });
         var sent = new SentRoot(Record("abcd", -1), goal, Parse(pinned), []) { Dropped = Parse(dropped) };
 
         var terms = AcknowledgementRule.Decide(sent, Record("", -1), draining: []);
@@ -84,7 +85,7 @@ public sealed class AcknowledgementRuleTests
         new() { Type = PinType.Data, MaxDepth = -1, Allocations = { Parse(holders) }, Options = new() { ReplicationFactorMin = minimum } };
 
     private static SentRoot Send(string pinned, string stored = "") =>
-        new(Record("ab"), CopyGoal.Create(2, isLocal: false, isWhole: true, requiresMinimum: true), Parse(pinned), Parse(stored));
+        new(Record("ab"), CopyPromise.Create(2, isLocal: false, isWhole: true, requiresMinimum: true), Parse(pinned), Parse(stored));
 
     private static (bool Pins, bool Hashes) Decide(SentRoot sent, Pin? recorded)
     {

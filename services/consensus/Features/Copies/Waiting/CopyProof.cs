@@ -1,6 +1,6 @@
 using Cluster.Consensus.Census;
 
-namespace Cluster.Consensus.Deltas;
+namespace Cluster.Consensus.Copies;
 
 /// <summary>The steps by which one holder shows that it has all of an upload.</summary>
 internal enum ProofStage
@@ -14,7 +14,7 @@ internal enum ProofStage
     /// <summary>It has found damage, and is asking other peers for the blocks.</summary>
     Healing,
 
-    /// <summary>It has pinned the root recursively, and has hashed every block during the upload.</summary>
+    /// <summary>It has pinned the root and, if the goal asks for that, has hashed every block during the upload.</summary>
     Proven,
 
     /// <summary>It has found damage that it could not heal.</summary>

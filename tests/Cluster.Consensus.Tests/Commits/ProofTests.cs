@@ -1,10 +1,11 @@
 using Cluster.Consensus.Census;
-using Cluster.Consensus.Deltas;
+using Cluster.Consensus.Copies;
 using Cluster.Consensus.PeerCalls;
+using Cluster.Contracts;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
-namespace Cluster.Consensus.Tests.Deltas;
+namespace Cluster.Consensus.Tests.Commits;
 
 public sealed class ProofTests
 {
@@ -27,7 +28,7 @@ public sealed class ProofTests
     [InlineData("Proven Damaged", true, 0, "Damaged")]
     public void An_upload_of_two_copies_needs_two_proofs(string stages, bool hasAllBlocks, int idleSeconds, string verdict)
     {
-        var rule = new ProofRule(2, hasAllBlocks, _ => true) { Receivers = [TestPeer.Id(0), TestPeer.Id(1)] };
+        var rule = new CopyRule(2, hasAllBlocks, _ => true) { Receivers = [TestPeer.Id(0), TestPeer.Id(1)] };
 
         Assert.Equal(Enum.Parse<ProofVerdict>(verdict), rule.Decide(Parse(stages), TimeSpan.FromSeconds(idleSeconds)));
     }
@@ -39,7 +40,7 @@ public sealed class ProofTests
     [InlineData("Proven Waiting", 120, "TooFewCopies")]
     public void A_holder_that_has_received_nothing_of_a_whole_upload_needs_a_proof(string stages, int idleSeconds, string verdict)
     {
-        var rule = new ProofRule(2, HasAllBlocks: true, _ => true) { Receivers = [TestPeer.Id(0)] };
+        var rule = new CopyRule(2, HasAllBlocks: true, _ => true) { Receivers = [TestPeer.Id(0)] };
 
         Assert.Equal(Enum.Parse<ProofVerdict>(verdict), rule.Decide(Parse(stages), TimeSpan.FromSeconds(idleSeconds)));
     }
@@ -50,14 +51,14 @@ public sealed class ProofTests
     [InlineData(PeerFailure.Unreachable, true, "TooFewCopies")]
     public async Task A_holder_that_is_too_old_to_hash_counts_beside_a_proof(PeerFailure failure, bool hasAllBlocks, string verdict)
     {
-        var rule = new ProofRule(2, hasAllBlocks, _ => true) { Receivers = [TestPeer.Id(0)] };
+        var rule = new CopyRule(2, hasAllBlocks, _ => true) { Receivers = [TestPeer.Id(0)] };
         var proofs = Parse("Proven");
         _holder.Error = new(failure, "no response");
 
         await CheckAsync(CopyState.Good, hashedAfterSeconds: -2);
         proofs[TestPeer.Id(1)] = _proof!;
 
-        Assert.Equal(Enum.Parse<ProofVerdict>(verdict), rule.Decide(proofs, ProofRule.ErrorDelay));
+        Assert.Equal(Enum.Parse<ProofVerdict>(verdict), rule.Decide(proofs, CopyTimeouts.ErrorDelay));
     }
 
     [Fact]
@@ -67,7 +68,7 @@ public sealed class ProofTests
         await CheckAsync(CopyState.Good, hashedAfterSeconds: -2);
         var proofs = new Dictionary<PeerId, CopyProof> { [TestPeer.Id(1)] = _proof! };
 
-        Assert.Equal(ProofVerdict.TooFewCopies, new ProofRule(1, HasAllBlocks: false, _ => true).Decide(proofs, TimeSpan.Zero));
+        Assert.Equal(ProofVerdict.TooFewCopies, new CopyRule(1, HasAllBlocks: false, _ => true).Decide(proofs, TimeSpan.Zero));
         Assert.Contains("v1.1.6, which cannot hash", _proof!.Reason);
     }
 
@@ -77,7 +78,7 @@ public sealed class ProofTests
     [InlineData("Proven Waiting", true, true)]
     public void A_queue_is_awaited_without_a_limit_if_the_upload_depends_on_it(string stages, bool hasAllBlocks, bool isIdle)
     {
-        var rule = new ProofRule(2, hasAllBlocks, _ => true) { Receivers = [TestPeer.Id(0), TestPeer.Id(1)] };
+        var rule = new CopyRule(2, hasAllBlocks, _ => true) { Receivers = [TestPeer.Id(0), TestPeer.Id(1)] };
         var proofs = Parse(stages);
         Assert.True(rule.IsIdle(proofs));
 
@@ -90,7 +91,7 @@ public sealed class ProofTests
     public void A_whole_upload_whose_root_was_unpinned_does_not_fail() =>
         Assert.Equal(
             ProofVerdict.Acknowledge,
-            new ProofRule(2, HasAllBlocks: true, _ => true).Decide(new Dictionary<PeerId, CopyProof>(), ProofRule.ErrorDelay));
+            new CopyRule(2, HasAllBlocks: true, _ => true).Decide(new Dictionary<PeerId, CopyProof>(), CopyTimeouts.ErrorDelay));
 
     [Theory]
     [InlineData("Proven Proven Working", false, 0, true, false)]
@@ -104,7 +105,7 @@ public sealed class ProofTests
     public void An_upload_waits_for_a_second_copy_while_a_candidate_can_make_one(
         string stages, bool hasAllBlocks, int idleSeconds, bool has, bool waits)
     {
-        var rule = new ProofRule(1, hasAllBlocks, _ => true)
+        var rule = new CopyRule(1, hasAllBlocks, _ => true)
         {
             Receivers = [TestPeer.Id(0)],
             Candidates = [TestPeer.Id(0), TestPeer.Id(1), TestPeer.Id(2)],
@@ -117,7 +118,7 @@ public sealed class ProofTests
     [Fact]
     public void The_word_of_an_untrusted_holder_is_not_enough()
     {
-        var rule = new ProofRule(1, HasAllBlocks: false, peer => peer == TestPeer.Self);
+        var rule = new CopyRule(1, HasAllBlocks: false, peer => peer == TestPeer.Self);
 
         Assert.Equal(ProofVerdict.Wait, rule.Decide(Parse("Working Proven"), TimeSpan.Zero));
         Assert.Equal(ProofVerdict.Damaged, rule.Decide(Parse("Damaged Proven"), TimeSpan.Zero));

@@ -1,8 +1,7 @@
-using Cluster.Contracts.V1;
-using Cluster.Gateway.Adder;
-using Google.Protobuf;
+using Cluster.Consensus.Commits;
+using Libp2p;
 
-namespace Cluster.Gateway.Tests.Adder;
+namespace Cluster.Consensus.Tests.Commits;
 
 /// <summary>Each letter is a peer.</summary>
 public sealed class CollectionDetourTests
@@ -18,9 +17,9 @@ public sealed class CollectionDetourTests
     public void An_upload_passes_a_collecting_peer_by_if_enough_others_are_ready(
         string planned, string collecting, string ready, int required, string expected)
     {
-        var allocation = new BlockAllocateResponse { Collecting = { Parse(collecting) }, Ready = { Parse(ready) } };
-        Assert.Equal(Parse(expected), CollectionDetour.Choose(Parse(planned), allocation, required));
+        var detour = new CollectionDetour(Parse(collecting), Parse(ready));
+        Assert.Equal(Parse(expected), detour.Choose(Parse(planned), required));
     }
 
-    private static List<ByteString> Parse(string peers) => [.. peers.Select(static peer => ByteString.CopyFrom((byte)peer))];
+    private static List<PeerId> Parse(string peers) => [.. peers.Select(static peer => TestPeer.Id(peer))];
 }

@@ -1,19 +1,30 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
+using Google.Protobuf;
 using Ipld;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Gateway.Adder;
 
 /// <summary>Stores leaves as a piece: a whole DAG of one node that links them in their order.</summary>
-internal sealed class PieceDagService(ServiceClients peer, AddParameters parameters, ILogger logger)
-    : PartialDagService(peer, parameters, logger)
+internal sealed class PieceProducer(ServiceClients peer, AddParameters parameters, ILogger logger) : IBlockProducer
 {
     private readonly List<DagPbLink> _links = [];
     private readonly HashSet<Cid> _sent = [];
     private readonly Func<Guid> _createId = peer.CreateId;
+    private readonly DeltaSources _sources = new(peer, logger);
     private IpldBlock? _node;
+
+    public UploadSession Session { get; } = new(peer, parameters, logger);
+
+    public IReadOnlyList<Cid> Roots { get; set; } = [];
+
+    /// <summary>The peers to choose if the upload has no piece and no base yet.</summary>
+    public IEnumerable<ByteString> FirstPeers { get; init; } = [];
+
+    /// <summary>The folder whose holders get the blocks. Unlike a CID, its name stays valid when another change unpins a version.</summary>
+    public string Folder { get; init; } = "";
 
     /// <summary>Makes the piece the head of a resumable upload, which has no leaves.</summary>
     public ResumableTerms? Terms { get; init; }
@@ -24,7 +35,7 @@ internal sealed class PieceDagService(ServiceClients peer, AddParameters paramet
     /// <summary>The node of the piece. No leaf may follow once it has been read.</summary>
     public IpldBlock Node => _node ??= CreateNode();
 
-    public override ValueTask WriteAsync(IpldBlock block, CancellationToken cancellationToken)
+    public ValueTask WriteAsync(IpldBlock block, CancellationToken cancellationToken)
     {
         if (_links.Count == DeltaFormat.MaxPieceLeaves || !DeltaFormat.FitsInPiece(block))
         {
@@ -37,28 +48,35 @@ internal sealed class PieceDagService(ServiceClients peer, AddParameters paramet
     }
 
     /// <summary>Commits the piece as soon as one peer has pinned it. Only the root has a promise of copies.</summary>
-    public override async ValueTask FinishAsync(CancellationToken cancellationToken)
+    public async ValueTask FinishAsync(CancellationToken cancellationToken)
     {
         // The peers of a head are chosen with its node.
-        var isAllocated = HasBegun;
+        var isAllocated = Session.IsOpen;
         if (!isAllocated)
             await SendAsync(Node, cancellationToken);
-        var pin = CreatePin(Node.Cid, Parameters.Options, PinType.Data, Model.PinDepth.Recursive, default, Allocations);
-        if (Parameters.Run is { } run)
-            await Sources.AnnounceAsync(new() { Run = run, Pin = pin }, cancellationToken);
+        var pin = Session.CreatePin(Node.Cid);
+        if (parameters.Run is { } run)
+            await _sources.AnnounceAsync(new() { Run = run, Pin = pin }, cancellationToken);
         if (isAllocated)
             await SendAsync(Node, cancellationToken);
-        Destinations.Kind = UploadKind.Piece;
-        await Destinations.FinishAsync([Node.Cid], UploadPinning.Roots, cancellationToken);
-        Meter?.Release();
+        await Session.StoreAsync([Node.Cid], Coverage.Whole, UploadKind.Piece, cancellationToken);
 
-        var request = new CommitPieceRequest { Upload = Parameters.UploadKey, Pin = pin, Size = ReceivedBytes };
+        var piece = new CommitPieceRequest { Upload = parameters.UploadKey };
         if (Terms is not null)
-            request.Terms = Terms;
+            piece.Terms = Terms;
         else
-            request.Span = Span;
-        await Sources.CommitAsync(request, cancellationToken);
-        Destinations.MarkCommitted();
+            piece.Span = Span;
+        await Session.CommitAsync(new() { Pin = pin, Size = Session.Bytes, Piece = piece }, cancellationToken);
+    }
+
+    public ValueTask DisposeAsync() => Session.DisposeAsync();
+
+    private async ValueTask SendAsync(IpldBlock block, CancellationToken cancellationToken)
+    {
+        if (!Session.IsOpen)
+            await _sources.OpenAsync(Session, new() { BaseName = Folder }, FirstPeers, cancellationToken);
+        Session.Meter?.Add(0, block.Data.Length);
+        await Session.PutAsync(block, cancellationToken);
     }
 
     private IpldBlock CreateNode()

@@ -1,13 +1,14 @@
+using Cluster.Consensus.Backup;
 using Cluster.Consensus.Pinning;
 using Cluster.Contracts;
 using Grpc.Core;
-using Api = Cluster.Contracts.Api.V1;
 using V1 = Cluster.Contracts.V1;
 
-namespace Cluster.Consensus.Backup;
+namespace Cluster.Consensus.Commits;
 
 /// <summary>The contract <c>RestoreService</c>.</summary>
-internal sealed class RestoreApiService(ContentRestorer restorer, SecondCopyPlanner secondCopies) : V1.RestoreService.RestoreServiceBase
+internal sealed class RestoreApiService(ContentRestorer restorer, SecondCopyPlanner secondCopies, ClusterOptions options)
+    : V1.RestoreService.RestoreServiceBase
 {
     public override async Task<V1.PlanRestoreResponse> PlanRestore(V1.PlanRestoreRequest request, ServerCallContext context)
     {
@@ -16,12 +17,11 @@ internal sealed class RestoreApiService(ContentRestorer restorer, SecondCopyPlan
         {
             var factors = new Model.ReplicationFactors(plan.Pin.Options.ReplicationFactorMin, plan.Pin.Options.ReplicationFactorMax);
             var peers = plan.Peers.Select(IdentifierMapper.ToPeerId);
-            plan.SecondCopy = await secondCopies.PlanAsync(factors, isOfUser: false, peers, context.CancellationToken);
+            var second = await secondCopies.PlanAsync(factors, isOfUser: false, peers, context.CancellationToken);
+            var promise = CopyPromise.Create(factors.Minimum, isLocal: false, isWhole: true, options.Replicas.AddRequiresMinimum, second);
+            plan.Route = promise.ToRoute(plan.Peers, factors.Minimum, second);
         }
 
         return response;
     }
-
-    public override Task<Api.RestoreResult> CommitRestore(V1.CommitRestoreRequest request, ServerCallContext context) =>
-        restorer.CommitAsync(context.GetScope(), request, context.CancellationToken);
 }

@@ -1,7 +1,7 @@
 using Cluster.Contracts;
 using Libp2p;
 
-namespace Cluster.Consensus.Deltas;
+namespace Cluster.Consensus.Copies;
 
 /// <summary>The next step of an upload whose root is committed.</summary>
 internal enum ProofVerdict
@@ -20,14 +20,8 @@ internal enum ProofVerdict
 /// <param name="Required">The copies that the acknowledgement promises.</param>
 /// <param name="HasAllBlocks">Whether the upload has left nothing out, so that only damage speaks against its receivers' copies.</param>
 /// <param name="IsBelieved">Returns whether a holder's word counts. The proofs of the others are never enough by themselves.</param>
-internal sealed record ProofRule(int Required, bool HasAllBlocks, Func<PeerId, bool> IsBelieved)
+internal sealed record CopyRule(int Required, bool HasAllBlocks, Func<PeerId, bool> IsBelieved)
 {
-    /// <summary>The time for which a delta waits while no holder works. <c>pin_timeout</c> ends a pin that makes no progress.</summary>
-    public static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(2);
-
-    /// <summary>The time for which the error of a holder may be older than the upload.</summary>
-    public static readonly TimeSpan ErrorDelay = TimeSpan.FromSeconds(10);
-
     /// <summary>The recorded holders that have stored the sent blocks.</summary>
     public IReadOnlyList<PeerId> Receivers { get; init; } = [];
 
@@ -49,8 +43,8 @@ internal sealed record ProofRule(int Required, bool HasAllBlocks, Func<PeerId, b
         !HasSecondCopy(proofs) && Candidates.Count - ListMissing(proofs).Count(proof => proof switch
         {
             null or { CannotHash: true } => true,
-            { Stage: ProofStage.Failed or ProofStage.Damaged } => idle >= ErrorDelay,
-            _ => idle >= IdleTimeout,
+            { Stage: ProofStage.Failed or ProofStage.Damaged } => idle >= CopyTimeouts.ErrorDelay,
+            _ => idle >= CopyTimeouts.Idle,
         }) >= SecondCopies.Promised;
 
     /// <summary>Returns whether time that passes now counts as idle, because no holder works or has the pin in its queue.</summary>
@@ -77,7 +71,7 @@ internal sealed record ProofRule(int Required, bool HasAllBlocks, Func<PeerId, b
         var isStored = IsStored(proofs);
         if (proofs.Count > 0 && proofs.Values.All(static proof => proof.CannotHash))
             return isStored ? ProofVerdict.Acknowledge : ProofVerdict.TooFewCopies;
-        if (idle < (isPossible && !isStored ? IdleTimeout : ErrorDelay) && (isPossible || !hasDamage))
+        if (idle < (isPossible && !isStored ? CopyTimeouts.Idle : CopyTimeouts.ErrorDelay) && (isPossible || !hasDamage))
             return ProofVerdict.Wait;
         return hasDamage ? ProofVerdict.Damaged : isStored ? ProofVerdict.Acknowledge : ProofVerdict.TooFewCopies;
 

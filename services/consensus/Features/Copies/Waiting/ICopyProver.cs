@@ -2,7 +2,7 @@ using Cluster.Consensus.Census;
 using Ipld;
 using V1 = Cluster.Contracts.V1;
 
-namespace Cluster.Consensus.Deltas;
+namespace Cluster.Consensus.Copies;
 
 /// <summary>Has holders hash their copies for an upload.</summary>
 internal interface ICopyProver

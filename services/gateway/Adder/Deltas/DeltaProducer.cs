@@ -11,46 +11,66 @@ namespace Cluster.Gateway.Adder;
 /// Pins the root of a CAR file whose other blocks are in the caller's base or pieces. No IPFS daemon is asked whether it has any other
 /// block, so a refusal says nothing about the content of other users.
 /// </summary>
-internal sealed class DeltaDagService : PartialDagService
+internal sealed class DeltaProducer : IBlockProducer
 {
     private readonly BlockNoteFile _overflow = new(Path.GetTempPath());
     private readonly DagCompleteness _completeness;
+    private readonly DeltaSources _sources;
 
-    public DeltaDagService(ServiceClients peer, AddParameters parameters, ILogger logger)
-        : base(peer, parameters, logger) => _completeness = new(_overflow);
+    /// <summary>The base and the pieces, once the first block has arrived.</summary>
+    private DeltaPlan _plan = new();
 
-    public override ValueTask WriteAsync(IpldBlock block, CancellationToken cancellationToken)
+    public DeltaProducer(ServiceClients peer, AddParameters parameters, ILogger logger)
+    {
+        Session = new(peer, parameters, logger);
+        _sources = new(peer, logger);
+        _completeness = new(_overflow);
+    }
+
+    public UploadSession Session { get; }
+
+    public IReadOnlyList<Cid> Roots { get; set; } = [];
+
+    private AddParameters Parameters => Session.Parameters;
+
+    public async ValueTask WriteAsync(IpldBlock block, CancellationToken cancellationToken)
     {
         _completeness.Add(block);
         ThrowIfUnknown();
-        return SendAsync(block, cancellationToken);
+        if (!Session.IsOpen)
+        {
+            var root = (Roots.Count > 0 ? Roots[0] : default).ToByteString();
+            _plan = await _sources.OpenAsync(Session, new() { Root = root }, fallback: [], cancellationToken);
+        }
+
+        Session.Meter?.Add(0, block.Data.Length);
+        await Session.PutAsync(block, cancellationToken);
     }
 
-    public override ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         _overflow.Dispose();
-        return base.DisposeAsync();
+        return Session.DisposeAsync();
     }
 
-    public override async ValueTask FinishAsync(CancellationToken cancellationToken)
+    public async ValueTask FinishAsync(CancellationToken cancellationToken)
     {
         // The peers are chosen with the first block, and a file of one leaf has none besides its piece.
-        if (!HasBegun)
+        if (!Session.IsOpen)
             await WriteAsync(new(CidPrefix.V1.Sum(Multicodec.Raw, []), default, 0), cancellationToken);
-        var pin = CreatePin(Roots[0], Parameters.Options, PinType.Data, Model.PinDepth.Recursive, default, Allocations);
-        var request = new CommitDeltaRequest { Upload = Parameters.UploadKey, Pin = pin, Size = ReceivedBytes, Run = Parameters.Run };
+        var pin = Session.CreatePin(Roots[0]);
+        var delta = new CommitDeltaRequest { Upload = Parameters.UploadKey, Run = Parameters.Run };
         _completeness.Require(Roots[0]);
         var hasAllBlocks = _completeness.IsWhole(Roots);
-        if (Plan.Base == pin.Cid)
-            request.Base = Plan.Base;
+        if (_plan.Base == pin.Cid)
+            delta.Base = _plan.Base;
         else if (!hasAllBlocks)
-            await FindOmittedBlocksAsync(request, cancellationToken);
+            await FindOmittedBlocksAsync(delta, cancellationToken);
 
-        // An import that pins the root would hang on a peer that lacks an omitted block.
-        await Destinations.FinishAsync(Roots, hasAllBlocks ? UploadPinning.Roots : UploadPinning.Blocks, cancellationToken);
-        Meter?.Release();
-        await CommitAsync(Destinations, request, isAnchored: !hasAllBlocks, cancellationToken);
-        await RecordVersionAsync(Roots[0], cancellationToken);
+        await Session.StoreAsync(Roots, hasAllBlocks ? Coverage.Whole : Coverage.Delta, UploadKind.Unspecified, cancellationToken);
+        var sources = new UploadSources { Upload = delta.Upload, Base = delta.Base, Run = delta.Run };
+        await Session.CommitAsync(new() { Pin = pin, Size = Session.Bytes, Sources = sources, Delta = delta }, cancellationToken);
+        await Session.RecordVersionAsync(Roots[0], cancellationToken);
     }
 
     /// <summary>Reads the lists until every omitted block is found, and names in the request the sources that had one.</summary>
@@ -59,7 +79,7 @@ internal sealed class DeltaDagService : PartialDagService
         // The holders walk a base that is not trusted anyway, so its whole list costs nothing extra.
         Func<Cid, bool>? isKept = Parameters.Run is { TrustsBase: true } ? _completeness.MayUse : null;
         var numbers = new Dictionary<ByteString, int>();
-        await foreach (var (source, blocks) in Sources.ListAsync(Plan, isKept, cancellationToken))
+        await foreach (var (source, blocks) in _sources.ListAsync(_plan, isKept, cancellationToken))
         {
             numbers.TryAdd(source, numbers.Count);
             var number = numbers[source];
@@ -76,8 +96,8 @@ internal sealed class DeltaDagService : PartialDagService
             throw new AddException(Text) { Cause = ErrorCause.BlocksMissing };
         }
 
-        request.Pieces.Add(Plan.Pieces.Except([Plan.Base]).Where(IsUsed));
-        request.Base = IsUsed(Plan.Base) ? Plan.Base : ByteString.Empty;
+        request.Pieces.Add(_plan.Pieces.Except([_plan.Base]).Where(IsUsed));
+        request.Base = IsUsed(_plan.Base) ? _plan.Base : ByteString.Empty;
 
         bool IsUsed(ByteString source) => numbers.TryGetValue(source, out var number) && _completeness.HasSupplied(number);
     }
@@ -91,8 +111,8 @@ internal sealed class DeltaDagService : PartialDagService
         throw _completeness.FileError is { } error
             ? new AddException($"the peer needs up to 1.5 GB in its TMPDIR for so large an upload, and cannot use it: {error}")
             {
-                IsMistake = Plan.Pieces.Count == 0,
-                Cause = Plan.Pieces.Count == 0 ? ErrorCause.FullUploadNeeded : ErrorCause.Unspecified,
+                IsMistake = _plan.Pieces.Count == 0,
+                Cause = _plan.Pieces.Count == 0 ? ErrorCause.FullUploadNeeded : ErrorCause.Unspecified,
             }
             : new AddException($"a delta has and links at most {DeltaFormat.MaxBlocks} blocks: only a whole upload is possible")
             {

@@ -1,11 +1,10 @@
 using Cluster.Consensus.Census;
-using Cluster.Consensus.Copies;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Contracts;
 using Ipld;
 using V1 = Cluster.Contracts.V1;
 
-namespace Cluster.Consensus.Deltas;
+namespace Cluster.Consensus.Copies;
 
 /// <summary>Proves a copy with a scrub, so that its holder also records the damage that it finds, and heals it. Thread-safe.</summary>
 internal sealed class CopyProver(IPeerCalls calls) : ICopyProver
