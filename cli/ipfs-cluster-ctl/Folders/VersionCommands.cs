@@ -1,6 +1,7 @@
 using Cluster.CommandLine;
 using Cluster.Contracts.Api.V1;
 using Cluster.Ctl.Commands;
+using Cluster.Ctl.Output;
 using Option = Cluster.CommandLine.Option;
 
 namespace Cluster.Ctl.Folders;
