@@ -84,7 +84,7 @@ public sealed class RequestTests : IDisposable
             transaction.Commit(Durability.Buffered);
         }
 
-        Store.Requests.ResetUnsettled();
+        Store.Requests.ResetReviewSignal();
         Assert.False(Store.Requests.WaitForReviewsAsync(CancellationToken.None).IsCompleted);
         using var after = Store.CreateSnapshot();
         Assert.Empty(after.Requests.ListToReview(10));

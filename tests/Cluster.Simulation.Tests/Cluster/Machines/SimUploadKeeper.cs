@@ -27,7 +27,7 @@ internal sealed class SimUploadKeeper(IUploadKeeper inner, PeerProcess process) 
         public Task<IReadOnlyList<Cid>> DeclareAsync(Claim claim, bool isNewContent, CancellationToken cancellationToken)
         {
             if (process.Machine.Cluster.BrokenFeature != BrokenFeature.ImportsBeforeClaim || claim.End?.Pinning != UploadPinning.Roots)
-                return inner.ClaimAsync(claim, isNewContent, cancellationToken);
+                return inner.DeclareAsync(claim, isNewContent, cancellationToken);
             _lateClaim = claim;
             return Task.FromResult<IReadOnlyList<Cid>>([.. claim.End.Roots.Select(root => root.ToCid())]);
         }
@@ -35,7 +35,7 @@ internal sealed class SimUploadKeeper(IUploadKeeper inner, PeerProcess process) 
         public async Task CompleteAsync(KuboImportResult stored)
         {
             if (_lateClaim is not null)
-                await inner.ClaimAsync(_lateClaim, isNewContent: false, process.Killed);
+                await inner.DeclareAsync(_lateClaim, isNewContent: false, process.Killed);
             await inner.CompleteAsync(stored);
         }
 
