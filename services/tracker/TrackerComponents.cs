@@ -25,7 +25,7 @@ public sealed class TrackerComponents : IDisposable
     private readonly CheckScheduler _moves;
     private readonly OrphanedUpdates? _orphanedUpdates;
     private readonly CopyVerifier _verifier;
-    private readonly SpaceUseList _holds;
+    private readonly SpaceUseList _spaceUses;
     private readonly UntrackedBlockOffer _offer;
     private readonly StoreCounter _counter;
     private readonly StalePins _stalePins;
@@ -44,21 +44,21 @@ public sealed class TrackerComponents : IDisposable
         index.SetPeer(peer.Id.Span);
         var space = index.ReadSpace() ?? new() { Origin = OriginRule.Upgrade(index.Position, index.Store, index.RunningTime, settings, time.GetUtcNow()) };
         Tracker = new PinTracker(index, settings, time, logger, operations);
-        _holds = new SpaceUseList(Tracker, space, time);
-        _counter = new StoreCounter(Tracker, _holds, time, logger);
-        _stalePins = new StalePins(Tracker, _holds, connector, time, logger);
+        _spaceUses = new SpaceUseList(Tracker, space, time);
+        _counter = new StoreCounter(Tracker, _spaceUses, time, logger);
+        _stalePins = new StalePins(Tracker, _spaceUses, connector, time, logger);
         _lostPins = new LostPinRestorer(Tracker, connector, time, logger);
-        var untrackedBlocks = new UntrackedBlocks(Tracker, _holds, _counter, new Connector.ConnectorClient(connector), time, logger);
+        var untrackedBlocks = new UntrackedBlocks(Tracker, _spaceUses, _counter, new Connector.ConnectorClient(connector), time, logger);
         _counter.MismatchFound += untrackedBlocks.Changed.Set;
         _counter.MismatchFound += _stalePins.Due.Set;
-        var holds = new SpaceUseReport(Tracker, _holds, untrackedBlocks, peer, time);
+        var spaceReport = new SpaceUseReport(Tracker, _spaceUses, untrackedBlocks, peer, time);
         _link = new ConnectorConnection(Tracker, new Connector.ConnectorClient(connector), time, logger)
         {
             InspectStoreAsync = untrackedBlocks.TryInspectAsync,
-            NoteCollection = _holds.NoteIpfsCollection,
+            NoteCollection = _spaceUses.NoteIpfsCollection,
         };
         var state = new Contracts.V1.State.StateClient(consensus);
-        Space = new SpaceApiService(_holds, untrackedBlocks, state, time);
+        Space = new SpaceApiService(_spaceUses, untrackedBlocks, state, time);
         _unpins = new UnpinReporter(Tracker, state, time, logger);
         var comparison = new PinReconciler(Tracker, _link, time);
         _watcher = new StateWatcher(Tracker, state, peer, time, logger) { Observer = new LoadObserver(Tracker, comparison, time, logger) };
@@ -73,22 +73,23 @@ public sealed class TrackerComponents : IDisposable
         Scrubs = new ScrubApiService(Tracker, _link, _verifier, new UploadRuns(Tracker, _verifier, time, _stopping.Token), time);
         var pinset = new PinsetStatuses(Tracker, state, peer);
         Service = new TrackerService(
-            Tracker, statuses, pinset, new LocalStatusListing(Tracker, statuses, pinset, daemon), daemon, _verifier, holds, time, logger, _stopping.Token);
+            Tracker, statuses, pinset, new LocalStatusListing(Tracker, statuses, pinset, daemon), daemon, _verifier, spaceReport, time,
+            logger, _stopping.Token);
         if (settings.Share is { } share)
         {
             _share = new ShareScheduler(Tracker, share, peer, consensus, connector, time, logger);
             _watcher.Handled += _share.Changed.Set;
         }
 
-        KeptRoots = new KeptRootApiService(Tracker, comparison, untrackedBlocks, _stalePins, holds, state, time) { Share = _share };
-        var findings = new FindingsReader(Tracker, _holds, consensus, connector, peer) { Share = _share };
-        _offer = new UntrackedBlockOffer(Tracker, _holds, untrackedBlocks, _finder, findings, consensus, connector, peer, time, logger);
+        KeptRoots = new KeptRootApiService(Tracker, comparison, untrackedBlocks, _stalePins, spaceReport, state, time) { Share = _share };
+        var findings = new FindingsReader(Tracker, _spaceUses, consensus, connector, peer) { Share = _share };
+        _offer = new UntrackedBlockOffer(Tracker, _spaceUses, untrackedBlocks, _finder, findings, consensus, connector, peer, time, logger);
         _watcher.Handled += _offer.OnHandled;
         _removals = new CheckScheduler(Tracker, Tracker.Read(static core => core.Deletions.Removals)!, findings, time, logger);
         _moves = new CheckScheduler(Tracker, Tracker.Read(static core => core.Deletions.Moves)!, findings, time, logger);
         _orphanedUpdates = settings.IsFollower ? new OrphanedUpdates(Tracker, consensus, time, logger) : null;
         var leftovers = new LeftoverPins(Tracker, untrackedBlocks, findings, new Connector.ConnectorClient(connector), time, _stopping.Token);
-        Spare = new SpareApiService(Tracker, findings, holds, leftovers, time);
+        Spare = new SpareApiService(Tracker, findings, spaceReport, leftovers, time);
         Copies = new CopyApiService(Tracker, _link, _verifier, time);
         Removed = new RemovedContent(Tracker, new Connector.ConnectorClient(connector), _link, new(consensus), time);
     }
@@ -124,7 +125,7 @@ public sealed class TrackerComponents : IDisposable
             _finder.RunAsync(ended.Token),
             .. _orphanedUpdates is null ? [] : (Task[])[_orphanedUpdates.RunAsync(ended.Token)],
             .. _share is null ? [] : (Task[])[_share.RunAsync(ended.Token)],
-            _unpins.RunAsync(ended.Token), _holds.RunAsync(ended.Token), _offer.RunAsync(ended.Token),
+            _unpins.RunAsync(ended.Token), _spaceUses.RunAsync(ended.Token), _offer.RunAsync(ended.Token),
             _counter.RunAsync(ended.Token), _stalePins.RunAsync(ended.Token), _lostPins.RunAsync(ended.Token),
             _watcher.RunAsync(ended.Token), _link.RunAsync(ended.Token), _link.WatchHealthAsync(ended.Token), _recovery.RunAsync(ended.Token),
             _removals.RunAsync(ended.Token), _moves.RunAsync(ended.Token), _verifier.RunAsync(ended.Token),
@@ -149,7 +150,7 @@ public sealed class TrackerComponents : IDisposable
     public void CloseStreams()
     {
         _stopping.Cancel();
-        _holds.SaveRunningTime();
+        _spaceUses.SaveRunningTime();
         _counter.Stop();
     }
 

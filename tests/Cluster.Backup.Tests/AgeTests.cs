@@ -67,7 +67,7 @@ public sealed class AgeTests
         file[file.Length / 2] ^= 1;
         var read = new byte[plain.Length];
 
-        Assert.Equal((plain.Length, true), AgeFile.Open(Key, file)!.Read(0, file.AsSpan(AgeFile.HeadSize), read));
+        Assert.Equal((plain.Length, true), AgeFile.Open(Key, file)!.Read(0, file.AsSpan(AgeFile.PreambleSize), read));
         plain.AsSpan(Chunk, Chunk).Clear();
         Assert.Equal(plain, read);
     }

@@ -350,7 +350,7 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
         await TrackAsync();
         using (var session = _pins.BeginUpload())
         {
-            var claim = new UploadClaims(() => CreateEnd(UploadPinning.Roots)).Create(AnchorBuilder.CreateNode([]).Cid, isLast: true);
+            var claim = new UploadDeclarations(() => CreateEnd(UploadPinning.Roots)).Create(AnchorBuilder.CreateNode([]).Cid, isLast: true);
             Assert.Empty(await session.DeclareAsync(claim, default));
             await _connector.Client.UnpinAsync(new() { Cid = Root.ToByteString() });
         }

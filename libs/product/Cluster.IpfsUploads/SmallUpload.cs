@@ -20,7 +20,7 @@ internal sealed class SmallUpload
     {
         _blocks = blocks;
         _anchor = AnchorBuilder.CreateAnchor(blocks);
-        Declaration = UploadClaims.CreateForWhole(blocks, end, _anchor.Cid);
+        Declaration = UploadDeclarations.CreateForWhole(blocks, end, _anchor.Cid);
         CanShareImport = Inspect();
     }
 

@@ -91,7 +91,7 @@ public sealed class UploadImporter(IKuboImporter kubo, IUploadKeeper keeper, Tim
         IAdmittedUpload upload, IAsyncEnumerable<KuboBlock> blocks, Func<UploadEnd?> getEnd, BlockComparison? comparison,
         Func<long, Task>? reportWritten, CancellationToken cancellationToken)
     {
-        var declarations = new UploadClaims(getEnd);
+        var declarations = new UploadDeclarations(getEnd);
         var observed = declarations.ObserveAsync(blocks, cancellationToken);
         var compared = comparison?.ObserveAsync(observed, cancellationToken) ?? observed;
         await foreach (var written in kubo.StoreBlocksAsync(compared, DeclareAsync, upload, cancellationToken))

@@ -10,11 +10,11 @@ public static class RecoveryAdvice
     {
         var command = GetCommand(configuration.Folder);
         var folder = configuration.Consensus == "raft" ? Quote(configuration.Raft.DataPath) : "that directory";
-        var head = $"{reason}\nThe data is unchanged, and nothing is unpinned from the IPFS daemon.";
+        var summary = $"{reason}\nThe data is unchanged, and nothing is unpinned from the IPFS daemon.";
         if (configuration.Cluster.FollowerMode && configuration.Consensus == "crdt")
-            return $"{head} Move {folder} away and start again: a follower fetches the pinset from its cluster.";
+            return $"{summary} Move {folder} away and start again: a follower fetches the pinset from its cluster.";
         return $"""
-            {head} Either fetch the pinset from another peer:
+            {summary} Either fetch the pinset from another peer:
               {command} state cleanup
               {command} daemon --bootstrap <multiaddress of the peer>
             or move {folder} away and put a copy from a backup in its place,

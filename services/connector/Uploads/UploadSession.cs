@@ -81,11 +81,11 @@ internal sealed class UploadSession(
     private void Validate(Declaration declaration)
     {
         if (declaration.Anchors.Count == 0
-            || declaration.End is { Roots.Count: 0 or > UploadClaims.MaxRoots } or { UploadId.Length: > MaxUploadIdLength })
+            || declaration.End is { Roots.Count: 0 or > UploadDeclarations.MaxRoots } or { UploadId.Length: > MaxUploadIdLength })
         {
             throw new RpcException(new Status(
                 StatusCode.InvalidArgument,
-                $"an upload needs an anchor, 1 to {UploadClaims.MaxRoots} roots and an ID of at most {MaxUploadIdLength} bytes"));
+                $"an upload needs an anchor, 1 to {UploadDeclarations.MaxRoots} roots and an ID of at most {MaxUploadIdLength} bytes"));
         }
 
         var newEntries = (long)declaration.Anchors.Count * (declaration.End?.Roots.Count ?? 1);

@@ -140,9 +140,9 @@ internal sealed class DagProducer(ServiceClients peer, AddParameters parameters,
 
     private void ThrowIfTooManyRoots()
     {
-        if (Roots.Count <= UploadClaims.MaxRoots || parameters.NoPin)
+        if (Roots.Count <= UploadDeclarations.MaxRoots || parameters.NoPin)
             return;
-        var text = $"an upload can pin at most {UploadClaims.MaxRoots} top-level files: split it, or use wrap-with-directory=true";
+        var text = $"an upload can pin at most {UploadDeclarations.MaxRoots} top-level files: split it, or use wrap-with-directory=true";
         throw new AddException(text) { IsMistake = true };
     }
 }

@@ -22,8 +22,8 @@ internal sealed class CarFilesContent(Stream body, string boundary, Action<long>
         {
             using CarReader car = await CarReader.OpenAsync(part.Body, acceptVersion2: true, reserve, cancellationToken);
             Roots.UnionWith(car.Roots);
-            if (Roots.Count > UploadClaims.MaxRoots)
-                throw new CarException($"a request can pin at most {UploadClaims.MaxRoots} roots: split it, or use pin-roots=false");
+            if (Roots.Count > UploadDeclarations.MaxRoots)
+                throw new CarException($"a request can pin at most {UploadDeclarations.MaxRoots} roots: split it, or use pin-roots=false");
         }
 
         await body.CopyToAsync(stream, cancellationToken);

@@ -80,9 +80,9 @@ internal sealed class PutCommands(IpfsRpcClient daemon, StoredBlockAdder adder)
         {
             while (await ReadLineAsync(lines, exchange.Aborted) is { } line)
             {
-                if (stored.Count == UploadClaims.MaxRoots)
+                if (stored.Count == UploadDeclarations.MaxRoots)
                 {
-                    errors.Add(new(StreamError, $"a request can pin at most {UploadClaims.MaxRoots} blocks: send the others in another one"));
+                    errors.Add(new(StreamError, $"a request can pin at most {UploadDeclarations.MaxRoots} blocks: send the others in another one"));
                     break;
                 }
 

@@ -12,7 +12,7 @@ using Ipld;
 namespace Cluster.Tracker.Deletion;
 
 /// <summary>Makes the calls of a check. The caller's token must have the deadline of the check. Thread-safe.</summary>
-public sealed class FindingsReader(PinTracker tracker, SpaceUseList holds, CallInvoker consensus, CallInvoker connector, LocalPeer peer)
+public sealed class FindingsReader(PinTracker tracker, SpaceUseList spaceUses, CallInvoker consensus, CallInvoker connector, LocalPeer peer)
 {
     private readonly Connector.ConnectorClient _connector = new(connector);
     private readonly RoundService.RoundServiceClient _rounds = new(consensus);
@@ -80,7 +80,7 @@ public sealed class FindingsReader(PinTracker tracker, SpaceUseList holds, CallI
         CallsPerRound = round.Calls;
         var missing = round.Missing.Select(
             static member => new MissingMember(ApiFields.FormatPeer(member.Peer), TimeSpan.FromSeconds(member.SilentSeconds)));
-        return holds.ContinueSilences(new([.. missing], round.HasMajority));
+        return spaceUses.ContinueSilences(new([.. missing], round.HasMajority));
     }
 
     private async Task<Dictionary<Cid, string?>> ConfirmAsync(Cid[] cids, CancellationToken cancellationToken)

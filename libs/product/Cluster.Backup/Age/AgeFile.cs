@@ -10,7 +10,7 @@ namespace Cluster.Backup;
 internal sealed class AgeFile
 {
     /// <summary>The number of bytes before the first chunk, which <see cref="Open"/> needs.</summary>
-    public const int HeadSize = AgeHeader.Size + SaltSize;
+    public const int PreambleSize = AgeHeader.Size + SaltSize;
 
     public const int ChunkSize = 64 * 1024;
 
@@ -19,15 +19,15 @@ internal sealed class AgeFile
 
     private readonly byte[] _payloadKey;
 
-    private AgeFile(byte[] fileKey, ReadOnlySpan<byte> head) =>
-        _payloadKey = AgeCipher.DeriveKey(fileKey, head[AgeHeader.Size..HeadSize], "payload"u8);
+    private AgeFile(byte[] fileKey, ReadOnlySpan<byte> preamble) =>
+        _payloadKey = AgeCipher.DeriveKey(fileKey, preamble[AgeHeader.Size..PreambleSize], "payload"u8);
 
     public static long GetEncryptedSize(long plainSize) =>
-        HeadSize + plainSize + (Math.Max(1, CountChunks(plainSize)) * AgeCipher.TagSize);
+        PreambleSize + plainSize + (Math.Max(1, CountChunks(plainSize)) * AgeCipher.TagSize);
 
     public static long GetPlainSize(long encryptedSize)
     {
-        var (chunks, rest) = Math.DivRem(Math.Max(0, encryptedSize - HeadSize), EncryptedChunkSize);
+        var (chunks, rest) = Math.DivRem(Math.Max(0, encryptedSize - PreambleSize), EncryptedChunkSize);
         return (chunks * ChunkSize) + Math.Max(0, rest - AgeCipher.TagSize);
     }
 
@@ -36,7 +36,7 @@ internal sealed class AgeFile
     {
         var first = plainOffset / ChunkSize;
         var count = CountChunks(plainOffset + plainLength) - first;
-        return (HeadSize + (first * EncryptedChunkSize), checked((int)count * EncryptedChunkSize));
+        return (PreambleSize + (first * EncryptedChunkSize), checked((int)count * EncryptedChunkSize));
     }
 
     /// <summary>Writes a whole file, which takes <see cref="GetEncryptedSize"/> bytes.</summary>
@@ -44,12 +44,12 @@ internal sealed class AgeFile
     {
         var fileKey = RandomNumberGenerator.GetBytes(AgeHeader.FileKeySize);
         AgeHeader.Write(key, fileKey).CopyTo(file);
-        RandomNumberGenerator.Fill(file[AgeHeader.Size..HeadSize]);
+        RandomNumberGenerator.Fill(file[AgeHeader.Size..PreambleSize]);
         using var cipher = new AgeCipher(new AgeFile(fileKey, file)._payloadKey);
         for (var number = 0; number == 0 || !plain.IsEmpty; number++)
         {
             var length = Math.Min(ChunkSize, plain.Length);
-            var target = file.Slice(HeadSize + (number * EncryptedChunkSize), length + AgeCipher.TagSize);
+            var target = file.Slice(PreambleSize + (number * EncryptedChunkSize), length + AgeCipher.TagSize);
             cipher.Encrypt(GetNonce(number, isLast: length == plain.Length), plain[..length], target);
             plain = plain[length..];
         }
@@ -64,11 +64,11 @@ internal sealed class AgeFile
 
     /// <summary>Reads the start of a file. Returns null for a wrong key, which cannot be told from damage to the wrapped key.</summary>
     /// <exception cref="InvalidDataException">The start is damaged, or this is another kind of file.</exception>
-    public static AgeFile? Open(AgeKey key, ReadOnlySpan<byte> head)
+    public static AgeFile? Open(AgeKey key, ReadOnlySpan<byte> preamble)
     {
-        if (head.Length < HeadSize)
+        if (preamble.Length < PreambleSize)
             throw new InvalidDataException("it is too short for an age file");
-        return AgeHeader.Read(key, head[..AgeHeader.Size]) is { } fileKey ? new(fileKey, head) : null;
+        return AgeHeader.Read(key, preamble[..AgeHeader.Size]) is { } fileKey ? new(fileKey, preamble) : null;
     }
 
     /// <summary>Decrypts a whole file. Returns null where <see cref="Open"/> does.</summary>
@@ -82,7 +82,7 @@ internal sealed class AgeFile
             throw new InvalidDataException("it is truncated");
 
         using var cipher = new AgeCipher(reader._payloadKey);
-        var rest = file[HeadSize..];
+        var rest = file[PreambleSize..];
         for (var number = 0; !rest.IsEmpty; number++)
         {
             var chunk = TakeChunk(ref rest);

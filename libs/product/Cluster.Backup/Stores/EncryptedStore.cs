@@ -51,8 +51,8 @@ public sealed class EncryptedStore(IBackupStore store, params AgeKey[] keys) : I
             foreach (var file in (await this.ListKindAsync(kind, cancellationToken)).AsEnumerable().Reverse().Take(MaxKeyTrials))
             {
                 hasFiles = true;
-                var head = await ReadHeadAsync(file.Name, cancellationToken);
-                if (Array.Find(keys, key => Open(key, head) is not null) is { } fitting)
+                var preamble = await ReadPreambleAsync(file.Name, cancellationToken);
+                if (Array.Find(keys, key => Open(key, preamble) is not null) is { } fitting)
                 {
                     _key = fitting;
                     return;
@@ -89,7 +89,7 @@ public sealed class EncryptedStore(IBackupStore store, params AgeKey[] keys) : I
         var bytes = TakeBuffer(size);
         size = await store.ReadAsync(name + Suffix, 0, bytes.AsMemory(0, size), cancellationToken);
         var (length, isDamaged) =
-            Open(_key, bytes.AsSpan(0, size))?.Read(0, bytes.AsSpan(AgeFile.HeadSize..size), buffer.Span) ?? (0, true);
+            Open(_key, bytes.AsSpan(0, size))?.Read(0, bytes.AsSpan(AgeFile.PreambleSize..size), buffer.Span) ?? (0, true);
         var hash = isDamaged ? null : FileNames.Hash(bytes.AsSpan(0, size));
         Volatile.Write(ref _spare, bytes);
         return (length, hash);
@@ -145,13 +145,13 @@ public sealed class EncryptedStore(IBackupStore store, params AgeKey[] keys) : I
             return file;
         if (_openFiles.Count >= MaxOpenFiles)
             _openFiles.Clear();
-        return _openFiles[name] = Open(_key, await ReadHeadAsync(name, cancellationToken));
+        return _openFiles[name] = Open(_key, await ReadPreambleAsync(name, cancellationToken));
     }
 
-    private async Task<byte[]> ReadHeadAsync(string name, CancellationToken cancellationToken)
+    private async Task<byte[]> ReadPreambleAsync(string name, CancellationToken cancellationToken)
     {
-        var head = new byte[AgeFile.HeadSize];
-        return head[..await store.ReadAsync(name + Suffix, 0, head, cancellationToken)];
+        var preamble = new byte[AgeFile.PreambleSize];
+        return preamble[..await store.ReadAsync(name + Suffix, 0, preamble, cancellationToken)];
     }
 
     /// <summary>Returns null if the start of a file is damaged, or is for another key.</summary>
@@ -159,7 +159,7 @@ public sealed class EncryptedStore(IBackupStore store, params AgeKey[] keys) : I
     {
         try
         {
-            return file.Length < AgeFile.HeadSize ? null : AgeFile.Open(key, file[..AgeFile.HeadSize]);
+            return file.Length < AgeFile.PreambleSize ? null : AgeFile.Open(key, file[..AgeFile.PreambleSize]);
         }
         catch (InvalidDataException)
         {

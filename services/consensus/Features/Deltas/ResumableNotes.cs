@@ -21,16 +21,16 @@ internal static class ResumableNotes
 
     public static KeyValuePair<string, string> WriteRoot(Cid root) => new(RootKey, root.ToString());
 
-    public static ResumableTerms? ReadTerms(PinningRequest head) => Read(head, UnfinishedUpload.TermsKey, ResumableTerms.Parser);
+    public static ResumableTerms? ReadTerms(PinningRequest opening) => Read(opening, UnfinishedUpload.TermsKey, ResumableTerms.Parser);
 
-    public static ResumableResult? ReadResult(PinningRequest head) =>
-        Read(head, UnfinishedUpload.ResultKey, ResumableResult.Parser) is { Finished: not null } result ? result : null;
+    public static ResumableResult? ReadResult(PinningRequest opening) =>
+        Read(opening, UnfinishedUpload.ResultKey, ResumableResult.Parser) is { Finished: not null } result ? result : null;
 
     public static FileSpan? ReadSpan(PinningRequest piece) => Read(piece, SpanKey, FileSpan.Parser);
 
     /// <summary>Returns an undefined CID until the root has its copies.</summary>
-    public static Cid ReadRoot(PinningRequest head) =>
-        head.Meta.TryGetValue(RootKey, out var text) && Cid.TryParse(text, out var root, out _) ? root : default;
+    public static Cid ReadRoot(PinningRequest opening) =>
+        opening.Meta.TryGetValue(RootKey, out var text) && Cid.TryParse(text, out var root, out _) ? root : default;
 
     private static KeyValuePair<string, string> Write(string key, IMessage message) =>
         new(key, Base64Url.EncodeToString(message.ToByteArray()));

@@ -20,14 +20,14 @@ internal sealed class ResumableStore(
     /// <summary>The finished uploads of a sender whose results can still be asked for.</summary>
     public const int MaxReceipts = 100;
 
-    /// <summary>Adds the head of a new upload.</summary>
+    /// <summary>Adds the opening piece of a new upload.</summary>
     /// <exception cref="ClusterException">The sender has too many uploads, or no room.</exception>
     public async Task BeginAsync(
-        PinScope scope, string upload, Pin head, long size, V1.ResumableTerms terms, CancellationToken cancellationToken)
+        PinScope scope, string upload, Pin opening, long size, V1.ResumableTerms terms, CancellationToken cancellationToken)
     {
-        if (uploads.ListOwn(scope).Count(static each => each is { Head: not null, IsReceipt: false }) >= MaxOpenUploads)
+        if (uploads.ListOwn(scope).Count(static each => each is { Opening: not null, IsReceipt: false }) >= MaxOpenUploads)
             throw DeltaErrors.NeedsFullUpload($"{MaxOpenUploads} resumable uploads are unfinished, which 'uploads ls' shows");
-        await uploads.AddPieceAsync(scope, upload, head, size, Metadata.From([ResumableNotes.Write(terms)]), cancellationToken);
+        await uploads.AddPieceAsync(scope, upload, opening, size, Metadata.From([ResumableNotes.Write(terms)]), cancellationToken);
     }
 
     /// <summary>Adds a piece, and removes those that it replaces. A longer branch of another request stays.</summary>
@@ -37,7 +37,7 @@ internal sealed class ResumableStore(
     {
         var before = Find(scope, upload);
         var previous = SpanChain.FindEndingWith(ListSpans(before), span.Previous).LastOrDefault();
-        if (!SpanChain.Continues(span, previous) || ResumableNotes.ReadResult(before.Head!) is not null)
+        if (!SpanChain.Continues(span, previous) || ResumableNotes.ReadResult(before.Opening!) is not null)
         {
             const string Text = "another request has continued the upload, or an earlier piece is gone: ask for the offset";
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, ErrorCause.OffsetMismatch, Text);
@@ -56,17 +56,17 @@ internal sealed class ResumableStore(
         // Behind a load balancer, another peer may have accepted the last piece a moment ago.
         await catchUp.WaitAsync(cancellationToken);
         var upload = Find(scope, request.Upload);
-        var head = upload.Head!;
-        var terms = ResumableNotes.ReadTerms(head) ?? throw CreateNotFoundError();
+        var opening = upload.Opening!;
+        var terms = ResumableNotes.ReadTerms(opening) ?? throw CreateNotFoundError();
         var found = new V1.ResumableState
         {
             Terms = terms,
-            Expires = (UploadPiece.GetExpiry(head) - UploadStore.MinRemainingLife).ToMessage(),
-            Peers = { state.Find(head.Cid)?.Allocations?.Select(static peer => peer.ToByteString()) ?? [] },
+            Expires = (UploadPiece.GetExpiry(opening) - UploadStore.MinRemainingLife).ToMessage(),
+            Peers = { state.Find(opening.Cid)?.Allocations?.Select(static peer => peer.ToByteString()) ?? [] },
         };
 
         // A client takes the full offset for success, also one that sends the same file again after its pin was removed.
-        if (ResumableNotes.ReadResult(head) is { } result)
+        if (ResumableNotes.ReadResult(opening) is { } result)
         {
             return await IsKeptAsync(scope, (result.Folder.IsEmpty ? result.Cid : result.Folder).ToCid(), cancellationToken)
                 ? new(found) { Offset = terms.Size, Result = result }
@@ -75,7 +75,7 @@ internal sealed class ResumableStore(
 
         // Until the upload is finished its last byte counts as missing, so the request that repeats it can finish the upload.
         var maxOffset = Math.Max(0, terms.Size - 1);
-        if (ResumableNotes.ReadRoot(head) is var root && await IsKeptAsync(scope, root, cancellationToken))
+        if (ResumableNotes.ReadRoot(opening) is var root && await IsKeptAsync(scope, root, cancellationToken))
             return new(found) { Offset = maxOffset, Root = root.ToByteString() };
 
         var chain = await FindChainAsync(ListSpans(upload), cancellationToken);
@@ -86,14 +86,16 @@ internal sealed class ResumableStore(
         return found;
     }
 
-    /// <summary>Turns the head into a receipt, and removes the oldest receipts. An upload that was discarded meanwhile stays so.</summary>
+    /// <summary>
+    /// Turns the opening piece into a receipt, and removes the oldest receipts. An upload that was discarded meanwhile stays so.
+    /// </summary>
     public async Task FinishAsync(PinScope scope, string upload, V1.ResumableResult result, CancellationToken cancellationToken)
     {
         var finished = Read(scope, upload);
-        if (finished.Head is not { } head)
+        if (finished.Opening is not { } opening)
             return;
         result.Finished = timeProvider.GetUtcNow().ToMessage();
-        await uploads.NoteAsync(scope, head, ResumableNotes.Write(result), cancellationToken);
+        await uploads.NoteAsync(scope, opening, ResumableNotes.Write(result), cancellationToken);
         await PruneAsync(scope, finished, [], cancellationToken);
         var receipts = uploads.ListOwn(scope).Where(each => each.IsReceipt && each.Key != finished.Key)
             .OrderByDescending(static each => ResumableNotes.ReadResult(each.Pieces[0])?.Finished.ToDateTimeOffset());
@@ -135,7 +137,7 @@ internal sealed class ResumableStore(
     }
 
     private UnfinishedUpload Find(PinScope scope, string upload) =>
-        Read(scope, upload) is { Head: not null } found ? found : throw CreateNotFoundError();
+        Read(scope, upload) is { Opening: not null } found ? found : throw CreateNotFoundError();
 
     private UnfinishedUpload Read(PinScope scope, string upload)
     {

@@ -23,9 +23,9 @@ internal sealed class UploadCloser(UploadStore uploads, ICopyCensus census, ICop
     {
         var upload = uploads.Find(scope, sources.Upload, root);
 
-        // A resumable upload may still have to change its folder. Its head stays, and names the root in place of the pieces.
-        if (upload.Head is { } head)
-            await uploads.NoteAsync(scope, head, ResumableNotes.WriteRoot(root), cancellationToken);
+        // A resumable upload may still have to change its folder. Its opening piece stays, and names the root in place of the pieces.
+        if (upload.Opening is { } opening)
+            await uploads.NoteAsync(scope, opening, ResumableNotes.WriteRoot(root), cancellationToken);
         await uploads.RemoveAsync(scope, upload with { Pieces = [.. upload.ContentPieces] }, cancellationToken);
     }
 

@@ -60,8 +60,8 @@ internal static class RequestTransfer
             : null;
 
     /// <summary>
-    /// Returns the writes of some requests for one content. As with every new claim, a hold protects the pin from the giver's unpin on a
-    /// peer that has not heard of the handover. It has the present holders, so it needs no other peer and moves no copy.
+    /// Returns the writes of some requests for one content. As with every new claim, a strengthening protects the pin from the giver's
+    /// unpin on a peer that has not heard of the handover. It has the present holders, so it needs no other peer and moves no copy.
     /// </summary>
     /// <param name="requests">The requests.</param>
     /// <param name="content">The pin of their CID. It is null if an administrator has unpinned it, which a handover does not undo.</param>

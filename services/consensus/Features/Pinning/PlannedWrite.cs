@@ -13,7 +13,7 @@ public readonly record struct PlannedWrite(Pin Pin, StateOperation[] Operations)
     /// <summary>The part of a quota that the write takes; null unless it is a pin of a user with the role <c>pin</c>.</summary>
     public QuotaCharge? Charge { get; init; }
 
-    /// <summary>The peers that have received an upload, if a hold records them; otherwise null.</summary>
+    /// <summary>The peers that have received an upload, if a strengthening records them; otherwise null.</summary>
     public IReadOnlyList<PeerId>? Receivers { get; init; }
 
     /// <summary>The parties for whom the content stays, if an administrator's unpin ends only its own claim; otherwise null.</summary>

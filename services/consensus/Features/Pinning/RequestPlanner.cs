@@ -9,8 +9,8 @@ using Ipld;
 namespace Cluster.Consensus.Pinning;
 
 /// <summary>
-/// Plans the writes of the requests of all callers. A new claim is written together with a hold of its content, because a removal on
-/// another peer covers only the writes that it has seen. Quotas are the matter of <see cref="OwnedPinPlanner"/>. Thread-safe.
+/// Plans the writes of the requests of all callers. A new claim is written together with a strengthening of its content, because a removal
+/// on another peer covers only the writes that it has seen. Quotas are the matter of <see cref="OwnedPinPlanner"/>. Thread-safe.
 /// </summary>
 public sealed class RequestPlanner(PinStore state, PinPlanner planner)
 {
@@ -42,7 +42,7 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
         return write with { Operations = [.. write.Operations, .. ending] };
     }
 
-    /// <summary>Plans a request and its hold. The pin of the result is that of the hold.</summary>
+    /// <summary>Plans a request and its strengthening. The pin of the result is that of the strengthening.</summary>
     /// <param name="request">The request, with valid factors.</param>
     /// <param name="requested">The pin as the caller has sent it. An upload names the peers that have its blocks in it.</param>
     /// <param name="existing">The pin of the content; null if there is none.</param>
@@ -135,7 +135,7 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
     private static bool HasContent(StateSnapshot snapshot, PinningRequest request) =>
         snapshot.Find(request.HeldCid) is { Type: PinType.Data };
 
-    // The content has its hold already. A new one would undo an unpin that this peer has not heard of.
+    // The content has its strengthening already. A new one would undo an unpin that this peer has not heard of.
     // The peers keep an old version beyond its expiry, so its charge must not expire either.
     private static StateOperation Hide(StateSnapshot snapshot, PinningRequest request, Cid parent, Cid next)
     {

@@ -135,7 +135,9 @@ public sealed class RestorePlanner(PinStore state, RemovedPinReader reader, Cloc
         return new(Complete(plan, present is not null, maxAge), shown, last.RemovedAt) { IsStillPinned = present is not null };
     }
 
-    /// <summary>Skips denied content, which would stop a restore of many pins, and gives a hold the labels of its requests.</summary>
+    /// <summary>
+    /// Skips denied content, which would stop a restore of many pins, and gives a strengthening the labels of its requests.
+    /// </summary>
     private RestorePlan Complete(RestorePlan plan, bool isPinned, TimeSpan? maxAge)
     {
         if (maxAge is not null && state.Sites.Current.FindDenial(plan.Pin.Cid) is not null)

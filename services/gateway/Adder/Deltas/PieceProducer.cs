@@ -26,7 +26,7 @@ internal sealed class PieceProducer(ServiceClients peer, AddParameters parameter
     /// <summary>The folder whose holders get the blocks. Unlike a CID, its name stays valid when another change unpins a version.</summary>
     public string Folder { get; init; } = "";
 
-    /// <summary>Makes the piece the head of a resumable upload, which has no leaves.</summary>
+    /// <summary>Makes the piece the opening piece of a resumable upload, which has no leaves.</summary>
     public ResumableTerms? Terms { get; init; }
 
     /// <summary>The place of the leaves in the file of a resumable upload.</summary>
@@ -50,7 +50,7 @@ internal sealed class PieceProducer(ServiceClients peer, AddParameters parameter
     /// <summary>Commits the piece as soon as one peer has pinned it. Only the root has a promise of copies.</summary>
     public async ValueTask FinishAsync(CancellationToken cancellationToken)
     {
-        // The peers of a head are chosen with its node.
+        // The peers of an opening piece are chosen with its node.
         var isAllocated = Session.IsOpen;
         if (!isAllocated)
             await SendAsync(Node, cancellationToken);

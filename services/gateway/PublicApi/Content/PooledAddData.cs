@@ -15,15 +15,15 @@ internal sealed class PooledAddData(int length) : MemoryManager<byte>
     /// <summary>Returns a message that consists of data with a length of three bytes, 16 KiB to 2 MiB; null for any other.</summary>
     public static AddRequest? Parse(ReadOnlySequence<byte> message)
     {
-        Span<byte> head = stackalloc byte[4];
-        if (!new SequenceReader<byte>(message).TryCopyTo(head) || head is not [DataTag, >= 0x80, >= 0x80, > 0 and < 0x80]
-            || ((head[1] & 0x7F) | ((head[2] & 0x7F) << 7) | (head[3] << 14)) != message.Length - head.Length)
+        Span<byte> prefix = stackalloc byte[4];
+        if (!new SequenceReader<byte>(message).TryCopyTo(prefix) || prefix is not [DataTag, >= 0x80, >= 0x80, > 0 and < 0x80]
+            || ((prefix[1] & 0x7F) | ((prefix[2] & 0x7F) << 7) | (prefix[3] << 14)) != message.Length - prefix.Length)
         {
             return null;
         }
 
-        var data = new PooledAddData((int)message.Length - head.Length).Memory;
-        message.Slice(head.Length).CopyTo(data.Span);
+        var data = new PooledAddData((int)message.Length - prefix.Length).Memory;
+        message.Slice(prefix.Length).CopyTo(data.Span);
         return new() { Data = UnsafeByteOperations.UnsafeWrap(data) };
     }
 

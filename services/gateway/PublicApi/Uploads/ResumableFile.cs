@@ -14,7 +14,9 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Gateway.PublicApi.Uploads;
 
-/// <summary>Does the steps of one resumable upload for the current caller: its head, pieces and root, and its folder's change.</summary>
+/// <summary>
+/// Does the steps of one resumable upload for the current caller: its opening piece, pieces and root, and its folder's change.
+/// </summary>
 /// <param name="peer">Clients of the services.</param>
 /// <param name="folders">Plans and changes folders.</param>
 /// <param name="id">The ID of the upload, which is also the key of its pieces.</param>
@@ -29,7 +31,7 @@ internal sealed class ResumableFile(ServiceClients peer, FolderApi folders, stri
     /// <summary>The outcome of <see cref="PinAsync"/>; null if an earlier request has pinned the root.</summary>
     private bool? _hasSingleCopy;
 
-    /// <summary>Refuses now what would fail after the last byte, and stores the head.</summary>
+    /// <summary>Refuses now what would fail after the last byte, and stores the opening piece.</summary>
     public async Task BeginAsync(string tusMetadata, CancellationToken cancellationToken)
     {
         Validate(tusMetadata);
@@ -40,13 +42,13 @@ internal sealed class ResumableFile(ServiceClients peer, FolderApi folders, stri
         ThrowIfTooManyBlocks(parameters.Chunker);
         await ThrowIfOverQuotaAsync(cancellationToken);
 
-        // All pieces follow the head to the holders of the folder.
-        await using var head = new PieceProducer(peer, parameters with { Delta = DeltaPart.Piece, Run = null }, logger)
+        // All pieces follow the opening piece to the holders of the folder.
+        await using var opening = new PieceProducer(peer, parameters with { Delta = DeltaPart.Piece, Run = null }, logger)
         {
             Folder = request.File?.Folder ?? "",
             Terms = new() { Size = request.SizeBytes, Request = request.ToByteString(), TusMetadata = tusMetadata },
         };
-        await head.FinishAsync(cancellationToken);
+        await opening.FinishAsync(cancellationToken);
     }
 
     /// <summary>Stores the body of a request, and returns the new chain of pieces.</summary>

@@ -24,7 +24,7 @@ internal sealed partial class SimRaftEngine
     {
         var index = await LeadingAsync(
             (leadership, token) => CommitAsync(leadership, _log.AppendAsync(entry, null, token), token), cancellationToken);
-        _cluster.Raft!.OnCommitted(RaftEntry.ParseHead(entry.Span).Origin, index);
+        _cluster.Raft!.OnCommitted(RaftEntry.ParseHeader(entry.Span).Origin, index);
     }
 
     public async ValueTask ForceReplicationAsync(CancellationToken cancellationToken) => await LeadingAsync(

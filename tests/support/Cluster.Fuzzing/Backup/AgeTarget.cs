@@ -18,7 +18,7 @@ public static class AgeTarget
             if (AgeFile.Open(Key, input) is not { } file)
                 return;
             var range = new byte[input.Length];
-            var (length, isDamaged) = file.Read(0, input[AgeFile.HeadSize..], range);
+            var (length, isDamaged) = file.Read(0, input[AgeFile.PreambleSize..], range);
             Check.That(range.AsSpan(0, length).SequenceEqual(AgeFile.Decrypt(Key, input)) && !isDamaged, "a range differs from the file");
         }
         catch (InvalidDataException)

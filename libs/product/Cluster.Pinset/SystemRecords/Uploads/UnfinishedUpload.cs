@@ -15,10 +15,10 @@ namespace Cluster.Pinset.SystemRecords;
 public sealed record UnfinishedUpload(
     UploadKey Key, UploadSender Sender, IReadOnlyList<PinningRequest> Pieces, IReadOnlyList<PinningRequest> Bases)
 {
-    /// <summary>The metadata key that makes a piece the <see cref="Head"/>.</summary>
+    /// <summary>The metadata key that makes a piece the <see cref="Opening"/>.</summary>
     public const string TermsKey = "upload-terms";
 
-    /// <summary>The metadata key that the head gets when its upload is finished.</summary>
+    /// <summary>The metadata key that the opening piece gets when its upload is finished.</summary>
     public const string ResultKey = "upload-result";
 
     /// <summary>The metadata key for the creation time of a piece's user, which tells it from a later user of the same name.</summary>
@@ -27,18 +27,18 @@ public sealed record UnfinishedUpload(
     public IEnumerable<PinningRequest> Parts => Pieces.Concat(Bases);
 
     /// <summary>The piece without leaves that begins a resumable upload and has its options; null for any other upload.</summary>
-    public PinningRequest? Head => Pieces.FirstOrDefault(IsHead);
+    public PinningRequest? Opening => Pieces.FirstOrDefault(IsOpening);
 
-    /// <summary>The pieces without the head.</summary>
-    public IEnumerable<PinningRequest> ContentPieces => Pieces.Where(static piece => !IsHead(piece));
+    /// <summary>The pieces without the opening piece.</summary>
+    public IEnumerable<PinningRequest> ContentPieces => Pieces.Where(static piece => !IsOpening(piece));
 
-    /// <summary>Whether only a head is left, which tells a client that has missed the last response its result.</summary>
+    /// <summary>Whether only an opening piece is left, which tells a client that has missed the last response its result.</summary>
     public bool IsReceipt => Pieces is [var only] && only.Meta.ContainsKey(ResultKey);
 
     /// <summary>The bytes of the pieces.</summary>
     public long Bytes => ContentPieces.Sum(UploadPiece.GetSize);
 
-    public static bool IsHead(PinningRequest piece) => piece.Meta.ContainsKey(TermsKey);
+    public static bool IsOpening(PinningRequest piece) => piece.Meta.ContainsKey(TermsKey);
 
     /// <summary>Returns the metadata of a new piece. The user is null if the sender has no key.</summary>
     public static Metadata CreatePieceMetadata(long size, DateTimeOffset date, User? user)

@@ -71,7 +71,7 @@ public sealed record RaftEntry(PeerId Origin, RaftWriteId Id, IReadOnlyList<Stat
     /// <inheritdoc cref="Parse(ReadOnlySequence{byte})"/>
     public static RaftEntry Parse(ReadOnlySpan<byte> entry)
     {
-        var (origin, id) = ParseHead(entry);
+        var (origin, id) = ParseHeader(entry);
         var operations = new List<StateOperation>();
         for (var rest = entry[(18 + entry[17])..]; rest.Length > 0;)
         {
@@ -87,7 +87,7 @@ public sealed record RaftEntry(PeerId Origin, RaftWriteId Id, IReadOnlyList<Stat
 
     /// <summary>Reads who wrote an entry, and its number.</summary>
     /// <exception cref="FormatException">The bytes are damaged, or of a later version.</exception>
-    public static (PeerId Origin, RaftWriteId Id) ParseHead(ReadOnlySpan<byte> entry)
+    public static (PeerId Origin, RaftWriteId Id) ParseHeader(ReadOnlySpan<byte> entry)
     {
         if (entry.Length < 18 || entry[0] != Version)
             throw new FormatException(entry.Length < 18 ? "an entry of the Raft log is too short" : $"version {entry[0]} of Raft entries is not known to this program");

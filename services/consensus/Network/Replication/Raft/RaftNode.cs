@@ -175,7 +175,7 @@ internal sealed partial class RaftNode : IAsyncDisposable
     {
         if (!await TryIdentifyAsync(cancellationToken))
             return new RaftCallAnswer(RaftCallResult.NotLeader);
-        var written = RaftEntry.ParseHead(entry.Span);
+        var written = RaftEntry.ParseHeader(entry.Span);
         try
         {
             await _cluster.ReplicateAsync(entry, cancellationToken);

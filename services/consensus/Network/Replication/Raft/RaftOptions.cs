@@ -81,6 +81,6 @@ public sealed record RaftOptions
         };
     }
 
-    /// <summary>The head of each entry is in memory, about 100 bytes.</summary>
+    /// <summary>The header of each entry is in memory, about 100 bytes.</summary>
     private const ulong MaxEntries = 131_072;
 }

@@ -52,14 +52,14 @@ internal sealed class RaftStateProtocol : IDisposable
     {
         await using var stream = await _host.NewStreamAsync(peer, Protocol, cancellationToken);
         using var watch = stream.Watch(cancellationToken);
-        if (await ReadFrameAsync(stream, watch) is not { Length: >= 8 } head)
+        if (await ReadFrameAsync(stream, watch) is not { Length: >= 8 } header)
             throw new IOException("the peer sent no state");
-        var writes = ParseWrites(head.AsSpan(8));
+        var writes = ParseWrites(header.AsSpan(8));
 
         // An installed pinset unpins what it lacks. This check also holds for a sender of an earlier version, which reports no identity.
         if (RaftIdentityRows.FromWrites(writes).ConflictsWith(_state.Identity))
             throw new IOException("it is the pinset of another Raft cluster");
-        var applied = BinaryPrimitives.ReadInt64LittleEndian(head);
+        var applied = BinaryPrimitives.ReadInt64LittleEndian(header);
         _state.ThrowIfForkedFrom(applied, writes);
         var replacement = _store.BeginReplacement();
         FetchedState? fetched = null;
@@ -121,7 +121,7 @@ internal sealed class RaftStateProtocol : IDisposable
         while (bytes.Length > 0)
         {
             if (bytes.Length < 17 + bytes[0] || !PeerId.TryFromBytes(bytes.Slice(1, bytes[0]), out var peer, out _))
-                throw new FormatException("the head of the state is damaged");
+                throw new FormatException("the header of the state is damaged");
             var id = bytes[(1 + bytes[0])..];
             writes.Add(new(peer, new RaftWriteId(BinaryPrimitives.ReadUInt64LittleEndian(id), BinaryPrimitives.ReadUInt64LittleEndian(id[8..]))));
             bytes = id[16..];
@@ -138,7 +138,7 @@ internal sealed class RaftStateProtocol : IDisposable
             using var watch = stream.Watch(cancellationToken);
             using (var snapshot = _store.CreateSnapshot())
             {
-                stream.Output.WriteFrame(Head(snapshot));
+                stream.Output.WriteFrame(CreateHeader(snapshot));
                 await SendPinsAsync(stream, snapshot, watch.Token);
             }
 
@@ -199,17 +199,17 @@ internal sealed class RaftStateProtocol : IDisposable
         frame.Advance(4 + record.Length);
     }
 
-    private static byte[] Head(StateSnapshot snapshot)
+    private static byte[] CreateHeader(StateSnapshot snapshot)
     {
-        var head = new List<byte>(BitConverter.GetBytes(RaftStateRows.ReadPosition(snapshot).Applied));
+        var header = new List<byte>(BitConverter.GetBytes(RaftStateRows.ReadPosition(snapshot).Applied));
         foreach (var (peer, write) in RaftStateRows.ReadLastWrites(snapshot))
         {
-            head.Add((byte)peer.Bytes.Length);
-            head.AddRange(peer.Bytes);
-            head.AddRange(BitConverter.GetBytes(write.Session));
-            head.AddRange(BitConverter.GetBytes(write.Number));
+            header.Add((byte)peer.Bytes.Length);
+            header.AddRange(peer.Bytes);
+            header.AddRange(BitConverter.GetBytes(write.Session));
+            header.AddRange(BitConverter.GetBytes(write.Number));
         }
 
-        return [.. head];
+        return [.. header];
     }
 }

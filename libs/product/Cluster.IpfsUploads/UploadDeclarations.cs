@@ -8,7 +8,7 @@ namespace Cluster.IpfsUploads;
 
 /// <summary>Describes an upload to the connector, which decides and journals what is pinned. Not thread-safe.</summary>
 /// <param name="getEnd">Called after the last block; returns null if the sender names no roots, as v1.1.6.</param>
-public sealed class UploadClaims(Func<UploadEnd?> getEnd)
+public sealed class UploadDeclarations(Func<UploadEnd?> getEnd)
 {
     /// <summary>Maximum number of roots of an upload; they must fit into the header of a CAR file.</summary>
     public const int MaxRoots = 20_000;
@@ -25,7 +25,7 @@ public sealed class UploadClaims(Func<UploadEnd?> getEnd)
     /// <summary>Returns the only declaration of an upload whose blocks are all at hand.</summary>
     public static KeepUploadRequest.Types.Claim CreateForWhole(IEnumerable<KuboBlock> blocks, UploadEnd? end, Cid anchor)
     {
-        var declarations = new UploadClaims(() => end);
+        var declarations = new UploadDeclarations(() => end);
         foreach (var block in blocks)
             declarations._candidates.Add(block.Cid);
         return declarations.Create(anchor, isLast: true);
