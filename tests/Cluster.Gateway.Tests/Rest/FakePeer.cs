@@ -268,7 +268,7 @@ internal sealed class FakeCluster : Cluster.Contracts.V1.Cluster.ClusterBase
                 Pin pin = call.Pin.Preset ?? new Pin { Cid = call.Pin.Cid, Options = call.Pin.Options, Type = PinType.Data, MaxDepth = -1 };
                 pin.Timestamp = new Time { Seconds = 1_700_000_000, Nanos = 5 };
                 Pins[call.Pin.Cid] = pin;
-                return new CallResult { Pin = pin, Recorded = Recorded is null ? null : new Pin(Recorded) { Cid = pin.Cid } };
+                return new CallResult { Pin = pin };
             case Call.CallOneofCase.Unpin:
                 return Pins.TryRemove(call.Unpin.Cid, out Pin? removed) ? new CallResult { Pin = removed } : notPinned;
             case Call.CallOneofCase.Allocation:
