@@ -75,6 +75,7 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
                 check?.ThrowIfIncomplete(importer.Roots);
                 await producer.FinishAsync(cancellationToken);
                 response.HasSingleCopy = producer.Session.HasSingleCopy;
+                response.Existing = producer.Session.Existing;
                 foreach (Cid root in parameters.Delta == DeltaPart.Piece ? [] : importer.Roots) GatewayLog.Added(logger, root);
                 return null;
             }

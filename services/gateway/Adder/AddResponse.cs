@@ -2,6 +2,7 @@ using Cluster.Contracts;
 using Cluster.Gateway.Http;
 using Cluster.IpfsUploads;
 using Cluster.Model;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
 
 namespace Cluster.Gateway.Adder;
@@ -12,10 +13,13 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
     /// <inheritdoc cref="UploadSession.HasSingleCopy"/>
     public bool HasSingleCopy { get; set; }
 
+    /// <inheritdoc cref="UploadSession.Existing"/>
+    public IReadOnlyList<Contracts.Api.V1.ExistingPin> Existing { get; set; } = [];
+
     protected RequestContext Exchange => exchange;
 
     /// <summary>The clients that read the trailers of v1.1.6 get its responses unchanged, unless they ask for causes.</summary>
-    protected bool ReportsSingleCopy =>
+    private bool ReportsSingleCopy =>
         HasSingleCopy && (exchange.RequestHeaders.ContainsKey(ErrorCauses.RequestHeader) || Relays.MayMissTrailers(exchange));
 
     protected AddedOutputWriter Write => write;
@@ -39,6 +43,15 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
     /// <inheritdoc/>
     public abstract void Dispose();
 
+    /// <summary>Lists the headers or trailers that say more about a successful add than v1.1.6 does.</summary>
+    protected IEnumerable<KeyValuePair<string, string>> ListNotes()
+    {
+        if (ReportsSingleCopy)
+            yield return new(SecondCopies.Header, "true");
+        foreach (var value in Existing.Count == 0 ? [] : exchange.ListExisting(Existing))
+            yield return new(ExistingPins.Header, value);
+    }
+
     /// <summary>Streams one object per line. An error is sent in the trailer.</summary>
     private sealed class Streamed(RequestContext exchange, AddedOutputWriter write) : AddResponse(exchange, write)
     {
@@ -61,8 +74,7 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
 
         public override async ValueTask EndAsync(ApiError? error)
         {
-            KeyValuePair<string, string>[] trailers = error is not null ? [new("X-Stream-Error", error.Message)]
-                : ReportsSingleCopy ? [new(SecondCopies.Header, "true")] : [];
+            KeyValuePair<string, string>[] trailers = error is not null ? [new("X-Stream-Error", error.Message)] : [.. ListNotes()];
             await _body.EndAsync(trailers, Exchange.Aborted);
             Exchange.Count(_body.Sent);
         }
@@ -112,7 +124,8 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
         {
             byte[] end = !isArray ? [] : _objects.Length == 0 ? [.. "null\n"u8] : [.. "]\n"u8];
             if (!isArray) Exchange.ResponseHeaders["X-Chunked-Output"] = "1";
-            if (ReportsSingleCopy) Exchange.ResponseHeaders[SecondCopies.Header] = "true";
+            foreach (var (name, value) in ListNotes())
+                Exchange.ResponseHeaders.Append(name, value);
             Exchange.SetJsonHeaders();
             Exchange.ResponseHeaders.ContentLength = _objects.Length + end.Length;
             Exchange.Count(_objects.Length + end.Length);

@@ -3,6 +3,7 @@ using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
 using Cluster.IpfsUploads;
+using Grpc.Core;
 using Ipld;
 using Microsoft.Extensions.Logging;
 
@@ -12,7 +13,7 @@ namespace Cluster.Gateway.Adder;
 internal sealed class DagProducer(ServiceClients peer, AddParameters parameters, ILogger logger) : IBlockProducer, IBlockOwnerSink
 {
     // The DAG of files is made here, and is whole. Its blocks are noted only to compare them with a base.
-    private readonly DagCompleteness? _completeness = parameters is { Car: true, NoPin: false } or { Base.IsDefined: true } ? new() : null;
+    private DagCompleteness? _completeness = parameters is { Car: true, NoPin: false } or { Base.IsDefined: true } ? new() : null;
 
     /// <summary>Null unless the upload names a base that the caller keeps, even a damaged one.</summary>
     private DeltaPlan? _plan;
@@ -89,9 +90,9 @@ internal sealed class DagProducer(ServiceClients peer, AddParameters parameters,
 
     private async ValueTask AdmitAsync(IpldBlock block, CancellationToken cancellationToken)
     {
-        _completeness?.Add(block);
         if (!Session.IsOpen)
             await OpenAsync(cancellationToken);
+        _completeness?.Add(block);
         Session.Meter?.Add(CurrentRoot, block.Data.Length);
     }
 
@@ -100,6 +101,13 @@ internal sealed class DagProducer(ServiceClients peer, AddParameters parameters,
         if (parameters.Base.IsDefined)
             _plan = await Sources.FindBaseAsync(parameters.Base, cancellationToken);
         await Session.OpenAsync(KnownRoot, _plan?.PreferredPeers ?? [], cancellationToken);
+
+        // A user pays once for the blocks of a folder, also if a version is sent whole and names no CID as its base.
+        if (!parameters.Base.IsDefined && !Session.Allocation.SharedVersion.IsEmpty)
+        {
+            _plan = await Sources.FindBaseAsync(Session.Allocation.SharedVersion.ToCid(), cancellationToken);
+            _completeness ??= new();
+        }
     }
 
     private CommitRequest CreateCommit()
@@ -132,8 +140,17 @@ internal sealed class DagProducer(ServiceClients peer, AddParameters parameters,
         if (plan.Base.IsEmpty || _completeness!.IsUnknown || request.FurtherRoots.Count > 0)
             return;
         request.Size = _completeness.NewBytes;
-        await foreach (var page in Sources.ListAsync(plan.Base, isPiece: false, cancellationToken))
-            Array.ForEach(page, cid => _completeness.Supply(cid));
+        try
+        {
+            await foreach (var page in Sources.ListAsync(plan.Base, isPiece: false, cancellationToken))
+                Array.ForEach(page, cid => _completeness.Supply(cid));
+        }
+        catch (RpcException error) when (error.GetCause() == ErrorCause.NoCopyAvailable)
+        {
+            // The upload has all of its blocks. Those that were not listed are only charged again.
+            GatewayLog.BaseUnusable(logger, plan.Base.ToCid(), error.Status.Detail);
+        }
+
         request.Sources.Base = plan.Base;
         request.Delta = new() { Base = plan.Base, ResentBytes = request.Size - _completeness.NewBytes };
     }

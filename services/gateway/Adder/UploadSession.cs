@@ -47,6 +47,9 @@ internal sealed class UploadSession(ServiceClients peer, AddParameters parameter
     /// <summary>Whether a committed root lacks the second copy that the factor -1 promises.</summary>
     public bool HasSingleCopy { get; private set; }
 
+    /// <summary>The pins that the caller had of the committed roots before, without the parts of sharded content.</summary>
+    public List<Api.ExistingPin> Existing { get; } = [];
+
     private BlockStreamer Destinations => _destinations ?? throw new InvalidOperationException("the upload is not open");
 
     private CommitService.CommitServiceClient Commits => new(peer.Consensus);
@@ -149,6 +152,8 @@ internal sealed class UploadSession(ServiceClients peer, AddParameters parameter
             var summary = $"stored {copies} of {response.UnreachableCopies} copies of {request.Pin.Cid.ToCid()}";
             throw await FailureList.CreateErrorAsync(peer, summary, "; ", Destinations.Failures, cancellationToken);
         }
+
+        Existing.AddRange(response.Pin is { Existing: { } earlier, Type: PinType.Data or PinType.Meta } ? [earlier] : response.Existing);
 
         // A saved pin may have expired, or may have been denied, during its upload.
         if (response.Restored is null or { Outcome: Api.RestoreOutcome.Restored })

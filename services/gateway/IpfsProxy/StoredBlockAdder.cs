@@ -31,6 +31,7 @@ internal sealed class StoredBlockAdder(ServiceClients peer, IpfsRpcClient daemon
         }
 
         await producer.FinishAsync(exchange.Aborted);
+        exchange.ReportExisting(producer.Session.Existing);
     }
 
     /// <summary>Sends a whole DAG to the allocated peers, and pins its root.</summary>
@@ -60,6 +61,7 @@ internal sealed class StoredBlockAdder(ServiceClients peer, IpfsRpcClient daemon
         }
 
         await producer.FinishAsync(deadline.Token);
+        exchange.ReportExisting(producer.Session.Existing);
     }
 
     private async Task<ReadOnlyMemory<byte>> ReadAsync(RequestContext exchange, Cid cid)

@@ -17,6 +17,11 @@ public sealed class WriteCommandTests
             var draft = await AddAsync("draft", "--expire-in", "1h");
             Assert.Contains("without an expiry", await RunAsync(0, "pin", "update", "--no-status", draft, lasting));
 
+            await File.WriteAllTextAsync(file, "twice");
+            Assert.DoesNotContain("pinned already", await RunAsync(0, "add", "--name", "first", file));
+            Assert.Contains("has lost its name \"first\"", await RunAsync(0, "add", "--name", "second", file));
+            Assert.Contains("keeps its life", await RunAsync(0, "add", "--resume", "--expire-in", "1h", file));
+
             await File.WriteAllTextAsync(file, "never pinned");
             var absent = (await RunAsync(0, "add", "-Q", "--no-pin", file)).Trim();
             await AddAsync("data", "--rmin", "1", "--rmax", "1", "--only", "group=default");

@@ -73,8 +73,8 @@ internal sealed class ContentCommitter(
                 return new() { Restored = await restorer.CommitAsync(scope, claims, cancellationToken) };
             case { FurtherRoots.Count: > 0 }:
                 var sizes = request.FurtherRoots.Select(static further => further.Size).Prepend(request.Size);
-                await pins.PinRootsAsync(scope, [.. upload.Pins.Select(DeltaCommitter.ReadPin).Zip(sizes)], cancellationToken);
-                return new();
+                var roots = upload.Pins.Select(DeltaCommitter.ReadPin).Zip(sizes);
+                return new() { Existing = { await pins.PinRootsAsync(scope, [.. roots], cancellationToken) } };
             default:
                 var write = await PlanAsync(scope, request, cancellationToken);
                 await pins.WriteAsync(scope, write, cancellationToken);

@@ -38,6 +38,8 @@ internal sealed class UploadRouter(
         response.Draining = draining.Contains(local);
         response.BaseRule = planner.FindBaseRule(pin.Options)?.ToMessage();
         response.IsNameUsed = pin.Options is { Name.Length: > 0, HasDefaultName: false } && operations.IsNameUsed(scope, pin.Options.Name);
+        if (scope.Owner is { } payer)
+            response.SharedVersion = FindSharedVersion(payer, pin.Options).ToByteString();
         response.Pinset = consensus.State.CreateMark();
         if (remainingBytes is { } bytes)
             response.RemainingBytes = bytes;
@@ -100,4 +102,9 @@ internal sealed class UploadRouter(
         V1.BlockRoute ToRoute(CopyPromise awaited, List<PeerId> peers) =>
             awaited.ToRoute(peers.Select(static peer => peer.ToByteString()), minimum, response.SecondCopy);
     }
+
+    /// <summary>Returns the base of a user's upload, or else the head of the folder with its name; undefined if neither.</summary>
+    private Ipld.Cid FindSharedVersion(string owner, Model.PinOptions confined) => confined.Base.IsDefined || confined.HasDefaultName
+        ? confined.Base
+        : consensus.State.Folders.Current.Find(new(owner, confined.Name))?.Heads[0].Cid ?? default;
 }

@@ -143,7 +143,6 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
         await using var reader = new AddRequestReader(requests);
         await using var session = new DagProducer(peer, parameters, logger);
         var output = new RootCollector(session);
-        HashSet<Cid> existing;
         try
         {
             // Only the request to an upload URL has a limit.
@@ -161,8 +160,6 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
             }
 
             limit?.ThrowIfExceeded(session.Roots.Distinct().Count(), session.Names.Values.Sum(Encoding.UTF8.GetByteCount));
-            var isSecret = request.Features.Get<Visitor>() is { SeesExistingPins: false };
-            existing = isSecret ? [] : await FindPinnedAsync(session.Roots, cancellationToken);
             await session.FinishAsync(cancellationToken);
         }
         catch (Exception error) when (error is not RpcException && AddEndpoint.GetErrorMessage(error) is { } message)
@@ -175,6 +172,10 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
 
         foreach (var root in session.Roots)
             GatewayLog.Added(logger, root);
+
+        // A visitor of an upload URL must not learn the labels of the signer's pins.
+        var visitor = request.Features.Get<Visitor>();
+        var existing = session.Session.Existing.ToDictionary(static pin => pin.Cid);
         return [.. session.Roots.Zip(output.Last.Values, ToRoot)];
 
         AddedRoot ToRoot(Cid cid, ImportOutput entry) => new()
@@ -182,35 +183,10 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
             Path = parameters.Wrap ? "" : entry.Name,
             Cid = cid.ToString(),
             SizeBytes = (long)entry.Size,
-            Existed = existing.Contains(cid),
+            Existed = visitor is not { SeesExistingPins: false } && existing.ContainsKey($"{cid}"),
+            Existing = visitor is null ? existing.GetValueOrDefault($"{cid}") : null,
             SingleCopy = session.Session.HasSingleCopy,
         };
-    }
-
-    /// <summary>Returns the roots that the caller has pinned itself. The pins of other users must not show.</summary>
-    private async Task<HashSet<Cid>> FindPinnedAsync(IEnumerable<Cid> roots, CancellationToken cancellationToken)
-    {
-        HashSet<Cid> pinned = [];
-        foreach (var chunk in roots.Distinct().Chunk(CopyLimits.MaxCids))
-        {
-            var found = await Task.WhenAll(chunk.Select(IsPinnedAsync));
-            pinned.UnionWith(chunk.Where((_, i) => found[i]));
-        }
-
-        return pinned;
-
-        async Task<bool> IsPinnedAsync(Cid root)
-        {
-            try
-            {
-                await peer.CallAsync(new() { Allocation = new() { Cid = root.ToByteString(), OwnClaim = true } }, cancellationToken);
-                return true;
-            }
-            catch (RpcException error) when (error.StatusCode == StatusCode.NotFound)
-            {
-                return false;
-            }
-        }
     }
 
     /// <summary>Keeps the last output of each top-level entry, which is that of its root.</summary>

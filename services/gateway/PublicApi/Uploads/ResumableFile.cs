@@ -31,6 +31,9 @@ internal sealed class ResumableFile(ServiceClients peer, FolderApi folders, stri
     /// <summary>The outcome of <see cref="PinAsync"/>; null if an earlier request has pinned the root.</summary>
     private bool? _hasSingleCopy;
 
+    /// <summary>The pin that the caller had of the file before <see cref="PinAsync"/>; null if there was none.</summary>
+    public ExistingPin? Existing { get; private set; }
+
     /// <summary>Refuses now what would fail after the last byte, and stores the opening piece.</summary>
     public async Task BeginAsync(string tusMetadata, CancellationToken cancellationToken)
     {
@@ -83,6 +86,7 @@ internal sealed class ResumableFile(ServiceClients peer, FolderApi folders, stri
         var root = await ImportAsync(parameters, leaves, session, cancellationToken);
         await session.FinishAsync(cancellationToken);
         _hasSingleCopy = session.Session.HasSingleCopy;
+        Existing = request.File is null ? session.Session.Existing.FirstOrDefault() : null;
         GatewayLog.Added(logger, root);
         return root;
     }

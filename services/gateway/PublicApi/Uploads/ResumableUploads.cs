@@ -42,7 +42,7 @@ internal sealed class ResumableUploads(ServiceClients peer, FolderApi folders, I
             // No request follows for an empty file, and its client takes the offset 0 for success.
             if (request.SizeBytes == 0)
                 await file.FinishAsync(await file.PinAsync([], cancellationToken), cancellationToken);
-            return ToApi(id, await ReadAsync(new() { Upload = id }, cancellationToken));
+            return ToApi(id, await ReadAsync(new() { Upload = id }, cancellationToken), file.Existing);
         });
 
     /// <summary>Returns the state of an upload, after the request that is running on it has ended.</summary>
@@ -76,10 +76,9 @@ internal sealed class ResumableUploads(ServiceClients peer, FolderApi folders, I
             using var reading = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, turn.Interrupted, working.Token);
             await using var segments = body.Bytes.GetAsyncEnumerator(reading.Token);
             await using var content = new ResumedContent(segments, missing);
-            if (await content.HasBodyAsync())
-                await WriteAsync(id, state, content, body.Length, working.Token);
+            var existing = await content.HasBodyAsync() ? await WriteAsync(id, state, content, body.Length, working.Token) : null;
             if (content.Break is not { } broken || state.Result is not null)
-                return ToApi(id, state);
+                return ToApi(id, state, existing);
             if (!turn.Interrupted.IsCancellationRequested)
                 broken.Throw();
             body.CloseConnection();
@@ -90,7 +89,7 @@ internal sealed class ResumableUploads(ServiceClients peer, FolderApi folders, I
         new Status(StatusCode.Aborted, text).ToException(ErrorCause.OffsetMismatch)
             .WithFacts(new Dictionary<string, string> { ["offset"] = offset.ToString(CultureInfo.InvariantCulture) });
 
-    private static ResumableUpload ToApi(string id, V1.ResumableState state) => new()
+    private static ResumableUpload ToApi(string id, V1.ResumableState state, ExistingPin? existing = null) => new()
     {
         Id = id,
         SizeBytes = state.Terms.Size,
@@ -99,10 +98,12 @@ internal sealed class ResumableUploads(ServiceClients peer, FolderApi folders, I
         Cid = state.Result is null ? "" : ApiFields.FormatCid(state.Result.Cid),
         FolderCid = state.Result is null ? "" : ApiFields.FormatCid(state.Result.Folder),
         SingleCopy = state.Result is { SingleCopy: true },
+        Existing = existing,
     };
 
     /// <summary>Stores a body that has at least one byte, and brings the state up to date.</summary>
-    private async Task WriteAsync(
+    /// <returns>The pin that the caller had of the file, if this body has finished it.</returns>
+    private async Task<ExistingPin?> WriteAsync(
         string id, V1.ResumableState state, ResumedContent content, long announcedBytes, CancellationToken cancellationToken)
     {
         var file = new ResumableFile(peer, folders, id, CreateResumableUploadRequest.Parser.ParseFrom(state.Terms.Request), logger);
@@ -117,13 +118,15 @@ internal sealed class ResumableUploads(ServiceClients peer, FolderApi folders, I
             if (spans[^1].End < state.Terms.Size)
             {
                 state.Offset = spans[^1].End;
-                return;
+                return null;
             }
 
             root = await file.PinAsync(spans, cancellationToken);
         }
 
-        (state.Result, state.Offset) = (await file.FinishAsync(root, cancellationToken), state.Terms.Size);
+        state.Result = await file.FinishAsync(root, cancellationToken);
+        state.Offset = state.Terms.Size;
+        return file.Existing;
     }
 
     /// <summary>A client takes the full offset for success, also one that sends a file again after it was removed or replaced.</summary>

@@ -25,7 +25,7 @@ internal sealed class TusEndpoint(ServiceClients peer, ResumableUploads uploads,
     private const string BodyType = "application/offset+octet-stream";
 
     private const string ExposedHeaders = "Location, Tus-Resumable, Tus-Version, Tus-Extension, Upload-Offset, Upload-Length, "
-        + "Upload-Metadata, Upload-Expires, Upload-Cid, Upload-Folder-Cid, " + SecondCopies.Header;
+        + "Upload-Metadata, Upload-Expires, Upload-Cid, Upload-Folder-Cid, " + SecondCopies.Header + ", " + ExistingPins.Header;
 
     // A client that cannot send one of the other methods sends POST, and names the method in a header.
     private static readonly string[] UploadMethods = ["HEAD", "PATCH", "DELETE", "POST"];
@@ -130,6 +130,8 @@ internal sealed class TusEndpoint(ServiceClients peer, ResumableUploads uploads,
             headers["Upload-Cid"] = upload.Cid;
         if (upload.SingleCopy)
             headers[SecondCopies.Header] = "true";
+        if (upload.Existing is { } existing && !isSigned)
+            headers[ExistingPins.Header] = ExistingPins.ToHeaders([existing]);
 
         // The CID of a folder would let a visitor read all of it.
         if (upload.FolderCid.Length > 0 && !isSigned)
