@@ -222,11 +222,14 @@ public sealed class SiteTests : IAsyncLifetime
         Assert.Empty(UnservedSites.List(_peer.State.Sites.Current));
         await _peer.PublishLiveAsync(1, 2);
         await _peer.PinAsync(TestPeer.Request(2));
+
+        // The first unpin ends only the administrator's own claim.
+        await _peer.UnpinAsync(2);
         await AssertFailsAsync(ClusterErrorKind.FailedPrecondition, "site docs, which would fall back", _peer.UnpinAsync(2));
         await _peer.UnpinAsync(1);
         await AssertFailsAsync(ClusterErrorKind.FailedPrecondition, "site docs, which would go offline", _peer.UnpinAsync(2));
-        var byCid = _peer.GetRequests().RemoveAsync(PinScope.All, TestPeer.Cid(2).ToString(), default).AsTask();
-        await AssertFailsAsync(ClusterErrorKind.FailedPrecondition, "site docs", byCid);
+        await _peer.PinAsync(TestPeer.Request(2));
+        await _peer.GetRequests().RemoveAsync(PinScope.All, TestPeer.Cid(2).ToString(), default);
         Assert.Empty(UnservedSites.List(_peer.State.Sites.Current));
 
         await _peer.ForceUnpinAsync(2);
