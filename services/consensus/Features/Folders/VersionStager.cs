@@ -54,14 +54,16 @@ internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHa
                 batch.Add(scope, await pins.PlanAsync(intent, cancellationToken), Tracing.CurrentContext);
             }
 
-            var raised = existing is null ? null : RaiseFactors(existing, pin.Options);
-            if (raised is not null)
+            // The change waits for the copies of the folder, so a borrowed pin needs its factors now. The full life can wait.
+            var isWeaker = existing is not null && HasLowerFactors(existing.Options, pin.Options);
+            if (isWeaker)
             {
+                var raised = Pin.WithOptions(root, await staged.ShortenAsync(pin.Options, cancellationToken));
                 var renewal = new PinIntent(scope, raised, new IntentPurpose.Renewal());
                 batch.Add(scope, await pins.PlanAsync(renewal, cancellationToken), Tracing.CurrentContext);
             }
 
-            if (first is not null || existing is null || raised is not null)
+            if (first is not null || existing is null || isWeaker)
                 await batch.CommitAsync(CancellationToken.None);
             return existing is null;
         }
@@ -71,14 +73,8 @@ internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHa
         }
     }
 
-    /// <summary>
-    /// Returns the write that gives a borrowed pin the factors of the folder; null if it has them. The change waits for that many holders,
-    /// so they cannot be left to its commit. The expiry is, because the change may still fail.
-    /// </summary>
-    private static Pin? RaiseFactors(Pin existing, PinOptions wanted) =>
-        KeepingRule.KeepFactors(wanted.Replication, existing.Options.Replication) == existing.Options.Replication
-            ? null
-            : Pin.WithOptions(existing.Cid, wanted with { ExpireAt = existing.Options.ExpireAt });
+    private static bool HasLowerFactors(PinOptions own, PinOptions wanted) =>
+        KeepingRule.KeepFactors(wanted.Replication, own.Replication) != own.Replication;
 
     /// <summary>Returns what the commit of a user's change will unpin.</summary>
     private static QuotaCredit GetCredit(StateSnapshot snapshot, FolderKey folder, V1.StageVersionRequest request)
