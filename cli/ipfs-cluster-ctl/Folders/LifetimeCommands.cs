@@ -66,7 +66,7 @@ internal static class LifetimeCommands
             Options = options,
             CidVersion = invocation.Integer("cid-version"),
         };
-        await FolderChange.PrintAsync(invocation, await context.Client.CallAsync<ChangeFolderResponse>(request, cancellationToken));
+        await FolderChange.PrintAsync(invocation, await FolderChange.SendAsync(invocation, request, cancellationToken));
     }
 
     private static async Task DeleteAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)

@@ -47,6 +47,14 @@ public static class ReplicaPlanner
         pin.LeavingPeers.Count > 0 || pin.GetStayingPeers().Any(view.Draining.Contains);
 
     /// <summary>
+    /// Returns whether a move or a drain is worth replacing a dead holder of a pin that has its minimum. A temporary copy that has been cut
+    /// off again is not, or a link that flaps would cause a transfer that no single outage does.
+    /// </summary>
+    private static bool HasUrgentMove(PinCensus census, PlacementView view) =>
+        census.Pin.GetAllocatedPeers().Any(view.Draining.Contains) || census.Pin.LeavingPeers.Any(peer =>
+            view.IsRemoved(peer) || !census.Pin.ReplacedPeers.Contains(peer) || census.GetCopy(peer).State != CopyState.Absent);
+
+    /// <summary>
     /// Plans for a peer with a majority. A former holder that does not stay is named as leaving, and goes with the second write. One that
     /// failed to fetch thus stays in the record while others try, so that the same peers are not chosen in endless turns.
     /// </summary>
@@ -59,7 +67,7 @@ public static class ReplicaPlanner
         var usable = holders.Except(lost).Except(view.Draining).ToArray();
         var misplaced = view.GetRule(pin).FindMisplaced(usable.OrderByDescending(peer => census.GetCopy(peer).IsGood()));
         var sound = usable.Except(misplaced).ToArray();
-        var needsMove = IsMoving(pin, view) || misplaced.Length > 0 || sound.Length < minimum || holders.Any(view.IsRemoved);
+        var needsMove = HasUrgentMove(census, view) || misplaced.Length > 0 || sound.Length < minimum || holders.Any(view.IsRemoved);
         if (!needsMove)
             return null;
 
