@@ -173,13 +173,18 @@ public sealed class CommitTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_failed_change_unpins_its_root_unless_that_was_added_meanwhile(bool isAdded)
+    [InlineData(false, 0)]
+    [InlineData(true, 0)]
+    [InlineData(true, 2)]
+    public async Task A_failed_change_unpins_its_root_unless_that_was_added_meanwhile(bool isAdded, int hours)
     {
         var (scope, change) = await StageAsync("");
+        var added = CreateUpload(pinned: [0, 1], root: 2);
+        var expiry = GoTime.FromDateTimeOffset(_peer.Clock.GetUtcNow().AddHours(hours));
+        if (hours > 0)
+            added.Pin.Options = (TwoCopies with { ExpireAt = expiry }).ToMessage();
         if (isAdded)
-            await CommitAsync(CreateUpload(pinned: [0, 1], root: 2));
+            await CommitAsync(added);
         _peer.Copies.States[TestPeer.Id(1)] = CopyState.Damaged;
 
         await Assert.ThrowsAsync<ClusterException>(() => _peer.AwaitCopiesAsync(scope, change, isStaged: true));

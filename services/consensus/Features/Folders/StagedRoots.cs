@@ -27,26 +27,27 @@ internal sealed class StagedRoots(PinStore state, PinOperations pins, PieceClock
         return staged.EndsBefore(version) ? staged : version;
     }
 
-    /// <summary>Returns whether the caller's pin of a root ends before some options do.</summary>
-    public bool EndsBefore(PinScope scope, Cid root, PinOptions options)
+    /// <summary>Returns whether the caller's pin of a root still has the short expiry, so that no other write has asked for more.</summary>
+    public async Task<bool> IsStagedAsync(PinScope scope, Cid root, PinOptions version, CancellationToken cancellationToken)
     {
+        var renewed = await ShortenAsync(version, cancellationToken);
         using var snapshot = state.CreateSnapshot();
-        return FolderNames.FindClaim(snapshot, scope.Owner ?? "", root)?.Options.EndsBefore(options) == true;
+        return FolderNames.FindClaim(snapshot, scope.Owner ?? "", root)?.Options is { } own
+            && own.EndsBefore(version) && !renewed.EndsBefore(own);
     }
 
-    /// <summary>Gives the caller's pin of a root the expiry of some options. Returns false if it is gone or lasts that long.</summary>
-    public async Task<bool> ExtendAsync(PinScope scope, Cid root, PinOptions options, CancellationToken cancellationToken)
+    /// <summary>Gives the caller's pin of a root the expiry of some options, unless it is gone or lasts that long.</summary>
+    public async Task ExtendAsync(PinScope scope, Cid root, PinOptions options, CancellationToken cancellationToken)
     {
         using var snapshot = state.CreateSnapshot();
         if (FolderNames.FindClaim(snapshot, scope.Owner ?? "", root) is not { } claim || !claim.Options.EndsBefore(options))
-            return false;
+            return;
 
         // Only the expiry changes. An edit would also drop the base, which holders that are still pinning need.
         var extended = scope.Owner is { } owner
             ? (snapshot.Owned.FindNewest(owner, root)! with { ExpireAt = options.ExpireAt }).ToPin()
             : claim with { Options = claim.Options with { ExpireAt = options.ExpireAt }, Basis = null };
         await pins.WriteAsync(scope.ForCheckedRecord(), root, [StateOperation.Put(extended)], cancellationToken);
-        return true;
     }
 
     /// <summary>By a local clock that is behind, the pin would expire at once. One reading of the others' serves many changes.</summary>

@@ -34,11 +34,13 @@ internal sealed partial class VersionFinisher(
                 await WaitAndRenewAsync(cancellationToken);
 
                 // The expiry goes first. A version that could still expire might outlive its base, and pass its expiry on to the next.
-                hasCleared = version.IsStaged && await staged.ExtendAsync(scope, root, GetOptions(), CancellationToken.None);
+                hasCleared = await IsStagedAsync();
+                if (version.IsStaged)
+                    await staged.ExtendAsync(scope, root, GetOptions(), CancellationToken.None);
             }
             catch (Exception error) when (error is ClusterException or OperationCanceledException && !readiness.IsStopping)
             {
-                if (version.IsStaged && staged.EndsBefore(scope, root, GetOptions()))
+                if (await IsStagedAsync())
                     await AbandonAsync(scope, folder, version, GetOptions());
                 throw;
             }
@@ -54,6 +56,9 @@ internal sealed partial class VersionFinisher(
             await AbandonAsync(scope, folder, version, GetOptions());
             throw;
         }
+
+        async Task<bool> IsStagedAsync() =>
+            version.IsStaged && await staged.IsStagedAsync(scope, root, GetOptions(), CancellationToken.None);
 
         PinOptions GetOptions()
         {
