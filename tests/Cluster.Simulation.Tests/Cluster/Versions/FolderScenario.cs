@@ -121,7 +121,9 @@ internal sealed class FolderScenario(SimCluster cluster)
             Api.FolderStep step = text is null
                 ? new() { Remove = new() { Path = path } }
                 : new() { Put = new() { Path = path, Data = ByteString.CopyFromUtf8(text) } };
-            var (peer, request) = (AnyPeer, new Api.ChangeFolderRequest { Folder = "docs", Steps = { step }, Unpin = !_random.OneIn(3) });
+            var peer = AnyPeer;
+            var request = new Api.ChangeFolderRequest { Folder = "docs", Steps = { step }, Unpin = !_random.OneIn(3) };
+            request.RequestId = HasFaults ? "" : $"{client} {number}";
             folder.OnSent(path, text);
             try
             {
@@ -134,6 +136,8 @@ internal sealed class FolderScenario(SimCluster cluster)
                     var response = await GetGateway(peer, folder).ChangeFolderAsync(request);
                     cluster.Note("folder changes", $"{peer.Machine} changes {path} in {folder}, in version {response.Version.Number}");
                     folder.OnAcknowledged(path, text, response);
+                    if (!HasFaults && _random.OneIn(3))
+                        await RepeatAsync(folder, request, response);
                 }
 
                 paths.AddRange(text is null ? [] : [path]);
@@ -143,6 +147,15 @@ internal sealed class FolderScenario(SimCluster cluster)
                 cluster.Note($"folder changes that fail with {error.GetCause()}", $"{peer.Machine} fails on {path}: {error.Status.Detail}");
             }
         }
+    }
+
+    /// <summary>Sends a change again through any peer, as a client does that has lost the answer.</summary>
+    private async Task RepeatAsync(FolderOracle folder, Api.ChangeFolderRequest request, Api.ChangeFolderResponse first)
+    {
+        var second = await GetGateway(AnyPeer, folder).ChangeFolderAsync(request);
+        cluster.Note("repeated folder changes", $"the change {request.RequestId} of {folder} is repeated");
+        if (!second.Repeated || second.Version.Id != first.Version.Id)
+            cluster.Fail($"the change {request.RequestId} of {folder} has made {first.Version.Id}, but its repetition gets {second}");
     }
 
     /// <summary>Sends a file in a few requests, each through any peer, and continues after a failure while the clients work.</summary>
