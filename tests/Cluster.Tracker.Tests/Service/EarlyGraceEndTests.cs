@@ -120,7 +120,11 @@ public sealed class EarlyGraceEndTests
         var old = OperationTrackerFixture.CidOf(1);
         var next = OperationTrackerFixture.CidOf(2);
         fixture.Connector.Failing[next] = "not found";
-        fixture.State.Put(FakeState.PinOf(old, allocations: [[9]]));
+
+        // A peer that is no holder has a row for a version only because that follows another.
+        var remote = FakeState.PinOf(old, allocations: [[9]]);
+        remote.Options.PinUpdate = Google.Protobuf.ByteString.CopyFrom(OperationTrackerFixture.CidOf(3).Bytes);
+        fixture.State.Put(remote);
         var update = FakeState.PinOf(next);
         update.Options.PinUpdate = Google.Protobuf.ByteString.CopyFrom(old.Bytes);
         fixture.State.Put(update);
