@@ -3,7 +3,6 @@ using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
 using Cluster.IpfsUploads;
-using Grpc.Core;
 using Ipld;
 using Microsoft.Extensions.Logging;
 
@@ -140,17 +139,8 @@ internal sealed class DagProducer(ServiceClients peer, AddParameters parameters,
         if (plan.Base.IsEmpty || _completeness!.IsUnknown || request.FurtherRoots.Count > 0)
             return;
         request.Size = _completeness.NewBytes;
-        try
-        {
-            await foreach (var page in Sources.ListAsync(plan.Base, isPiece: false, cancellationToken))
-                Array.ForEach(page, cid => _completeness.Supply(cid));
-        }
-        catch (RpcException error) when (error.GetCause() == ErrorCause.NoCopyAvailable)
-        {
-            // The upload has all of its blocks. Those that were not listed are only charged again.
-            GatewayLog.BaseUnusable(logger, plan.Base.ToCid(), error.Status.Detail);
-        }
-
+        await foreach (var page in Sources.ListAsync(plan.Base, isPiece: false, cancellationToken))
+            Array.ForEach(page, cid => _completeness.Supply(cid));
         request.Sources.Base = plan.Base;
         request.Delta = new() { Base = plan.Base, ResentBytes = request.Size - _completeness.NewBytes };
     }
