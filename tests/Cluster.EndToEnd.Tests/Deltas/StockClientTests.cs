@@ -132,6 +132,7 @@ public sealed class StockClientTests(StockClientTests.OnePeer shared) : IClassFi
     [InlineData("POST", "Upload-Concat", "partial", "1.0.0", "parallelUploads")]
     [InlineData("POST", "Upload-Defer-Length", "1", "1.0.0", "uploadLengthDeferred")]
     [InlineData("POST", "Upload-Length", "5", "", "Tus-Resumable")]
+    [InlineData("POST", "Upload-Length", "5", "1.0.0", "uploadDataDuringCreation")]
     [InlineData("POST", "Upload-Complete", "?0", "", "protocol")]
     [InlineData("PUT", "Content-Range", "bytes 0-0/5", "", "ranges")]
     [InlineData("PUT", "Upload-Length", "5", "1.0.0", "POST")]

@@ -174,6 +174,8 @@ internal sealed class TusEndpoint(ServiceClients peer, ResumableUploads uploads,
     {
         if (GetMethod(context) != "POST")
             throw ApiStatus.InvalidArgument("method", "begin an upload with POST, and send its bytes to the Location of the response");
+        if (context.RequestHeaders is { ContentLength: > 0 } or { TransferEncoding.Count: > 0, ContentType: [BodyType] })
+            throw ApiStatus.InvalidArgument("body", "this request takes no bytes: turn off the client's option uploadDataDuringCreation");
         var size = ReadNumber(context, "Upload-Length");
         var header = context.RequestHeaders["Upload-Metadata"].ToString();
         if (size > terms?.MaxBytes)
