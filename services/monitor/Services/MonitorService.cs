@@ -3,7 +3,6 @@ using Cluster.Contracts.V1;
 using Cluster.Monitor.HostedServices;
 using Cluster.Monitor.Metrics;
 using Grpc.Core;
-using Libp2p;
 using Contract = Cluster.Contracts.V1.Monitor;
 
 namespace Cluster.Monitor.Services;
