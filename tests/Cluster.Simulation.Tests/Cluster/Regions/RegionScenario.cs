@@ -78,7 +78,10 @@ internal sealed class RegionScenario(SimCluster cluster)
         {
             await CutOffAsync(region, seconds: 90);
             var copies = cluster.Machines.SelectMany(machine => machine.Repo.Pins.Select(content => (machine, content))).ToHashSet();
-            known ??= copies;
+
+            // A machine that still has the blocks from an earlier fault pins them without a transfer.
+            known ??= [.. cluster.Machines.SelectMany(machine =>
+                Contents.Where(content => content.Blocks.All(machine.Repo.HasWhole)).Select(content => (machine, content)))];
             foreach (var (machine, content) in copies.Except(known))
                 cluster.Fail($"check of transfers: {content} has travelled again, to {machine}", content);
             await PassAsync(pause);

@@ -131,7 +131,9 @@ public static class ReplicaPlanner
             return best;
 
         // A former holder probably still has the blocks, so a link that flaps makes no bytes travel again. That must cost no region.
-        var former = ChooseFrom(peer => IsFormerHolder(peer) && IsReady(peer), IsReady, MayFit, Fits);
+        // The record also names peers that held the pin long ago, so the receivers of recent repairs come first.
+        var former = ChooseFrom(
+            peer => view.HasReceived(pin.Cid, peer) && IsReady(peer), peer => IsFormerHolder(peer) && IsReady(peer), IsReady, MayFit, Fits);
         return former.Length >= best.Length && CountRegions(former) >= CountRegions(best) ? former : best;
 
         int CountRegions(PeerId[] receivers) => view.Metrics.CountRegions([.. holders, .. receivers]);
