@@ -33,7 +33,8 @@ public sealed class PublicWriteTests : IAsyncLifetime
         var rest = await _api.Http.PostAsync($"http://{_peer.Endpoint}/add?stream-channels=false", form);
         var expected = JsonNode.Parse(await rest.Content.ReadAsStringAsync())!.AsArray()
             .Select(item => new AddedRoot { Path = (string)item!["name"]!, Cid = (string)item["cid"]!, SizeBytes = (long)item["size"]! })
-            .Where(root => root.Path is "d" or "g").Select(root => new AddedRoot(root) { Existed = true });
+            .Where(root => root.Path is "d" or "g")
+            .Select(root => new AddedRoot(root) { Existed = true, Existing = new() { Cid = root.Cid } });
         AddRequest[] parts = [new() { Options = new() }, Part("d/a+b", "a"), Part("", ""), Part("", "bc"), Part("d/e/f"), Part("./g")];
 
         using var call = new ContentService.ContentServiceClient(_api.Channel).Add();
@@ -43,6 +44,24 @@ public sealed class PublicWriteTests : IAsyncLifetime
 
         Assert.Equal(expected, (await call).Roots);
         Assert.Equal(expected, AddResponse.Parser.ParseJson(await PostAsync(parts)).Roots);
+    }
+
+    [Fact]
+    public async Task Post_add_names_an_existing_pin_only_to_a_client_that_asks()
+    {
+        Assert.Empty(await AddAsync(asks: true));
+        Assert.Empty(await AddAsync(asks: false));
+        Assert.StartsWith("cid=Qm", Assert.Single(await AddAsync(asks: true)));
+
+        async Task<IEnumerable<string>> AddAsync(bool asks)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"http://{_peer.Endpoint}/add?stream-channels=false");
+            request.Content = new MultipartFormDataContent { { new StringContent("abc"), "file", "a" } };
+            if (asks)
+                request.Headers.Add(Contracts.ErrorCauses.RequestHeader, "1");
+            using var response = (await _api.Http.SendAsync(request)).EnsureSuccessStatusCode();
+            return response.Headers.TryGetValues(Contracts.ExistingPins.Header, out var values) ? values : [];
+        }
     }
 
     [Fact]

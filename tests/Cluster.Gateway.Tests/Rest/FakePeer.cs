@@ -241,11 +241,19 @@ internal sealed class FakeCluster : Cluster.Contracts.V1.Cluster.ClusterBase
         var failed = request.Delivery.Failed;
         if (route.Peers.Count - failed.Count < route.Awaited)
             return new() { UnreachableCopies = route.Awaited };
-        foreach (var cid in request.FurtherRoots.Select(root => root.Cid).Append(request.Pin.Cid))
+        var roots = request.FurtherRoots.Select(root => root.Cid).Append(request.Pin.Cid).ToList();
+        var existing = roots.FindAll(Pins.ContainsKey)
+            .ConvertAll(cid => new Contracts.Api.V1.ExistingPin { Cid = $"{Ipld.Cid.FromBytes(cid.Span)}" });
+        foreach (var cid in roots)
             Pins[cid] = new Pin(request.Pin) { Cid = cid, Timestamp = new Time { Seconds = 1_700_000_000, Nanos = 5 } };
         foreach (var root in request.FurtherRoots.Where(root => root.HasName))
             Pins[root.Cid].Options.Name = root.Name;
-        return new() { Wait = AwaitCopies is null ? null : new(), SingleCopy = route.AwaitsSecondCopy && failed.Count > 0 };
+        return new()
+        {
+            Wait = AwaitCopies is null ? null : new(),
+            SingleCopy = route.AwaitsSecondCopy && failed.Count > 0,
+            Existing = { existing },
+        };
     }
 
     private BlockAllocateResponse Allocate(BlockAllocateRequest request)
