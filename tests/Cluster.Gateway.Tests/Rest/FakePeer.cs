@@ -281,6 +281,8 @@ internal sealed class FakeCluster : Cluster.Contracts.V1.Cluster.ClusterBase
                 return Pins.TryRemove(call.Unpin.Cid, out Pin? removed) ? new CallResult { Pin = removed } : notPinned;
             case Call.CallOneofCase.Allocation:
                 return Pins.TryGetValue(call.Allocation.Cid, out Pin? found) ? new CallResult { Pin = found } : notPinned;
+            case Call.CallOneofCase.Commit when call.Commit.Pin.Options.ReplicationFactorMin > 1:
+                return Answer(new Call { Pin = new PinRequest { Cid = call.Commit.Pin.Cid, Options = call.Commit.Pin.Options } });
             case Call.CallOneofCase.Commit:
                 return new CallResult { Commit = Commit(call.Commit) };
             case Call.CallOneofCase.BlockAllocate:
