@@ -22,7 +22,7 @@ public sealed class MistakeTests
     [InlineData("add -nr x", 1, "error: -nr is not an option of \"ipfs-cluster-ctl add\". Write short options apart: -n -r.")]
     [InlineData("add --name", 1, "--name needs a value")]
     [InlineData("add --expire-in 1y x", 1, "the unit s, m, h, d or w")]
-    [InlineData("keys create --expire-in 2w alice", 1, "write 336h.")]
+    [InlineData("keys create --expire-in 2y alice", 1, "the unit s, m, h, d or w")]
     [InlineData("--timeout 5s id", 1, "a whole number without a unit")]
     [InlineData("add /", 1, "Add -r")]
     [InlineData("add /nowhere/x", 1, "no such file")]
