@@ -91,6 +91,27 @@ public sealed class EndingRuleTests : IAsyncLifetime
         Assert.Equal([2, 3], _folders.ListKept());
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("alice")]
+    public async Task A_deleted_folder_leaves_its_pin_to_the_folder_that_has_borrowed_it(string owner)
+    {
+        var folder = Docs with { Owner = owner };
+        var copy = folder with { Name = "copy" };
+        await _folders.AddAsync(folder, 1);
+        await _folders.ChangeAsync(folder, 2);
+        var borrowed = new FolderVersion(copy, FolderRecordCodec.CreateId("copy"), TestPeer.Cid(1), FolderVersionKind.First);
+        await _folders.Peer.ForceAsync((borrowed with { Created = _folders.Peer.Clock.GetUtcNow() }).ToPin());
+        await _folders.ChangeAsync(copy, 3);
+
+        await _folders.ActAsync(folder, new() { Delete = new() });
+
+        Assert.Equal([1, 3], _folders.ListKept(owner));
+        Assert.Equal(ErrorCause.NotPinned, Assert.Throws<ClusterException>(() => _folders.GetHistory(folder)).Cause);
+        await ForgetAsync(copy, "1");
+        Assert.Equal([3], _folders.ListKept(owner));
+    }
+
     private async Task UnpinAsync(FolderKey folder, int number, bool force = false) =>
         await _folders.Peer.Operations.UnpinAsync(GetScope(folder).WithForce(force), TestPeer.Cid(number), default);
 

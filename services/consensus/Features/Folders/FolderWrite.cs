@@ -78,7 +78,7 @@ internal sealed class FolderWrite(StateSnapshot snapshot, FolderKey folder)
         if (FolderNames.FindClaim(snapshot, folder.Owner, cid) is not { Type: PinType.Data } claim)
             return [];
         if (FindKeeper(cid, []) is { } keeper)
-            return Keep(cid, $"version {keeper.Number} of \"{keeper.Folder.Name}\" has it too");
+            return [.. Keep(cid, $"version {keeper.Number} of \"{keeper.Folder.Name}\" has it too"), .. PlanNewLabel(claim, keeper)];
         if (HasOtherName(claim, name))
             return Keep(cid, $"its pin has the name \"{claim.Options.Name}\"");
         if (folder.Owner.Length > 0)
@@ -94,6 +94,21 @@ internal sealed class FolderWrite(StateSnapshot snapshot, FolderKey folder)
         var party = user is null ? "a site or a request" : $"the user {user}";
         Keep(cid, $"{party} keeps it too. 'pin rm {cid}' removes it for everybody");
         return EndingRule.PlanWithdrawal(snapshot, shown);
+    }
+
+    /// <summary>
+    /// Gives a pin with the label of a deleted folder that of a folder which still needs it. Without the records, the old label would count
+    /// as a name of its own: it would go on selecting the pin, and keep it after its last version.
+    /// </summary>
+    private IEnumerable<StateOperation> PlanNewLabel(Pin claim, FolderVersion keeper)
+    {
+        if (_removed.Count == 0 || keeper.Folder == folder || claim.Options.Name != folder.Name)
+            return [];
+        var name = keeper.Folder.Name;
+        return folder.Owner.Length == 0
+            ? [StateOperation.Put(claim with { Options = claim.Options with { Name = name } })]
+            : snapshot.Owned.ListRequests(folder.Owner, claim.Cid).Where(request => request.Name == folder.Name)
+                .Select(request => StateOperation.Put((request with { Name = name }).ToPin()));
     }
 
     private StateOperation[] Keep(Cid cid, string reason)
