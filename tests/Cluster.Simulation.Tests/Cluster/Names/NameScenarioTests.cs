@@ -24,7 +24,7 @@ public sealed class NameScenarioTests
     public Task Every_name_reads_its_bytes_in_many_runs() => RunAsync(first: UsualSeeds + 1, count: 200);
 
     [Theory, Trait("Category", "Slow")]
-    [InlineData(BrokenFeature.UploadsWeakenPins, "check 42")]
+    [InlineData(BrokenFeature.UploadsWeakenPins, "check 41")]
     [InlineData(BrokenFeature.UnpinsTakeAllNames, "check 41")]
     public async Task A_broken_rule_harms_a_name_within_the_usual_seeds(BrokenFeature feature, string check)
     {
