@@ -110,9 +110,10 @@ public sealed class CommitTests : IAsyncLifetime
     [Fact]
     public async Task Nothing_is_committed_if_no_substitute_is_left()
     {
-        _peer.HaveFreeSpace(0, 1);
+        var upload = CreateUpload(pinned: [0], failed: [1, 2, 3]);
+        upload.Delivery.Route.Peers.Add(Peers(2, 3));
 
-        Assert.Equal(2, (await CommitAsync(CreateUpload(pinned: [0], failed: [1]))).UnreachableCopies);
+        Assert.Equal(2, (await CommitAsync(upload)).UnreachableCopies);
         Assert.Null(_peer.State.Find(TestPeer.Cid(1)));
     }
 
