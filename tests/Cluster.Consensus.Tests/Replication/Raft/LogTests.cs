@@ -202,8 +202,11 @@ public sealed class LogTests : IDisposable
             Assert.Equal(50UL, log.State.Totals.Count);
         }
 
-        // The earlier version must not go on without the log.
-        Assert.Throws<WriteAheadLog.UnsupportedCheckpointVersionException>(() => new WriteAheadLog(options, IStateMachine.CreateNoOp()));
+        // The earlier version must not go on without the log. The format of the database keeps it out.
+        var earlier = new DatabaseOptions { Format = new(PinStore.Format.Name, 1) };
+        var refusal = Assert.Throws<StorageException>(() => Database.Open(Path.Combine(_folder, "state"), earlier));
+        Assert.Equal(StorageErrorKind.UnknownFormat, refusal.Kind);
+        Assert.Equal(["votes"], Directory.GetFileSystemEntries(folder).Select(Path.GetFileName));
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
