@@ -133,7 +133,9 @@ internal sealed class CollectorBenchmark(int pins, int leavesPerPin, ulong leafC
     private async Task MeasureAsync(TextWriter output)
     {
         var folder = Directory.CreateTempSubdirectory("collector-");
-        var (time, logger, path) = (TimeProvider.System, NullLogger.Instance, Path.Combine(folder.FullName, BlockTable.FolderName));
+        var time = TimeProvider.System;
+        var logger = NullLogger.Instance;
+        var path = Path.Combine(folder.FullName, BlockTable.FolderName);
         using (var filled = new BlockTable(path, time, logger))
             Fill(filled);
 
@@ -162,8 +164,12 @@ internal sealed class CollectorBenchmark(int pins, int leavesPerPin, ulong leafC
         var uploads = new UploadTracker(TimeProvider.System);
         var order = new CollectionOrder(uploads, static _ => Task.CompletedTask) { Automatic = automatic };
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-        var (before, peak, longestWait, gone) = (ReadMemory(), 0L, TimeSpan.Zero, _gone.Count);
-        var (watch, processorTime) = (Stopwatch.StartNew(), Environment.CpuUsage.TotalTime);
+        var before = ReadMemory();
+        var peak = 0L;
+        var longestWait = TimeSpan.Zero;
+        var gone = _gone.Count;
+        var watch = Stopwatch.StartNew();
+        var processorTime = Environment.CpuUsage.TotalTime;
         var running = Task.Run(() => deleter.TryCollectFilesAsync(order, this, CancellationToken.None));
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
         while (await Task.WhenAny(running, timer.WaitForNextTickAsync().AsTask()) != running)

@@ -45,7 +45,8 @@ public sealed class AgeTests
             Assert.Equal(plain.Length, AgeFile.GetPlainSize(file.Length));
             for (var round = 0; round < 100; round++)
             {
-                var (offset, range) = (ChooseSize(), new byte[ChooseSize()]);
+                var offset = ChooseSize();
+                var range = new byte[ChooseSize()];
                 var (start, count) = AgeFile.Locate(offset, range.Length);
                 var (length, isDamaged) = AgeFile.Open(Key, file)!.Read(offset, Cut(file, (int)start, count), range);
                 Assert.False(isDamaged);
@@ -98,7 +99,9 @@ public sealed class AgeTests
     {
         using var writer = new AgeCipher(CreateContent(32), systemEncrypts);
         using var reader = new AgeCipher(CreateContent(32), !systemEncrypts);
-        var (nonce, encrypted, read) = (CreateContent(AgeCipher.NonceSize), new byte[size + AgeCipher.TagSize], new byte[size]);
+        var nonce = CreateContent(AgeCipher.NonceSize);
+        var encrypted = new byte[size + AgeCipher.TagSize];
+        var read = new byte[size];
         writer.Encrypt(nonce, CreateContent(size), encrypted);
 
         Assert.True(reader.TryDecrypt(nonce, encrypted, read));

@@ -101,7 +101,8 @@ public sealed class AwsCredentialChainTests : IDisposable
     private AwsSettings CreateSettings(string assignments)
     {
         var variables = assignments.Split(' ').Select(word => word.Split('=')).ToDictionary(pair => pair[0], pair => pair[1]);
-        (variables["HOME"], variables["AWS_SHARED_CREDENTIALS_FILE"]) = (_folder, "~/mounted");
+        variables["HOME"] = _folder;
+        variables["AWS_SHARED_CREDENTIALS_FILE"] = "~/mounted";
         variables["AWS_EC2_METADATA_DISABLED"] = "true";
         return new(name => variables.GetValueOrDefault(name));
     }

@@ -72,7 +72,8 @@ public sealed class FaultTests : IAsyncLifetime
     [InlineData("create", "create", false)]
     public async Task A_writer_that_stands_still_while_another_runs_damages_no_backup(string first, string second, bool outlastsLock)
     {
-        var (refused, admitted) = (0, 0);
+        var refused = 0;
+        var admitted = 0;
         await ForEachOperationAsync(async (location, view, turn) =>
         {
             // From the chosen operation on, the first writer can do nothing until the second has finished. It cannot renew its lock either.

@@ -29,7 +29,8 @@ public sealed class BlockTableTests : IBlockHasher, IDisposable
         _index = Open();
         _leaves = [Put(), Put(), Put(), Put()];
         _shared = Put(_leaves);
-        (_first, _second) = (Put(_shared), Put(_shared, Put()));
+        _first = Put(_shared);
+        _second = Put(_shared, Put());
     }
 
     private string Folder => Path.Combine(_parent, "table");
@@ -195,7 +196,8 @@ public sealed class BlockTableTests : IBlockHasher, IDisposable
         if (change == "a file is gone")
             _fileSizes.Remove(_leaves[2]);
         var terms = Terms(1);
-        (terms.ComparesFiles, terms.Store) = (true, change == "the store is another one" ? "other" : terms.Store);
+        terms.ComparesFiles = true;
+        terms.Store = change == "the store is another one" ? "other" : terms.Store;
 
         var result = await CheckAsync(_first, terms, seesFiles: change != "the files cannot be seen");
 
@@ -213,7 +215,11 @@ public sealed class BlockTableTests : IBlockHasher, IDisposable
         _clock.Advance(Hour);
         _fileSizes[_leaves[2]] -= change == "a file is shorter" ? 1 : 0;
         if (change == "a file is gone")
-            (_fileSizes[_leaves[2]], _blocks[_leaves[2]]) = (null, new(LocalBlockState.Missing));
+        {
+            _fileSizes[_leaves[2]] = null;
+            _blocks[_leaves[2]] = new(LocalBlockState.Missing);
+        }
+
         var terms = Terms(2);
         terms.MaxUnseenTicks = 0;
 
@@ -359,13 +365,15 @@ public sealed class BlockTableTests : IBlockHasher, IDisposable
     {
         _index.Table.Close(isClean);
         _clock.Advance(downtime);
-        (_index, _life) = (Open(), _life + 1);
+        _index = Open();
+        _life = _life + 1;
     }
 
     private Cid Put(params Cid[] links)
     {
         var cid = CidPrefix.V1.Sum(Multicodec.DagPb, BitConverter.GetBytes(_fileSizes.Count));
-        (_blocks[cid], _fileSizes[cid]) = (new(LocalBlockState.Read, 100, links), 100);
+        _blocks[cid] = new(LocalBlockState.Read, 100, links);
+        _fileSizes[cid] = 100;
         return cid;
     }
 

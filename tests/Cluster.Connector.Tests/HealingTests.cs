@@ -118,7 +118,8 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
     [KuboFact]
     public async Task All_pins_of_a_shared_block_return_with_their_kinds_and_names()
     {
-        var (shared, other) = (await PutAsync(Multicodec.Raw), await PutAsync(Multicodec.DagPb));
+        var shared = await PutAsync(Multicodec.Raw);
+        var other = await PutAsync(Multicodec.DagPb);
         Cid[] roots = [await PinAsync(Multicodec.DagPb, shared), await PinAsync(Multicodec.DagCbor, shared, other)];
         await _kubo.PinAsync(new KuboPinRequest { Cid = shared, MaxDepth = 0, Name = "by hand" });
         Damage(shared, "changed");
@@ -234,7 +235,8 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
     [KuboFact]
     public async Task Healing_removes_no_pin_without_a_link_and_no_block_without_its_bytes()
     {
-        var (root, loose) = (await PinAsync(Multicodec.DagPb), await PutAsync(Multicodec.Raw));
+        var root = await PinAsync(Multicodec.DagPb);
+        var loose = await PutAsync(Multicodec.Raw);
         await _repository.UnpinAsync(new(root, false, ""), default);
         await Assert.ThrowsAsync<InvalidKuboResponseException>(() => _repository.RemoveAsync([new(loose, new byte[1])], default));
         Assert.NotNull(await _kubo.ReadLocalBlockAsync(loose));
@@ -285,7 +287,8 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
         var timeProvider = new FakeTimeProvider();
         var throttle = new ScrubThrottle(1000, timeProvider);
         timeProvider.Advance(TimeSpan.FromHours(1));
-        var (first, second) = (throttle.WaitAsync(1000, default), throttle.WaitAsync(1000, default));
+        var first = throttle.WaitAsync(1000, default);
+        var second = throttle.WaitAsync(1000, default);
         timeProvider.Advance(TimeSpan.FromSeconds(1));
         Assert.Equal((true, false), (first.IsCompleted, second.IsCompleted));
         timeProvider.Advance(TimeSpan.FromSeconds(1));
@@ -340,7 +343,9 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
     [InlineData("changed")]
     public async Task The_check_of_a_delta_reads_its_new_blocks_and_none_that_it_shares(string how)
     {
-        var (kept, sent, added) = (await PutAsync(Multicodec.Raw), await PutAsync(Multicodec.Raw), await PutAsync(Multicodec.Raw));
+        var kept = await PutAsync(Multicodec.Raw);
+        var sent = await PutAsync(Multicodec.Raw);
+        var added = await PutAsync(Multicodec.Raw);
         var folder = await PutAsync(Multicodec.DagPb, kept, sent, added);
         var root = await PinAsync(Multicodec.DagPb, folder);
         var request = new Contracts.V1.VerifyContentRequest
@@ -387,7 +392,8 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
         List<Cid> leaves = [];
         while (leaves.Count < 40)
             leaves.Add(await PutAsync(leaves.Count % 2 == 0 ? Multicodec.Raw : Multicodec.DagPb));
-        var (first, second) = (await PinAsync(Multicodec.DagPb, [.. leaves[1..]]), await PinAsync(Multicodec.DagPb, [.. leaves]));
+        var first = await PinAsync(Multicodec.DagPb, [.. leaves[1..]]);
+        var second = await PinAsync(Multicodec.DagPb, [.. leaves]);
         var verifier = KeeperFixture.CreateVerifier(_kubo, _repository, _pins, Meter);
         var terms = new Contracts.V1.HashTerms { Copy = 1, Store = "a", Life = "1", MaxAgeTicks = TimeSpan.TicksPerDay };
 

@@ -17,7 +17,8 @@ public sealed class LongDigestTests
     public async Task A_long_digest_at_any_depth_is_hashed_and_listed_without_a_crash()
     {
         await using var peer = await StartAsync();
-        var (first, last) = (CreateLeaf(), CreateLeaf());
+        var first = CreateLeaf();
+        var last = CreateLeaf();
         var folder = CreateNode(first.Cid, Long.Cid, last.Cid);
         var root = CreateNode(first.Cid, folder.Cid, last.Cid);
         var top = CreateNode(root.Cid);
@@ -51,7 +52,8 @@ public sealed class LongDigestTests
     [Fact]
     public async Task A_DAG_is_called_safe_only_after_a_walk_that_has_met_no_long_digest()
     {
-        var (safe, deep) = (CreateNode(CreateLeaf().Cid), CreateNode(Long.Cid));
+        var safe = CreateNode(CreateLeaf().Cid);
+        var deep = CreateNode(Long.Cid);
         var unsafeRoot = CreateNode(safe.Cid, deep.Cid);
         var store = new GatedStore([safe, deep, unsafeRoot]);
         var time = new FakeTimeProvider();

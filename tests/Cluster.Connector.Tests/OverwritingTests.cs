@@ -102,7 +102,9 @@ public sealed class OverwritingTests : IAsyncLifetime
             ConfigureKubo = settings =>
             {
                 var store = settings["Datastore"]!;
-                (store["BlockKeyCacheSize"], store["WriteThrough"], store["HashOnRead"]) = (cache, writesThrough, !writesThrough);
+                store["BlockKeyCacheSize"] = cache;
+                store["WriteThrough"] = writesThrough;
+                store["HashOnRead"] = !writesThrough;
             },
         });
         _kubo = new(new KuboOptions { Address = KuboEndpoint.Parse(_daemon.ApiMultiaddress) });

@@ -67,7 +67,8 @@ public sealed class PinResumerTests : IAsyncLifetime, IResumingKubo, IProgress<K
             await RestartAsync();
         }
 
-        var (missing, before) = (_blocks.Count(block => !File.Exists(GetFile(block))), await CountReadsAsync());
+        var missing = _blocks.Count(block => !File.Exists(GetFile(block)));
+        var before = await CountReadsAsync();
         _onFetch = static () => Task.CompletedTask;
         await PinAsync();
 
@@ -231,7 +232,9 @@ public sealed class PinResumerTests : IAsyncLifetime, IResumingKubo, IProgress<K
             ConfigureKubo = static json =>
             {
                 var store = json["Datastore"]!;
-                (store["BlockKeyCacheSize"], store["WriteThrough"], store["HashOnRead"]) = (0, false, true);
+                store["BlockKeyCacheSize"] = 0;
+                store["WriteThrough"] = false;
+                store["HashOnRead"] = true;
             },
         });
         _files = BlockFolder.TryOpen(Path.Combine(_daemon.Repository, "blocks"))!;
@@ -265,7 +268,8 @@ public sealed class PinResumerTests : IAsyncLifetime, IResumingKubo, IProgress<K
 
     private async Task StartConnectorAsync()
     {
-        var (time, logger) = (TimeProvider.System, NullLogger.Instance);
+        var time = TimeProvider.System;
+        var logger = NullLogger.Instance;
         _kubo = new(new KuboOptions { Address = KuboEndpoint.Parse(_daemon!.ApiMultiaddress) });
         var table = new BlockTable(Path.Combine(_folder, "table"), time, logger);
         var records = new UploadRecords(Path.Combine(_folder, "uploads"), time, logger);

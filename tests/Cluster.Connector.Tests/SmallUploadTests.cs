@@ -154,7 +154,8 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
     [KuboFact]
     public async Task One_request_tells_which_of_its_imports_could_not_be_pinned()
     {
-        var (whole, partial) = (await CreateFileAsync(), await CreateFileAsync());
+        var whole = await CreateFileAsync();
+        var partial = await CreateFileAsync();
         var results = await _kubo.ImportAtOnceAsync([CreateImport(partial) with { Blocks = partial[..^1] }, CreateImport(whole)], default);
         Assert.Equal(["dag/import"], _requests.Commands);
         Assert.Equal((true, false), (results[0] is not null, results[1] is not null));
@@ -281,7 +282,8 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
     [KuboFact]
     public async Task A_direct_stream_costs_one_import_after_the_IPFS_daemon_was_probed()
     {
-        var (requests, data) = (new RecordingObserver(), RandomNumberGenerator.GetBytes(SmallUploadLimits.MaxBytes + 1));
+        var requests = new RecordingObserver();
+        var data = RandomNumberGenerator.GetBytes(SmallUploadLimits.MaxBytes + 1);
         KuboBlock[] blocks = [new(CidPrefix.V1.Sum(Multicodec.Raw, data), data)];
         var direct = new KuboClient(new KuboOptions { Address = KuboEndpoint.Parse(ipfs.Daemon.ApiMultiaddress) }, requests);
         await using var sender = new LocalIpfsDaemon(direct, _connector.Client, TimeProvider.System, NullLogger.Instance);

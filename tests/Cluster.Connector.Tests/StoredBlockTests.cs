@@ -70,7 +70,8 @@ public sealed class StoredBlockTests
     {
         await using var daemon = await IpfsDaemon.StartAsync();
         await using var kubo = new KuboClient(new KuboOptions { Address = KuboEndpoint.Parse(daemon.ApiMultiaddress) });
-        var (open, denied) = (LinkDirectory.Create([Leaves[0].Cid]), LinkDirectory.Create([Leaves[1].Cid]));
+        var open = LinkDirectory.Create([Leaves[0].Cid]);
+        var denied = LinkDirectory.Create([Leaves[1].Cid]);
         var root = LinkDirectory.Create([open.Cid, denied.Cid, Leaves[2].Cid]);
         await kubo.PutBlocksAsync(new[] { Leaves[0], Leaves[1], open, denied, root }.ToAsyncEnumerable()).CountAsync();
         var lists = Directory.CreateDirectory(Path.Combine(daemon.Repository, "denylists")).FullName;
@@ -104,7 +105,8 @@ public sealed class StoredBlockTests
             : [Step.Text($"{head}\r\nContent-Length: {body.Length}\r\n\r\n{body}")]);
         await using var kubo = new KuboClient(new KuboOptions { Address = KuboEndpoint.Tcp("127.0.0.1", daemon.Port) });
         Assert.True(await kubo.IsClusterProxyAsync(default));
-        var (repository, folder) = (CreateRepository(kubo), Directory.CreateTempSubdirectory("healing-"));
+        var repository = CreateRepository(kubo);
+        var folder = Directory.CreateTempSubdirectory("healing-");
         try
         {
             using var meter = new Meter("stored block tests");

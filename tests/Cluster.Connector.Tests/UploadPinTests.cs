@@ -180,7 +180,8 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
     [KuboFact]
     public async Task An_aborted_upload_leaves_no_pin_but_spares_another_of_the_same_content()
     {
-        var (first, second) = (await UploadAsync(UploadPinning.Roots), await UploadAsync(UploadPinning.Roots));
+        var first = await UploadAsync(UploadPinning.Roots);
+        var second = await UploadAsync(UploadPinning.Roots);
         await _connector.Client.AbortUploadAsync(first);
         Assert.Equal(3, await CountBlocksAsync());
         await _connector.Client.AbortUploadAsync(second);
@@ -299,7 +300,8 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
     public async Task A_collection_spares_wanted_blocks_without_a_pin(int stored, int otherRoots)
     {
         KuboBlock[] others = [.. Enumerable.Range(0, otherRoots).Select(static _ => AnchorBuilder.CreateNode([]))];
-        var (wanted, garbage) = (_blocks[..stored].Concat(others).ToList(), AnchorBuilder.CreateNode([]));
+        var wanted = _blocks[..stored].Concat(others).ToList();
+        var garbage = AnchorBuilder.CreateNode([]);
         await _kubo.PutBlocksAsync(wanted.Append(garbage).ToAsyncEnumerable()).CountAsync();
         Commit();
         Array.ForEach(others, other => _pinset.Records[other.Cid] = _pinset.Records[Root]);

@@ -22,7 +22,8 @@ public sealed class WriteCheckTests
     public async Task A_peer_that_cannot_write_offers_no_room_until_it_can(string error, bool seesDisk)
     {
         Assert.Equal((900UL, null), await MeasureAsync());
-        (_repository.Error, _repository.SeemsReadOnly) = (error, seesDisk);
+        _repository.Error = error;
+        _repository.SeemsReadOnly = seesDisk;
         if (!seesDisk)
             _room.OnWriteFailed();
 

@@ -85,7 +85,9 @@ public sealed class ServingTests : IAsyncLifetime
     public async Task A_block_is_verified_and_its_peer_is_asked_first_for_the_next_one()
     {
         _members.Members.IntersectWith(Enumerable.Range(0, 4).Select(TestPeer.Id));
-        (_calls.Blocks[TestPeer.Id(0)], _calls.Blocks[TestPeer.Id(1)], _calls.Blocks[TestPeer.Id(2)]) = ("bad", "bad", "hello world");
+        _calls.Blocks[TestPeer.Id(0)] = "bad";
+        _calls.Blocks[TestPeer.Id(1)] = "bad";
+        _calls.Blocks[TestPeer.Id(2)] = "hello world";
 
         var found = await SearchAsync(Block);
         Assert.Equal(("hello world", TestPeer.Id(2)), (found.Data.ToStringUtf8(), found.Peer.ToPeerId()));
@@ -115,7 +117,8 @@ public sealed class ServingTests : IAsyncLifetime
     {
         _members.Members.IntersectWith([TestPeer.Id(0), TestPeer.Id(1)]);
         var arrival = new TaskCompletionSource();
-        (_calls.Blocks[TestPeer.Id(1)], _calls.Arrival) = ("hello world", arrival.Task);
+        _calls.Blocks[TestPeer.Id(1)] = "hello world";
+        _calls.Arrival = arrival.Task;
 
         var search = SearchAsync(Block);
         await Eventually.HoldsAsync(() => _calls.Asked.Contains(TestPeer.Id(1)), "the other peer is not asked");

@@ -172,7 +172,8 @@ public sealed class CopyCommandTests
     [Fact]
     public void The_time_left_follows_from_the_progress_since_the_first_report()
     {
-        var (terminal, timeProvider) = (new StringWriter(), new FakeTimeProvider());
+        var terminal = new StringWriter();
+        var timeProvider = new FakeTimeProvider();
         using (var bar = new ProgressBar(terminal, timeProvider))
         {
             bar.Report(4, 10, 4000, 10_000);

@@ -65,7 +65,8 @@ public sealed class WindowsClientTests : IAsyncLifetime
         await using var cluster = await ClusterBuilder.Peers(1).StartAsync();
         _url = $"http://127.0.0.1:{cluster.Members[0].Peer.RestPort}";
         await RunAsync("head -c 40M /dev/urandom >kept && head -c 20M /dev/urandom >dropped");
-        var (kept, dropped) = (await RunAsync("linux add -Q --wait kept"), await RunAsync("linux add -Q --wait dropped"));
+        var kept = await RunAsync("linux add -Q --wait kept");
+        var dropped = await RunAsync("linux add -Q --wait dropped");
 
         Assert.Contains("2 pins saved", await RunAsync(Backup("create")));
         Assert.EndsWith("; 0 B were new.", await RunAsync("linux backup create --cache cache 'my disk/Grüße'"));

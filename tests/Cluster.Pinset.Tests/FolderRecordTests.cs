@@ -83,7 +83,9 @@ public sealed class FolderRecordTests
     public void The_heads_do_not_depend_on_the_order_in_which_the_records_arrive()
     {
         var root = Create("root");
-        var (left, right, stray) = (Create("left", root), Create("right", root), Create("stray", root));
+        var left = Create("left", root);
+        var right = Create("right", root);
+        var stray = Create("stray", root);
         var merge = Create("merge", left, right);
         FolderVersion[] versions = [root, left, right, stray, merge];
         for (var seed = 0; seed < 50; seed++)
@@ -98,7 +100,8 @@ public sealed class FolderRecordTests
     [Fact]
     public void A_record_that_is_written_again_keeps_its_place_and_gives_up_its_cid()
     {
-        var (state, first) = (new FolderState(), Create("first"));
+        var state = new FolderState();
+        var first = Create("first");
         var second = Create("second", first);
         state.Load([first.ToPin(), second.ToPin()]);
         Assert.Single(state.Current.ListKeepers("ann", first.Cid));

@@ -21,7 +21,8 @@ public sealed class RaftIdentityTests
     [InlineData("a,1,c,1", "0,0,0,0", false)]
     public void Identities_conflict_unless_one_log_leads_to_both(string first, string second, bool conflict)
     {
-        var (one, other) = (RaftIdentity.Parse(first)!, RaftIdentity.Parse(second)!);
+        var one = RaftIdentity.Parse(first)!;
+        var other = RaftIdentity.Parse(second)!;
         Assert.Equal((conflict, conflict), (one.ConflictsWith(other), other.ConflictsWith(one)));
     }
 

@@ -35,7 +35,9 @@ public sealed class SharedChargeTests : IDisposable
     [Fact]
     public void Dropping_a_version_moves_its_charge_to_the_next()
     {
-        var (first, second, third) = (Add(1, 100), Add(2, 100, Derive(1, 5)), Add(3, 101, Derive(2, 7)));
+        var first = Add(1, 100);
+        var second = Add(2, 100, Derive(1, 5));
+        var third = Add(3, 101, Derive(2, 7));
         Assert.Equal(112, Usage);
         Remove(second);
         Assert.Equal(112, Usage);
@@ -71,7 +73,8 @@ public sealed class SharedChargeTests : IDisposable
     [InlineData(3)]
     public void The_charge_covers_the_distinct_blocks_and_is_the_same_after_a_rebuild(int seed)
     {
-        var (random, kept) = (new Random(seed), new List<(int Number, PinningRequest Request, HashSet<int> Blocks)>());
+        var random = new Random(seed);
+        var kept = new List<(int Number, PinningRequest Request, HashSet<int> Blocks)>();
         for (var number = 1; number <= 400; number++)
         {
             if (kept.Count > random.Next(2, 40))

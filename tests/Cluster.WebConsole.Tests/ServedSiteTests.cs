@@ -212,7 +212,8 @@ public sealed class ServedSiteTests(BrowserFixture browser, SiteFixture sites) :
         tab.ExpectedErrors.AddRange(["status of 40", "CORS policy", "net::ERR_"]);
         await tab.LoadAsync();
         await tab.SignInAsync(sites.AdminKey);
-        var (page, heading) = (tab.Page, tab.Page.Locator("h1"));
+        var page = tab.Page;
+        var heading = tab.Page.Locator("h1");
         var origin = $"http://docs.test:{new Uri(sites.Relay.Peer.Gateway).Port}";
         await page.GotoAsync($"{origin}/old");
         Assert.Equal($"{origin}/guide/", page.Url);

@@ -8,7 +8,9 @@ public sealed partial class TaskTests
     [BrowserFact]
     public async Task A_selection_is_edited_and_the_pin_of_a_user_is_left_out()
     {
-        var (first, second, hers) = (InlineCids.Create(135, 1), InlineCids.Create(135, 2), InlineCids.Create(135, 3));
+        var first = InlineCids.Create(135, 1);
+        var second = InlineCids.Create(135, 2);
+        var hers = InlineCids.Create(135, 3);
         await Peer.PinAsync(first, "name=first&meta-shelf=A&meta-draft=yes");
         await Peer.PinAsync(second, "name=second&meta-shelf=B");
         await CallAsAsync(await Peer.CreateUserAsync("uma", "pin"), "CreatePin", new { cid = hers, options = new { name = "hers" } });
@@ -65,7 +67,8 @@ public sealed partial class TaskTests
         await Peer.CallAsync("SiteService/CreateSite", new { name = "club" });
         await Peer.CallAsync("SiteService/PublishSite", new { name = "club", cid = home });
         await Peer.WaitAsync("SiteService/GetSite", new { name = "club" }, site => site["served"] is not null);
-        var (shared, key) = (InlineCids.Create(135, 4), await Peer.CreateUserAsync("vera", "pin"));
+        var shared = InlineCids.Create(135, 4);
+        var key = await Peer.CreateUserAsync("vera", "pin");
         await Peer.PinAsync(shared, "name=shared");
         var plain = InlineCids.Create(135, 5);
         await Peer.PinAsync(plain, "name=plain");

@@ -10,7 +10,8 @@ public sealed class DenylistTests
         await using var daemon = await IpfsDaemon.StartAsync();
         await using var client = new KuboClient(new KuboOptions { Address = KuboEndpoint.Parse(daemon.ApiMultiaddress) });
         var blocks = BlockStreamTests.Blocks(2, "listed");
-        var (pinned, absent) = (blocks[0].Cid, blocks[1].Cid);
+        var pinned = blocks[0].Cid;
+        var absent = blocks[1].Cid;
         await client.PutBlockAsync(blocks[0]);
         await client.PinAsync(new KuboPinRequest { Cid = pinned });
         Assert.False(await client.IsBlockedAsync(pinned));

@@ -30,7 +30,8 @@ public sealed class SlowLinkTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        (_sender, _receiver) = (await StartAsync(), await StartAsync());
+        _sender = await StartAsync();
+        _receiver = await StartAsync();
         _receiver.HandleEcho(Echo);
         _receiver.Handle(Sink, CountAsync);
         _connection = await _sender.DialAsync(_receiver.Address());
@@ -134,7 +135,8 @@ public sealed class SlowLinkTests : IAsyncLifetime
     {
         await FloodAsync(0, TrafficClass.Waiting);
         await using var stream = await _connection.NewStreamAsync(Echo);
-        var (data, reading) = (TestHosts.Pattern(200_000), stream.Input.ReadAllAsync());
+        var data = TestHosts.Pattern(200_000);
+        var reading = stream.Input.ReadAllAsync();
         System.Buffers.BuffersExtensions.Write(stream.Output, data);
         using var limit = new CancellationTokenSource(Second / 2, _time);
 

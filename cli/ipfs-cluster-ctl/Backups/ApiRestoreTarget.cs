@@ -55,13 +55,15 @@ internal sealed class ApiRestoreTarget(ClusterClient client, RestoreOptions opti
     private async IAsyncEnumerable<RestoreContentRequest> PackAsync(
         IAsyncEnumerable<PinPart> parts, bool validateOnly, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var (message, size) = (new RestoreContentRequest { Options = GetOptions(validateOnly) }, 0);
+        var message = new RestoreContentRequest { Options = GetOptions(validateOnly) };
+        var size = 0;
         await foreach (var part in parts.WithCancellation(cancellationToken))
         {
             if (size >= MessageSize || (size > 0 && part is PinPart.Start))
             {
                 yield return message;
-                (message, size) = (new(), 0);
+                message = new();
+                size = 0;
             }
 
             switch (part)
@@ -79,7 +81,8 @@ internal sealed class ApiRestoreTarget(ClusterClient client, RestoreOptions opti
                     if (isLarge)
                     {
                         yield return message;
-                        (message, size) = (new(), 0);
+                        message = new();
+                        size = 0;
                     }
 
                     break;

@@ -15,7 +15,8 @@ internal static class RestoreCommand
         var invocation = session.Invocation;
         var named = invocation.Arguments.Skip(1).Select(CidArgument.Parse).ToArray();
         var options = ReadOptions(session, isNamed: named.Length > 0);
-        var (isFull, isDryRun) = (!options.Named && options.User.Length == 0, invocation.Boolean("dry-run"));
+        var isFull = !options.Named && options.User.Length == 0;
+        var isDryRun = invocation.Boolean("dry-run");
         var catalog = await Catalog.ReadAsync(session.Context.Store, cancellationToken);
         var backup = catalog.Find(session.Id);
         var isEmpty = isFull && await CheckEmptinessAsync(session.Ctl.Client, invocation.Boolean("merge"), cancellationToken);
@@ -86,7 +87,8 @@ internal static class RestoreCommand
 
     private static void RestoreNamesSecret(BackupSession session, StoredBackup backup, bool isFull, bool isDryRun)
     {
-        var (path, secret) = (session.Invocation.Text("names-secret"), backup.Manifest.NamesSecret);
+        var path = session.Invocation.Text("names-secret");
+        var secret = backup.Manifest.NamesSecret;
         if (path.Length == 0)
         {
             if (secret is not null && isFull)

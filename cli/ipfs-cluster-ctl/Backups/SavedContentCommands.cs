@@ -89,7 +89,8 @@ internal static class SavedContentCommands
     private static async Task ExtractAsync(
         BackupSession session, SavedContent content, Cid root, string target, CancellationToken cancellationToken)
     {
-        var (pipe, extractor) = (new Pipe(), new ArchiveExtractor(target) { Progress = ShowProgress });
+        var pipe = new Pipe();
+        var extractor = new ArchiveExtractor(target) { Progress = ShowProgress };
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var writing = WriteAsync();
         try

@@ -131,7 +131,8 @@ internal static class CopyCommands
     private static async Task<CheckStopResponse> WaitForVerificationAsync(
         Invocation invocation, CtlContext context, CheckStopRequest request, CancellationToken cancellationToken)
     {
-        var (fewest, hashed) = (long.MaxValue, 0L);
+        var fewest = long.MaxValue;
+        var hashed = 0L;
         var began = context.Clock.GetTimestamp();
         var progressAt = began;
         while (true)
@@ -144,7 +145,8 @@ internal static class CopyCommands
                 return summary;
             if (summary.Verifying < fewest)
             {
-                (fewest, progressAt) = (summary.Verifying, context.Clock.GetTimestamp());
+                fewest = summary.Verifying;
+                progressAt = context.Clock.GetTimestamp();
                 await invocation.Error.PrintAsync($"waiting for other peers to hash their copies: {fewest} left\n");
             }
 

@@ -47,7 +47,8 @@ internal static class HealthSummaryCommand
 
         if (overview.Verdict == Verdict.Unspecified)
             throw new CommandException(string.Empty, "the verdict needs the role admin or read. \"status\" shows your own pins.");
-        var (now, width) = (Model.GoTime.Now(context.Clock), context.GetTableWidth(invocation) ?? WidthInPipe);
+        var now = Model.GoTime.Now(context.Clock);
+        var width = context.GetTableWidth(invocation) ?? WidthInPipe;
         await (context.Json
             ? JsonOutput.WriteAsync(invocation.Output, overview)
             : invocation.Output.PrintAsync(OverviewOutput.Format(overview, now, width)));

@@ -104,7 +104,8 @@ internal sealed class JobRunner(Invocation invocation, CtlContext context)
     /// <summary>Prints and returns the report of a job: the first one, or with <c>--wait</c> the last one.</summary>
     private async Task<MoveReport> FollowAsync(IMessage query, string? heading, bool staysInForce, CancellationToken cancellationToken)
     {
-        (_totalPins, _totalBytes) = (0, 0);
+        _totalPins = 0;
+        _totalBytes = 0;
 
         // The bar of a single pin stands still until the end, so a terminal gets the notices of a move too.
         var hasNotices = !context.Json && (!invocation.Channels.IsErrorTerminal || query is GetMoveRequest);
@@ -149,8 +150,10 @@ internal sealed class JobRunner(Invocation invocation, CtlContext context)
         var started = context.Clock.GetTimestamp();
         var answer = context.Client.CallAsync<MoveReport>(query, cancellationToken);
         var report = await SlowAnswer.WaitAsync(invocation, answer, "the peers to report their copies", bar);
-        var (pins, bytes) = (MoveOutput.CountPins(report), report.RemainingBytes);
-        (_totalPins, _totalBytes) = (Math.Max(_totalPins, pins), Math.Max(_totalBytes, bytes));
+        var pins = MoveOutput.CountPins(report);
+        var bytes = report.RemainingBytes;
+        _totalPins = Math.Max(_totalPins, pins);
+        _totalBytes = Math.Max(_totalBytes, bytes);
 
         // The bar stands full for the release delay.
         var stage = report.Confirming > 0 ? "confirming" : report.Releasing > 0 ? "releasing"

@@ -50,7 +50,9 @@ internal static class ListCommand
         var isPlain = listing.CalculateSize() == 0;
 
         // A plain listing is sorted here, so that older peers can serve it too.
-        (listing.Cid, listing.Path, listing.Sorted) = ($"{cid}", path, !isPlain && !invocation.Boolean("unsorted"));
+        listing.Cid = $"{cid}";
+        listing.Path = path;
+        listing.Sorted = !isPlain && !invocation.Boolean("unsorted");
         var request = new GetContentInfoRequest { Cid = $"{cid}", Path = path };
         var info = await context.Client.CallAsync<ContentInfo>(request, cancellationToken);
         if (await IsLinkAsync(context, cid, path, info, cancellationToken))
@@ -113,7 +115,8 @@ internal static class ListCommand
         await using var source = entries.GetAsyncEnumerator(cancellationToken);
         for (var next = source.MoveNextAsync().AsTask(); await next;)
         {
-            var (page, due) = (new List<ContentEntry>(), Task.Delay(PageDelay, clock, cancellationToken));
+            var page = new List<ContentEntry>();
+            var due = Task.Delay(PageDelay, clock, cancellationToken);
             do
             {
                 page.Add(source.Current);

@@ -46,7 +46,8 @@ internal static class SuspensionCommands
             Force = invocation.Boolean("force"),
         };
         var response = await context.Client.CallAsync<SuspendUserResponse>(request, cancellationToken);
-        var (name, count) = (TerminalText.Escape(response.User.Name), response.ExpiringCount);
+        var name = TerminalText.Escape(response.User.Name);
+        var count = response.ExpiringCount;
         var text = $"{(request.ValidateOnly ? "Would suspend" : "Suspended")} {name}. Pins kept: {response.User.UsedPins}; "
             + (count == 0 ? "none of them expires.\n" : $"pins that still expire: {count}\n{UserOutput.Format(response.ExpiringPins)}")
             + (count > response.ExpiringPins.Count ? $"'pin ls --owner {name}' shows all pins with their expiries.\n" : string.Empty);

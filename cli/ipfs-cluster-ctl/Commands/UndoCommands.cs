@@ -87,7 +87,8 @@ internal static class UndoCommands
 
         async Task ShowAsync(RemovedPin removed)
         {
-            var (pin, time) = (ApiPinMapper.ToModel(removed.Pin), GoTime.FromUnix(removed.RemoveTime.Seconds, 0));
+            var pin = ApiPinMapper.ToModel(removed.Pin);
+            var time = GoTime.FromUnix(removed.RemoveTime.Seconds, 0);
             var line = TextOutput.Pin(pin, namesZones: invocation.Channels.OutputWidth is not null).TrimEnd();
             var notes = (removed.Pin.Owners.Count > 0 ? $" | Owners: {string.Join(", ", removed.Pin.Owners)}" : "")
                 + (removed.StillPinned ? " | Still pinned for others" : "")
@@ -113,7 +114,9 @@ internal static class UndoCommands
                 .SelectMany(page => page.RemovedPins),
             _ => throw new CommandException("parsing arguments", "give a CID, or --since with a time such as 10m"),
         };
-        var (restored, unconfirmed, overQuota) = (0L, 0L, 0L);
+        var restored = 0L;
+        var unconfirmed = 0L;
+        var overQuota = 0L;
         await foreach (var removed in results)
         {
             restored += removed is { SkipReason: "", ContentUnconfirmed: false } ? 1 : 0;

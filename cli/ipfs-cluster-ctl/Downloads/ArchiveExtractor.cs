@@ -76,7 +76,8 @@ internal sealed class ArchiveExtractor(string target)
         if (source.Length == 0)
         {
             _entries.Clear();
-            (Files, Bytes) = (0, 0);
+            Files = 0;
+            Bytes = 0;
             if (FileStatus.Read(_root).Status.Kind == FileKind.Folder)
                 Directory.Delete(_root, recursive: true);
             else

@@ -62,7 +62,8 @@ internal static class PurgeCommand
         }
 
         // A version that has appeared since was not in the list, so it must not be purged.
-        (request.DryRun, request.ExpectedVersion) = (false, planned.Version?.Id ?? string.Empty);
+        request.DryRun = false;
+        request.ExpectedVersion = planned.Version?.Id ?? string.Empty;
         var done = await context.Client.CallAsync<PurgeFolderPathsResponse>(request, cancellationToken);
         var text = $"Versions removed: {done.Purged.Count + done.OtherPins.Count}. The folder is now {done.Version?.Cid}.\n";
         await ApiCommand.PrintAsync(invocation, context, done, text);

@@ -56,7 +56,8 @@ internal static class PutCommand
     {
         if (invocation.Arguments.Count < 2)
             throw new CommandException("parsing arguments", "give the files, and then their place in the folder, such as photos/2027/");
-        var (format, given) = (ReadFormat(invocation), invocation.Arguments.SkipLast(1));
+        var format = ReadFormat(invocation);
+        var given = invocation.Arguments.SkipLast(1);
         string[] paths = [.. OperatingSystem.IsWindows() ? given.SelectMany(Platform.Wildcards.Expand) : given];
         var input = paths.Contains("-") ? await invocation.OpenInputAsync() : Stream.Null;
         var filter = UploadFilter.FromOptions(invocation);
@@ -126,7 +127,8 @@ internal static class PutCommand
     {
         if (sources.LocalPaths is null || sources.MeasureFiles() > MaxInlineBytes)
             return null;
-        var (entries, bytes) = (new List<(UploadPart, ByteString)>(), 0L);
+        var entries = new List<(UploadPart, ByteString)>();
+        var bytes = 0L;
         await foreach (var part in sources.PartsAsync(cancellationToken))
         {
             await using var content = await part.Open(cancellationToken);

@@ -55,7 +55,8 @@ internal sealed class ProgressBar(TextWriter terminal, TimeProvider timeProvider
     {
         terminal.Write("\r" + line.PadRight(_shownLength));
         terminal.Flush();
-        (_shownAt, _shownLength) = (now, line.Length);
+        _shownAt = now;
+        _shownLength = line.Length;
     }
 
     /// <summary>Removes the line, so that other output can follow. The next report shows it again.</summary>

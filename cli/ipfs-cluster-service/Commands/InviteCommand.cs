@@ -50,7 +50,11 @@ internal static class InviteCommand
         if (invite.Addresses.Count == 0)
             throw new StartupException(Operation, "the peer announces no address: give one with --address");
         if (new KuboRepository(configuration) is { Exists: true } repository)
-            (invite.IpfsNetwork, invite.SwarmKey) = (repository.ReadNetwork(), ByteString.CopyFrom(repository.ReadSwarmKey()));
+        {
+            invite.IpfsNetwork = repository.ReadNetwork();
+            invite.SwarmKey = ByteString.CopyFrom(repository.ReadSwarmKey());
+        }
+
         return (invite, configuration);
     }
 

@@ -32,7 +32,8 @@ internal sealed record SetupOptions(bool Init, bool WithIpfs, string Network, st
 
     public static async Task<SetupOptions> ParseAsync(Invocation invocation, CancellationToken cancellationToken)
     {
-        var (withIpfs, network) = (invocation.Boolean("with-ipfs"), invocation.Text("ipfs-network"));
+        var withIpfs = invocation.Boolean("with-ipfs");
+        var network = invocation.Text("ipfs-network");
         if (network.Length > 0 && !IpfsNetworks.Contains(network))
             throw new StartupException(Operation, "--ipfs-network is public, private or local");
         if (network.Length > 0 && !withIpfs)

@@ -19,7 +19,8 @@ public sealed partial class KuboClient
         var arguments = string.Concat(byRawCid.Select(static group => $"&arg={group.Key}"));
         using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
         using var response = await _transport.PostAsync($"refs?offline=true{arguments}", timeout);
-        var (missing, hasOtherErrors) = (new HashSet<Cid>(), false);
+        var missing = new HashSet<Cid>();
+        var hasOtherErrors = false;
         await foreach (var value in response.ReadValuesAsync())
         {
             using var line = JsonFields.Parse(value);

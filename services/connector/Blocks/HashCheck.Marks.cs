@@ -123,7 +123,8 @@ public sealed partial class HashCheck
                 return;
         }
 
-        var (startedAt, wasted) = (_table.ReadClock(), 0);
+        var startedAt = _table.ReadClock();
+        var wasted = 0;
         await _index.Store.HashBelowAsync(node, links.Count + MaxExportedBlocks, OnBlockAsync, cancellationToken);
 
         async Task<bool> OnBlockAsync(Cid cid, HashedBlock block)

@@ -49,7 +49,9 @@ public sealed partial class HashCheck
     /// <param name="terms">The earlier hashes that count. Without terms, every block is read.</param>
     public HashCheck(BlockIndex index, HashTerms? terms = null)
     {
-        (_index, _table, _terms) = (index, index.Table, terms);
+        _index = index;
+        _table = index.Table;
+        _terms = terms;
         (_generation, _began) = _table.BeginCheck(terms);
         _walkBegan = _began;
         _rule = new(
@@ -81,7 +83,9 @@ public sealed partial class HashCheck
         // A restart undoes the work that is postponed here. If that came first, frequent restarts would keep the end from being read.
         foreach (var isLenient in (bool[])[true, false])
         {
-            (_isLenient, _hasPostponed, _walkBegan) = (isLenient, false, _table.ReadClock());
+            _isLenient = isLenient;
+            _hasPostponed = false;
+            _walkBegan = _table.ReadClock();
             _finished.Clear();
             await foreach (var damage in FindAllAsync(root, direct, cancellationToken))
                 return damage;

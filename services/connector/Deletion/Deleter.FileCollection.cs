@@ -60,8 +60,13 @@ public sealed partial class Deleter
 
         public FileCollection(Deleter deleter, IOwnKubo kubo, CollectionOrder order, IPinsetReader pinset, IKuboStore store)
         {
-            (_kubo, _order, _table, _fetches) = (kubo, order, deleter.Blocks.Table, deleter.Fetches);
-            (_timeProvider, _logger, _generation) = (deleter.TimeProvider, deleter.Logger, _table.Generation);
+            _kubo = kubo;
+            _order = order;
+            _table = deleter.Blocks.Table;
+            _fetches = deleter.Fetches;
+            _timeProvider = deleter.TimeProvider;
+            _logger = deleter.Logger;
+            _generation = _table.Generation;
             _marker = new(kubo, deleter.Blocks, seed: _timeProvider.GetTimestamp(), onReached: Restore);
             var wholeness = new WholenessCheck(store, _table) { OnGap = NoteGap };
             _roots = new(_marker, kubo, pinset, wholeness, deleter._journal, _fetches);
@@ -117,7 +122,8 @@ public sealed partial class Deleter
         /// <summary>Rests as long as the listing takes, so that others get half of the disk.</summary>
         private async IAsyncEnumerable<Multihash> ListFilesAsync([EnumeratorCancellation] CancellationToken cancellationToken)
         {
-            var (busy, began) = (TimeSpan.Zero, _timeProvider.GetTimestamp());
+            var busy = TimeSpan.Zero;
+            var began = _timeProvider.GetTimestamp();
             foreach (var hashes in _kubo.ListFiles())
             {
                 cancellationToken.ThrowIfCancellationRequested();

@@ -53,7 +53,8 @@ public sealed class ContentVerifier(
     /// <exception cref="KuboException">The IPFS daemon failed for another reason than damage.</exception>
     public async Task<VerifyContentResponse> VerifyAsync(VerifyContentRequest request, CancellationToken cancellationToken)
     {
-        var (cid, charged) = (request.Cid.ToCid(), 0L);
+        var cid = request.Cid.ToCid();
+        var charged = 0L;
         var check = checks.Create(request.Terms, CountAsync);
         _running[check] = cid;
         try

@@ -132,7 +132,11 @@ public sealed class FetchGate
     {
         private FetchGate? _gate;
 
-        internal Pause(FetchGate gate, IReadOnlyList<Cid> interrupted) => (_gate, Interrupted) = (gate, interrupted);
+        internal Pause(FetchGate gate, IReadOnlyList<Cid> interrupted)
+        {
+            _gate = gate;
+            Interrupted = interrupted;
+        }
 
         /// <summary>The CIDs whose pins were running when the pause began.</summary>
         public IReadOnlyList<Cid> Interrupted { get; }

@@ -107,7 +107,8 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
 
     private async Task WaitForRoomAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var (started, rejections) = (timeProvider.GetTimestamp(), Volatile.Read(ref _rejections));
+        var started = timeProvider.GetTimestamp();
+        var rejections = Volatile.Read(ref _rejections);
         Interlocked.Increment(ref _waiting);
         try
         {
@@ -141,7 +142,11 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
         private long? _idleSince;
         private bool _onlyYieldsSlot;
 
-        internal Upload(UploadAdmission admission, UploadTracker.Upload open) => (_admission, _open) = (admission, open);
+        internal Upload(UploadAdmission admission, UploadTracker.Upload open)
+        {
+            _admission = admission;
+            _open = open;
+        }
 
         /// <summary>Whether the sender asks for pauses. An older one does not, nor one whose IPFS daemon cannot import.</summary>
         public bool IsPaced { get; private set; }

@@ -45,7 +45,8 @@ internal sealed class UnsettledUploads
 
     public UnsettledUploads(SenderFiles files, TimeProvider timeProvider)
     {
-        (_files, _timeProvider) = (files, timeProvider);
+        _files = files;
+        _timeProvider = timeProvider;
         foreach (var upload in files.Load())
             Index(upload with { ReceivedAt = timeProvider.GetTimestamp() });
     }

@@ -37,7 +37,8 @@ internal static class AccessRegistration
             ("api.pinsvcapi", configuration.RunsPinSvcApi, configuration.PinSvcApi.BasicAuthCredentials is null),
         ];
         var byOpen = apis.Where(api => api.Runs).ToLookup(api => api.IsOpen, api => api.Name);
-        var (closed, open) = (string.Join(" and ", byOpen[false]), string.Join(" and ", byOpen[true]));
+        var closed = string.Join(" and ", byOpen[false]);
+        var open = string.Join(" and ", byOpen[true]);
         return byOpen.Count == 2 ? $"passwords protect {closed}, but everybody who can connect may pin and unpin through {open}" : null;
     }
 }

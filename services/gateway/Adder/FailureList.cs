@@ -44,7 +44,8 @@ internal static class FailureList
     public static string Describe(IReadOnlyList<(ByteString Peer, DestinationError Error)> failures, Dictionary<ByteString, string> names)
     {
         var cause = DestinationError.ChooseCause(failures.Select(static failure => failure.Error));
-        var (entries, length) = (new List<string>(), 0);
+        var entries = new List<string>();
+        var length = 0;
         foreach (var (peer, error) in failures.OrderBy(failure => failure.Error.Cause != cause))
         {
             if (length >= MaxLength)

@@ -38,7 +38,10 @@ internal sealed class UploadPacer : IAsyncDisposable
 
     public UploadPacer(IReadOnlyList<BlockDestination> destinations, UploadRoute route, RunningUploads uploads, TimeProvider timeProvider)
     {
-        (_destinations, _route, _uploads, _timeProvider) = (destinations, route, uploads, timeProvider);
+        _destinations = destinations;
+        _route = route;
+        _uploads = uploads;
+        _timeProvider = timeProvider;
         Source = new(timeProvider);
         _timer = timeProvider.CreateTimer(static self => ((UploadPacer)self!).Check(), this, CheckInterval, CheckInterval);
     }
@@ -80,7 +83,8 @@ internal sealed class UploadPacer : IAsyncDisposable
         {
             if (_samples.Count < 2)
                 return [];
-            var (first, last) = (_samples.Peek(), _samples.Last());
+            var first = _samples.Peek();
+            var last = _samples.Last();
             var time = _timeProvider.GetElapsedTime(first.At, last.At);
             List<UploadWait> waits = [];
             foreach (var (peer, now) in last.Peers)

@@ -25,7 +25,10 @@ internal sealed class ContentGateway : IDisposable
 
     public ContentGateway(ContentApiSection section, ServedContent serve, HolderFinder holders, TimeProvider timeProvider, ILogger logger)
     {
-        (_section, _serve, _holders, _logger) = (section, serve, holders, logger);
+        _section = section;
+        _serve = serve;
+        _holders = holders;
+        _logger = logger;
         _connections = new(holders.Tunnels, section.PeerGateways, timeProvider, logger);
         _cache = new(section.CacheBytes, timeProvider);
         _responder = new(holders, new(holders, _connections, timeProvider), _cache, timeProvider, logger);
@@ -140,7 +143,8 @@ internal sealed class ContentGateway : IDisposable
             throw new ContentException(405, "this gateway is read-only: use GET or HEAD");
         }
 
-        var (path, query) = (ContentRequest.NormalizePath(context.Target.RawPath), context.Target.Query);
+        var path = ContentRequest.NormalizePath(context.Target.RawPath);
+        var query = context.Target.Query;
         var host = ContentHost.Parse(context.RequestHeaders.Host.ToString(), _section.Domain);
         if (host.Kind == HostKind.Ipns && DnsLabels.FindCanonicalKey(host.Label) is { } key)
             Redirect(context, 301, $"{GetScheme(context)}://{key}.ipns.{_section.Domain}{host.Port}{path}{UrlPath.FormatQuery(query)}");
@@ -170,7 +174,8 @@ internal sealed class ContentGateway : IDisposable
     /// <summary>Returns whether a link by path is served as content. Otherwise it has been answered.</summary>
     private async ValueTask<bool> AdmitPathAsync(RequestContext context, ContentHost host, ContentRequest request)
     {
-        var (format, query) = (ResponseFormats.Read(context).Format, context.Target.Query);
+        var format = ResponseFormats.Read(context).Format;
+        var query = context.Target.Query;
 
         // No browser renders these formats, so they need no origin of their own. Clients do not take a key along to another host.
         var isTrustless = format is ResponseFormat.Raw or ResponseFormat.Car or ResponseFormat.IpnsRecord;
@@ -259,7 +264,9 @@ internal sealed class ContentGateway : IDisposable
 
     private async ValueTask ServeAsync(Download download)
     {
-        var (context, request, verdict) = (download.Context, download.Request, download.Location.Verdict);
+        var context = download.Context;
+        var request = download.Request;
+        var verdict = download.Location.Verdict;
         var (format, acceptedName) = download.Style == SiteStyle.Web ? (ResponseFormat.Page, null) : ResponseFormats.Read(context);
         if (request.Link is not null && context.GetParameter("format") == "zip")
             format = ResponseFormat.Zip;

@@ -115,7 +115,8 @@ internal sealed class FolderApi(ServiceClients peer, ILogger logger) : FolderSer
 
             var kind = before is null ? DifferenceKind.Added : after is null ? DifferenceKind.Removed : DifferenceKind.Changed;
             var difference = new FolderDifference { Path = string.Join('/', path), Kind = kind, Type = type };
-            (difference.OldCid, difference.NewCid) = ($"{before?.Cid}", $"{after?.Cid}");
+            difference.OldCid = $"{before?.Cid}";
+            difference.NewCid = $"{after?.Cid}";
             await output(difference);
         }
     }

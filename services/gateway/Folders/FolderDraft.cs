@@ -137,7 +137,8 @@ internal sealed class FolderDraft(FolderCalls calls, FolderBlocks blocks, Folder
 
     private async Task TransferAsync(TransferStep step, bool removes, CancellationToken cancellationToken)
     {
-        var (from, to) = (FolderInput.ParsePath(step.From, "from"), FolderInput.ParsePath(step.To, "to", mayBeRoot: true));
+        var from = FolderInput.ParsePath(step.From, "from");
+        var to = FolderInput.ParsePath(step.To, "to", mayBeRoot: true);
         var entry = await editor.FindAsync(from, cancellationToken) ?? throw FolderInput.CreateMissingError(from);
         if (from.SequenceEqual(to))
             return;
@@ -160,7 +161,8 @@ internal sealed class FolderDraft(FolderCalls calls, FolderBlocks blocks, Folder
     {
         var path = FolderInput.ParsePath(step.Path, "link.path", mayBeRoot: true);
         var found = await calls.FindAsync(new() { Name = step.Source }, cancellationToken);
-        var (pin, inner) = (blocks.Open(found.Cid), FolderInput.ParsePath(found.Path, "link.source", mayBeRoot: true));
+        var pin = blocks.Open(found.Cid);
+        var inner = FolderInput.ParsePath(found.Path, "link.source", mayBeRoot: true);
         var entry = await blocks.Reader.FindAsync(pin, inner, cancellationToken)
             ?? throw ApiStatus.Create(StatusCode.NotFound, ErrorCause.PathNotFound, $"{pin} has no entry \"{found.Path}\"");
         if (pin != earlier)

@@ -37,7 +37,8 @@ internal sealed class FolderMerger(ServiceClients peer, MergeFolderRequest reque
             }
             else if (await new VersionWriter(peer, logger).WriteAsync(begin, unpin: false, DraftAsync, cancellationToken) is { } written)
             {
-                (response.Version, begin.ExpectedVersion) = (written.Version, written.Version.Id);
+                response.Version = written.Version;
+                begin.ExpectedVersion = written.Version.Id;
             }
         }
 

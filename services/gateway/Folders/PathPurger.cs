@@ -39,7 +39,8 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
         if (!start.ByName)
             throw ApiStatus.InvalidArgument("folder", "give the name of the folder");
 
-        var (found, head) = (await SearchAsync(paths, cancellationToken), start.Head);
+        var found = await SearchAsync(paths, cancellationToken);
+        var head = start.Head;
         if (paths.Find(path => !found.Paths.Contains(path)) is { } unknown)
             throw FolderInput.CreateMissingError([unknown]);
         var steps = new List<FolderStep>();
@@ -58,7 +59,8 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
             var change = new ChangeFolderRequest { Folder = request.Folder, Steps = { steps }, Format = request.Format };
 
             // The head is purged anyway, and with its unpin in the same commit the change fits into a full quota.
-            (change.ExpectedVersion, change.Unpin) = (request.ExpectedVersion, true);
+            change.ExpectedVersion = request.ExpectedVersion;
+            change.Unpin = true;
             head = (await changer.ChangeAsync(change, cancellationToken)).Version;
 
             // Other changes may have made further versions with the paths until then.
@@ -96,7 +98,8 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
 
     private async Task<Findings> SearchAsync(List<string> paths, CancellationToken cancellationToken)
     {
-        var (versions, found) = (new List<FolderVersion>(), new Findings());
+        var versions = new List<FolderVersion>();
+        var found = new Findings();
         var listing = new ListFolderVersionsRequest { Folder = request.Folder, PageSize = ApiLimits.MaxBatchSize };
         do
         {
@@ -141,7 +144,9 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
     private async Task<bool> FollowRenamesAsync(
         List<FolderVersion> versions, List<Cid> roots, HashSet<Cid> contents, Findings found, CancellationToken cancellationToken)
     {
-        var (newer, lacksPaths, known) = (default(Cid), false, found.Paths.Count);
+        var newer = default(Cid);
+        var lacksPaths = false;
+        var known = found.Paths.Count;
         foreach (var version in versions)
         {
             if (version.Pinned)
@@ -153,7 +158,8 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
                         await AddOtherPathAsync(path, roots, contents, found, cancellationToken);
                 }
 
-                (newer, lacksPaths) = (root, false);
+                newer = root;
+                lacksPaths = false;
             }
 
             lacksPaths |= version.Paths.Contains("");
@@ -165,7 +171,9 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
     /// <summary>Lists the paths at which an older root has some contents, and a newer one does not.</summary>
     private async Task<List<string>> ListGoneAsync(Cid older, Cid newer, HashSet<Cid> contents, CancellationToken cancellationToken)
     {
-        var (gone, reader, entries) = (new List<string>(), _blocks.Reader, 0);
+        var gone = new List<string>();
+        var reader = _blocks.Reader;
+        var entries = 0;
         _blocks.ForgetLinks();
         var open = new Queue<(string Prefix, Cid Old, Cid New)>();
         open.Enqueue(("", _blocks.Open(older.ToByteString()), _blocks.Open(newer.ToByteString())));

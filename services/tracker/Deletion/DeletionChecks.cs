@@ -106,7 +106,8 @@ public sealed class DeletionChecks(IPinIndex index, TrackerOptions settings, Ope
         List<Cid> deletable = [];
         foreach (var (root, time) in keptFor)
         {
-            var (row, record) = (operations.View(root).Pin, findings.Records.GetValueOrDefault(root));
+            var row = operations.View(root).Pin;
+            var record = findings.Records.GetValueOrDefault(root);
             var kind = record is null ? SpareKind.Removed : record.MaxDepth == 0 ? SpareKind.Narrowed : SpareKind.Moved;
             var facts = findings.AddTo(new(kind), root) with
             {

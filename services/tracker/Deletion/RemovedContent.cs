@@ -28,7 +28,8 @@ public sealed class RemovedContent(
     /// <summary>Purges items. It waits briefly, because a garbage collection usually follows.</summary>
     public async Task<EndGraceResponse> PurgeAsync(IReadOnlyList<Cid> cids, CancellationToken cancellationToken)
     {
-        var (started, kept) = (timeProvider.GetTimestamp(), tracker.Apply((core, _) => cids.Count(core.Marks.Purge)));
+        var started = timeProvider.GetTimestamp();
+        var kept = tracker.Apply((core, _) => cids.Count(core.Marks.Purge));
         while (timeProvider.GetElapsedTime(started) < PurgeTimeout
             && cids.Any(cid => tracker.View(cid).Pin is { State: TrackedPinState.UnpinQueued }))
         {
@@ -70,7 +71,8 @@ public sealed class RemovedContent(
         long bytes, long neededBytes, long repoSize, CancellationToken cancellationToken)
     {
         // An item is listed twice if it changes its state meanwhile.
-        var (removed, sizes) = (ListOldest().DistinctBy(static pin => pin.Cid).ToList(), BeginMeasuring(repoSize, cancellationToken));
+        var removed = ListOldest().DistinctBy(static pin => pin.Cid).ToList();
+        var sizes = BeginMeasuring(repoSize, cancellationToken);
         var excess = await ListExcessAsync(removed, sizes, cancellationToken);
         if (excess.Count == 0)
             return End(await TakeAsync(removed, bytes, sizes), bytes);

@@ -46,7 +46,10 @@ public sealed class CopyChecks(IPinIndex index, TrackerOptions settings)
     public void BeginLife(string ipfsId)
     {
         if (Life.Begin(ipfsId))
-            (_isWalkingStore, _walkedUpTo) = (true, null);
+        {
+            _isWalkingStore = true;
+            _walkedUpTo = null;
+        }
     }
 
     /// <summary>Handles a start of the tracker or of the IPFS daemon, which may follow a power cut.</summary>

@@ -50,7 +50,8 @@ public sealed class SharedHashes(IPinIndex index, StoreLife life, TrackerOptions
         var demanded = GetDemand(held, now);
 
         // A routine check accepts the hashes of the later half of its interval, so that all versions of a folder become due together.
-        var (checkedAt, interval) = (pin.CheckedAt ?? pin.Since, settings.ScrubInterval);
+        var checkedAt = pin.CheckedAt ?? pin.Since;
+        var interval = settings.ScrubInterval;
         var regular = interval == TimeSpan.Zero ? default
             : Shift(checkedAt, !pin.IsCheckUrgent && !pin.IsDamaged && now - checkedAt >= interval ? interval / 2 : -interval);
         var since = new[] { demanded, regular, need?.Since ?? default }.Max();

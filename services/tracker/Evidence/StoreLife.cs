@@ -33,7 +33,8 @@ public sealed class StoreLife(IPinIndex index, TrackerOptions options)
         if (_now == default || step.Duration() > options.ClockTolerance)
             _lastClockStep = monotonic;
         _startedAt = _startedAt == 0 ? now.UtcTicks : _startedAt;
-        (_now, _monotonic) = (now, monotonic);
+        _now = now;
+        _monotonic = monotonic;
         return step < -options.ClockTolerance;
     }
 
@@ -93,7 +94,8 @@ public sealed class StoreLife(IPinIndex index, TrackerOptions options)
     /// </remarks>
     public TimeSpan GetCopyAge(TrackedPin pin)
     {
-        var (byDate, steady) = (_now - pin.Since, _monotonic - _lastClockStep);
+        var byDate = _now - pin.Since;
+        var steady = _monotonic - _lastClockStep;
         return byDate > steady || options.IsInFuture(pin.Since, _now) ? steady : byDate;
     }
 }

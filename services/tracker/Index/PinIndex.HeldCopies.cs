@@ -18,7 +18,8 @@ public sealed partial class PinIndex
         set
         {
             _batch.Put(ScrubsKey, EncodeNumbers(value.HashesSince.UtcTicks, value.TableId, value.FilledUpTo, value.DamageNumber));
-            (field, _dirty) = (value, true);
+            field = value;
+            _dirty = true;
         }
     }
 
@@ -58,7 +59,8 @@ public sealed partial class PinIndex
         _batch.Put(IndexKeys.HeldCopy(copy.Cid), EncodeNumbers(
             (long)copy.Number, copy.CopySince.UtcTicks, copy.IsDirect ? 1 : 0, copy.HashesSince.UtcTicks, copy.AskedSince.UtcTicks,
             copy.AskedAt.UtcTicks, copy.TableId ?? NoTable));
-        (_pendingHeldCopies[copy.Cid], _dirty) = (copy, true);
+        _pendingHeldCopies[copy.Cid] = copy;
+        _dirty = true;
     }
 
     /// <inheritdoc/>
@@ -68,7 +70,8 @@ public sealed partial class PinIndex
             return;
         _batch.Delete(IndexKeys.CopyNumber(held.Number));
         _batch.Delete(IndexKeys.HeldCopy(cid));
-        (_pendingHeldCopies[cid], _dirty) = (null, true);
+        _pendingHeldCopies[cid] = null;
+        _dirty = true;
     }
 
     private static DateTimeOffset GetTime(byte[] bytes, int place) => new(GetNumber(bytes, place), TimeSpan.Zero);

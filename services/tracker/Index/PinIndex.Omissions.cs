@@ -19,7 +19,8 @@ public sealed partial class PinIndex
             bytes[0] = value.HasAny ? (byte)1 : (byte)0;
             BinaryPrimitives.WriteUInt64LittleEndian(bytes[1..], value.UncheckedFrom ?? 0);
             _batch.Put(OmissionsKey, value.UncheckedFrom is null ? bytes[..1] : bytes);
-            (_omissions, _dirty) = (value, true);
+            _omissions = value;
+            _dirty = true;
         }
     }
 

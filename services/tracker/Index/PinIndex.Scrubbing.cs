@@ -39,7 +39,8 @@ public sealed partial class PinIndex
             DeleteHash(before.Cid);
         if (before is not null && after is null)
             DeleteHeldCopy(before.Cid);
-        var (left, entered) = (ScrubPosition.FromPin(before), ScrubPosition.FromPin(after));
+        var left = ScrubPosition.FromPin(before);
+        var entered = ScrubPosition.FromPin(after);
         if (left == entered)
             return;
         if (left is not null)

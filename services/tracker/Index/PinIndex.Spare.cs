@@ -18,7 +18,8 @@ public sealed partial class PinIndex
         set
         {
             _batch.Put(RunningTimeKey, EncodeNumbers(value.Ticks));
-            (_runningTime, _dirty) = (value, true);
+            _runningTime = value;
+            _dirty = true;
         }
     }
 

@@ -323,7 +323,9 @@ public sealed partial class OperationScheduler(
     {
         Cancel(queued, now);
         var moved = Add(queued.Kind, queued.Cid, queued.Since, queued.Attempts, queued.Priority, facts, isExpedited);
-        (moved.WasBlocked, moved.Returned, moved.Route) = (queued.WasBlocked, queued.Returned, queued.Route);
+        moved.WasBlocked = queued.WasBlocked;
+        moved.Returned = queued.Returned;
+        moved.Route = queued.Route;
     }
 
     /// <summary>Queues a pin again if its depth has changed while its request ran.</summary>

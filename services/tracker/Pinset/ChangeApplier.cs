@@ -65,7 +65,8 @@ public sealed class ChangeApplier(PinTracker tracker, OperationTracker core, Pin
             tracker.Commit(_ => core.Scheduler.PauseUnpins());
 
         // Only this class begins and ends a snapshot, so these need no lock.
-        var (inSnapshot, generation) = (core.InSnapshot, core.Snapshot.Generation);
+        var inSnapshot = core.InSnapshot;
+        var generation = core.Snapshot.Generation;
         var sequence = response.Sequence != 0 || response.Changes.Count == 0 ? response.Sequence : response.Changes[^1].Sequence;
         var reached = new WatchPosition(sequence, response.Epoch.Memory, generation) { Run = response.Run };
         if (inSnapshot)
@@ -105,7 +106,8 @@ public sealed class ChangeApplier(PinTracker tracker, OperationTracker core, Pin
 
     private void Begin(StateWatchResponse response)
     {
-        (tracker.Load, Listed) = (null, null);
+        tracker.Load = null;
+        Listed = null;
         if (!response.Reset)
         {
             tracker.Commit(_ => core.Snapshot.Cancel());
@@ -140,7 +142,8 @@ public sealed class ChangeApplier(PinTracker tracker, OperationTracker core, Pin
         }
         while (swept is not null);
 
-        (tracker.Load, Listed) = (null, null);
+        tracker.Load = null;
+        Listed = null;
         tracker.Commit(_ => (_lastRemoval, _confirmed) = (response.Sequence, response.Confirmed));
         if (forgotten > 0 && _resetReason == StateResetReason.PinsetReplaced)
             TrackerLog.PinsetReplaced(logger, forgotten);

@@ -49,8 +49,10 @@ public sealed class CopyReportApiService(
         var rows = presence != PeerPresence.Present ? [] : cids.Length > 0 ? Find(cids) : List(request, isUnchecked);
         if (request.Measure && presence == PeerPresence.Present)
             Measure(cids);
-        var (now, bytes) = (timeProvider.GetUtcNow(), 0);
-        var (running, searchTimes) = (tracker.GetRunningPins(), tracker.GetSearchTimes(cids));
+        var now = timeProvider.GetUtcNow();
+        var bytes = 0;
+        var running = tracker.GetRunningPins();
+        var searchTimes = tracker.GetSearchTimes(cids);
         var ipfsUpSince = connector.Health?.Since?.ToDateTimeOffset();
         foreach (var listed in rows)
         {
@@ -61,14 +63,20 @@ public sealed class CopyReportApiService(
             if (cids.Length > 0 && copy.State is CopyState.Waiting or CopyState.Failed)
                 copy.SearchSeconds = (uint)(searchTimes.TryGetValue(row.Cid, out var time) ? time : row.GetSearchTime(now)).TotalSeconds;
             if (isInherited && copy.State is CopyState.Good or CopyState.Retained)
-                (copy.State, copy.Error, copy.Verified) = (CopyState.Unknown, Inherited, false);
+            {
+                copy.State = CopyState.Unknown;
+                copy.Error = Inherited;
+                copy.Verified = false;
+            }
+
             copy.Repinning = lostPins.IsPending(row);
             page.Copies.Add(copy);
             bytes += copy.CalculateSize();
             if (bytes < MaxPageBytes)
                 continue;
             await responseStream.WriteAsync(page, cancellationToken);
-            (page, bytes) = (new ReportCopiesResponse(), 0);
+            page = new ReportCopiesResponse();
+            bytes = 0;
         }
 
         page.Complete = true;
@@ -84,7 +92,8 @@ public sealed class CopyReportApiService(
         // A volunteer has a budget of its own, and a paused fetch would take one of its few places.
         if (tracker.IsVolunteer || request.Pause.Count + request.Resume.Count == 0)
             return;
-        var (paused, resumed) = (request.Pause.Select(cid => cid.ToCid()).ToList(), request.Resume.Select(cid => cid.ToCid()).ToList());
+        var paused = request.Pause.Select(cid => cid.ToCid()).ToList();
+        var resumed = request.Resume.Select(cid => cid.ToCid()).ToList();
         tracker.Apply((core, now) =>
         {
             paused.ForEach(cid => core.Pauses.Pause(cid, now));

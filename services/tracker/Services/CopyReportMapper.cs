@@ -40,7 +40,11 @@ public static class CopyReportMapper
         if (state == CopyState.Unspecified)
             return null;
         if (pin is { IsDamaged: true, InPinset: true })
-            (state, error) = (CopyState.Damaged, pin.Verification!.Damage);
+        {
+            state = CopyState.Damaged;
+            error = pin.Verification!.Damage;
+        }
+
         var copy = new ReportedCopy
         {
             Cid = pin.Cid.ToByteString(),

@@ -44,7 +44,8 @@ internal sealed class ShareCatalog(ShareOptions options, LocalPeer peer, ILogger
         {
             foreach (var pin in page.Pins.Where(static pin => pin.Type != PinType.Meta))
             {
-                var (source, name) = (pin.Options.PinUpdate.ToOptionalCid(), VersionMatcher.HashName(pin.Options.Name));
+                var source = pin.Options.PinUpdate.ToOptionalCid();
+                var name = VersionMatcher.HashName(pin.Options.Name);
                 listed[pin.Cid.ToCid()] = new(source, name, GetListedSize(pin), !pin.IsChoosable(peer.Id.Span));
             }
         }

@@ -60,7 +60,8 @@ public sealed class LeftoverPins(
 
     private async Task<SpareGroup?> SearchAsync()
     {
-        var (began, group) = (timeProvider.GetTimestamp(), CreateGroup(error: ""));
+        var began = timeProvider.GetTimestamp();
+        var group = CreateGroup(error: "");
         using var deadline = new Deadline(PageTimeout, timeProvider, stopping);
         try
         {

@@ -60,6 +60,9 @@ public static class OriginRule
     public static void CompleteUpgrade(StoreOrigin? origin, PinsetSource source)
     {
         if (origin is { IsProvisional: true })
-            (origin.IsProvisional, origin.HasOldBlocks) = (false, origin.HasOldBlocks || source == PinsetSource.NotJoined);
+        {
+            origin.IsProvisional = false;
+            origin.HasOldBlocks = origin.HasOldBlocks || source == PinsetSource.NotJoined;
+        }
     }
 }

@@ -27,7 +27,9 @@ public sealed class SpaceUseList
     /// <summary>Opens the list, and stores it so that the index does not pass for that of an earlier release at the next start.</summary>
     public SpaceUseList(PinTracker tracker, SpaceRecord record, TimeProvider timeProvider)
     {
-        (_tracker, _record, _timeProvider) = (tracker, record, timeProvider);
+        _tracker = tracker;
+        _record = record;
+        _timeProvider = timeProvider;
         _start = (timeProvider.GetTimestamp(), record.RunningMs);
         tracker.PutSpace(record);
     }
@@ -171,7 +173,8 @@ public sealed class SpaceUseList
     /// <summary>Returns the running and the last collection by the IPFS daemon.</summary>
     public IpfsCollections DescribeIpfsCollections()
     {
-        var (record, collections) = (_record, new IpfsCollections());
+        var record = _record;
+        var collections = new IpfsCollections();
         if (record.HasIpfsCollectingSinceMs)
             collections.RunningSeconds = (ulong)GetAge(record.IpfsCollectingSinceMs).TotalSeconds;
 

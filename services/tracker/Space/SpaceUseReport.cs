@@ -65,7 +65,8 @@ public sealed class SpaceUseReport(
         report.Garbage = Create(SpareReason.Garbage, spaceUses.Record.CollectedMs, $"{Program} ipfs gc");
         if (tracker.Settings.GcInterval > TimeSpan.Zero)
         {
-            var (interval, rest) = (tracker.Settings.GcInterval - TimeSinceCollection, CollectionRest.GetRemaining(IpfsCollections));
+            var interval = tracker.Settings.GcInterval - TimeSinceCollection;
+            var rest = CollectionRest.GetRemaining(IpfsCollections);
             report.Garbage.RemainingSeconds = ToSeconds(interval > rest ? interval : rest);
         }
 
@@ -107,7 +108,8 @@ public sealed class SpaceUseReport(
         else if (spaceUses.Record is { CollectionObstacle.Length: > 0 } record)
         {
             var failure = Create(SpareReason.Collection, record.FailingSinceMs, $"{Program} ipfs gc");
-            (failure.Message, failure.NeedsOperator) = (record.CollectionObstacle, true);
+            failure.Message = record.CollectionObstacle;
+            failure.NeedsOperator = true;
             yield return failure;
         }
     }

@@ -55,7 +55,8 @@ internal sealed class UntrackedBlockOffer(
             await untrackedBlocks.Changed.WhenSet.WaitAsync(rest, timeProvider, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
-            var (began, hasChanged) = (timeProvider.GetTimestamp(), untrackedBlocks.Changed.TryReset());
+            var began = timeProvider.GetTimestamp();
+            var hasChanged = untrackedBlocks.Changed.TryReset();
             try
             {
                 await StepAsync(mustInspect: hasChanged || untrackedBlocks.OfferError is not null, cancellationToken);
@@ -98,7 +99,8 @@ internal sealed class UntrackedBlockOffer(
             return;
         }
 
-        var (sequence, after) = (origin.OfferAfter.IsEmpty ? pinset.Sequence : origin.OfferSequence, origin.OfferAfter);
+        var sequence = origin.OfferAfter.IsEmpty ? pinset.Sequence : origin.OfferSequence;
+        var after = origin.OfferAfter;
         while (await CallAsync(token => ReadPageAsync(after, token), cancellationToken) is [.., var last] page)
         {
             foreach (var pins in page.Where(pin => IsCandidate(pin) || (isLast && IsKeptWithoutPin(pin))).Chunk(PinsPerCall))
@@ -117,8 +119,10 @@ internal sealed class UntrackedBlockOffer(
 
         var isStored = TryUpdate(origin, stored =>
         {
-            (stored.OfferedSequence, stored.OfferAfter) = (sequence, ByteString.Empty);
-            (stored.HasOldBlocks, stored.AdmitsOrders) = (!origin.IsAllowed, origin.IsOrdered);
+            stored.OfferedSequence = sequence;
+            stored.OfferAfter = ByteString.Empty;
+            stored.HasOldBlocks = !origin.IsAllowed;
+            stored.AdmitsOrders = origin.IsOrdered;
             stored.HasRefused &= !isLast;
         });
         if (isStored && origin.IsAllowed)

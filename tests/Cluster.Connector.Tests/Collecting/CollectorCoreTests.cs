@@ -87,7 +87,8 @@ public sealed class CollectorCoreTests : IDisposable
     public void A_file_returns_from_the_trash_but_never_over_a_new_one()
     {
         var folder = CreateBlockFolder();
-        var (trash, path) = (new BlockTrash(folder), folder.GetPath(Root.Multihash));
+        var trash = new BlockTrash(folder);
+        var path = folder.GetPath(Root.Multihash);
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         trash.Create();
         File.WriteAllText(path, "old");

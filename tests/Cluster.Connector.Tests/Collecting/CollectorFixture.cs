@@ -76,7 +76,9 @@ internal sealed class CollectorFixture : IAsyncDisposable
         ConfigureKubo = json =>
         {
             var datastore = json["Datastore"]!;
-            (datastore["BlockKeyCacheSize"], datastore["WriteThrough"], datastore["HashOnRead"]) = (0, false, true);
+            datastore["BlockKeyCacheSize"] = 0;
+            datastore["WriteThrough"] = false;
+            datastore["HashOnRead"] = true;
             configure?.Invoke(json);
         },
     }));

@@ -46,7 +46,8 @@ public sealed class BackupBlocksTests : IAsyncLifetime
     [InlineData(Holder.Go, Holder.Dead, 1)]
     public async Task The_next_holder_sends_the_block_and_only_v1_1_6_causes_a_fetch(Holder first, Holder second, int fetches)
     {
-        (_peers.Holders[TestPeer.Id(1)], _peers.Holders[TestPeer.Id(2)]) = (first, second);
+        _peers.Holders[TestPeer.Id(1)] = first;
+        _peers.Holders[TestPeer.Id(2)] = second;
 
         var result = await ReadAsync(TestPeer.Cid(1));
 
@@ -56,7 +57,8 @@ public sealed class BackupBlocksTests : IAsyncLifetime
     [Fact]
     public async Task A_block_that_no_holder_has_whole_is_unavailable_with_the_reason_of_each()
     {
-        (_peers.Holders[TestPeer.Id(1)], _peers.Holders[TestPeer.Id(2)]) = (Holder.Corrupt, Holder.Dead);
+        _peers.Holders[TestPeer.Id(1)] = Holder.Corrupt;
+        _peers.Holders[TestPeer.Id(2)] = Holder.Dead;
         _peer.HaveFreeSpace(1, 2);
 
         var result = await ReadAsync(TestPeer.Cid(1));

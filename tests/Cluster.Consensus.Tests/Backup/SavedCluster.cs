@@ -49,7 +49,8 @@ internal sealed class SavedCluster
 
     public async Task<List<Api.RestoreResult>> RestorePinsAsync(TestPeer target, Api.RestoreOptions options, params object[] services)
     {
-        var (restorer, results) = (target.Create<ContentRestorer>(services), new List<Api.RestoreResult>());
+        var restorer = target.Create<ContentRestorer>(services);
+        var results = new List<Api.RestoreResult>();
         foreach (var lines in Pins.Select(ByteString.CopyFromUtf8))
         {
             var request = new V1.PlanRestoreRequest { Options = options };

@@ -73,7 +73,8 @@ public sealed class SavedPinTests : IAsyncLifetime
         await saved.RestoreRecordsAsync(_new, new());
         Assert.All(await saved.RestorePinsAsync(_new, new()), static result => Assert.Equal(Outcome.Restored, result.Outcome));
 
-        var (shared, own) = (Find(1), ClaimRule.GetOwn(Find(1))!);
+        var shared = Find(1);
+        var own = ClaimRule.GetOwn(Find(1))!;
         Assert.Equal((new ReplicationFactors(2, 2), -1), (shared.Options.Replication, shared.MaxDepth));
         Assert.Equal([TestPeer.Id(7), TestPeer.Id(8)], shared.Allocations!.OrderByDescending(static peer => peer == TestPeer.Id(7)));
         Assert.True(own.Options.IsEquivalentTo(ClaimRule.GetOwn(_old.State.Find(TestPeer.Cid(1))!)!.Options));
@@ -148,7 +149,8 @@ public sealed class SavedPinTests : IAsyncLifetime
         await PinAsAsync("anna", 1, TestPeer.Factors(1, 1));
         await PinAsAsync("ben", 1, TestPeer.Factors(2, 2));
         await PinAsAsync("ben", 2, TestPeer.Factors(1, 1));
-        var (saved, options) = (new SavedCluster(_old), new RestoreOptions { User = "anna" });
+        var saved = new SavedCluster(_old);
+        var options = new RestoreOptions { User = "anna" };
 
         await saved.RestoreRecordsAsync(_new, options);
         var results = await saved.RestorePinsAsync(_new, options);
@@ -167,7 +169,8 @@ public sealed class SavedPinTests : IAsyncLifetime
         await new SavedCluster(_old).RestorePinsAsync(_new, new());
 
         using var snapshot = _new.State.CreateSnapshot();
-        var (request, user) = (snapshot.Owned.FindNewest("anna", TestPeer.Cid(1))!, CreateUser("anna") with { FetchTimeout = Hour });
+        var request = snapshot.Owned.FindNewest("anna", TestPeer.Cid(1))!;
+        var user = CreateUser("anna") with { FetchTimeout = Hour };
         var waiting = new Consensus.Users.FetchState(HasCopy: false, IsCertain: true, Bytes: 0);
         Assert.Null(waiting.FindFailure(request, size: 0, user, usedBytes: 0, _new.Clock.GetUtcNow() + (2 * Hour)));
         Assert.Equal(SavedCluster.Size, snapshot.Owned.GetUsage("anna").Bytes);
@@ -278,7 +281,8 @@ public sealed class SavedPinTests : IAsyncLifetime
     [Fact]
     public async Task Keys_return_only_on_request_and_never_for_another_user_of_the_same_name()
     {
-        var (anna, ben) = (CreateUser("anna"), CreateUser("ben"));
+        var anna = CreateUser("anna");
+        var ben = CreateUser("ben");
         await _old.ForceAsync(CreateKey(anna, 'a').ToPin(), CreateKey(ben, 'b').ToPin());
         await _new.ForceAsync((ben with { Created = ben.Created + Hour, Role = UserRole.Admin }).ToPin());
         var saved = new SavedCluster(_old);
@@ -297,7 +301,8 @@ public sealed class SavedPinTests : IAsyncLifetime
     [Fact]
     public async Task A_suspension_returns_only_with_its_user_and_a_void_key_stays_void()
     {
-        var (anna, ben) = (CreateUser("anna"), CreateUser("ben"));
+        var anna = CreateUser("anna");
+        var ben = CreateUser("ben");
         var successor = new ApiKey(new('a', 64), anna.Name, anna.Created, anna.Created) { Predecessors = new('b', 16) };
         await _old.ForceAsync(successor.ToPin(), new KeyRevocation(successor.FirstId, anna.Name, anna.Created).ToPin());
         await _old.ForceAsync([.. ((User[])[anna, ben]).Select(user => new Suspension(user.Name, user.Created, user.Created).ToPin())]);

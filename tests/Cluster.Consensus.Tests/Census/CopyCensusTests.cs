@@ -96,7 +96,9 @@ public sealed class CopyCensusTests : IAsyncLifetime
         _peer.Metrics.Update(
             [new Metric { Name = "tag:volunteer", Peer = TestPeer.Id(2), Value = "20000000", Valid = true, Expire = long.MaxValue }], []);
         var own = _reports.Set(0, (1, Good), (2, Good), (3, Good), (4, Good));
-        (own[1].Copies[0].Size, own[2].Copies[0].Size, own[4].Copies[0].Size) = (100, 20, 7);
+        own[1].Copies[0].Size = 100;
+        own[2].Copies[0].Size = 20;
+        own[4].Copies[0].Size = 7;
         _reports.Set(2, (1, Good), (3, Good))[2].Copies[0].Size = 5000;
 
         var summary = await Census.TakeAsync(new() { SizesFrom = TestPeer.Self }, null, default);
@@ -200,7 +202,8 @@ public sealed class CopyCensusTests : IAsyncLifetime
     {
         await _peer.ForceAsync(CreatePin(1, 1, 1) with { MaxDepth = depth });
         var copy = _reports.Set(1, (1, Good))[1].Copies[0];
-        (copy.Direct, copy.Size) = (true, 50);
+        copy.Direct = true;
+        copy.Size = 50;
         var sizes = new HashSet<ulong>();
         await Census.TakeAsync(new() { Cids = [TestPeer.Cid(1)] }, pin => new(sizes.Add(pin.Copies.Single().Size)), default);
         Assert.Equal(expected, Assert.Single(sizes));

@@ -72,7 +72,8 @@ public sealed class StopCheckTests : IAsyncLifetime
         _peer.Metrics.Update(
             [new Metric { Name = "tag:volunteer", Peer = Id(2), Value = "20000000", Valid = true, Expire = long.MaxValue }], []);
         var header = _reports.Set(2, state == Unspecified ? [] : [(1, state)])[0].Header;
-        (header.Presence, header.ListsGood) = (presence, true);
+        header.Presence = presence;
+        header.ListsGood = true;
 
         _peer.Copies.Confirms = false;
         Assert.Equal(result, await CheckStopAsync());
@@ -277,7 +278,9 @@ public sealed class StopCheckTests : IAsyncLifetime
     {
         await PinAsync(1);
         var copy = _reports.Set(1, (1, Waiting))[1].Copies[0];
-        (copy.MayBeLost, copy.Attempts, copy.Fetch) = (mayBeLost, attempts, new() { Blocks = blocks });
+        copy.MayBeLost = mayBeLost;
+        copy.Attempts = attempts;
+        copy.Fetch = new() { Blocks = blocks };
         Assert.Equal(expected, await GetHealthAsync());
     }
 
@@ -304,7 +307,8 @@ public sealed class StopCheckTests : IAsyncLifetime
     {
         await PinAsync(0, 1);
         var copies = Array.ConvertAll([0, 1], peer => _reports.Set(peer, (1, Failed))[1].Copies[0]);
-        (copies[0].FirstFetch, copies[1].FirstFetch) = (true, doubt != "a holder does not vouch");
+        copies[0].FirstFetch = true;
+        copies[1].FirstFetch = doubt != "a holder does not vouch";
         copies[1].LateHolder = doubt.StartsWith("a holder is late", StringComparison.Ordinal);
         copies[1].MayBeLost = doubt == "a holder may have lost it" || copies[1].LateHolder;
         if (doubt.EndsWith("silent", StringComparison.Ordinal))
@@ -345,7 +349,8 @@ public sealed class StopCheckTests : IAsyncLifetime
     public async Task Concurrent_counts_of_all_pins_share_the_next_one_also_if_the_first_caller_gives_up()
     {
         await PinAsync();
-        var (began, gate) = (new TaskCompletionSource(), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        var began = new TaskCompletionSource();
+        var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _reports.BeforeEach = () =>
         {
             began.TrySetResult();

@@ -127,7 +127,8 @@ public sealed class ClusterBlockReaderTests : IAsyncLifetime
     [InlineData(2, true, BlockOutcome.Unknown)]
     public async Task An_unknown_hash_function_needs_a_trusted_Kubo_that_hashes(int peer, bool hashes, BlockOutcome expected)
     {
-        (_peers.Respond, _peers.Hashes) = ((_, _) => Answer.Corrupt, hashes);
+        _peers.Respond = (_, _) => Answer.Corrupt;
+        _peers.Hashes = hashes;
         var block = new WantedBlock(TestPeer.Cid(1), Cid.CreateV1(Multicodec.Raw, Multihash.Create(0x300001, new byte[32])));
 
         var read = await _peer.Get<ClusterBlockReader>().ReadOneAsync(block, new() { Peers = [TestPeer.Id(peer)] }, default);

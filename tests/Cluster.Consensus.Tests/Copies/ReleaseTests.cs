@@ -70,7 +70,8 @@ public sealed class ReleaseTests : IAsyncLifetime
     [Fact]
     public async Task A_follower_relies_on_another_one_only_as_long_as_a_trusted_peer_does()
     {
-        var (follower, trusted) = (_peers[1].Id, _peers[2]);
+        var follower = _peers[1].Id;
+        var trusted = _peers[2];
         _peers[0].Consensus.Trusted.Remove(follower);
         trusted.Consensus.Trusted.Remove(follower);
         trusted.Consensus.Trusted.Remove(_peers[0].Id);
@@ -116,7 +117,8 @@ public sealed class ReleaseTests : IAsyncLifetime
     private async Task<string?> FindObstacleAsync(ClusterOptions? options = null)
     {
         options ??= new ClusterOptions();
-        var (local, other) = (_peers[0], _peers[1]);
+        var local = _peers[0];
+        var other = _peers[1];
         var calls = local.CreateCalls();
         var links = new IpfsLinkWorker(calls, local.Remote, null!, TimeProvider.System, NullLogger.Instance);
         var handler = new ConfirmationHandler(_tracker, other.Consensus, links, TimeProvider.System);

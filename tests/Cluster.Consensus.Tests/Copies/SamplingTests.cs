@@ -158,7 +158,8 @@ public sealed class SamplingTests : IAsyncLifetime
     [Fact]
     public async Task The_confirmation_of_a_follower_needs_a_fresh_sample()
     {
-        var (pins, client) = (await PinAsync(count: 2), _peer.Get<ConfirmationClient>());
+        var pins = await PinAsync(count: 2);
+        var client = _peer.Get<ConfirmationClient>();
         Assert.Equal([true, true], await client.ConfirmForStopAsync(Follower, pins, new(), CancellationToken.None));
 
         _follower.Blocks.Clear();
@@ -177,7 +178,8 @@ public sealed class SamplingTests : IAsyncLifetime
     private async Task<TimeSpan> RunRoundAsync()
     {
         _follower.Requested.Clear();
-        var (worker, pauses) = (_peer.Create<SamplingWorker>(), TimeSpan.Zero);
+        var worker = _peer.Create<SamplingWorker>();
+        var pauses = TimeSpan.Zero;
         while (await worker.StepAsync(CancellationToken.None) is var pace && pace.Earliest == pace.Latest)
             pauses += pace.Earliest;
         return pauses;

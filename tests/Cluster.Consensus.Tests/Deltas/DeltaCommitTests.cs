@@ -141,7 +141,8 @@ public sealed class DeltaCommitTests : IAsyncLifetime
     [Fact]
     public async Task Pieces_leave_no_trace_and_expire_only_by_the_clock_of_the_majority()
     {
-        var (journal, saved) = (_peer.State.Journal.End, CountSavedBytes());
+        var journal = _peer.State.Journal.End;
+        var saved = CountSavedBytes();
         await AddPieceAsync(Alice.GetScope(), 1, 10);
         await AddPieceAsync(PinScope.All, 2, 10);
         Assert.Equal(saved, CountSavedBytes());
@@ -225,7 +226,8 @@ public sealed class DeltaCommitTests : IAsyncLifetime
     public async Task The_proof_of_a_version_is_awaited_while_its_holders_hash_bytes()
     {
         await _peer.AddSiteAsync();
-        var (version, samples) = (await _peer.PublishAsync(1), 0);
+        var version = await _peer.PublishAsync(1);
+        var samples = 0;
         ((FakeProver)_peer.Get<ICopyProver>()).Stage = ProofStage.Working;
         _peer.Copies.GetHashedBytes = () => Math.Min(++samples, 4);
 
@@ -336,7 +338,8 @@ public sealed class DeltaCommitTests : IAsyncLifetime
     public async Task A_piece_of_release_2_1_is_listed_and_can_be_continued()
     {
         var pin = TestPeer.Request(1, new() { Metadata = UploadPiece.CreateMark(10) });
-        var (id, parent) = (_peer.Operations.Requests.CreateId(), UploadPiece.GetParent(Alice.Name, Key));
+        var id = _peer.Operations.Requests.CreateId();
+        var parent = UploadPiece.GetParent(Alice.Name, Key);
         await _peer.Operations.WriteAsync(Alice.GetScope(), _peer.Operations.Owned.PlanHidden(Alice.Name, id, pin, parent, 10), default);
         Assert.Equal(10, Pieces.ListReachable(Alice.GetScope()).Single().Bytes);
 

@@ -51,7 +51,8 @@ public sealed class AuditTests : IAsyncLifetime
     [Fact]
     public async Task Changes_of_sites_and_denials_name_their_author_and_pruning_is_no_such_change()
     {
-        var (anna, ben) = (PinScope.FromCaller(Anna), PinScope.FromCaller(Ben));
+        var anna = PinScope.FromCaller(Anna);
+        var ben = PinScope.FromCaller(Ben);
         await _peer.AddSiteAsync(owner: "alice", keep: 2);
         await _peer.PublishLiveAsync(1, 2, 3);
         await _peer.PruneAsync();
@@ -93,7 +94,8 @@ public sealed class AuditTests : IAsyncLifetime
     [Fact]
     public async Task Changes_of_one_record_in_one_commit_each_have_their_event()
     {
-        var (user, reader) = (UserActions.Bob.ToPin(), (UserActions.Bob with { Role = UserRole.Read }).ToPin());
+        var user = UserActions.Bob.ToPin();
+        var reader = (UserActions.Bob with { Role = UserRole.Read }).ToPin();
         StateOperation[] operations =
             [StateOperation.Put(user), StateOperation.Put(reader), StateOperation.Remove(user.Cid), StateOperation.Remove(user.Cid)];
         await _peer.Consensus.CommitAsync(operations, default);

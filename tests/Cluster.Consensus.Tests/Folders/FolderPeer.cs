@@ -59,7 +59,8 @@ internal sealed class FolderPeer : FakePeerCalls, IAsyncLifetime
     /// <summary>Uploads a content with the name of a folder.</summary>
     public async Task AddAsync(FolderKey folder, int number, PinOptions? options = null, long bytes = 100)
     {
-        var (scope, pin) = (GetScope(folder), TestPeer.Request(number, (options ?? new()) with { Name = folder.Name }));
+        var scope = GetScope(folder);
+        var pin = TestPeer.Request(number, (options ?? new()) with { Name = folder.Name });
         await Peer.Operations.WriteAsync(scope, await Peer.Operations.PlanPinAsync(scope, pin, bytes, default), default);
     }
 

@@ -23,7 +23,8 @@ public sealed class FolderPurgeTests : IAsyncLifetime
     [InlineData("alice")]
     public async Task The_unpinned_uploads_and_pins_of_the_folder_are_purged_and_no_others(string owner)
     {
-        var (folder, scope) = (Docs with { Owner = owner }, owner.Length > 0 ? ForAlice : PinScope.All);
+        var folder = Docs with { Owner = owner };
+        var scope = owner.Length > 0 ? ForAlice : PinScope.All;
         await CreateAsync(folder);
         await AddAndRemoveAsync(folder with { Name = FolderUploads.PinName }, 4, earlier: 1);
         await AddAndRemoveAsync(folder, 5);

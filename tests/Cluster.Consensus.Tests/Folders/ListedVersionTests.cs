@@ -25,7 +25,9 @@ public sealed class ListedVersionTests : IAsyncLifetime
         await CreateAsync(Docs, 1, 2, 3);
         await CreateAsync(OfAlice, 4, 5);
 
-        var (all, own, unfiltered) = (await ListAsync(), await ListAsync("alice"), await ListAsync(omits: false));
+        var all = await ListAsync();
+        var own = await ListAsync("alice");
+        var unfiltered = await ListAsync(omits: false);
 
         Assert.Equal([3, 5], GetNumbers(all));
         Assert.Equal([5], GetNumbers(own));
@@ -81,7 +83,8 @@ public sealed class ListedVersionTests : IAsyncLifetime
 
     private async Task<V1.SearchPinsResponse> ListAsync(string owner = "", bool omits = true)
     {
-        var (peer, request) = (_folders.Peer, new V1.SearchPinsRequest { OmitOldVersions = omits, Owner = owner });
+        var peer = _folders.Peer;
+        var request = new V1.SearchPinsRequest { OmitOldVersions = omits, Owner = owner };
         using var snapshot = peer.State.CreateSnapshot();
         return await new PinSearch(snapshot, peer.State.Sites.Current, request, peer.Get<ICopyCensus>(), peer.Clock).RunAsync(default);
     }

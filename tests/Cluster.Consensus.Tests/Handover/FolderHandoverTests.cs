@@ -61,7 +61,8 @@ public sealed class FolderHandoverTests : IAsyncLifetime
     [InlineData("unreadable", "file")]
     public async Task A_name_that_is_a_folder_for_either_is_refused_until_it_is_renamed(string hers, string his)
     {
-        var (given, own) = (await AddAsync(Alice, hers, 1), await AddAsync(Bob, his, 2));
+        var given = await AddAsync(Alice, hers, 1);
+        var own = await AddAsync(Bob, his, 2);
         var before = CrdtTestPeer.Export(_peer.State);
 
         Assert.Equal(["docs"], (await _peer.HandOverAsync(dryRun: true)).Conflicts);
@@ -138,7 +139,8 @@ public sealed class FolderHandoverTests : IAsyncLifetime
         Cid[] directories = [.. Enumerable.Range(1, 600).Select(number => _peer.Holders.AddSite($"{number}"))];
         await Task.WhenAll(directories.Select(root => PinAsync(Alice, root, "photos")));
         var consensus = (PeerRpc.FakePeersetConsensus)_peer.Consensus;
-        var (crashes, commits) = (0, 0);
+        var crashes = 0;
+        var commits = 0;
         consensus.BeforeCommit = _ => ++commits % 2 == 0 ? throw new IOException("crash") : Task.CompletedTask;
 
         while (await Record.ExceptionAsync(() => _peer.HandOverAsync()) is { } error)

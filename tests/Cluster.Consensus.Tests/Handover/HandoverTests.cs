@@ -38,7 +38,8 @@ public sealed class HandoverTests : IAsyncLifetime
         var options = Factors(2, 2) with { Name = "thesis", Metadata = Meta("year", "27"), ExpireAt = After(900) };
         await Alice.UploadAsync(_peer, 1, 700, options);
         await Alice.UploadAsync(_peer, 2, 50);
-        var (hers, holders) = (Alice.FindRequest(_peer, 1)!, _peer.State.Find(Cid(1))!.Allocations);
+        var hers = Alice.FindRequest(_peer, 1)!;
+        var holders = _peer.State.Find(Cid(1))!.Allocations;
         _peer.HaveFreeSpace();
 
         var response = await _peer.HandOverAsync();
@@ -80,7 +81,8 @@ public sealed class HandoverTests : IAsyncLifetime
         await Bob.PinAsync(_peer, 1, Factors(1, 3) with { Name = "his", Metadata = Meta("year", "27"), ExpireAt = After(his) });
         var own = Bob.FindRequest(_peer, 1)!;
 
-        var (preview, response) = (await _peer.HandOverAsync(dryRun: true), await _peer.HandOverAsync());
+        var preview = await _peer.HandOverAsync(dryRun: true);
+        var response = await _peer.HandOverAsync();
         await _peer.Create<RequestExpirer>().StepAsync(default);
 
         var joined = Assert.Single(_peer.State.GetKeepers(1));
@@ -204,7 +206,8 @@ public sealed class HandoverTests : IAsyncLifetime
         await _peer.PublishLiveAsync(1, 2);
         await Alice.UnpinAsync(_peer, 1);
 
-        var (preview, response) = (await _peer.HandOverAsync(dryRun: true), await _peer.HandOverAsync());
+        var preview = await _peer.HandOverAsync(dryRun: true);
+        var response = await _peer.HandOverAsync();
         await _peer.Get<UserAdministration>().DeleteUserAsync(null, new() { Name = "alice", Unpin = true }, default);
 
         Assert.Equal((preview, "docs", 2), (response, Assert.Single(response.Sites), _peer.GetServed()));

@@ -36,7 +36,8 @@ public sealed class SignedLinkTests : IAsyncLifetime
     [Fact]
     public async Task Another_peer_accepts_a_link_for_a_day()
     {
-        var (token, other) = (await CreateAsync(_issuer, path: "a b//ü.pdf/"), CreatePeer(PrivateKey.GenerateEd25519()));
+        var token = await CreateAsync(_issuer, path: "a b//ü.pdf/");
+        var other = CreatePeer(PrivateKey.GenerateEd25519());
 
         var verified = await other.VerifyAsync(token, default);
         Assert.Equal(("/a%20b/%C3%BC.pdf", "ü.pdf", Key.Hash), (verified.Terms.Path, verified.Name, verified.KeyHash));
@@ -140,7 +141,8 @@ public sealed class SignedLinkTests : IAsyncLifetime
     [Fact]
     public void The_first_timestamp_is_replicated_and_is_not_restored_with_a_removed_pin()
     {
-        var (first, now) = (GoTime.FromUnix(100), GoTime.FromUnix(300));
+        var first = GoTime.FromUnix(100);
+        var now = GoTime.FromUnix(300);
         var pin = Pin.WithOptions(TestPeer.Cid(3), PinOptions.Default) with { Timestamp = GoTime.FromUnix(200), FirstTimestamp = first };
 
         Assert.Equal(first, PinProtobuf.Parse(PinProtobuf.ToBytes(pin)).KeptSince);

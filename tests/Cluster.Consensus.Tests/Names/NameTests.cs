@@ -125,7 +125,8 @@ public sealed class NameTests : IAsyncLifetime
     {
         await SetAsync(new() { Ipns = true });
         await StepAsync();
-        var (first, unchanged) = (Own, _peer.State.Names.WhenChanged);
+        var first = Own;
+        var unchanged = _peer.State.Names.WhenChanged;
 
         await StepAsync(TimeSpan.FromHours(3));
         Assert.Single(_routing.Handed);

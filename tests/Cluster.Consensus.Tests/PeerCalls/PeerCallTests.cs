@@ -44,7 +44,8 @@ public sealed class PeerCallTests : IAsyncLifetime
             Assert.True(await open[^1].MoveNextAsync());
         }
 
-        var (queued, unanswered) = (calls.CallAsync(Other.Id, Count, [], default), calls.CallAsync(Other.Id, Echo, [], default));
+        var queued = calls.CallAsync(Other.Id, Count, [], default);
+        var unanswered = calls.CallAsync(Other.Id, Echo, [], default);
         await _entered.WhenSet;
         Caller.Core.Clock.Advance(Echo.Timeout);
         Assert.Equal(PeerFailure.Busy, (await queued).Error?.Kind);

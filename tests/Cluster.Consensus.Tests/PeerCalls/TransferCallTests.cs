@@ -33,7 +33,8 @@ public sealed class TransferCallTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        (_caller, _callee) = (CreateHost(), CreateHost());
+        _caller = CreateHost();
+        _callee = CreateHost();
         var handler = PeerHandler.ForCall(Method, static (_, _, _) => Task.FromResult(new byte[ResponseBytes]));
         var server = new PeerCallServer([handler], consensus: null!, options: null!);
         await new Libp2pPeerListener(_callee, server).StartAsync(default);

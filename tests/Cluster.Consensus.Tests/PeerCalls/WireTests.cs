@@ -60,7 +60,8 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
     [Fact]
     public void The_calls_about_folders_keep_their_bytes()
     {
-        var (turns, commits) = (FolderRecorder.TurnMethod, FolderRecorder.Method);
+        var turns = FolderRecorder.TurnMethod;
+        var commits = FolderRecorder.Method;
         var turn = new V1.FolderCall { Owner = "o", Name = "n", Author = "a", Turn = new() { Id = "i", Seconds = 5 } };
         var commit = new V1.FolderCall { Commit = new() { Root = ByteString.CopyFrom(Parse(Cid)), Parents = { "p" }, Unpin = true } };
         Assert.Equal(("/cluster-micro/folder-turns/1.0.0", "/cluster-micro/folders/1.0.0"), (turns.Protocol, commits.Protocol));

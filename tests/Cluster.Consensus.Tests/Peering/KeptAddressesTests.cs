@@ -59,7 +59,8 @@ public sealed class KeptAddressesTests : IAsyncLifetime
     [Fact]
     public void The_address_that_worked_outlasts_a_connection_from_the_other_side()
     {
-        var (outer, inner) = (Multiaddr.Parse("/ip4/203.0.113.1/tcp/19096"), Multiaddr.Parse("/ip4/10.0.0.2/tcp/9096"));
+        var outer = Multiaddr.Parse("/ip4/203.0.113.1/tcp/19096");
+        var inner = Multiaddr.Parse("/ip4/10.0.0.2/tcp/9096");
         var dialled = KeptAddresses.None.WithGiven(Multiaddr.Parse("/ip4/192.0.2.9/tcp/1")).WithConnection([inner], outer, false, 1);
 
         var kept = dialled.WithConnection([inner], Multiaddr.Parse("/ip4/203.0.113.7/tcp/50123"), true, 2);

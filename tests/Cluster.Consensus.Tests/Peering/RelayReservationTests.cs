@@ -27,7 +27,9 @@ public sealed class RelayReservationTests : IAsyncLifetime
     [Fact]
     public async Task A_relay_refuses_too_many_of_one_address_and_is_replaced()
     {
-        var (full, second, third) = (await StartRelayAsync(), await StartRelayAsync(), await StartRelayAsync());
+        var full = await StartRelayAsync();
+        var second = await StartRelayAsync();
+        var third = await StartRelayAsync();
         await UsesAsync(await StartClientAsync(full), full);
         var client = await StartClientAsync(full, second, third);
         await UsesAsync(client, second, third);
@@ -37,7 +39,9 @@ public sealed class RelayReservationTests : IAsyncLifetime
     [Fact]
     public async Task A_lost_relay_is_replaced_by_one_that_is_connected()
     {
-        var (first, second, third) = (await StartRelayAsync(), await StartRelayAsync(), await StartRelayAsync());
+        var first = await StartRelayAsync();
+        var second = await StartRelayAsync();
+        var third = await StartRelayAsync();
         var client = await StartClientAsync(first, second);
         await UsesAsync(client, first, second);
         await ConnectAsync(client, third);

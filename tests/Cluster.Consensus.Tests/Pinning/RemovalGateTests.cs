@@ -131,7 +131,8 @@ public sealed class RemovalGateTests : IAsyncLifetime
     public async Task Without_a_majority_a_move_adds_holders_but_drops_none()
     {
         await _peer.ForceAsync(Held with { Cid = Cid(8) });
-        var (first, second) = (_peer.State.Find(Cid(8))!, _peer.State.Find(Held.Cid)!);
+        var first = _peer.State.Find(Cid(8))!;
+        var second = _peer.State.Find(Held.Cid)!;
         Reallocation[] moves = [new(first, [Id(0), Id(1), Id(2)]) { LeavingPeers = [Id(2)] }, new(second, [Id(0), Id(1)])];
         Majority.Responds = false;
         Assert.Equal([moves[0]], await _peer.Get<Reallocator>().CommitAsync(moves, default));

@@ -158,7 +158,8 @@ public sealed class ShardRepairTests : IAsyncLifetime
     [Fact]
     public async Task Shards_that_removals_have_left_go_with_a_majority_unless_an_add_has_written_them()
     {
-        var (first, second) = (await AddAsync(1), await AddAsync(2));
+        var first = await AddAsync(1);
+        var second = await AddAsync(2);
         await RunPassesAsync(1);
         await RemoveAsync([Cid(1), Cid(2), first.ClusterDag, second.ClusterDag]);
         _peer.Clock.Advance(TimeSpan.FromSeconds(1));
@@ -180,7 +181,8 @@ public sealed class ShardRepairTests : IAsyncLifetime
     [Fact]
     public async Task A_purge_spares_a_shard_until_the_last_file_that_can_be_restored_is_purged()
     {
-        var (first, second) = (await AddAsync(1), await AddAsync(2));
+        var first = await AddAsync(1);
+        var second = await AddAsync(2);
         await _peer.UnpinAsync(1);
         await _peer.UnpinAsync(2);
 
@@ -207,7 +209,8 @@ public sealed class ShardRepairTests : IAsyncLifetime
     [Fact]
     public async Task A_restore_is_confirmed_only_for_pins_and_files_with_all_their_bytes()
     {
-        var (_, second) = (await AddAsync(1), await AddAsync(2));
+        _ = await AddAsync(1);
+        var second = await AddAsync(2);
         await _peer.ForceAsync(
             Find(second.Shards[1]) with { Allocations = [Id(1)] },
             Request(3, Factors(1, 1)) with { Allocations = [Id(1)] },

@@ -162,7 +162,8 @@ public sealed class ShardTests : IAsyncLifetime
     {
         await AddAsync(1, Factors(1, 1));
         _peer.Daemon.Dags[Cid(11)] = [Cid(41), Cid(42)];
-        (_peer.Daemon.Dags[Cid(41)], _peer.Daemon.Dags[Cid(42)]) = ([Cid(Shared)], [Cid(21)]);
+        _peer.Daemon.Dags[Cid(41)] = [Cid(Shared)];
+        _peer.Daemon.Dags[Cid(42)] = [Cid(21)];
         await _peer.UnpinAsync(1);
 
         await _peer.Get<PinRestorer>().RestoreAsync(PinScope.All, Cid(1), default);

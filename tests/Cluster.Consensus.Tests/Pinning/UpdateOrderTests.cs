@@ -19,7 +19,8 @@ public sealed class UpdateOrderTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        (_writer, _other) = (new CrdtTestPeer(1, _network), new CrdtTestPeer(2, _network));
+        _writer = new CrdtTestPeer(1, _network);
+        _other = new CrdtTestPeer(2, _network);
         await _writer.PinAsync(1, "old");
         await CrdtTestPeer.ConvergeAsync(_writer, _other);
     }

@@ -61,7 +61,8 @@ internal sealed class MoveFixture : IAsyncDisposable
     public void Restart()
     {
         var coordinator = Peer.Create<MoveCoordinator>();
-        (Starter, _finisher) = (Peer.Create<MoveStarter>(coordinator), Peer.Create<MoveFinisher>(coordinator));
+        Starter = Peer.Create<MoveStarter>(coordinator);
+        _finisher = Peer.Create<MoveFinisher>(coordinator);
     }
 
     /// <summary>Adds pins, numbered from 1, whose factors are the number of their holders unless a minimum is given.</summary>

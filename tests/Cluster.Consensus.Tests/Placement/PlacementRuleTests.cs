@@ -139,7 +139,8 @@ public sealed class PlacementRuleTests : IAsyncLifetime
         await PinAsUserAsync(Options(1, 1) with { Name = "data" });
         var options = byName ? new PinOptions { BaseName = "data" } : new() { Base = Cid(1) };
         var receivers = Peer.Planner.PlanBlocks(Pin.WithOptions(default, options), () => [Id(0)]);
-        var (scope, upload) = (isUser ? Alice.GetScope() : PinScope.All, Request(2, options) with { Allocations = receivers });
+        var scope = isUser ? Alice.GetScope() : PinScope.All;
+        var upload = Request(2, options) with { Allocations = receivers };
         await Peer.Operations.WriteAsync(scope, await Peer.Operations.PlanPinAsync(scope, upload, 10, default), default);
         Assert.Equal(("1 2", "region=eu"), (_moves.GetHolders(2), Peer.State.Find(Cid(2))!.Options.Metadata![PlacementKeys.Only]));
     }
@@ -155,7 +156,8 @@ public sealed class PlacementRuleTests : IAsyncLifetime
         options = options with { BaseRule = Peer.Planner.FindBaseRule(options) };
         await Peer.UnpinAsync(1);
 
-        var (scope, upload) = (isUser ? Alice.GetScope() : PinScope.All, Request(2, options) with { Allocations = receivers });
+        var scope = isUser ? Alice.GetScope() : PinScope.All;
+        var upload = Request(2, options) with { Allocations = receivers };
         await Peer.Operations.WriteAsync(scope, await Peer.Operations.PlanPinAsync(scope, upload, 10, default), default);
         Assert.Equal(("1 2", "region=eu"), (_moves.GetHolders(2), Peer.State.Find(Cid(2))!.Options.Metadata![PlacementKeys.Only]));
     }

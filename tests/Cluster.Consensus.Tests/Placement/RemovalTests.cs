@@ -85,7 +85,8 @@ public sealed class RemovalTests
     {
         await using var cluster = new MoveFixture(Manual, 1, 2);
         await cluster.PinAsync([1, 2]);
-        var (clock, samples) = (cluster.Peer.Clock, 0);
+        var clock = cluster.Peer.Clock;
+        var samples = 0;
         cluster.Peer.Copies.Confirms = false;
         cluster.Peer.Copies.GetHashedBytes = () => Math.Min(++samples, 5);
 

@@ -116,7 +116,8 @@ public sealed class AlertTests
             var tests = new JsonObject { ["rule_files"] = new JsonArray(JsonValue.Create(rules)), ["tests"] = new JsonArray([.. cases]) };
             await File.WriteAllTextAsync(file, tests.ToJsonString());
             var start = new ProcessStartInfo("promtool", ["test", "rules", file]);
-            (start.RedirectStandardOutput, start.RedirectStandardError) = (true, true);
+            start.RedirectStandardOutput = true;
+            start.RedirectStandardError = true;
             using var promtool = Process.Start(start)!;
             var output = await Task.WhenAll(promtool.StandardOutput.ReadToEndAsync(), promtool.StandardError.ReadToEndAsync());
             await promtool.WaitForExitAsync();

@@ -120,7 +120,8 @@ public sealed class OverviewTests
     [Fact]
     public void The_time_left_follows_the_bytes_and_is_withdrawn_in_a_stall()
     {
-        var (estimator, start) = (new ProgressEstimator(), DateTimeOffset.UnixEpoch);
+        var estimator = new ProgressEstimator();
+        var start = DateTimeOffset.UnixEpoch;
         Assert.Null(estimator.Observe(start, 10, 1000).TimeLeft);
         var progress = estimator.Observe(start.AddSeconds(10), 5, 900);
         Assert.Equal((90, 10, 1000), (progress.TimeLeft.Seconds, progress.TotalPins, progress.TotalBytes));
@@ -132,7 +133,8 @@ public sealed class OverviewTests
     [Fact]
     public void The_command_line_shows_the_rate_of_a_repair_and_the_time_left()
     {
-        var (estimator, start) = (new ProgressEstimator(), DateTimeOffset.UnixEpoch);
+        var estimator = new ProgressEstimator();
+        var start = DateTimeOffset.UnixEpoch;
         Assert.Contains("\nJob    automatic repair: 10 pins (900 MB) left; ask again for the rate\n", Format(0, 10, 900_000_000));
         Assert.Contains("\nJob    automatic repair: 9 pins (875 MB) left at 250 kB/s, done in 58m\n", Format(100, 9, 875_000_000));
 

@@ -160,7 +160,8 @@ public abstract partial class ConsensusContractTests : IAsyncLifetime
     {
         var peers = await StartAsync(OperationKinds.Current, OperationKinds.Current);
         var request = new PinningRequest { Id = PinningRequestId.Create(1), Cid = TestPeer.Cid(3), Owner = "ben" };
-        var (user, held) = (Users.UserActions.Alice.ToPin(), RequestedContent.Mark(Put(3).Pin!));
+        var user = Users.UserActions.Alice.ToPin();
+        var held = RequestedContent.Mark(Put(3).Pin!);
         StateOperation[] puts = [Put(1), StateOperation.Put(user), StateOperation.Put(request.ToPin()), StateOperation.Strengthen(held)];
         StateOperation[] removals = [Remove(1), StateOperation.Remove(user.Cid), StateOperation.Remove(request.ToPin().Cid), Settle(3)];
 

@@ -69,7 +69,8 @@ public sealed class PinSearchTests : IAsyncLifetime
             // The requests come only now, because they put off the expiries that an administrator sees.
             if (ReferenceEquals(request, owned[0].Item1))
                 await RequestAllAsync();
-            (request.Order, request.PageSize) = ((int)order, 2);
+            request.Order = (int)order;
+            request.PageSize = 2;
             var expected = Sort(Pins.Where((_, index) => matches(index + 1)), order).Select(pin => pin.Cid);
             List<V1.SearchPinsResponse> pages = [await SearchAsync(request)];
             while (!pages[^1].NextPageToken.IsEmpty)

@@ -120,7 +120,8 @@ public sealed class CandidateTests : IAsyncLifetime
     [Fact]
     public async Task A_preview_is_read_under_its_own_host_until_it_is_promoted()
     {
-        var (publisher, names) = (_peer.Get<SitePublisher>(), _peer.Get<IServedNames>());
+        var publisher = _peer.Get<SitePublisher>();
+        var names = _peer.Get<IServedNames>();
         var tooEarly = publisher.PromoteAsync(PinScope.All, "docs", "", default);
         await AssertFailsAsync(ClusterErrorKind.FailedPrecondition, "no preview", tooEarly);
         await PublishAsync(new(TestPeer.Cid(2)) { IsPreview = true, Message = "New prices" });

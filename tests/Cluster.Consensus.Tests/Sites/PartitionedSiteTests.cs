@@ -18,7 +18,8 @@ public sealed class PartitionedSiteTests : IAsyncLifetime, IExpiryClock
 
     public PartitionedSiteTests()
     {
-        (_first, _second) = (new(1, _network), new(2, _network));
+        _first = new(1, _network);
+        _second = new(2, _network);
         _majority = new(other: _first.Consensus);
         _minority = new(
             other: _second.Consensus, replace: services => services.AddSingleton<IExpiryClock>(this).AddSingleton(new Random(2)));

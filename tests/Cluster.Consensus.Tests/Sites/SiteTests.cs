@@ -113,7 +113,8 @@ public sealed class SiteTests : IAsyncLifetime
         const string Advice = "1.0 kB of 1.0 kB: drop old versions with 'sites drop', or ask an administrator";
         await AssertFailsAsync(ClusterErrorKind.Denied, Advice, _peer.PublishAsync(3, Alice.GetScope()));
         await AssertFailsAsync(ClusterErrorKind.FailedPrecondition, "a version of the site docs", Alice.UnpinAsync(_peer, 2));
-        var (served, publisher) = (_peer.GetVersions()[0].Id.ToString(), _peer.Get<SitePublisher>());
+        var served = _peer.GetVersions()[0].Id.ToString();
+        var publisher = _peer.Get<SitePublisher>();
         await AssertFailsAsync(ClusterErrorKind.NotFound, "", _peer.GetRequests().RemoveAsync(Alice.GetScope(), served, default).AsTask());
         await AssertFailsAsync(
             ClusterErrorKind.FailedPrecondition, "is live", publisher.DeleteAsync(Alice.GetScope(), "docs", served, default));
@@ -321,7 +322,8 @@ public sealed class SiteTests : IAsyncLifetime
     [Fact]
     public async Task The_numbers_of_sites_and_denials_are_limited()
     {
-        var (now, denials) = (DateTimeOffset.UnixEpoch, _peer.Get<DenialAdministration>());
+        var now = DateTimeOffset.UnixEpoch;
+        var denials = _peer.Get<DenialAdministration>();
         await _peer.ForceAsync([.. Enumerable.Range(0, 1000).Select(i => new Site(Guid.NewGuid(), $"s{i}", now).ToPin())]);
         await _peer.ForceAsync([.. Enumerable.Range(0, 10_000).Select(i => new DeniedCid(TestPeer.Cid(i), "", "", now).ToPin())]);
         await AssertFailsAsync(ClusterErrorKind.FailedPrecondition, "at most 1000 sites", _peer.AddSiteAsync());

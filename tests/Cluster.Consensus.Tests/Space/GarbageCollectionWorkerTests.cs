@@ -35,7 +35,8 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
     public async Task A_peer_with_old_blocks_frees_nothing_and_lets_no_upload_wait_until_it_may_collect()
     {
         _services.Queue.Holds.Add(new Contracts.Api.V1.SpareGroup { Reason = Contracts.Api.V1.SpareReason.OldBlocks });
-        (_services.Stat.RepoSize, _services.Stat.WaitingUploads) = (1000, 1);
+        _services.Stat.RepoSize = 1000;
+        _services.Stat.WaitingUploads = 1;
         await _worker.StepAsync(default);
         Assert.Equal(["RejectWaitingUploads"], _services.Changes);
 
@@ -49,7 +50,8 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
     [InlineData(2UL << 30, 10)]
     public async Task Only_a_peer_with_little_room_checks_its_space_soon_after_a_change_of_the_pinset(ulong max, int seconds)
     {
-        (_services.Stat.RepoSize, _services.Stat.StorageMax) = (100, max);
+        _services.Stat.RepoSize = 100;
+        _services.Stat.StorageMax = max;
 
         var pace = await _worker.StepAsync(default);
 
@@ -77,7 +79,8 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
         ulong size, ulong hoursAgo, bool isRunning, bool collects)
     {
         const ulong Hour = 3_600_000;
-        (_services.Stat.RepoSize, _services.Queue.SecondsSinceCollection) = (size, (ulong)Day.TotalSeconds);
+        _services.Stat.RepoSize = size;
+        _services.Queue.SecondsSinceCollection = (ulong)Day.TotalSeconds;
         _services.Queue.IpfsCollections = new() { LastLengthMs = 2 * Hour, LastAgeMs = hoursAgo * Hour };
         if (isRunning)
             _services.Queue.IpfsCollections.RunningSeconds = 0;
@@ -90,7 +93,8 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
     [Fact]
     public async Task A_full_peer_collects_despite_queued_pins_and_only_then_ends_a_grace()
     {
-        (_services.Stat.RepoSize, _services.Queue.PinQueued) = (1000, 1);
+        _services.Stat.RepoSize = 1000;
+        _services.Queue.PinQueued = 1;
         await _worker.StepAsync(default);
         Assert.Equal(["Collect", "EndOldestGrace"], _services.Changes);
     }
@@ -133,7 +137,9 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
     [InlineData(500, "EndOldestGrace")]
     public async Task A_waiting_upload_fails_only_if_nothing_is_left_to_free(ulong removed, string expected)
     {
-        (_services.Stat.RepoSize, _services.Stat.WaitingUploads, _services.Removed.Bytes) = (1000, 1, removed);
+        _services.Stat.RepoSize = 1000;
+        _services.Stat.WaitingUploads = 1;
+        _services.Removed.Bytes = removed;
         await _worker.StepAsync(default);
         Assert.Equal(["Collect", expected], _services.Changes);
     }
@@ -141,7 +147,9 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
     [Fact]
     public async Task A_waiting_upload_does_not_fail_while_purged_content_is_being_checked()
     {
-        (_services.Stat.RepoSize, _services.Stat.WaitingUploads, _services.Removed.Bytes) = (1000, 1, 0);
+        _services.Stat.RepoSize = 1000;
+        _services.Stat.WaitingUploads = 1;
+        _services.Removed.Bytes = 0;
         _services.Queue.UnpinQueued = 1;
         await _worker.StepAsync(default);
         Assert.Equal(["Collect"], _services.Changes);

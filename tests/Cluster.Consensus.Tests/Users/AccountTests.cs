@@ -136,7 +136,8 @@ public sealed class AccountTests : IAsyncLifetime
     public async Task A_successor_keeps_the_expiry_and_ends_with_any_of_its_predecessors()
     {
         var created = await Users.CreateKeyAsync(_root, new() { User = "alice", Label = "ci", Ttl = new() { Seconds = 600 } }, default);
-        var (spare, keys) = (await CreateKeyAsync("alice"), new List<Api.Key> { created.Key });
+        var spare = await CreateKeyAsync("alice");
+        var keys = new List<Api.Key> { created.Key };
         for (var i = 0; i < 5; i++)
         {
             _peer.Clock.Advance(TimeSpan.FromMinutes(1));
@@ -153,7 +154,9 @@ public sealed class AccountTests : IAsyncLifetime
     [Fact]
     public async Task A_user_rotates_only_the_key_in_use_and_revokes_no_key_of_another()
     {
-        var (alice, second, bob) = (await CreateKeyAsync("alice"), await CreateKeyAsync("alice"), await CreateKeyAsync("bob"));
+        var alice = await CreateKeyAsync("alice");
+        var second = await CreateKeyAsync("alice");
+        var bob = await CreateKeyAsync("bob");
 
         await AssertFailsAsync(ClusterErrorKind.Denied, "only the key that you", Users.RotateKeyAsync(alice, second.KeyId, default));
         await AssertFailsAsync(ClusterErrorKind.NotFound, "no key", Users.RevokeKeyAsync(alice, bob.KeyId, default));
@@ -207,7 +210,8 @@ public sealed class AccountTests : IAsyncLifetime
     {
         var revoked = (await CreateKeyAsync("alice")).KeyId;
         var ofBob = (await Users.RotateKeyAsync(await CreateKeyAsync("bob"), "", default)).Key.Id;
-        var (saved, keys) = (new Backup.SavedCluster(_peer), Access.Keys);
+        var saved = new Backup.SavedCluster(_peer);
+        var keys = Access.Keys;
         await Users.RevokeKeyAsync(_root, revoked, default);
         await Users.DeleteUserAsync(_root, new() { Name = "bob" }, default);
         var stolen = keys.Single(key => key.Id == revoked);
@@ -244,7 +248,8 @@ public sealed class AccountTests : IAsyncLifetime
     [Fact]
     public async Task The_import_of_an_older_export_undoes_no_revocation_and_no_removal()
     {
-        var (committed, pending) = (await CreateKeyAsync("alice"), await CreateKeyAsync("alice"));
+        var committed = await CreateKeyAsync("alice");
+        var pending = await CreateKeyAsync("alice");
         using var export = new MemoryStream();
         await StateExport.RunAsync(_peer.State, export, default);
         await Users.RevokeKeyAsync(_root, committed.KeyId, default);
@@ -277,9 +282,12 @@ public sealed class AccountTests : IAsyncLifetime
     [Fact]
     public async Task The_last_use_is_the_latest_of_all_peers_and_costs_no_replicated_write()
     {
-        var (here, there) = ((await CreateKeyAsync("alice")).KeyId, (await CreateKeyAsync("alice")).KeyId);
-        var (now, before) = (_peer.Clock.GetUtcNow().ToUnixTimeSeconds(), CrdtReplication.CrdtTestPeer.Export(_peer.State));
-        (_other.Uses.Times[here], _other.Uses.Times[there]) = (now - 5, now + 5);
+        var here = (await CreateKeyAsync("alice")).KeyId;
+        var there = (await CreateKeyAsync("alice")).KeyId;
+        var now = _peer.Clock.GetUtcNow().ToUnixTimeSeconds();
+        var before = CrdtReplication.CrdtTestPeer.Export(_peer.State);
+        _other.Uses.Times[here] = now - 5;
+        _other.Uses.Times[there] = now + 5;
         _peer.Get<KeyUses>().Record([here, there, _root.KeyId, "unknown"]);
 
         var restarted = _peer.Create<KeyUses>();

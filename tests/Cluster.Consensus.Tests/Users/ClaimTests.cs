@@ -75,7 +75,8 @@ public sealed class ClaimTests : IAsyncLifetime
         await Alice.PinAsync(peer, 1);
         peer.Clock.Advance(TimeSpan.FromHours(2));
         await Alice.UnpinAsync(peer, 1);
-        var (shown, lines) = (peer.State.Find(Cid(1))!, logger.Lines.Count);
+        var shown = peer.State.Find(Cid(1))!;
+        var lines = logger.Lines.Count;
 
         Assert.True(shown.IsOnAllPeers);
         Assert.Null(await peer.Get<ReviewPlanner>().PlanAsync(shown, peer.State.Requests.GetTally(Cid(1)), default));

@@ -22,7 +22,8 @@ public sealed class UserAdministrationTests : IAsyncLifetime
     {
         _peerset = new(_peer.Consensus, TestPeer.Self) { HasExplicitPeerset = true };
         var known = new KnownMembers(_peerset, _peer.Clock);
-        var (pending, held) = (_peer.Get<PendingRevocations>(), _peer.Get<ReservedNames>());
+        var pending = _peer.Get<PendingRevocations>();
+        var held = _peer.Get<ReservedNames>();
         _users = new(
             _peer.Consensus, known, pending, held, _peer.Operations, _peer.Planner, _ => _checksKeys, _peer.Clock, NullLogger.Instance);
     }
@@ -114,7 +115,8 @@ public sealed class UserAdministrationTests : IAsyncLifetime
     [Fact]
     public async Task In_CRDT_mode_a_peer_that_has_met_no_other_revokes_a_key()
     {
-        var (caller, leaked) = (await CreateAdminAsync(), await CreateAdminAsync());
+        var caller = await CreateAdminAsync();
+        var leaked = await CreateAdminAsync();
         Consensus.CatchUp = () => Task.FromResult(PeerContact.None);
         var crdt = new PeerRpc.FakePeersetConsensus(_peer.Consensus, TestPeer.Self) { Members = { TestPeer.Id(1) } };
         using var users = _peer.Create<UserAdministration>(crdt, (Libp2p.PeerId _) => true);
@@ -126,7 +128,8 @@ public sealed class UserAdministrationTests : IAsyncLifetime
     [Fact]
     public async Task Without_a_Raft_leader_a_key_ends_on_this_peer_and_later_on_all()
     {
-        var (caller, leaked) = (await CreateAdminAsync(), await CreateAdminAsync());
+        var caller = await CreateAdminAsync();
+        var leaked = await CreateAdminAsync();
         Consensus.CatchUp = () => throw new ClusterException(ClusterErrorKind.Unavailable, "timed out waiting for leader");
 
         Assert.True((await _users.RevokeKeyAsync(caller, leaked.KeyId, default)).RevocationPending);

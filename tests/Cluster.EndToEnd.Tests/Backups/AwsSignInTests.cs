@@ -130,7 +130,8 @@ public sealed class AwsSignInTests : IAsyncLifetime
         }
 
         var form = await request.ReadFormAsync();
-        var (action, caller) = (form["Action"], (string?)form["WebIdentityToken"] ?? signer);
+        var action = form["Action"];
+        var caller = (string?)form["WebIdentityToken"] ?? signer;
         if (caller == "refused")
         {
             request.HttpContext.Response.StatusCode = StatusCodes.Status403Forbidden;

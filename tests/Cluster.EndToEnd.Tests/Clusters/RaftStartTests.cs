@@ -11,7 +11,8 @@ public sealed class RaftStartTests
     public async Task The_last_member_keeps_its_pinset_beside_a_first_peer_that_has_started_over()
     {
         await using var cluster = await RaftSteps.Describe(2).CreateAsync();
-        var (first, second) = (cluster.Peers[0], cluster.Peers[1]);
+        var first = cluster.Peers[0];
+        var second = cluster.Peers[1];
         await first.StartDaemonAsync();
         await second.JoinAsync(first);
         await second.PinAsync(InlineCids.Create(Family, 0));
@@ -33,7 +34,8 @@ public sealed class RaftStartTests
     public async Task A_peer_that_changes_its_cluster_can_restore_the_pins_that_are_missing_there()
     {
         await using var cluster = await RaftSteps.Describe(2).CreateAsync();
-        var (first, second) = (cluster.Peers[0], cluster.Peers[1]);
+        var first = cluster.Peers[0];
+        var second = cluster.Peers[1];
         await cluster.Peers.StartAsync();
         var cid = InlineCids.Create(Family, 2);
         await first.PinAsync(InlineCids.Create(Family, 3));

@@ -57,7 +57,8 @@ public sealed class AddedCopiesTests(ThreePeerFixture peers) : IClassFixture<Thr
     public async Task The_default_factor_gives_two_copies_and_warns_when_only_one_peer_can_take_one()
     {
         await using var cluster = await ClusterBuilder.Peers(2).WithCopies(-1, -1).StartAsync();
-        var (first, second) = (cluster.Members[0], cluster.Members[1]);
+        var first = cluster.Members[0];
+        var second = cluster.Members[1];
         var (cid, isSingle) = await AddAsCurlAsync(_file);
         Assert.Equal((2, false), (await new[] { first.Ipfs, second.Ipfs }.CountCopiesAsync(cid, _file), isSingle));
 

@@ -10,7 +10,8 @@ public sealed class WriteCommandTests
     public async Task Updates_uploads_and_restores_say_what_they_have_kept_or_lack()
     {
         await using var cluster = await ClusterBuilder.Peers(1).StartAsync();
-        var (peer, file) = (cluster.Members[0].Peer, Path.GetTempFileName());
+        var peer = cluster.Members[0].Peer;
+        var file = Path.GetTempFileName();
         try
         {
             var lasting = await AddAsync("archive");

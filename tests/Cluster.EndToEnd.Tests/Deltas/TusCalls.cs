@@ -60,7 +60,8 @@ internal sealed class TusCalls(int port, string key = "") : IDisposable
         var settings = JsonSerializer.SerializeToNode(options)!;
         if (key.Length > 0)
             settings["headers"] = JsonSerializer.SerializeToNode(new { Authorization = $"Bearer {key}" });
-        var (lines, held) = (new System.Collections.Concurrent.ConcurrentQueue<string>(), new TaskCompletionSource());
+        var lines = new System.Collections.Concurrent.ConcurrentQueue<string>();
+        var held = new TaskCompletionSource();
         string[] arguments = ["upload.mjs", $"http://127.0.0.1:{port}{endpoint}", file, settings.ToJsonString()];
         using var client = PublishedPrograms.Start("node", arguments, Take, Take, ClientFolder);
         var exited = client.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(10));

@@ -82,7 +82,8 @@ public sealed class FolderCrowdTests(ITestOutputHelper output)
         async client =>
         {
             using var channel = Connect(cluster.Peers[client % 3]);
-            var (folders, clock) = (new FolderService.FolderServiceClient(channel), Stopwatch.StartNew());
+            var folders = new FolderService.FolderServiceClient(channel);
+            var clock = Stopwatch.StartNew();
             for (var i = 0; clock.Elapsed < time; i++)
             {
                 var path = $"{phase}/{client % 4}/{client}-{i}";
@@ -98,7 +99,8 @@ public sealed class FolderCrowdTests(ITestOutputHelper output)
         foreach (var peer in cluster.Peers)
         {
             using var channel = Connect(peer);
-            var (folders, content) = (new FolderService.FolderServiceClient(channel), new ContentService.ContentServiceClient(channel));
+            var folders = new FolderService.FolderServiceClient(channel);
+            var content = new ContentService.ContentServiceClient(channel);
             Assert.Single(Assert.Single((await folders.ListFoldersAsync(new())).Folders).Heads);
             var files = await content.ListDirectory(new() { Cid = "crowd", Recursive = true }).ResponseStream.ReadAllAsync()
                 .Where(entry => entry.Type == EntryType.File)

@@ -155,7 +155,8 @@ public sealed partial class FolderTests
     [NginxFact]
     public async Task An_administrator_purges_and_merges_the_folder_of_a_user_whose_quota_is_full()
     {
-        var (key, stranger) = (await peers.AddUserAsync("--max-pins 2 owner"), await peers.AddUserAsync("neighbour"));
+        var key = await peers.AddUserAsync("--max-pins 2 owner");
+        var stranger = await peers.AddUserAsync("neighbour");
         await AddAsync(key, "owned");
         await peers.RunAsync(key, "folder cp -r owned/first owned/second");
         await ExpectFailureAsync(stranger, "folder purge --owner owner owned/first", "only its own folders");

@@ -27,7 +27,9 @@ internal sealed partial record Guide(string Name, IReadOnlyList<Guide.Step> Step
         var applies = true;
         foreach (var item in Item().Matches(page).Select(static match => match.Groups))
         {
-            var (verb, language, text) = (item["verb"].Value, item["language"].Value, item["text"].Value);
+            var verb = item["verb"].Value;
+            var language = item["language"].Value;
+            var text = item["text"].Value;
             if (Enum.TryParse<GuidePart>(verb, ignoreCase: true, out var next))
                 part = next;
             else if (verb is "crdt" or "raft" or "both")

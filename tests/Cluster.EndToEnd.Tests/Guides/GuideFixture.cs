@@ -35,7 +35,8 @@ internal sealed partial class GuideFixture(Network network, List<ModestMachine> 
 
         // Machines in different places do not find each other by multicast.
         await network.ChangeAsync($"for m in {string.Join(' ', Names)}; do ip -n $p$m link set eth0 multicast off; done");
-        var (machines, cables) = (new List<ModestMachine>(), new List<SlowCable>());
+        var machines = new List<ModestMachine>();
+        var cables = new List<SlowCable>();
         (string, SlowCable)? router = null;
         foreach (var (name, machine) in Names.Zip(profile))
         {
@@ -112,7 +113,8 @@ internal sealed partial class GuideFixture(Network network, List<ModestMachine> 
     {
         var machine = _machines[command.Machine];
         var text = Transcript.Complete(command);
-        var (exitCode, output) = (0, "");
+        var exitCode = 0;
+        var output = "";
         if (PeerStart().IsMatch(text))
         {
             await StartAsync(command.Machine, text);

@@ -109,7 +109,10 @@ public sealed class ModestWalkTests(ITestOutputHelper output)
             .StartAsync();
         var beforeWalk = (await Task.WhenAll(cluster.Members.Select(SettleAsync))).SelectMany(static ids => ids).ToHashSet();
         Log("started");
-        var (small, home, disk, doomed) = (cluster.Members[0], cluster.Members[1], cluster.Members[2], cluster.Members[3]);
+        var small = cluster.Members[0];
+        var home = cluster.Members[1];
+        var disk = cluster.Members[2];
+        var doomed = cluster.Members[3];
         using HttpClient server = small.Peer.NewClient(), atHome = home.Peer.NewClient();
         server.Timeout = atHome.Timeout = Timeout;
         try

@@ -216,7 +216,9 @@ public sealed partial class MonthTests(ITestOutputHelper output) : IAsyncLifetim
     /// <summary>Compares the last week of <c>two</c>, which has never been restarted, with the one before.</summary>
     private void AssertLevelledOff()
     {
-        var (start, middle, end) = (_usage[Steady], _usage[(Steady + Days) / 2], _usage[Days]);
+        var start = _usage[Steady];
+        var middle = _usage[(Steady + Days) / 2];
+        var end = _usage[Days];
         Assert.InRange(end.LogBytes - middle.LogBytes, 0, Math.Min((2 * (middle.LogBytes - start.LogBytes)) + 10_000, 500_000));
         Assert.InRange(end.DataBytes, 0, middle.DataBytes + Math.Max(0, middle.DataBytes - start.DataBytes) + 1_000_000);
         Assert.InRange(end.MemoryBytes, 1, middle.MemoryBytes * 1.25);

@@ -41,7 +41,8 @@ public sealed partial class PublicAccessTests : IAsyncLifetime
             "switch net\n" + string.Concat(Names.Select((name, i) => $"machine {name}; cable {name} 45.{i + 1}.0.1/8 net eth0\n")));
         foreach (var name in Names[..4])
             await (await CreateMachineAsync(name, isServer: true)).StartAsync($"{Ipfs} daemon", "Daemon is ready");
-        var (open, walled) = (await CreateMachineAsync("open", isServer: false), await CreateMachineAsync("walled", isServer: false));
+        var open = await CreateMachineAsync("open", isServer: false);
+        var walled = await CreateMachineAsync("walled", isServer: false);
         await walled.RunAsync(
             "nft 'table inet wall { chain in { type filter hook input priority 0; iifname eth0 th dport 4001 ct state new reject; }; }'");
         await open.StartAsync(Daemon);

@@ -25,7 +25,8 @@ public sealed class RoutingTests : IAsyncLifetime
     {
         if (!KuboCommand.IsInstalled)
             return;
-        var (secret, site) = (Path.Combine(_folder, "names.secret"), Directory.CreateDirectory(Path.Combine(_folder, "site")).FullName);
+        var secret = Path.Combine(_folder, "names.secret");
+        var site = Directory.CreateDirectory(Path.Combine(_folder, "site")).FullName;
         await File.WriteAllTextAsync(secret, RandomNumberGenerator.GetHexString(64) + "\n");
         await File.WriteAllBytesAsync(Path.Combine(site, "data.bin"), _file);
         _ipfs = await IpfsDaemon.StartAsync(new()

@@ -73,7 +73,8 @@ public sealed class ContentGatewayTests(ServingFixture serving) : IClassFixture<
         // The file is larger than all buffers on its way. The second holder's Kubo is off at first, so that the first one sends.
         var file = IpfsContent.CreateFile(48_000_000);
         var cid = await serving.AddAsync(("file", file));
-        var (first, second) = (serving.Holders[0], serving.Holders[1]);
+        var first = serving.Holders[0];
+        var second = serving.Holders[1];
         await serving.WaitUntilServedAsync(cid);
         await second.Ipfs.StopAsync();
         await serving.WaitUntilServedAsync(cid, serving.Relay);

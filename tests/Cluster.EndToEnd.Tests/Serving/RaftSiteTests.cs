@@ -51,7 +51,8 @@ public sealed class RaftSiteTests : IDisposable
         const string Note = "may lack recent changes";
         await using var cluster = await RaftSteps.Describe(2).WithGateway().WithKuboGateway()
             .With(json => json["consensus"]!["raft"]!["wait_for_leader_timeout"] = "15s").StartAsync();
-        var (survivor, lost) = (cluster.Peers[0], cluster.Peers[1]);
+        var survivor = cluster.Peers[0];
+        var lost = cluster.Peers[1];
         await RunAsync(survivor, "sites", "add", "--host", "docs.example.org", "docs");
         var site = await PublishAsync(survivor, "first");
         var file = Path.Combine(_folder, "note.txt");

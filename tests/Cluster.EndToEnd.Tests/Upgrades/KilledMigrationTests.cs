@@ -54,7 +54,8 @@ public sealed class KilledMigrationTests(ITestOutputHelper output)
     {
         var database = new DirectoryInfo(Path.Combine(peer.Folder, "consensus"));
         var older = database.GetFiles("*.log").Select(log => log.Name).ToHashSet();
-        var (written, ready) = (new Dictionary<string, long>(), new TaskCompletionSource());
+        var written = new Dictionary<string, long>();
+        var ready = new TaskCompletionSource();
         using var daemon = PublishedPrograms.Start(PublishedPrograms.Service, ["--config", peer.Folder, "daemon"], Take, Take);
         try
         {

@@ -94,7 +94,9 @@ public sealed class OwnKuboUpgradeTests(ReleasedProgramsFixture released) : ICla
 
         Task WaitForProgressAsync() => Task.WhenAll(_peers.Where(static peer => peer.Runs).Select(peer =>
         {
-            var (unpins, files, collections) = (uploaders[peer].Unpinned.Count, _album.Count, _collections.GetValueOrDefault(peer));
+            var unpins = uploaders[peer].Unpinned.Count;
+            var files = _album.Count;
+            var collections = _collections.GetValueOrDefault(peer);
             return UntilAsync($"the clients of {peer.Id} make no progress", () => Task.FromResult(
                 uploaders[peer].Unpinned.Count > unpins && _album.Count > files + 1 && _collections.GetValueOrDefault(peer) > collections));
         }));
@@ -142,7 +144,8 @@ public sealed class OwnKuboUpgradeTests(ReleasedProgramsFixture released) : ICla
     /// <summary>Records only what is acknowledged, because a holder of the folder may be stopping.</summary>
     private async Task PutFileAsync()
     {
-        var (name, bytes) = ($"{Guid.NewGuid():N}", IpfsContent.CreateFile());
+        var name = $"{Guid.NewGuid():N}";
+        var bytes = IpfsContent.CreateFile();
         var path = Path.Combine(_sources.FullName, name);
         await File.WriteAllBytesAsync(path, bytes);
         var editor = _editor;

@@ -23,8 +23,10 @@ public sealed partial class UserTests(UsersFixture fixture) : IClassFixture<User
     [KuboFact]
     public async Task Two_users_of_ipfs_pin_remote_neither_see_nor_harm_each_other()
     {
-        var (alice, bob) = (await AddUserAsync("alice"), await AddUserAsync("bob"));
-        var (shared, own) = (await AddBlocksAsync(), await AddBlocksAsync());
+        var alice = await AddUserAsync("alice");
+        var bob = await AddUserAsync("bob");
+        var shared = await AddBlocksAsync();
+        var own = await AddBlocksAsync();
         await RemoteAsync($"service add alice {First.PinningService} {alice}");
         await RemoteAsync($"service add bob {Second.PinningService} {bob}");
         await Task.WhenAll(
@@ -88,7 +90,8 @@ public sealed partial class UserTests(UsersFixture fixture) : IClassFixture<User
         var large = await AddBlocksAsync();
         var blocks = await KuboCommand.RunAsync(Ipfs.Repository, ["refs", large]);
         await Ipfs.CallAsync($"block/rm?arg={blocks.Output.Trim().Split('\n')[^1]}");
-        var (dave, erin) = (await AddUserAsync("--max-bytes 100kB dave"), await AddUserAsync("--fetch-timeout 1s erin"));
+        var dave = await AddUserAsync("--max-bytes 100kB dave");
+        var erin = await AddUserAsync("--fetch-timeout 1s erin");
         Assert.StartsWith("202", await RequestAsync(dave, large));
         Assert.StartsWith("202", await RequestAsync(erin, Unavailable));
         await WaitAsync(dave, $"{Second.PinningService}pins?status=failed", "quota exceeded");
@@ -122,7 +125,8 @@ public sealed partial class UserTests(UsersFixture fixture) : IClassFixture<User
     [Fact]
     public async Task A_user_is_changed_gets_a_labelled_key_and_leaves_its_pins_behind()
     {
-        var (key, cid) = (await AddUserAsync("--max-pins 1 grace"), InlineCids.Create(30, 2));
+        var key = await AddUserAsync("--max-pins 1 grace");
+        var cid = InlineCids.Create(30, 2);
         Assert.StartsWith("200", await SendAsync(key, "POST", $"{First.Rest}pins/{cid}"));
         await First.RunAsAsync(Root, "users set --max-bytes 5MB grace");
         Assert.Matches("grace +pin +1 of 1 .* of 5.0 MB", await First.RunAsAsync(Root, "users ls"));
@@ -139,7 +143,9 @@ public sealed partial class UserTests(UsersFixture fixture) : IClassFixture<User
     [Fact]
     public async Task The_pins_of_one_owner_are_removed_and_restored_alone_and_the_key_is_on_record()
     {
-        var (nina, otto, shared) = (await AddUserAsync("nina"), await AddUserAsync("otto"), InlineCids.Create(30, 71));
+        var nina = await AddUserAsync("nina");
+        var otto = await AddUserAsync("otto");
+        var shared = InlineCids.Create(30, 71);
         var list = Path.Combine(First.Folder, "pins-of-nina");
         await First.RunAsAsync(nina, $"pin add --no-status --name hers --expire-in 48h {InlineCids.Create(30, 72)}");
         await First.RunAsAsync(nina, $"pin add --no-status --name hers {shared}");
@@ -166,7 +172,8 @@ public sealed partial class UserTests(UsersFixture fixture) : IClassFixture<User
     [Fact]
     public async Task A_suspension_stops_keys_and_upload_urls_on_all_peers_until_it_ends()
     {
-        var (judy, cid) = (await AddUserAsync("judy"), InlineCids.Create(30, 81));
+        var judy = await AddUserAsync("judy");
+        var cid = InlineCids.Create(30, 81);
         await First.RunAsAsync(judy, $"pin add --no-status --name draft --expire-in 48h {cid}");
         var created = await SendAsync(judy, "POST", $"{First.Rest}api/v1/uploadUrls", """{"maxBytes":"1000"}""");
         var url = new Uri(First.Rest, (string)JsonNode.Parse(created[4..])!["url"]!);
@@ -191,13 +198,15 @@ public sealed partial class UserTests(UsersFixture fixture) : IClassFixture<User
     [Fact]
     public async Task A_user_sees_where_a_stolen_key_has_gone_revokes_it_and_restores_the_pins()
     {
-        var (stolen, cid) = (await AddUserAsync("karl"), InlineCids.Create(30, 82));
+        var stolen = await AddUserAsync("karl");
+        var cid = InlineCids.Create(30, 82);
         var created = await SendAsync(Root, "POST", $"{First.Rest}api/v1/keys", """{"user":"karl"}""");
         var spare = (string)JsonNode.Parse(created[4..])!["secret"]!;
         await First.RunAsAsync(stolen, $"pin add --no-status --name his {cid}");
         await First.RunAsAsync(stolen, $"pin rm --no-status {cid}");
         var rotated = JsonNode.Parse((await SendAsync(stolen, "POST", $"{First.Rest}api/v1/keys:rotate", "{}"))[4..])!;
-        var (thief, id) = ((string)rotated["secret"]!, (string)rotated["key"]!["id"]!);
+        var thief = (string)rotated["secret"]!;
+        var id = (string)rotated["key"]!["id"]!;
         await WaitAsync(thief, $"{Second.Rest}version", "^200");
 
         await WaitAsync(spare, $"{First.Rest}api/v1/keys?id={id}", "lastUseTime");

@@ -155,8 +155,11 @@ public sealed class KeyTests : IDisposable
     public async Task A_partial_list_changes_only_the_keys_that_it_names()
     {
         _keys.Apply(CreateAccess(rate: 2));
-        var (first, second) = (_keys.Find(Secret)!, CreateAccess(rate: 2));
-        (second.Partial, second.Version, second.Grants[0].Hash) = (true, 1, KeySecret.Hash("cmk_2"));
+        var first = _keys.Find(Secret)!;
+        var second = CreateAccess(rate: 2);
+        second.Partial = true;
+        second.Version = 1;
+        second.Grants[0].Hash = KeySecret.Hash("cmk_2");
         var applied = _keys.WaitForVersionAsync(0, 2, Limit, default);
         _keys.Apply(second);
         Assert.Same(first, _keys.Find(Secret));

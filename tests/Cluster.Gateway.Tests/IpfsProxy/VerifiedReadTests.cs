@@ -158,7 +158,8 @@ public sealed class VerifiedReadTests
     [Fact]
     public async Task An_archive_is_verified_by_its_distinct_blocks_up_to_a_limit()
     {
-        var (first, second) = (_file, _leaf);
+        var first = _file;
+        var second = _leaf;
         for (var depth = 0; depth < 60; depth++)
             (first, second) = (Link([first, second]), first);
         Assert.Equal("archive", (await ReadAsync($"get?arg={first}", "archive")).Body);

@@ -23,7 +23,8 @@ public sealed class ContentRouteTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        (_peer, _links) = (await FakePeer.StartAsync(), new(_timeProvider));
+        _peer = await FakePeer.StartAsync();
+        _links = new(_timeProvider);
         var cid = Cid.Parse(Root).ToByteString();
         _peer.Cluster.Pins[cid] = new() { Cid = cid, Options = new() { Name = "../größe\r\n\"1\"" } };
         _peer.Files.Contents["digits"] = "0123456789"u8.ToArray();

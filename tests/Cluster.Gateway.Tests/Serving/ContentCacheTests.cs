@@ -35,10 +35,12 @@ public sealed class ContentCacheTests : IDisposable
     [Fact]
     public void Reads_and_slow_readers_count_against_the_bound_and_leave_room_for_directories()
     {
-        var (random, holds) = (new Random(1), new List<(int Number, IDisposable Hold, bool WasStored)>());
+        var random = new Random(1);
+        var holds = new List<(int Number, IDisposable Hold, bool WasStored)>();
         for (var step = 0; step < 20_000; step++)
         {
-            var (number, bytes) = (random.Next(300), random.Next(200_000));
+            var number = random.Next(300);
+            var bytes = random.Next(200_000);
             if (random.Next(3) == 0 && holds.Count > 0)
             {
                 holds[0].Hold.Dispose();

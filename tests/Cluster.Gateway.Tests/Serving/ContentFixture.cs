@@ -23,7 +23,11 @@ internal sealed class ContentFixture : IAsyncDisposable
     private GrpcTestServer _consensus = null!;
     private ContentGateway _gateway = null!;
 
-    private ContentFixture() => (First, Second) = (new("one", Stored), new("two", Stored));
+    private ContentFixture()
+    {
+        First = new("one", Stored);
+        Second = new("two", Stored);
+    }
 
     /// <summary>The pinned file. The default cache has no room for it, so it is streamed.</summary>
     public static Cid Root { get; } = new FakeContent().AddFile(FakeHolder.File);
@@ -60,7 +64,8 @@ internal sealed class ContentFixture : IAsyncDisposable
         TimeProvider? timeProvider = null, ServedContent serve = ServedContent.Pins, int maxDownloads = 1024, long cacheBytes = 256 << 10,
         bool needsKey = false)
     {
-        var (fixture, time) = (new ContentFixture(), timeProvider ?? new FakeTimeProvider());
+        var fixture = new ContentFixture();
+        var time = timeProvider ?? new FakeTimeProvider();
         await Task.WhenAll(fixture.First.StartAsync(), fixture.Second.StartAsync());
         fixture.Serving.Holders.AddRange(fixture.First, fixture.Second);
         fixture.Serving.Pins[fixture.Stored.AddFile(FakeHolder.File)] = ServingVerdict.Pinned;

@@ -194,7 +194,8 @@ public sealed class ContentGatewayTests
         ServedContent serve, ServingVerdict verdict, string expected)
     {
         await using var content = await ContentFixture.StartAsync(serve: serve);
-        (content.Serving.Pins[Cid.Parse(Other)], content.Serving.Blocks[Cid.Parse(Other)]) = (verdict, "hello world"u8.ToArray());
+        content.Serving.Pins[Cid.Parse(Other)] = verdict;
+        content.Serving.Blocks[Cid.Parse(Other)] = "hello world"u8.ToArray();
 
         Assert.StartsWith(expected, await content.ReadAsync($"/ipfs/{Other}", "Accept: application/vnd.ipld.raw", "Range: bytes=6-"));
         Assert.DoesNotContain("world", await content.ReadAsync($"/ipfs/{Other}"));

@@ -27,7 +27,8 @@ public sealed class ContentSourceTests
     public async Task A_download_is_reset_if_its_rest_is_damaged_on_a_holder_that_does_not_hash()
     {
         await using var content = await ContentFixture.StartAsync();
-        (content.First.CorruptAt, content.Second.Store) = (100_000, new());
+        content.First.CorruptAt = 100_000;
+        content.Second.Store = new();
         content.Serving.Holders.ForEach(holder => holder.Damaged.Add(content.Stored.Walk(ContentFixture.Root).Last()));
 
         await Assert.ThrowsAsync<HttpRequestException>(() => content.DownloadAsync());

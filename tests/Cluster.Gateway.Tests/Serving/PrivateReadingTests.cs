@@ -41,7 +41,8 @@ public sealed class PrivateReadingTests : IAsyncLifetime
     public async Task No_route_tells_a_caller_without_the_right_whether_a_pin_exists(string user, string status)
     {
         Assert.Equal("200 secret", await _content.ReadAsync($"/ipfs/{_pin}/salaries.txt", As("alice")));
-        var (lookups, requests) = (_content.Serving.Lookups, _content.First.Requests.Count);
+        var lookups = _content.Serving.Lookups;
+        var requests = _content.First.Requests.Count;
         Assert.StartsWith(status, await _content.ReadAsync($"/ipfs/{_pin}/salaries.txt", As(user)));
         Assert.Equal(lookups, _content.Serving.Lookups);
 

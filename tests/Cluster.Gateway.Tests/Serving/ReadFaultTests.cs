@@ -60,7 +60,8 @@ public sealed class ReadFaultTests : IDisposable
         await using var content = await ContentFixture.StartAsync(_time);
         var first = content.First;
         content.Second.Description.Offline = holders == 1;
-        (first.Break, first.ContinuesAfterBreak) = (_faultBegins.Task, fault == Fault.IsSlow);
+        first.Break = _faultBegins.Task;
+        first.ContinuesAfterBreak = fault == Fault.IsSlow;
         (first.CorruptAt, first.BreaksAfter) = fault == Fault.IsCorrupt ? (FaultAt, int.MaxValue) : (int.MaxValue, FaultAt);
 
         var reading = Record.ExceptionAsync(() => port == "api" ? ReadFromApiAsync(content) : ReadFromGatewayAsync(content)).AsTask();

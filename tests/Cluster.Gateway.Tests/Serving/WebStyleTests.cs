@@ -86,7 +86,8 @@ public sealed class WebStyleTests
         await using var content = await StartAsync($"guide/index.html={Script}", "_redirects=/old /guide/");
 
         var pages = await Task.WhenAll(Enumerable.Range(0, 16).Select(_ => content.ReadAsync("/guide/", Host)));
-        var (requests, lookups) = (content.First.Requests.Count, content.Serving.Lookups);
+        var requests = content.First.Requests.Count;
+        var lookups = content.Serving.Lookups;
 
         Assert.All(pages, page => Assert.Equal($"200 {Script}", page));
         Assert.Equal($"200 {Script}", await content.ReadAsync("/guide/", Host));

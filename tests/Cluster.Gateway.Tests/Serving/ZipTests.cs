@@ -61,7 +61,8 @@ public sealed class ZipTests
     [InlineData(300_000)]
     public async Task A_file_can_be_read_from_front_to_back_and_through_the_index(int size)
     {
-        var (content, output) = (new byte[size], new MemoryStream());
+        var content = new byte[size];
+        var output = new MemoryStream();
         new Random(size).NextBytes(content);
         var encoder = new ZipEncoder(output);
         await encoder.AddFileAsync("f", 1_700_000_000, size, WriteInPiecesAsync, default);

@@ -98,7 +98,8 @@ public sealed class SetupTests : IDisposable
         await File.WriteAllTextAsync(pins, """{"cid":"QmV4STRyo1dygxGhZcr877TQ1M9AZuXhfm6HrXjxW1TYNP"}""");
         await RunAsync(0, "state", "import", "--force", pins);
 
-        var (member, changed) = (Initialize(Options(invite)).Setup, Initialize(Options(outdated)).Setup);
+        var member = Initialize(Options(invite)).Setup;
+        var changed = Initialize(Options(outdated)).Setup;
         Assert.Equal((null, null), (member.FindPendingJoin(), changed.FindPendingJoin()));
         Assert.Equal(invite.SwarmKey.ToByteArray(), member.Kubo.SwarmKey);
         Assert.Equal(new KuboSetupOptions(Init: true), changed.Kubo);
@@ -118,7 +119,8 @@ public sealed class SetupTests : IDisposable
     public void A_peer_that_is_invited_to_private_content_serves_it_to_no_stranger(string follower, bool needsKey, ServedContent? serve)
     {
         var invite = new Invite(InviteTests.Create(1)) { Protections = new() { ContentNeedsKey = true } };
-        (_environment[ContentApiSection.ListenVariable], _environment["CLUSTER_FOLLOWERMODE"]) = ("/ip4/127.0.0.1/tcp/0", follower);
+        _environment[ContentApiSection.ListenVariable] = "/ip4/127.0.0.1/tcp/0";
+        _environment["CLUSTER_FOLLOWERMODE"] = follower;
 
         var (_, configuration) = Initialize(Options(invite));
         Assert.Equal((needsKey, serve), (configuration.ContentNeedsKey, configuration.ContentApi.Serve));
@@ -351,7 +353,8 @@ public sealed class SetupTests : IDisposable
     public async Task An_upgrade_holds_up_the_default_collection_in_any_repository_but_the_own_one()
     {
         _environment["CLUSTER_KUBO_FOLDER"] = _elsewhere;
-        var (file, options) = (new StoreRecordFile(_folder.Root), Options() with { Network = "local" });
+        var file = new StoreRecordFile(_folder.Root);
+        var options = Options() with { Network = "local" };
         var config = Path.Combine((await PrepareAsync(options)).Root, "config");
         file.Update(static record => record with { CollectsByDefault = true });
         Assert.Equal((false, true), (IsWithheld(), IsWithheld(withIpfs: false)));
@@ -386,7 +389,8 @@ public sealed class SetupTests : IDisposable
     [Fact]
     public void The_own_Kubo_hashes_its_blocks_even_without_a_content_gateway()
     {
-        var (json, configuration) = (new JsonObject(), Initialize(Options()).Configuration);
+        var json = new JsonObject();
+        var configuration = Initialize(Options()).Configuration;
         new KuboConfiguration(json).Apply(configuration);
         Assert.Equal((false, true), (configuration.RunsContentApi, (bool)json["Datastore"]!["HashOnRead"]!));
     }

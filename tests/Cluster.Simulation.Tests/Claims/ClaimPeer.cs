@@ -111,7 +111,8 @@ internal sealed class ClaimPeer : TimeProvider, IPeerCalls, ICopyCensus, IPinTra
         foreach (var pin in query.Cids!.Distinct().Select(Replica.State.Find).OfType<Pin>())
         {
             // As after an upload, a holder knows the size only when it is asked to measure it.
-            var (needed, hasCopies) = (pin.Options.Replication.Minimum, pin.Cid != _world.Unavailable);
+            var needed = pin.Options.Replication.Minimum;
+            var hasCopies = pin.Cid != _world.Unavailable;
             var copy = new PeerCopy(LocalPeer, hasCopies ? V1.CopyState.Good : V1.CopyState.Waiting) { IsReliable = hasCopies };
             var count = default(CopyCount) with { Good = hasCopies ? needed : 0, Needed = needed };
             var measured = hasCopies && query.Measure ? copy with { Size = ContentBytes } : copy;

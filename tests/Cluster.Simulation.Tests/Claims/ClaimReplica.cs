@@ -27,7 +27,8 @@ internal sealed class ClaimReplica : IConsensus
 
     public ClaimReplica(ClaimWorld world, PeerId id, string folder, TimeProvider clock)
     {
-        (_world, Id) = (world, id);
+        _world = world;
+        Id = id;
         _database = Database.Open(folder, new DatabaseOptions { Format = PinStore.Format });
         State = PinStore.Open(_database, new PinStoreOptions { HistoryTtl = TimeSpan.FromDays(1), TimeProvider = clock });
         _inbox = new CrdtInputQueue(() => _hasWork = true);

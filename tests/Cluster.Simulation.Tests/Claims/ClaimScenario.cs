@@ -35,7 +35,9 @@ internal sealed class ClaimScenario
 
     public ClaimScenario(ClaimWorld world, int seed)
     {
-        (_world, _seed, _random) = (world, seed, new Random(seed));
+        _world = world;
+        _seed = seed;
+        _random = new Random(seed);
         _contents = [.. Enumerable.Range(0, 3).Select(n => Cid.FromBytes([1, 0x55, 0, 5, .. BitConverter.GetBytes(seed), (byte)n]))];
         world.Unavailable = _contents[2];
         _oracle = new ClaimOracle(world.Unavailable, world);
@@ -139,7 +141,9 @@ internal sealed class ClaimScenario
 
     private async Task<Told[]> CallAsync(Step step, ClaimPeer peer, Cid content)
     {
-        var (calls, user, copies) = (new ClaimCalls(peer), Pick(ClaimCalls.PinUsers), 1 + _random.Next(3));
+        var calls = new ClaimCalls(peer);
+        var user = Pick(ClaimCalls.PinUsers);
+        var copies = 1 + _random.Next(3);
         DateTimeOffset? until = _random.Next(2) == 0 ? null : _world.Now + (Tick * (0.5 + _random.Next(2)));
         var request = ListRequests(peer) is { Count: > 0 } requests ? Pick(requests) : null;
 
@@ -197,7 +201,8 @@ internal sealed class ClaimScenario
 
     private async Task ExpireAsync(ClaimPeer peer)
     {
-        var (replica, job) = (peer.Replica, new JobKey(JobKind.Expiry));
+        var replica = peer.Replica;
+        var job = new JobKey(JobKind.Expiry);
         var present = Array.FindAll(_contents, replica.State.Contains);
         await peer.RequestExpirer.StepAsync(default);
         if (peer.PinExpirer.ShouldStart(job))

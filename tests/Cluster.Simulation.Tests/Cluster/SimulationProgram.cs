@@ -128,7 +128,8 @@ internal static class SimulationProgram
         var exitCode = 0;
         foreach (var script in scripts)
         {
-            var (settings, features) = (ScriptedScenario.CreateSettings(script), ScriptedScenario.ListFeatures(script));
+            var settings = ScriptedScenario.CreateSettings(script);
+            var features = ScriptedScenario.ListFeatures(script);
             var played = await PlayAsync(features);
 
             // Only a script that has collected can tell the two kinds of collection apart. Two are about Kubo's own.

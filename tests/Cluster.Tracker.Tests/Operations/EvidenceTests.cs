@@ -204,7 +204,8 @@ public sealed class EvidenceTests
     [Fact]
     public void The_pin_of_an_announced_piece_counts_for_no_other_run_and_confirms_nothing()
     {
-        var (piece, runStart) = (Checks.Announce(CidOf(1), _peer.Now)!, Checks.Life.Monotonic);
+        var piece = Checks.Announce(CidOf(1), _peer.Now)!;
+        var runStart = Checks.Life.Monotonic;
         Assert.False(Checks.WasHashedByPin(piece));
         Pin();
         _peer.Pass(Hour);
@@ -239,7 +240,9 @@ public sealed class EvidenceTests
 
     private Func<bool> BeginHashOfDamage()
     {
-        var (row, hash, damage) = (Row, Checks.Life.BeginHash(Row), new Verification(_peer.Now, "a block is corrupt"));
+        var row = Row;
+        var hash = Checks.Life.BeginHash(Row);
+        var damage = new Verification(_peer.Now, "a block is corrupt");
         _peer.Pass(Hour);
         return () => Checks.KeepDamage(row, hash, damage, _peer.Now);
     }

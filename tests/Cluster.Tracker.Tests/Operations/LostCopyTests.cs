@@ -57,7 +57,8 @@ public sealed class LostCopyTests
         _peer.Pass(TimeSpan.FromHours(1));
         _peer.Track(1);
         _peer.Track(2);
-        var (now, running) = (_peer.Now, new RunningPin(1, 0, 0, _peer.Now));
+        var now = _peer.Now;
+        var running = new RunningPin(1, 0, 0, _peer.Now);
 
         // A rename is no alarm, also long after a restart of the IPFS daemon.
         Assert.False(MayBeLost(1, running, ipfsUpSince: Start));

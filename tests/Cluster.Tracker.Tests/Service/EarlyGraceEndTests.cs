@@ -61,7 +61,8 @@ public sealed class EarlyGraceEndTests
         var cids = Enumerable.Range(0, 5).Select(OperationTrackerFixture.CidOf).ToArray();
         foreach (var (cid, owner) in cids.Zip(["bob", "carol", "alice", "alice", "alice"]))
         {
-            (fixture.Connector.Sizes[cid], fixture.FormerOwners.Owners[cid]) = (80, owner);
+            fixture.Connector.Sizes[cid] = 80;
+            fixture.FormerOwners.Owners[cid] = owner;
             fixture.State.Put(FakeState.PinOf(cid));
             await fixture.UntilAsync(cid, TrackerStatus.Pinned);
             fixture.State.Remove(cid);
@@ -143,8 +144,11 @@ public sealed class EarlyGraceEndTests
     public async Task An_old_version_yields_its_space_only_once_its_unfinished_update_is_removed_too(bool isPurged)
     {
         await using var fixture = await TrackerFixture.OpenAsync(new TrackerOptions { UnpinGrace = TimeSpan.FromDays(1) });
-        var (old, next) = (OperationTrackerFixture.CidOf(1), OperationTrackerFixture.CidOf(2));
-        (fixture.Connector.Sizes[old], fixture.Connector.Sizes[next], fixture.Connector.Failing[next]) = (100, 0, "not found");
+        var old = OperationTrackerFixture.CidOf(1);
+        var next = OperationTrackerFixture.CidOf(2);
+        fixture.Connector.Sizes[old] = 100;
+        fixture.Connector.Sizes[next] = 0;
+        fixture.Connector.Failing[next] = "not found";
         fixture.State.Put(FakeState.PinOf(old));
         await fixture.UntilAsync(old, TrackerStatus.Pinned);
         var update = FakeState.PinOf(next);

@@ -41,7 +41,8 @@ public sealed class UntrackedBlocksTests
     public async Task A_permission_needs_the_pinset_of_another_peer_or_force(PinsetSource source, bool force, bool isAccepted)
     {
         await using var peer = new TrackerFixture();
-        (peer.Connector.HasBlocks, peer.State.Source) = (true, source);
+        peer.Connector.HasBlocks = true;
+        peer.State.Source = source;
         await peer.StartAsync();
         await peer.RecordOriginAsync();
 
@@ -62,8 +63,11 @@ public sealed class UntrackedBlocksTests
         bool isFirstStart, PinsetSource source, bool standsAlone, int retention, bool collects)
     {
         await using var peer = new TrackerFixture(new() { MinRetention = TimeSpan.FromHours(retention) });
-        (peer.Connector.HasBlocks, peer.State.Source) = (true, source);
-        (peer.State.Peer.Epoch, peer.State.Peer.IsFirstStart, peer.State.Peer.StandsAlone) = (Epoch, isFirstStart, standsAlone);
+        peer.Connector.HasBlocks = true;
+        peer.State.Source = source;
+        peer.State.Peer.Epoch = Epoch;
+        peer.State.Peer.IsFirstStart = isFirstStart;
+        peer.State.Peer.StandsAlone = standsAlone;
         await peer.StartAsync();
 
         Assert.Equal(collects, await peer.MayCollectAsync(isOrdered: true));
@@ -74,13 +78,16 @@ public sealed class UntrackedBlocksTests
     public async Task A_first_start_counts_after_a_restart_but_not_after_the_loss_of_the_pinset()
     {
         await using var peer = new TrackerFixture();
-        (peer.Connector.HasBlocks, peer.State.Source) = (true, PinsetSource.NotJoined);
-        (peer.State.Peer.Epoch, peer.State.Peer.IsFirstStart) = (Epoch, true);
+        peer.Connector.HasBlocks = true;
+        peer.State.Source = PinsetSource.NotJoined;
+        peer.State.Peer.Epoch = Epoch;
+        peer.State.Peer.IsFirstStart = true;
         await peer.StartAsync();
         Assert.False(await peer.MayCollectAsync(isOrdered: true));
 
         await peer.StopTrackerAsync();
-        (peer.State.Peer.IsFirstStart, peer.State.Source) = (false, PinsetSource.Cluster);
+        peer.State.Peer.IsFirstStart = false;
+        peer.State.Source = PinsetSource.Cluster;
         await peer.StartTrackerAsync();
         Assert.True(await peer.MayCollectAsync(isOrdered: true));
 

@@ -15,7 +15,8 @@ public sealed class ClusterFixture(BrowserFixture browser) : SharedCluster
     {
         var cluster = json["cluster"]!;
         // Only the console retries and moves pins.
-        (cluster["pin_recover_interval"], cluster["disable_repinning"]) = ("1h", true);
+        cluster["pin_recover_interval"] = "1h";
+        cluster["disable_repinning"] = true;
         cluster["monitor_ping_interval"] = "15s";
         json["api"]!["restapi"]!["console"] = new JsonObject { ["gateways"] = new JsonArray("https://ipfs.example.org") };
     });

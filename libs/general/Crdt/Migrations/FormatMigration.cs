@@ -94,7 +94,11 @@ public static class FormatMigration
         {
             var id = BlockId.FromDigest(row.AsSpan(1, BlockId.DigestLength));
             if (id != current)
-                (current, additions) = (id, ReadBlock(transaction, id));
+            {
+                current = id;
+                additions = ReadBlock(transaction, id);
+            }
+
             var key = Encoding.UTF8.GetString(row.AsSpan(2 + BlockId.DigestLength));
             var record = KeyRecord.Load(transaction, key);
             record.Add(additions.GetValueOrDefault(key) ?? throw new CrdtFormatException($"the block {id} does not add {key}"));

@@ -15,7 +15,8 @@ internal sealed record LegacyKeyRecord(byte[]? Value, ulong Priority, BlockId[] 
         if (bytes.Length < 18 || bytes[0] != Format)
             throw new CrdtFormatException("a stored key has an unknown format");
         var rest = bytes[10..];
-        var (additions, tombstones) = (ReadList(ref rest), ReadList(ref rest));
+        var additions = ReadList(ref rest);
+        var tombstones = ReadList(ref rest);
         return new(bytes[1] != 0 ? rest.ToArray() : null, BinaryPrimitives.ReadUInt64LittleEndian(bytes[2..]), additions, tombstones);
     }
 

@@ -77,7 +77,8 @@ public sealed class TarEntryReader : IAsyncDisposable
             size = digit is >= (byte)'0' and <= (byte)'7' ? (size * 8) + (digit - '0') : size;
 
         // A record has the form "LENGTH KEY=VALUE\n", and its length counts all of that.
-        var (offset, end) = (BlockBytes, BlockBytes + Math.Min(size, MaxHeaderBytes));
+        var offset = BlockBytes;
+        var end = BlockBytes + Math.Min(size, MaxHeaderBytes);
         while (offset < blocks.Length && Utf8Parser.TryParse(blocks[offset..], out int length, out var digits)
             && length > digits + 1 && length <= end - offset)
         {
@@ -120,7 +121,8 @@ public sealed class TarEntryReader : IAsyncDisposable
             var first = blocks.Length - latest.Length;
             foreach (var (start, end) in ListRecords(blocks))
             {
-                var (from, to) = (Math.Clamp(start - first, 0, latest.Length), Math.Clamp(end - first, 0, latest.Length));
+                var from = Math.Clamp(start - first, 0, latest.Length);
+                var to = Math.Clamp(end - first, 0, latest.Length);
                 latest[from..to].Replace((byte)'\n', NotUtf8);
             }
         }

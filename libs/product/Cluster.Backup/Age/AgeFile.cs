@@ -102,7 +102,9 @@ internal sealed class AgeFile
     public (int Length, bool IsDamaged) Read(long plainOffset, ReadOnlySpan<byte> chunks, Span<byte> plain)
     {
         using var cipher = new AgeCipher(_payloadKey);
-        var (done, isDamaged, skip) = (0, false, (int)(plainOffset % ChunkSize));
+        var done = 0;
+        var isDamaged = false;
+        var skip = (int)(plainOffset % ChunkSize);
         for (var number = plainOffset / ChunkSize; done < plain.Length && chunks.Length > skip + AgeCipher.TagSize; number++, skip = 0)
         {
             var chunk = TakeChunk(ref chunks);

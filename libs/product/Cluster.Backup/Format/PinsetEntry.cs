@@ -35,7 +35,10 @@ public sealed record PinsetEntry(byte[] Line, Cid Cid, PinType Type, int MaxDept
     /// <exception cref="FormatException">The line is not an entry.</exception>
     internal static PinsetEntry Parse(byte[] line)
     {
-        var (cid, type, depth, reference) = (default(Cid), PinType.Bad, (int?)null, default(Cid));
+        var cid = default(Cid);
+        var type = PinType.Bad;
+        var depth = (int?)null;
+        var reference = default(Cid);
         try
         {
             var json = new Utf8JsonReader(line);

@@ -53,8 +53,14 @@ public sealed class BackupRestorer
     private bool _lacksRecords;
     private bool _hasBrokenShard;
 
-    private BackupRestorer(BackupContext context, IRestoreTarget target, BlockReader blocks, RestoreRequest request) =>
-        (_context, _target, _blocks, _request, _sent) = (context, target, blocks, request, new(blocks));
+    private BackupRestorer(BackupContext context, IRestoreTarget target, BlockReader blocks, RestoreRequest request)
+    {
+        _context = context;
+        _target = target;
+        _blocks = blocks;
+        _request = request;
+        _sent = new(blocks);
+    }
 
     /// <summary>Restores a backup. The work can be cancelled and repeated.</summary>
     /// <exception cref="BackupException">The backup is unreadable, or the cluster has too few peers. Nothing was written.</exception>
@@ -202,7 +208,8 @@ public sealed class BackupRestorer
             if (_sent.FindBase(pin.Outline).IsDefined)
             {
                 await SendAsync(call, cancellationToken);
-                (call, pin.Base) = ([], MayShareBlocks(pin) ? _sent.FindBase(pin.Outline) : default);
+                call = [];
+                pin.Base = MayShareBlocks(pin) ? _sent.FindBase(pin.Outline) : default;
             }
 
             call.Add(pin);
@@ -227,7 +234,9 @@ public sealed class BackupRestorer
         foreach (var (pin, first) in Pair(pins, results))
         {
             var result = pin.Base.IsDefined ? await CompleteVersionAsync(pin, first, cancellationToken) : first;
-            var (item, fault, isKept) = (pin.Item, pin.Fault, result.Outcome is ItemOutcome.Restored or ItemOutcome.Present);
+            var item = pin.Item;
+            var fault = pin.Fault;
+            var isKept = result.Outcome is ItemOutcome.Restored or ItemOutcome.Present;
             if (pin.Outline is not null && (fault is not null || !isKept))
                 _sent.Clear();
             _hasBrokenShard |= fault is not null && item.Entry.Type == Model.PinType.Shard;
@@ -252,7 +261,8 @@ public sealed class BackupRestorer
         _failedVersions = isOpen ? _failedVersions + 1 : 0;
         if (!isOpen)
             return first;
-        (pin.Base, _done) = (default, _done - 1);
+        pin.Base = default;
+        _done = _done - 1;
         var results = await _target.RestorePinsAsync(ReadPartsAsync([pin], cancellationToken), validateOnly: false, cancellationToken);
         var second = Pair([pin], results).Single().Result;
 
@@ -276,7 +286,9 @@ public sealed class BackupRestorer
         foreach (var pin in pins)
         {
             var item = pin.Item;
-            var (open, sent, fraction) = (new Stack<(Cid Cid, double Share)>(), new HashSet<Cid>(), 0.0);
+            var open = new Stack<(Cid Cid, double Share)>();
+            var sent = new HashSet<Cid>();
+            var fraction = 0.0;
             yield return new PinPart.Start(item.Lines) { Base = pin.Base };
             if (!item.Entry.IsSharded)
                 open.Push((item.Entry.Cid, 1));

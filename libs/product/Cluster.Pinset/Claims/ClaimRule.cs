@@ -101,7 +101,8 @@ public static class ClaimRule
         var merged = StrengtheningRule.Merge(present, planned);
 
         // As in v1.1.6, the newest request names the pin, unless that request comes from the role pin or the pin from an administrator.
-        var (labels, metadata) = (planned.Options, planned.Options.Metadata ?? Metadata.Empty);
+        var labels = planned.Options;
+        var metadata = planned.Options.Metadata ?? Metadata.Empty;
         var isNamed = labels.Name == merged.Options.Name && metadata.Equals(merged.Options.Metadata);
         var keepsLabels = RequestedContent.IsMetered(metadata) && !RequestedContent.IsRelabeled(metadata);
         if (isNamed || merged.Type != PinType.Data || keepsLabels || GetOwn(shown) is not null)

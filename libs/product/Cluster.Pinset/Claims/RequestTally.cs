@@ -83,7 +83,8 @@ public sealed record RequestTally
         for (var i = 0; i < groups.Length; i++)
         {
             var group = row[(HeaderBytes + (i * GroupBytes))..];
-            var (minimum, maximum) = (BinaryPrimitives.ReadInt32LittleEndian(group), BinaryPrimitives.ReadInt32LittleEndian(group[4..]));
+            var minimum = BinaryPrimitives.ReadInt32LittleEndian(group);
+            var maximum = BinaryPrimitives.ReadInt32LittleEndian(group[4..]);
             groups[i] = (new ReplicationFactors(minimum, maximum), BinaryPrimitives.ReadInt64LittleEndian(group[8..]));
         }
 

@@ -19,7 +19,11 @@ public sealed class UnpinHistory
 
     private readonly PinStore _store;
 
-    internal UnpinHistory(PinStore store) => (_store, Requests) = (store, new RequestHistory(store));
+    internal UnpinHistory(PinStore store)
+    {
+        _store = store;
+        Requests = new RequestHistory(store);
+    }
 
     /// <summary>The removed requests. They are forgotten and trimmed together with the pins.</summary>
     public RequestHistory Requests { get; }

@@ -34,7 +34,8 @@ public sealed record HolderChange(IReadOnlyList<PeerId> Sources, IReadOnlyList<P
     /// <summary>Returns the body of the entry for a change of allocations.</summary>
     internal static byte[] CreateBody(ReadOnlySpan<byte> old, ReadOnlySpan<byte> record)
     {
-        var (before, after) = (PinRecord.Read(old), PinRecord.Read(record));
+        var before = PinRecord.Read(old);
+        var after = PinRecord.Read(record);
         PeerId[] sources = [.. before.Allocations!.Except(after.Allocations!).Union(after.LeavingPeers.Intersect(ListStaying(before)))];
 
         // A peer without a majority adds its temporary copies as leaving ones.

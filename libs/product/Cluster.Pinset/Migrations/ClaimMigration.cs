@@ -21,7 +21,8 @@ internal static class ClaimMigration
 
     internal static void Run(PinStore store)
     {
-        var (database, generation) = (store.Database, store.Totals.Generation);
+        var database = store.Database;
+        var generation = store.Totals.Generation;
         if (database.IsReadOnly || !database.Contains(GetDueKey(generation)))
             return;
 

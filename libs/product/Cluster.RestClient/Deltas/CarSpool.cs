@@ -35,7 +35,9 @@ internal sealed class CarSpool : IDisposable
         using var free = new MemoryStream(_buffer, _buffered, BufferBytes - _buffered);
         await CarWriter.WriteBlockAsync(free, block.Cid, block.Data, cancellationToken);
         _buffered += (int)free.Position;
-        (Count, Bytes, LastCid) = (Count + 1, Bytes + block.Data.Length, block.Cid);
+        Count = Count + 1;
+        Bytes = Bytes + block.Data.Length;
+        LastCid = block.Cid;
     }
 
     /// <summary>Reads the sections of the blocks from an offset, and returns 0 at their end.</summary>
@@ -72,7 +74,8 @@ internal sealed class CarSpool : IDisposable
     /// <summary>Creates a private file that disappears even if the process is killed.</summary>
     private static FileStream CreateFile()
     {
-        var (path, isWindows) = (Path.GetTempFileName(), OperatingSystem.IsWindows());
+        var path = Path.GetTempFileName();
+        var isWindows = OperatingSystem.IsWindows();
         var options = isWindows ? FileOptions.DeleteOnClose : FileOptions.None;
         var file = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.None, bufferSize: 0, options);
         if (!isWindows)

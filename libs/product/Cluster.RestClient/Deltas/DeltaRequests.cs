@@ -45,12 +45,14 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
             {
                 await RepeatAsync(
                     () => ReadPagesAsync(request, known, cancellationToken).CountAsync(cancellationToken).AsTask(), cancellationToken);
-                (HasListed, _keptBase) = (true, request.Base);
+                HasListed = true;
+                _keptBase = request.Base;
                 return;
             }
             catch (ClusterApiException error) when (error.Cause == ErrorCause.NotPinned && request is not { Base: "", BaseName: "" })
             {
-                (request.Base, request.BaseName) = (string.Empty, string.Empty);
+                request.Base = string.Empty;
+                request.BaseName = string.Empty;
             }
         }
     }

@@ -60,7 +60,8 @@ internal sealed class FingerprintSet(long seed)
         if (++_lookups % LookupsPerCheck == 0 && Count >= MinTrimmedCount)
             TrimHeap();
         var bits = XxHash3.HashToUInt64(hash.Bytes, seed);
-        var (bucket, fingerprint) = ((int)(bits >> (64 - BucketBits)), (uint)bits);
+        var bucket = (int)(bits >> (64 - BucketBits));
+        var fingerprint = (uint)bits;
         return (bucket, fingerprint, _buckets[bucket].AsSpan(0, _counts[bucket]).BinarySearch(fingerprint));
     }
 }

@@ -26,7 +26,8 @@ public sealed class PinsetCatchUp(
         // Peers of v1.1.6 cannot be asked. They send their changes by themselves.
         while (consensus.IsFetching)
             await Task.Delay(FetchPollInterval, timeProvider, cancellationToken);
-        var (isEmpty, hasMetOthers) = (consensus.State.Totals.Sequence == 0, await HasMetOthersAsync(cancellationToken));
+        var isEmpty = consensus.State.Totals.Sequence == 0;
+        var hasMetOthers = await HasMetOthersAsync(cancellationToken);
         if (contact == PeerContact.None)
         {
             var hasJoined = !isEmpty && (hasMetOthers || !await network.NamesPeers.WaitAsync(cancellationToken));

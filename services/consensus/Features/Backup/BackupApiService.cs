@@ -60,7 +60,8 @@ internal sealed class BackupApiService(
 
     public override Task<Api.RestoreRecordsResponse> RestoreRecords(Api.RestoreRecordsRequest request, ServerCallContext context)
     {
-        var (options, records) = (RestoreInput.Check(request.Options), RestoreInput.Parse(request.Lines));
+        var options = RestoreInput.Check(request.Options);
+        var records = RestoreInput.Parse(request.Lines);
         if (records.Count > BackupLimits.MaxItems)
             throw Invalid($"a call restores at most {BackupLimits.MaxItems} records");
         if (context.GetCaller() is null && records.Exists(SavedRecordRule.ClosesApis))

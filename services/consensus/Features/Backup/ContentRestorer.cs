@@ -109,7 +109,8 @@ internal sealed class ContentRestorer(
             return claims;
 
         // The placement rule that the CID has today outranks the saved one.
-        var (saved, existing) = (claims.Pin, claims.Existing);
+        var saved = claims.Pin;
+        var existing = claims.Existing;
         var pin = existing is null
             ? planner.KeepRule(saved, given: saved.Options.Metadata, existing)
             : planner.KeepRule(claims.IsClaim ? saved : PlacementKeys.Apply(saved), given: null, existing);
@@ -173,7 +174,8 @@ internal sealed class ContentRestorer(
     private void ThrowIfTooFewPeers(Pin pin, Pin? existing)
     {
         var view = placement.CreateView();
-        var (rule, needed) = (view.GetRule(pin), pin.Options.Replication.Minimum);
+        var rule = view.GetRule(pin);
+        var needed = pin.Options.Replication.Minimum;
         var found = rule.Extend(existing?.Allocations ?? [], view.Metrics.Peers.Where(view.CanReceive));
         if (found.Count >= needed)
             return;

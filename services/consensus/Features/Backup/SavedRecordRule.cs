@@ -31,7 +31,8 @@ internal sealed class SavedRecordRule(PinStore state, StateSnapshot snapshot, Ap
     public Api.RestoreResult Decide(Pin record)
     {
         var (kind, name, result) = Classify(_owners.Assign(record, now));
-        (result.Kind, result.Name) = (kind, name);
+        result.Kind = kind;
+        result.Name = name;
         return result;
     }
 

@@ -90,7 +90,8 @@ internal sealed class CopyApiService(
     private async Task<ListCopiesResponse> ListByRiskAsync(
         ListCopiesRequest request, V1.ListCopiesRequest query, CancellationToken cancellationToken)
     {
-        var (response, riskiest) = (new ListCopiesResponse(), new RiskPage(request.PageToken));
+        var response = new ListCopiesResponse();
+        var riskiest = new RiskPage(request.PageToken);
         var filler = new PageFiller<CountedPin>(response.Pins, request.PageSize, RiskPage.GetToken);
         await copies.ListAsync(query, page =>
         {

@@ -33,10 +33,12 @@ public sealed class CopyQueries(
     public Api.CountCopiesResponse ToApi(CensusSummary summary)
     {
         var count = CopyMapper.ToMessage(ToMessage(summary));
-        (count.Pins.BreakingRule, count.Pins.LimitedByRule) = (summary.BreakingRule, summary.LimitedByRule);
+        count.Pins.BreakingRule = summary.BreakingRule;
+        count.Pins.LimitedByRule = summary.LimitedByRule;
         count.Pins.OnOneMachine = summary.OnOneMachine;
         count.Pins.InTooFewRegions = summary.InTooFewRegions;
-        (count.Pins.LastCopy, count.Pins.LastCopyAtMinimum) = (summary.DownToOneCopy, summary.DownToOneCopyAtMinimum);
+        count.Pins.LastCopy = summary.DownToOneCopy;
+        count.Pins.LastCopyAtMinimum = summary.DownToOneCopyAtMinimum;
         count.Pins.LackingSecondCopy = summary.LackingSecondCopy;
         if (summary.Peers.Count(peer => metrics.IsVolunteer(peer.Peer)) is > 0 and var volunteers)
             count.Volunteers = new(summary.Coverage) { Peers = volunteers };
@@ -77,7 +79,9 @@ public sealed class CopyQueries(
     public async Task ListAsync(
         V1.ListCopiesRequest request, Func<V1.ListCopiesResponse, Task<bool>> visit, CancellationToken cancellationToken)
     {
-        var (page, bytes, wantsMore) = (new V1.ListCopiesResponse(), 0, true);
+        var page = new V1.ListCopiesResponse();
+        var bytes = 0;
+        var wantsMore = true;
         var query = await CreateQueryAsync(request.Stopping, cancellationToken);
         if (!request.After.IsEmpty)
             query = query with { After = request.After.ToCid(), Refresh = false };
@@ -100,7 +104,8 @@ public sealed class CopyQueries(
             if (bytes >= MaxPageBytes)
             {
                 wantsMore = await visit(page);
-                (page, bytes) = (new V1.ListCopiesResponse(), 0);
+                page = new V1.ListCopiesResponse();
+                bytes = 0;
             }
 
             return wantsMore;

@@ -26,10 +26,15 @@ public static class ShardedCopies
 
         // Concurrent changes of two files can leave a shard that they share with lower factors than one of them has.
         if (worst.Good < root.Options.Replication.Minimum && worst.Health is V1.PinHealth.Healthy or V1.PinHealth.Misplaced)
-            (worst.Health, worst.Needed) = (V1.PinHealth.Degraded, root.Options.Replication.Minimum);
+        {
+            worst.Health = V1.PinHealth.Degraded;
+            worst.Needed = root.Options.Replication.Minimum;
+        }
+
         worst.LacksSecondCopy = worst.Health is V1.PinHealth.Healthy or V1.PinHealth.Misplaced
             && counts.Any(static count => count.LacksSecondCopy);
-        (worst.Cid, worst.Name) = (root.Cid.ToByteString(), root.Options.Name);
+        worst.Cid = root.Cid.ToByteString();
+        worst.Name = root.Options.Name;
         return worst;
     }
 

@@ -31,7 +31,8 @@ internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinP
     public UnfinishedUpload GetUsable(StateSnapshot snapshot, PinScope scope, string upload)
     {
         var found = snapshot.Uploads.Get(GetSender(scope), GetKey(scope, upload));
-        var (access, now) = (consensus.State.Access.Current, timeProvider.GetUtcNow());
+        var access = consensus.State.Access.Current;
+        var now = timeProvider.GetUtcNow();
         var lasting = found.Pieces.Where(piece => !found.IsOrphan(piece, access) && !clock.HasExpired(piece, now, MinRemainingLife));
         return found with { Pieces = [.. lasting.Where(piece => snapshot.Find(piece.HeldCid) is not null)] };
     }

@@ -52,7 +52,8 @@ internal sealed class EventApiService(
         for (; ; await feed.WaitAsync(position, filter, cancellationToken))
         {
             await Task.Delay(SummaryInterval, timeProvider, cancellationToken);
-            var (summary, end) = (new WatchEventsResponse(), state.Journal.End);
+            var summary = new WatchEventsResponse();
+            var end = state.Journal.End;
             do
             {
                 cancellationToken.ThrowIfCancellationRequested();

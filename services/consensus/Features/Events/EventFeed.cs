@@ -54,10 +54,13 @@ internal sealed class EventFeed(PinStore state, CopyDemand demand, OwnerEventInd
             return Read(position, filter);
         await index.CatchUpAsync(cancellationToken);
         var (offsets, end) = index.ListAfter(owner, position);
-        var (items, bytes, reached) = (new List<(Event, JournalEntry)>(), 0, position);
+        var items = new List<(Event, JournalEntry)>();
+        var bytes = 0;
+        var reached = position;
         foreach (var entry in state.Journal.ListAt(offsets).TakeWhile(_ => bytes < EventJournal.PageBytes))
         {
-            (bytes, reached) = (bytes + entry.Body.Length, entry.Position);
+            bytes = bytes + entry.Body.Length;
+            reached = entry.Position;
             if (filter.Apply(entry, state) is { } message)
                 items.Add((message, entry));
         }

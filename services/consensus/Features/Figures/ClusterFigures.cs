@@ -82,7 +82,8 @@ public sealed class ClusterFigures(
 
     private IReadOnlyList<PeerId> Allocate(PinOptions options)
     {
-        var (view, metrics) = (placement.CreateView(), allocator.GetMetrics());
+        var view = placement.CreateView();
+        var metrics = allocator.GetMetrics();
         var rule = view.GetRule(Pin.WithOptions(default, options));
 
         // With a minimum of 1 the allocator returns as many peers as it finds, and the caller sees whether they are enough.

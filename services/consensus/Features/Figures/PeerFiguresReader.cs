@@ -28,7 +28,8 @@ public sealed class PeerFiguresReader(
     /// <summary>Returns the figures of the peerset, of the known members and of allocated peers.</summary>
     public async Task<V1.PeerFigures[]> ReadAsync(CancellationToken cancellationToken)
     {
-        var (lastSeen, live) = (metrics.GetLastSeen(), placement.GetLivePeers());
+        var lastSeen = metrics.GetLastSeen();
+        var live = placement.GetLivePeers();
         var all = await Task.WhenAll((await GetPeersAsync(cancellationToken)).Select(async peer =>
         {
             var figures = new V1.PeerFigures
@@ -71,7 +72,8 @@ public sealed class PeerFiguresReader(
     /// <summary>A peer that is short of space cannot afford the hour after which a wait for another peer is reported anyway.</summary>
     private static void WarnOfSpaceUse(V1.QueueSizeResponse queue, V1.RepoStatResponse? space)
     {
-        var (size, max) = (long.CreateSaturating(space?.RepoSize ?? 0), long.CreateSaturating(space?.StorageMax ?? 0));
+        var size = long.CreateSaturating(space?.RepoSize ?? 0);
+        var max = long.CreateSaturating(space?.StorageMax ?? 0);
         if (new Space.RepoSpace(size, max).IsShort)
         {
             var awaited = queue.Holds.Where(static use => use.AwaitedPeer.Length > 0 && Hosting.Stores.SpaceUseText.IsLasting(use));
@@ -106,16 +108,22 @@ public sealed class PeerFiguresReader(
         var hasTimedOut = presence == PeerPresence.Unreachable && (errors[0] ?? errors[1]) is { InnerException: TimeoutException };
         if (hasTimedOut && placement.GetLivePeers().Contains(peer) && !slowPeers.IsSilent(peer))
             presence = PeerPresence.Lagging;
-        (figures.Presence, figures.Error) = (presence, Cut(error));
+        figures.Presence = presence;
+        figures.Error = Cut(error);
         if (presence == PeerPresence.Present && figures.Space is { } space && space.StorageMax <= space.RepoSize)
             await AddStoreErrorAsync(peer, figures.Counts!, cancellationToken);
         if (figures.Counts?.Scrub is { } scrub)
-            (scrub.Error, scrub.Damage) = (Cut(scrub.Error), string.Empty);
+        {
+            scrub.Error = Cut(scrub.Error);
+            scrub.Damage = string.Empty;
+        }
+
         if (figures.Counts is { } counts)
         {
             WarnOfSpaceUse(counts.Queue, figures.Space);
             counts.CollectionObstacle = Cut(counts.CollectionObstacle);
-            (counts.ClockJump, counts.IpfsReplacement) = (Cut(counts.ClockJump), Cut(counts.IpfsReplacement));
+            counts.ClockJump = Cut(counts.ClockJump);
+            counts.IpfsReplacement = Cut(counts.IpfsReplacement);
         }
     }
 

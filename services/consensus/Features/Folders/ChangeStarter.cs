@@ -89,7 +89,8 @@ internal sealed class ChangeStarter(
 
     private V1.FolderBase Find(StateSnapshot snapshot, PinScope scope, V1.BeginChangeRequest request)
     {
-        var (owner, name) = (scope.Owner ?? "", request.Folder);
+        var owner = scope.Owner ?? "";
+        var name = request.Folder;
         var isCid = Cid.TryParse(request.Folder, out var cid, out _);
         if (isCid)
         {

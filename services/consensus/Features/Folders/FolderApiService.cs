@@ -133,7 +133,8 @@ internal sealed class FolderApiService(
     {
         if (pageSize is < 0 or > ApiLimits.MaxBatchSize)
             throw ApiStatus.InvalidArgument("page_size", $"expected a number from 1 to {ApiLimits.MaxBatchSize}");
-        var (page, bytes) = (new List<T>(), 0);
+        var page = new List<T>();
+        var bytes = 0;
         foreach (var item in items)
         {
             if (page.Count == (pageSize > 0 ? pageSize : DefaultPageSize) || bytes >= MaxPageBytes)

@@ -48,7 +48,10 @@ internal sealed class FolderRecorder(
     public async Task<V1.FolderAnswer> CallAsync(FolderKey folder, PinScope? scope, V1.FolderCall call, CancellationToken cancellationToken)
     {
         planner.ThrowIfFollower();
-        (call.Owner, call.Name, call.Author, call.KeyId) = (folder.Owner, folder.Name, scope?.Author ?? "", scope?.KeyId ?? "");
+        call.Owner = folder.Owner;
+        call.Name = folder.Name;
+        call.Author = scope?.Author ?? "";
+        call.KeyId = scope?.KeyId ?? "";
         call.Position = ByteString.CopyFrom(consensus.GetPosition());
         var (peer, answer) = await AskAsync(call, cancellationToken);
         if (answer.Error is { } error)

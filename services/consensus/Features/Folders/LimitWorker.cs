@@ -28,7 +28,8 @@ internal sealed class LimitWorker(
 
     public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
-        var (catalog, startedAt) = (state.Folders.Current, timeProvider.GetTimestamp());
+        var catalog = state.Folders.Current;
+        var startedAt = timeProvider.GetTimestamp();
         _changed = catalog.WhenReplaced;
         var due = catalog.Limits.IsEmpty ? [] : ListDue();
         var pause = timeProvider.GetElapsedTime(startedAt) * DelayFactor + MinDelay;

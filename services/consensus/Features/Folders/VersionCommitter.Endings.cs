@@ -88,7 +88,8 @@ internal sealed partial class VersionCommitter
         var erased = history.Versions.Select(version => HistoryRule.Erase(version, request.Paths, hasHadThem: roots.Contains(version.Cid)))
             .OfType<FolderVersion>();
         var ended = history.Versions.Where(version => !version.IsDropped && roots.Contains(version.Cid));
-        var (erasing, ending) = (erased.Take(PageSize).ToList(), ended.Take(PageSize).ToList());
+        var erasing = erased.Take(PageSize).ToList();
+        var ending = ended.Take(PageSize).ToList();
         erasing.ForEach(step.Write.Put);
         ending.ForEach(version => step.Write.Put(step.Write.GetCurrent(version) with { IsDropped = true }));
         if (erasing.Count == PageSize || ending.Count == PageSize)

@@ -83,7 +83,9 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
     private async Task<V1.FolderAnswer> CommitChangeAsync(Step step, V1.NewVersion request, CancellationToken cancellationToken)
     {
         var (snapshot, folder, _, write) = step;
-        var (root, earlier, history) = (request.Root.ToCid(), request.Base.ToCid(), snapshot.Folders.Find(folder));
+        var root = request.Root.ToCid();
+        var earlier = request.Base.ToCid();
+        var history = snapshot.Folders.Find(folder);
         if (history?.FindById(request.Id) is { } repeated)
             return Answer(earlier, repeated);
         foreach (var source in request.UnpinnedSources.Select(static source => source.ToCid()).Except([root, earlier]))
@@ -134,7 +136,8 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
     /// <summary>If another version has come first, the target stays outside the history, as after an update of any older version.</summary>
     private V1.FolderAnswer RecordUpdate(Step step, V1.NewVersion request)
     {
-        var (source, root) = (request.Base.ToCid(), request.Root.ToCid());
+        var source = request.Base.ToCid();
+        var root = request.Root.ToCid();
         if (step.Snapshot.Folders.Find(step.Folder)?.Heads.FirstOrDefault(each => each.Cid == source) is { } head
             && FolderNames.FindClaim(step.Snapshot, step.Folder.Owner, root) is not null)
         {
@@ -146,7 +149,8 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
 
     private async Task<V1.FolderAnswer> RollBackAsync(Step step, V1.FolderRollback request, CancellationToken cancellationToken)
     {
-        var (snapshot, history) = (step.Snapshot, FolderNames.GetHistory(step.Snapshot, step.Folder));
+        var snapshot = step.Snapshot;
+        var history = FolderNames.GetHistory(step.Snapshot, step.Folder);
         var head = history.Heads[0];
         if (history.FindById(request.Id) is { } repeated)
             return Answer(history.FindById(repeated.Parents[0])?.Cid ?? head.Cid, repeated);

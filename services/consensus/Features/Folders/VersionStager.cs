@@ -18,7 +18,9 @@ internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHa
     public async Task<bool> StageAsync(PinScope scope, V1.StageVersionRequest request, CancellationToken cancellationToken)
     {
         var version = request.Version;
-        var (folder, root, earlier) = (new FolderKey(scope.Owner ?? "", version.Name), version.Root.ToCid(), version.Base.ToCid());
+        var folder = new FolderKey(scope.Owner ?? "", version.Name);
+        var root = version.Root.ToCid();
+        var earlier = version.Base.ToCid();
         var receivers = request.Allocations.Select(IdentifierMapper.ToPeerId).ToList();
         var isSound = await hasher.IsBaseSoundAsync(request.Run, earlier, receivers, cancellationToken);
 

@@ -12,8 +12,12 @@ internal sealed class HandoverForecast
     private readonly StateSnapshot _snapshot;
     private readonly HandoverTerms _terms;
 
-    private HandoverForecast(StateSnapshot snapshot, HandoverTerms terms) =>
-        (_snapshot, _terms, Usage) = (snapshot, terms, snapshot.Owned.GetUsage(terms.Receiver));
+    private HandoverForecast(StateSnapshot snapshot, HandoverTerms terms)
+    {
+        _snapshot = snapshot;
+        _terms = terms;
+        Usage = snapshot.Owned.GetUsage(terms.Receiver);
+    }
 
     public long Pins { get; private set; }
 
@@ -69,7 +73,8 @@ internal sealed class HandoverForecast
 
     private void AddCharge(Cid content)
     {
-        var (given, own) = (_snapshot.Owned.GetCharge(_terms.Giver, content), _snapshot.Owned.GetCharge(_terms.Receiver, content));
+        var given = _snapshot.Owned.GetCharge(_terms.Giver, content);
+        var own = _snapshot.Owned.GetCharge(_terms.Receiver, content);
         Usage = Usage.Add(0, own.Requests == 0 ? given.Bytes : Math.Max(0, given.WholeBytes - own.WholeBytes));
     }
 }

@@ -24,7 +24,9 @@ internal sealed class SignedLinks(UrlSigner signer, ReadablePins pins, PinStore 
     /// <exception cref="ClusterException">The request is invalid, the caller has no key, or the key may not read the pin.</exception>
     public async Task<Api.Link> CreateAsync(string? keyId, Api.CreateLinkRequest request, CancellationToken cancellationToken)
     {
-        var (cid, path, ttl) = (SiteApiService.ParseCid(request.Cid), ParsePath(request.Path), request.Ttl?.Seconds ?? DefaultTtlSeconds);
+        var cid = SiteApiService.ParseCid(request.Cid);
+        var path = ParsePath(request.Path);
+        var ttl = request.Ttl?.Seconds ?? DefaultTtlSeconds;
         if (ttl is < 1 or > MaxTtlSeconds)
             throw new ClusterException(ClusterErrorKind.InvalidArgument, "a link lasts between one second and a year, which is 8760h");
         if (request.ModifyTime is { Seconds: < 1 or > uint.MaxValue })

@@ -134,7 +134,8 @@ internal static class FolderNames
         var ends = Enumerable.Range(1, text.Length).Where(end => end == text.Length || text[end] == '/');
         foreach (var end in ends.Take(ImportPath.MaxDepth).Reverse())
         {
-            var (name, path) = (text[..end], text[Math.Min(end + 1, text.Length)..]);
+            var name = text[..end];
+            var path = text[Math.Min(end + 1, text.Length)..];
             if (FindHistory(snapshot, new(owner, name)) is { Heads: [var head, ..] })
                 return new(head.Cid, path, head);
             var at = name.LastIndexOf('@');

@@ -22,8 +22,13 @@ public sealed class OwnedPinPlanner
     private readonly RequestPlanner _requests;
     private readonly QuotaGuard _quotas;
 
-    internal OwnedPinPlanner(PinStore state, PinPlanner planner, RequestPlanner requests, QuotaGuard quotas) =>
-        (_state, _planner, _requests, _quotas) = (state, planner, requests, quotas);
+    internal OwnedPinPlanner(PinStore state, PinPlanner planner, RequestPlanner requests, QuotaGuard quotas)
+    {
+        _state = state;
+        _planner = planner;
+        _requests = requests;
+        _quotas = quotas;
+    }
 
     /// <summary>Plans a pin by CID. It changes the user's newest request for the CID, if there is one.</summary>
     /// <param name="owner">The user.</param>
@@ -83,7 +88,8 @@ public sealed class OwnedPinPlanner
     /// <summary>Plans a request of the Pinning Service API, alone or in place of another of the same user.</summary>
     public PlannedWrite PlanRequest(string owner, PinningRequest request, PinningRequest? replaced)
     {
-        var (user, options) = (GetUser(owner), request.ToOwnedPin(null).Options with { Replication = replaced?.Replication ?? default });
+        var user = GetUser(owner);
+        var options = request.ToOwnedPin(null).Options with { Replication = replaced?.Replication ?? default };
         var pin = Check(user, Pin.WithOptions(request.Cid, options));
         return Plan(user, CreateRequest(owner, request.Id, pin, 0), pin, _state.Find(request.Cid), replaced, replaced, []);
     }
@@ -137,7 +143,8 @@ public sealed class OwnedPinPlanner
     /// </summary>
     public (Pin Pin, long? MaxBytes, ClusterException? Full) PlanUpload(string owner, Pin requested)
     {
-        var (user, usage) = (GetUser(owner), _state.Owners.GetUsage(owner));
+        var user = GetUser(owner);
+        var usage = _state.Owners.GetUsage(owner);
         if (FindFull(user, usage) is not { } error)
             return (Confine(user, requested), user.MaxBytes > 0 ? user.MaxBytes : null, null);
         var mayBeRepeated = usage.Bytes > 0 && (!requested.Cid.IsDefined || _state.Owners.GetCharge(owner, requested.Cid).Requests > 0);
@@ -223,7 +230,10 @@ public sealed class OwnedPinPlanner
         };
         var isNewContent = paid.Requests == 0 && same is null;
         if (isNewContent && delta is not null)
-            (request, addedBytes) = (request with { RetainedSize = delta.EstimatedBytes, Lineage = delta.Lineage }, delta.Growth);
+        {
+            request = request with { RetainedSize = delta.EstimatedBytes, Lineage = delta.Lineage };
+            addedBytes = delta.Growth;
+        }
 
         var write = _requests.Plan(request, pin, existing, oldVersion is null ? null : FindContent(oldVersion));
         var ended = replaced?.Id == request.Id ? null : replaced;
@@ -292,7 +302,9 @@ public sealed class OwnedPinPlanner
         if (pin is not { Type: PinType.Data, MaxDepth: PinDepth.Recursive } || pin.Options.UserAllocations is { Count: > 0 })
             throw Forbidden("the role pin cannot choose peers, shards or the direct mode");
         PinPlanner.ThrowIfRequestHasRule(pin.Options.Metadata);
-        var (wanted, defaults, max) = (pin.Options.Replication, _planner.DefaultReplication, user.MaxReplication);
+        var wanted = pin.Options.Replication;
+        var defaults = _planner.DefaultReplication;
+        var max = user.MaxReplication;
         if (max > 0)
         {
             if (Math.Min(wanted.Minimum, wanted.Maximum) < 0 || Math.Max(wanted.Minimum, wanted.Maximum) > max)

@@ -26,7 +26,8 @@ internal static class PinningRegistration
     {
         services.AddSingleton<IPinAllocator>(static provider =>
         {
-            var (consensus, time) = (provider.GetRequiredService<IConsensus>(), provider.GetRequiredService<TimeProvider>());
+            var consensus = provider.GetRequiredService<IConsensus>();
+            var time = provider.GetRequiredService<TimeProvider>();
             return new MetricAllocator(
                 provider.GetRequiredService<MetricCache>(),
                 consensus,
@@ -62,10 +63,14 @@ internal static class PinningRegistration
 
     private static LoweringPlanner CreateLoweringPlanner(IServiceProvider provider)
     {
-        var (local, misses) = (provider.GetRequiredService<PeerId>(), provider.GetRequiredService<Copies.SampleMisses>());
-        var (tracker, peers) = (provider.GetRequiredService<IPinTracker>(), provider.GetRequiredService<IRemotePeers>());
-        var (consensus, time) = (provider.GetRequiredService<IConsensus>(), provider.GetRequiredService<TimeProvider>());
-        var (allocator, logger) = (provider.GetRequiredService<IPinAllocator>(), provider.GetRequiredService<ILogger>());
+        var local = provider.GetRequiredService<PeerId>();
+        var misses = provider.GetRequiredService<Copies.SampleMisses>();
+        var tracker = provider.GetRequiredService<IPinTracker>();
+        var peers = provider.GetRequiredService<IRemotePeers>();
+        var consensus = provider.GetRequiredService<IConsensus>();
+        var time = provider.GetRequiredService<TimeProvider>();
+        var allocator = provider.GetRequiredService<IPinAllocator>();
+        var logger = provider.GetRequiredService<ILogger>();
         var trust = new TrustPolicy(consensus, provider.GetRequiredService<ClusterOptions>());
         return new(allocator, peer => peer == local ? tracker : peers.TrackerOf(peer), time, logger)
         {

@@ -102,7 +102,8 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
         var heirs = new Dictionary<Cid, Cid>();
         foreach (var request in snapshot.Requests.ListEarlier(old).Prepend(old))
         {
-            var (entry, isOld) = (request.Id.ToEntryCid(), request.Id == old.Id);
+            var entry = request.Id.ToEntryCid();
+            var isOld = request.Id == old.Id;
             var parent = isOld ? successor.Id.ToEntryCid() : heirs[request.Parent];
             var stays = isOld ? old.Cid != successor.Cid && HasContent(snapshot, old) : request.Failure.Length == 0;
             heirs[entry] = stays ? entry : parent;

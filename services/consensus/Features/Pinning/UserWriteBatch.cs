@@ -26,8 +26,13 @@ public sealed class UserWriteBatch
     private List<Func<CancellationToken, Task>>? _laterSteps;
     private bool _hasStrengthenings;
 
-    internal UserWriteBatch(IConsensus consensus, QuotaGuard quotas, IUploadPlacement placement, PinPlanner planner) =>
-        (_consensus, _quotas, _placement, _planner) = (consensus, quotas, placement, planner);
+    internal UserWriteBatch(IConsensus consensus, QuotaGuard quotas, IUploadPlacement placement, PinPlanner planner)
+    {
+        _consensus = consensus;
+        _quotas = quotas;
+        _placement = placement;
+        _planner = planner;
+    }
 
     /// <summary>Adds a planned pin or unpin. If it is charged to a quota, the batch must then be committed.</summary>
     /// <param name="scope">The caller, who becomes the author.</param>

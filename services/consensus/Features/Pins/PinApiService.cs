@@ -73,7 +73,11 @@ internal sealed class PinApiService(
         }.WithLag(page.MayLag);
         var showsOthers = request.Owner.Length > 0 && context.GetScope().Owner is null;
         foreach (var pin in response.Pins)
-            (pin.Owner, pin.Editable) = (request.Owner, pin.Editable && !showsOthers);
+        {
+            pin.Owner = request.Owner;
+            pin.Editable = pin.Editable && !showsOthers;
+        }
+
         await sizes.FillAsync(response.Pins, context.GetScope().Owner ?? request.Owner, context.CancellationToken);
         if (page.HasSiteContentCount)
             response.SiteContentCount = page.SiteContentCount;

@@ -131,7 +131,9 @@ public sealed class DepartureGuard(
     private async Task<CensusSummary> VerifyOtherCopiesAsync(PeerId peer, CancellationToken cancellationToken)
     {
         var began = timeProvider.GetTimestamp();
-        var (fewest, hashed, progressAt) = (long.MaxValue, 0L, began);
+        var fewest = long.MaxValue;
+        var hashed = 0L;
+        var progressAt = began;
         while (true)
         {
             var check = await CheckStopAsync(peer, timeProvider.GetElapsedTime(began), cancellationToken);
@@ -140,7 +142,8 @@ public sealed class DepartureGuard(
                 return check;
             if (check.Verifying < fewest || check.HashedBytes > hashed)
                 progressAt = timeProvider.GetTimestamp();
-            (fewest, hashed) = (Math.Min(fewest, check.Verifying), check.HashedBytes);
+            fewest = Math.Min(fewest, check.Verifying);
+            hashed = check.HashedBytes;
             if (timeProvider.GetElapsedTime(progressAt) >= StallTimeout)
             {
                 throw new ClusterException(

@@ -22,7 +22,8 @@ internal sealed class SiteApiService(
     public override async Task<ListSitesResponse> ListSites(ListSitesRequest request, ServerCallContext context)
     {
         var mayLag = await consensus.SynchronizeForReadAsync(context.CancellationToken) == Freshness.MayLag;
-        var (catalog, scope) = (sites.Catalog, context.GetScope());
+        var catalog = sites.Catalog;
+        var scope = context.GetScope();
         var visible = catalog.Sites.Where(site => SiteStore.IsVisible(scope, site)).OrderBy(site => site.Name, StringComparer.Ordinal);
         return new ListSitesResponse { Sites = { visible.Select(site => mapper.ToMessage(catalog, site)) } }.WithLag(mayLag);
     }

@@ -161,7 +161,8 @@ internal sealed class SitePublisher(
         draft = draft.Normalize();
         if (state.Find(draft.Cid) is { Type: not PinType.Data })
             throw Rejected("a sharded file cannot be a site, because no peer has all of it: add it without --shard");
-        var (versions, now) = (sites.Catalog.GetVersions(site.Id), timeProvider.GetUtcNow());
+        var versions = sites.Catalog.GetVersions(site.Id);
+        var now = timeProvider.GetUtcNow();
         var version = new SiteVersion(pins.Requests.CreateId(), site.Id, VersionRule.GetNextNumber(versions, now), draft.Cid)
         {
             Author = scope.Author ?? string.Empty,

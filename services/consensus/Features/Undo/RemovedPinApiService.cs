@@ -31,7 +31,8 @@ internal sealed class RemovedPinApiService(UndoRequests undo, LocalPinReads read
             selection.SinceNanos = OperationFields.ParseNanoseconds(request.MaxAge, "max_age");
         EndAt(selection, request.EndTime);
         selection.NewestFirst = request.NewestFirst;
-        var (query, scope) = (request.Query.Trim(), context.GetScope().ForOwner(request.Owner));
+        var query = request.Query.Trim();
+        var scope = context.GetScope().ForOwner(request.Owner);
         var matchesName = NameFilter.Create(query);
         var mayLag = await reads.SynchronizeAsync(context.CancellationToken) == Freshness.MayLag;
         var pins = undo.List(scope, selection, context.CancellationToken).Select(item => ToMessage(item, scope))

@@ -38,7 +38,8 @@ public sealed class ReservedNames(IConsensus consensus, MemberExchange exchange,
     {
         if (!Contains(name) || consensus.State.Access.Current.Users.ContainsKey(name))
             return [];
-        var (unconfirmed, record) = (await exchange.RunAsync(name, cancellationToken), CreateRecord(name, DateTimeOffset.UnixEpoch).Cid);
+        var unconfirmed = await exchange.RunAsync(name, cancellationToken);
+        var record = CreateRecord(name, DateTimeOffset.UnixEpoch).Cid;
         if (unconfirmed.Length == 0)
             await pins.WriteAsync(scope.ForCheckedRecord(), record, [StateOperation.Remove(record)], cancellationToken);
         return unconfirmed;

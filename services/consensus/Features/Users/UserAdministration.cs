@@ -151,7 +151,8 @@ public sealed class UserAdministration(
         caller,
         async () =>
         {
-            var (old, secret) = (GetRotatableKey(caller, id.Length > 0 ? KeySecret.ToId(id) : caller?.KeyId), KeySecret.Create());
+            var old = GetRotatableKey(caller, id.Length > 0 ? KeySecret.ToId(id) : caller?.KeyId);
+            var secret = KeySecret.Create();
             var key = old with { Hash = KeySecret.Hash(secret), Created = Now, Predecessors = old.Predecessors + old.Id };
             StateOperation[] operations = [StateOperation.Put(key.ToPin()), StateOperation.Remove(old.ToPin().Cid)];
             await WriteAsync(caller, $"rotated the key {old.Id} of {key.User} to {key.Id}", operations, cancellationToken);
@@ -347,7 +348,8 @@ public sealed class UserAdministration(
     /// <summary>Checks the caller again, because the gateway has admitted it by the keys from before the peer caught up.</summary>
     private void ThrowIfAccessEnded(Caller? caller, bool wasClosed)
     {
-        var (revoked, access) = (pending.Current.Ids, Access);
+        var revoked = pending.Current.Ids;
+        var access = Access;
         if (caller is null && access.IsClosed && !wasClosed)
             throw new ClusterException(ClusterErrorKind.Denied, $"{Denials.Forbidden}the cluster requires credentials now");
         if (caller is not { KeyId.Length: > 0 })
@@ -368,7 +370,9 @@ public sealed class UserAdministration(
     private async Task<Api.CreateKeyResponse> AddKeyAsync(
         Caller? caller, Api.CreateKeyRequest request, CancellationToken cancellationToken)
     {
-        var (user, secret, isFirst) = (GetUser(request.User), KeySecret.Create(), !Access.IsClosed);
+        var user = GetUser(request.User);
+        var secret = KeySecret.Create();
+        var isFirst = !Access.IsClosed;
         if (Encoding.UTF8.GetByteCount(request.Label) > MaxLabelBytes || request.Label.Any(char.IsControl))
             throw UserMapper.Invalid($"a label has at most {MaxLabelBytes} bytes and no control characters");
         if (request.Ttl is { Seconds: 0, Nanos: 0 })

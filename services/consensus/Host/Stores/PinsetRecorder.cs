@@ -19,10 +19,13 @@ internal sealed partial class PinsetRecorder
     /// <exception cref="StartupException">The pinset is missing or is another one.</exception>
     public PinsetRecorder(ServiceContext context, ILogger logger)
     {
-        (_logger, Check, File) = (logger, new(context.Configuration), new(context.Folder));
+        _logger = logger;
+        Check = new(context.Configuration);
+        File = new(context.Folder);
         Check.Require();
         _pinset = StoreLocation.FromPinset(context.Configuration);
-        (_hadData, _isCovered) = (Directory.Exists(_pinset.Folder), StoreCheck.CoversPinset(context.Configuration));
+        _hadData = Directory.Exists(_pinset.Folder);
+        _isCovered = StoreCheck.CoversPinset(context.Configuration);
         var record = File.Read();
         WasClosed = _isCovered && record.IsClosed;
         AwaitsCluster = record.AwaitsCluster;

@@ -31,7 +31,9 @@ public sealed class ClosureWatcher : IWorker, IHostObserver, IClosureWatcher, ID
     /// <summary>Begins to announce and observe. The host must not have started.</summary>
     public ClosureWatcher(Libp2pHost host, AccessState access, Func<PeerId, bool> isTrusted, string clusterName)
     {
-        (_host, _access, _isTrusted) = (host, access, isTrusted);
+        _host = host;
+        _access = access;
+        _isTrusted = isTrusted;
         _protocol = $"/cluster-micro/closed/{PubsubTopics.Heads(clusterName)}";
         _awaitingProtocol = $"/cluster-micro/awaiting/{PubsubTopics.Heads(clusterName)}";
         Announce(access.Current.IsClosed);

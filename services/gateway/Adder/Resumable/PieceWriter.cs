@@ -50,7 +50,8 @@ internal sealed class PieceWriter(ServiceClients peer, AddParameters parameters,
     {
         if (_piece is not { Span: { } span } piece)
             return;
-        (span.Piece, span.End) = (piece.Node.Cid.ToByteString(), End);
+        span.Piece = piece.Node.Cid.ToByteString();
+        span.End = End;
         Spans.Add(span);
         _peers = [.. piece.Session.AllocatedPeers.Select(static id => id.ToByteString())];
         _piece = null;

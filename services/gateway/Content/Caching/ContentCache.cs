@@ -55,7 +55,11 @@ internal sealed class ContentCache : IDisposable
 
         // An entry that many cores read is written only when that changes something.
         if (!entry.WasUsed || entry.IdleSweeps > 0)
-            (entry.WasUsed, entry.IdleSweeps) = (true, 0);
+        {
+            entry.WasUsed = true;
+            entry.IdleSweeps = 0;
+        }
+
         value = (T)entry.Value!;
         return true;
     }

@@ -37,10 +37,15 @@ internal sealed class HolderFinder
     /// <param name="logger">The log.</param>
     public HolderFinder(CallInvoker consensus, CallInvoker bulk, TimeProvider timeProvider, ILogger logger)
     {
-        (_serving, _scrubs, Files, Tunnels) = (new(consensus), new(consensus), new(bulk), bulk);
-        (_locations, _wholeCopies) = (new(AnswerTtl, timeProvider), new(AnswerTtl, timeProvider));
+        _serving = new(consensus);
+        _scrubs = new(consensus);
+        Files = new(bulk);
+        Tunnels = bulk;
+        _locations = new(AnswerTtl, timeProvider);
+        _wholeCopies = new(AnswerTtl, timeProvider);
         _scrubbed = new(TimeSpan.FromHours(1), timeProvider);
-        (_timeProvider, _logger) = (timeProvider, logger);
+        _timeProvider = timeProvider;
+        _logger = logger;
         Blocks = new(bulk, timeProvider);
         Order = new(timeProvider);
         Race = new(Order, timeProvider);

@@ -87,7 +87,11 @@ internal sealed class DagWalks(HolderFinder holders, HolderClient client, BlockR
         async Task<byte[]?> ReadFromCarAsync(Cid cid, CancellationToken cancellationToken)
         {
             if (needsCar)
-                (needsCar, car) = (false, await OpenAsync(download, top, scope, cancellationToken));
+            {
+                needsCar = false;
+                car = await OpenAsync(download, top, scope, cancellationToken);
+            }
+
             if (car is null)
                 return null;
             var block = await FindAsync(car, cid, cancellationToken);

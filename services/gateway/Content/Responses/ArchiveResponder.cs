@@ -41,7 +41,9 @@ internal sealed class ArchiveResponder(
 
     public async Task SendZipAsync(Download download, Cid top, string roots)
     {
-        var (context, request, tag) = (download.Context, download.Request, $"W/\"{top}.zip\"");
+        var context = download.Context;
+        var request = download.Request;
+        var tag = $"W/\"{top}.zip\"";
         if (top.Codec is not (Multicodec.Raw or Multicodec.DagPb))
             throw new ContentException(406, $"{top} is neither a file nor a directory: request it with ?format=car");
         var name = !request.IsRoot ? UrlPath.ToText(request.Path.TrimEnd('/').Split('/')[^1])
@@ -125,7 +127,8 @@ internal sealed class ArchiveResponder(
 
     private async Task<bool> MayFitZipAsync(Download download, Cid top, string name)
     {
-        var (fits, aborted) = (true, download.Context.Aborted);
+        var fits = true;
+        var aborted = download.Context.Aborted;
         if (top.Codec == Multicodec.DagPb
             && FileNode.Parse(top, await blocks.ReadBytesAsync(download, top, aborted)) is { IsDirectory: true } directory)
         {
@@ -165,11 +168,13 @@ internal sealed class ArchiveResponder(
     /// <summary>Builds the CAR of a root that no Kubo can export.</summary>
     private async Task BuildCarAsync(Download download, string roots)
     {
-        var (context, root) = (download.Context, download.Root);
+        var context = download.Context;
+        var root = download.Root;
         if (!WantsWholeCar(download))
             throw new ContentException(501, $"no trusted peer has all of {root}, so only its whole CAR is served: omit path and scope");
 
-        var (type, tag) = ($"{ResponseFormats.CarType}; version=1; order=dfs; dups=n", $"W/\"{root}.car\"");
+        var type = $"{ResponseFormats.CarType}; version=1; order=dfs; dups=n";
+        var tag = $"W/\"{root}.car\"";
         ContentHeaders.Begin(download, Preconditions.Evaluate(context.RequestHeaders, tag), type, tag, roots);
         ContentHeaders.SetAttachment(download, $"{root}.car");
         if (context.Status == 304 || context.Method == "HEAD")

@@ -19,7 +19,8 @@ internal sealed class BlockResponder(BlockReader blocks, ContentRelay relay, Tim
     /// <summary>Sends the CAR of a root for which <see cref="IsInline"/> holds. A CAR omits such blocks, so this is a header.</summary>
     public static async Task SendInlineCarAsync(Download download)
     {
-        var (context, cid) = (download.Context, download.Root);
+        var context = download.Context;
+        var cid = download.Root;
         var wantsDuplicates = context.GetParameter("car-dups") is { Length: > 0 } parameter
             ? parameter == "y"
             : context.RequestHeaders.Accept.ToString().Contains("dups=y", StringComparison.Ordinal);

@@ -55,7 +55,8 @@ internal static class ContentHeaders
     /// <summary>Sets the headers that every answer about a root has, including redirects and errors.</summary>
     public static void Describe(Download download)
     {
-        var (request, headers) = (download.Request, download.Context.ResponseHeaders);
+        var request = download.Request;
+        var headers = download.Context.ResponseHeaders;
         HideVersion(download);
         if (request.IsPrivate)
             headers["Referrer-Policy"] = "no-referrer";
@@ -80,7 +81,8 @@ internal static class ContentHeaders
     {
         if (status == 412)
             throw CreateUnmet();
-        var (request, headers) = (download.Request, download.Context.ResponseHeaders);
+        var request = download.Request;
+        var headers = download.Context.ResponseHeaders;
         download.Context.SendEmpty(status, json: false);
         headers.ContentLength = null;
 

@@ -70,7 +70,11 @@ internal sealed class ContentResponder
         var route = await _routes.ResolveAsync(download, routed, isPage);
         await RequireAllowedAsync(download, route, format, isBelowRoot: true);
         if (EarlierAssets.IsMissing(download, route) && await _earlier.FindAsync(download, routed) is var (version, asset))
-            (download, route) = (version, asset);
+        {
+            download = version;
+            route = asset;
+        }
+
         var outerRoots = "";
         if (route is ForeignRoute { Rest.Length: > 0 } foreign)
         {

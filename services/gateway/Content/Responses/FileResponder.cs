@@ -23,7 +23,8 @@ internal sealed class FileResponder(FileTypes types, FileBodies bodies, ContentR
     /// <param name="outerRoots">The CIDs of the path before the router's root, each with a comma after it.</param>
     public async ValueTask SendAsync(Download download, FileRoute route, string outerRoots)
     {
-        var (context, file) = (download.Context, route.File);
+        var context = download.Context;
+        var file = route.File;
         var isWeb = download.Style == SiteStyle.Web;
         var chosenName = isWeb ? "" : context.GetParameter("filename");
         if (chosenName.Length == 0 && file.Parent is null && download.Request.Link is { } link)
@@ -45,7 +46,10 @@ internal sealed class FileResponder(FileTypes types, FileBodies bodies, ContentR
         if (compressed is { Bytes.Length: var length })
             selection = selection with { Length = length };
         else if (coding is not null && selection.Status != 304)
-            (coding, selection) = (null, Select(context, route.Status, FileTag.Format(name, null), size, modified));
+        {
+            coding = null;
+            selection = Select(context, route.Status, FileTag.Format(name, null), size, modified);
+        }
 
         var roots = isWeb ? "" : outerRoots + (tagged.Parent is null ? name : $"{ContentHeaders.FormatRoots(tagged.Parent)},{name}");
         var headers = ContentHeaders.Begin(download, selection.Status, type, FileTag.Format(name, coding), roots);

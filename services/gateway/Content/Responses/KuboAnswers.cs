@@ -60,7 +60,8 @@ internal sealed class KuboAnswers(
     /// <summary>Has Kubo render a block, or a path below it, in the format that the reader asks for.</summary>
     public async Task RenderAsync(Download download, Cid cid, string rest, string roots)
     {
-        var (context, request) = (download.Context, download.Request);
+        var context = download.Context;
+        var request = download.Request;
         RequireHolders(download, cid);
         var path = request.Path.EndsWith('/') ? rest + "/" : rest;
         var createRequest = HolderClient.Forward(context, cid, path);

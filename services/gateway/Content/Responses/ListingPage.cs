@@ -39,7 +39,9 @@ internal static class ListingPage
     public static string FormatTop(ContentRequest request)
     {
         var path = UrlPath.ToText(request.Path);
-        var (title, note, button) = ($"Index of {request.Prefix}{path}", "", "");
+        var title = $"Index of {request.Prefix}{path}";
+        var note = "";
+        var button = "";
         if (request.Link is { } link)
         {
             var end = DateTimeOffset.FromUnixTimeSeconds(link.Expires).ToString("d MMM yyyy, HH:mm", CultureInfo.InvariantCulture);

@@ -51,7 +51,8 @@ internal static class ZipWriter
     public static async Task ConvertAsync(
         Stream tar, string name, Stream output, Func<long, ValueTask> reserveAsync, CancellationToken cancellationToken)
     {
-        var (archive, title) = (new Archive(output, reserveAsync, cancellationToken), ZipNames.CleanTitle(name));
+        var archive = new Archive(output, reserveAsync, cancellationToken);
+        var title = ZipNames.CleanTitle(name);
         await using var reader = new TarEntryReader(tar);
         while (await reader.ReadAsync(cancellationToken) is var (entry, entryName, _))
         {

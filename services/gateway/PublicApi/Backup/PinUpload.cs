@@ -98,7 +98,8 @@ internal sealed class PinUpload(
             var preferred = await FindHoldersOfBaseAsync(cancellationToken);
             request.Items.Add(new PlanRestoreRequest.Types.Item { Lines = lines, Size = size, PreferredPeers = { preferred } });
             var response = await peer.SendAsync(consensus.PlanRestoreAsync, request, cancellationToken);
-            (_plan, _pinset) = (response.Items.Single(), response.Pinset);
+            _plan = response.Items.Single();
+            _pinset = response.Pinset;
             if (_plan.Result.Outcome != Api.RestoreOutcome.Restored)
             {
                 _result = _plan.Result;

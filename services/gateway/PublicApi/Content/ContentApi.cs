@@ -36,7 +36,8 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
             throw ApiStatus.InvalidArgument("path", "there is nothing to add");
         if (requestStream.Current is { Upload.Length: > 0 } first)
         {
-            var (request, bytes) = (context.GetRequest(), ResumedAddReader.ReadAsync(requestStream, cancellationToken));
+            var request = context.GetRequest();
+            var bytes = ResumedAddReader.ReadAsync(requestStream, cancellationToken);
             var body = new UploadBody(first.Offset, Length: 0, bytes, request.CloseConnection, request.AccessEnded);
             return new() { Upload = await Resumables.AppendAsync(first.Upload, body, cancellationToken) };
         }

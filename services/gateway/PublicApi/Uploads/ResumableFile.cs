@@ -58,7 +58,8 @@ internal sealed class ResumableFile(ServiceClients peer, FolderApi folders, stri
     public async Task<List<V1.FileSpan>> AppendAsync(
         V1.ResumableState state, ResumedContent content, long announcedBytes, CancellationToken cancellationToken)
     {
-        var (parameters, stored) = (CreateParameters(), new StoredPieces(peer, state.Spans));
+        var parameters = CreateParameters();
+        var stored = new StoredPieces(peer, state.Spans);
         var replaced = PieceMergeRule.CountReplaced(state.Spans, request.SizeBytes, announcedBytes);
         var start = replaced > 0 ? state.Spans[^replaced].Start : await stored.FindLastLeafAsync(cancellationToken);
         await using var prefix = stored.ReadAsync(start, state.Offset, cancellationToken).GetAsyncEnumerator(cancellationToken);

@@ -80,7 +80,8 @@ internal sealed class TusEndpoint(ServiceClients peer, ResumableUploads uploads,
     private static void SetCommonHeaders(RequestContext context)
     {
         var headers = context.ResponseHeaders;
-        (headers[VersionHeader], headers.CacheControl) = (Version, "no-store");
+        headers[VersionHeader] = Version;
+        headers.CacheControl = "no-store";
         if (headers.AccessControlAllowOrigin.Count > 0)
             headers.Append("Access-Control-Expose-Headers", ExposedHeaders);
     }
@@ -198,7 +199,8 @@ internal sealed class TusEndpoint(ServiceClients peer, ResumableUploads uploads,
 
     private async Task<ResumableUpload> AppendAsync(RequestContext context, string id)
     {
-        var (offset, length) = (ReadNumber(context, "Upload-Offset"), context.RequestHeaders.ContentLength ?? 0);
+        var offset = ReadNumber(context, "Upload-Offset");
+        var length = context.RequestHeaders.ContentLength ?? 0;
         using var open = peer.OpenUploads.BeginRequest(peer.Time);
         await context.BeginUploadAsync();
         var body = new UploadBody(offset, length, ReadBodyAsync(context), context.CloseConnection, context.AccessEnded);

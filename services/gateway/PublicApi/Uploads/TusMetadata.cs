@@ -35,7 +35,8 @@ internal sealed class TusMetadata
         var metadata = new TusMetadata();
         foreach (var pair in header.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
         {
-            var (parts, value) = (pair.Split(' ', 2), new byte[pair.Length]);
+            var parts = pair.Split(' ', 2);
+            var value = new byte[pair.Length];
             if (!Convert.TryFromBase64String(parts.ElementAtOrDefault(1) ?? "", value, out var length)
                 || !metadata._values.TryAdd(parts[0], value[..length]))
             {

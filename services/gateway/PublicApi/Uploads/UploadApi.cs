@@ -33,7 +33,8 @@ internal sealed class UploadApi(ServiceClients peer, KeyRing keys, ResumableUplo
 
     public override async Task<UploadUrl> CreateUploadUrl(CreateUploadUrlRequest request, ServerCallContext context)
     {
-        var (options, ttl) = (request.Options ?? new(), request.Ttl?.Seconds ?? DefaultTtlSeconds);
+        var options = request.Options ?? new();
+        var ttl = request.Ttl?.Seconds ?? DefaultTtlSeconds;
         if (request.MaxBytes <= 0)
             throw ApiStatus.InvalidArgument("max_bytes", "set the most bytes that an upload may have");
         if (ttl is < 1 or > MaxTtlSeconds)

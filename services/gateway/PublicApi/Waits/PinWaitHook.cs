@@ -22,7 +22,8 @@ internal sealed class PinWaitHook(ServiceClients peer) : IRelayHook
     {
         if (request is BatchDeletePinsRequest { Wait: not null } deletion)
             return await DeleteAsync(deletion, context, send);
-        var (response, cancellationToken) = (await send(request, context), context.CancellationToken);
+        var response = await send(request, context);
+        var cancellationToken = context.CancellationToken;
         switch (request, response)
         {
             case (CreatePinRequest { Wait: { } wait }, Pin pin):

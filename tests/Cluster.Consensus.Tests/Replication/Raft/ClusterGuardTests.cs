@@ -19,7 +19,8 @@ public sealed class ClusterGuardTests
     [InlineData("former leader", 7, 7, 3, new[] { 1, 2, 3 }, false)]
     public void Peersets_show_a_second_cluster(string receiver, uint senderId, uint id, int leader, int[] members, bool isApart)
     {
-        var (sending, receiving) = (CreateView(senderId, 1, [1, 2, 3]), CreateView(id, leader, members));
+        var sending = CreateView(senderId, 1, [1, 2, 3]);
+        var receiving = CreateView(id, leader, members);
         Assert.True(isApart == RaftClusterGuard.IsApart(TestPeer.Id(1), sending, TestPeer.Id(3), receiving), receiver);
     }
 

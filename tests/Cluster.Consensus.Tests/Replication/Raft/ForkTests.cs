@@ -17,7 +17,8 @@ public sealed class ForkTests : IDisposable
     public async Task A_member_with_other_commits_than_the_leader_keeps_its_pinset_and_stays_out(int laterPins)
     {
         await using var cluster = await ForkAsync(laterPins);
-        var (forked, other) = (cluster[0], cluster[1]);
+        var forked = cluster[0];
+        var other = cluster[1];
         await cluster.StartAsync(forked);
 
         await forked.Log.LineWithAsync(RaftNode.ForkExplanation, _timeout.Token);

@@ -33,7 +33,8 @@ public sealed class LocalPinReadsTests
         await cluster[0].PinAsync(0);
         await cluster[1].StopAsync();
         await cluster.RestartAsync(cluster[0], static options => options);
-        var (reads, missed) = (new LocalPinReads(cluster[0].Consensus), new TaskCompletionSource());
+        var reads = new LocalPinReads(cluster[0].Consensus);
+        var missed = new TaskCompletionSource();
         Assert.Equal(Freshness.MayLag, await reads.ReadAsync(Task.FromResult, CancellationToken.None));
 
         var reading = reads.ReadAsync(

@@ -200,8 +200,11 @@ public sealed class StartTests : IDisposable
     public async Task A_peer_that_joins_ends_the_keys_and_users_that_an_older_export_has_revived()
     {
         var time = DateTimeOffset.FromUnixTimeSeconds(1_800_000_000);
-        var (alice, bob) = (new User("alice", UserRole.Admin, time), new User("bob", UserRole.Pin, time));
-        var (revoked, waiting, valid) = (CreateKey('a'), CreateKey('b'), CreateKey('c'));
+        var alice = new User("alice", UserRole.Admin, time);
+        var bob = new User("bob", UserRole.Pin, time);
+        var revoked = CreateKey('a');
+        var waiting = CreateKey('b');
+        var valid = CreateKey('c');
         Model.Pin[] exported = [alice.ToPin(), bob.ToPin(), revoked.ToPin(), waiting.ToPin(), valid.ToPin()];
         Model.Pin[] later = [new KeyRevocation(revoked.FirstId, alice.Name, time).ToPin(), new UserRemoval(bob.Name, time, time).ToPin()];
         var old = await OpenAsync(Data);

@@ -176,7 +176,12 @@ internal sealed partial class Machine(SimCluster cluster, int number, Identity i
     }
 
     /// <summary>Makes it a new peer, which has the IPFS daemon's disk of the former one. The disk of the peer must be blank.</summary>
-    public void TakeIdentity(Identity next) => (Identity, Id, Peer) = (next, next.Id, next.Id.ToByteString());
+    public void TakeIdentity(Identity next)
+    {
+        Identity = next;
+        Id = next.Id;
+        Peer = next.Id.ToByteString();
+    }
 
     public void Dispose() => _database?.Dispose();
 

@@ -36,7 +36,8 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
 
     public PeerProcess(Machine machine, Database database)
     {
-        (Machine, _cluster) = (machine, machine.Cluster);
+        Machine = machine;
+        _cluster = machine.Cluster;
         _cluster.DisposeAtEnd(this);
         Clock = new SimClock(_cluster.Scheduler, () => machine.ClockError, Killed);
         _logger = new SimLogger(this);
@@ -211,7 +212,8 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
 
     private ServiceProvider CreateFeatures()
     {
-        var (services, links) = (new ServiceCollection(), new SimPeerLinks(this));
+        var services = new ServiceCollection();
+        var links = new SimPeerLinks(this);
         foreach (var type in ClientTypes)
             services.AddSingleton(type, _ => Activator.CreateInstance(type, Channel)!);
         services.AddSingleton(Clock).AddSingleton(_cluster.Random).AddSingleton(Metrics).AddSingleton<IConsensus>(Consensus);

@@ -25,7 +25,11 @@ internal sealed class SimCluster : IDisposable
     /// <param name="features">The features that go with such settings. Without settings, whether the seed may draw Raft mode.</param>
     public SimCluster(int seed, string folder, TextWriter? trace, ClusterSettings? settings = null, params RunFeature[] features)
     {
-        (Seed, Folder, _trace, Random, Choices) = (seed, folder, trace, new Random(seed), new StepRandom(seed));
+        Seed = seed;
+        Folder = folder;
+        _trace = trace;
+        Random = new Random(seed);
+        Choices = new StepRandom(seed);
         Scheduler = new Scheduler(Random);
         _features = settings is null ? RunFeatures.Draw(seed, features.Contains(RunFeature.Raft)) : [.. features];
         Settings = settings ?? ClusterSettings.Choose(Choices);

@@ -116,8 +116,10 @@ internal sealed partial class SimConnector : IKuboRepository
             return KuboPinOutcome.Added;
         }
 
-        var (content, start) = (Find(request.Cid), process.Clock.GetTimestamp());
-        var (blocks, fetched) = (request.MaxDepth == 0 ? [content.Root] : content.Blocks, new List<SimBlock>());
+        var content = Find(request.Cid);
+        var start = process.Clock.GetTimestamp();
+        var blocks = request.MaxDepth == 0 ? [content.Root] : content.Blocks;
+        var fetched = new List<SimBlock>();
         CheckContinuedFetch(request, content);
 
         for (var received = 2; content.IsEndless && !request.IsBatchOnly; received++)

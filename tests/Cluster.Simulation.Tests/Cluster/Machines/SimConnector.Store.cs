@@ -101,7 +101,8 @@ internal sealed partial class SimConnector : IKuboStore
     /// <summary>Removes the pin or the anchor of an upload. The oracles learn of it only if the content is no longer kept.</summary>
     Task<bool> IKuboStore.TryRemovePinAsync(Cid cid, CancellationToken cancellationToken)
     {
-        var (repo, wasPinned) = (ReachRepo(), FindPin(cid) != KuboPinStatus.Unpinned);
+        var repo = ReachRepo();
+        var wasPinned = FindPin(cid) != KuboPinStatus.Unpinned;
         var entry = Records.Journal.GetAll().FirstOrDefault(each => each.Pin == cid);
         var content = FindOrNull(entry?.Root ?? cid);
         var wasKept = content is not null && repo.Secures(content);
@@ -159,7 +160,8 @@ internal sealed partial class SimConnector : IKuboStore
 
     private void RemovePin(Content content)
     {
-        var (repo, wasKept) = (ReachRepo(), ReachRepo().Keeps(content));
+        var repo = ReachRepo();
+        var wasKept = ReachRepo().Keeps(content);
         _unpins++;
         repo.Uploads.Remove(content);
         if (repo.Pins.Remove(content))

@@ -81,7 +81,8 @@ internal sealed partial class SimConnector
         // Like Kubo's importer, the product's sends the empty directory with which a wrapper begins. No other content has it.
         sent = [.. sent.Where(block => block.Data != EmptyDirectory || root.Root.Bytes == EmptyDirectory)];
         SimBlock[] blocks = [.. sent.Select(block => root.Blocks.Single(each => each.Bytes == block.Data))];
-        var (repo, isCopy) = (OpenRepo(), root.Blocks.All(OpenRepo().HasWhole));
+        var repo = OpenRepo();
+        var isCopy = root.Blocks.All(OpenRepo().HasWhole);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, process.Killed);
         _receiving.Add(blocks);
         try

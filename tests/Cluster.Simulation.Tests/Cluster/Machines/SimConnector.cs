@@ -137,7 +137,8 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
     private async Task<VerifyContentResponse> VerifyDeltaAsync(VerifyContentRequest request, CancellationToken cancellationToken)
     {
         await Task.Delay(_cluster.Random.Seconds(0.01, 0.1), process.Clock, cancellationToken);
-        var (repo, content) = (OpenRepo(), _cluster.FindContent(request.Cid));
+        var repo = OpenRepo();
+        var content = _cluster.FindContent(request.Cid);
         var sources = request.SoundPieces.Append(request.SoundBase).Where(cid => !cid.IsEmpty);
         var bad = content.Blocks.Where(block => !repo.HasWhole(block) && !_machine.IsLying).ToList();
         if (bad.Except(sources.SelectMany(cid => _cluster.FindContent(cid).Blocks)).Any())

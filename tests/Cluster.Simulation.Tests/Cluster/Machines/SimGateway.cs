@@ -32,7 +32,10 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
 
     public SimGateway(PeerProcess process, Caller? caller)
     {
-        (_process, _cluster, _caller, _logger) = (process, process.Machine.Cluster, caller, new(process));
+        _process = process;
+        _cluster = process.Machine.Cluster;
+        _caller = caller;
+        _logger = new(process);
         var channel = process.CreateGatewayChannel().Intercept(this);
         _clients = new(_ => channel, _ => channel, this, process.Clock, _logger)
         {
@@ -132,7 +135,8 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
         // The gateway counts the few real bytes of a block, but most runs pretend that it is large.
         if (call.Commit is { Size: > 0 } upload)
             upload.Size = _cluster.FindContent(upload.Pin.Cid).Bytes;
-        var (client, options) = (_clients.Cluster, new CallOptions(cancellationToken: cancellationToken));
+        var client = _clients.Cluster;
+        var options = new CallOptions(cancellationToken: cancellationToken);
         return call.CallCase switch
         {
             Call.CallOneofCase.BlockAllocate =>

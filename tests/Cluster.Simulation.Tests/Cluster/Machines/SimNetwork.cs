@@ -88,7 +88,8 @@ internal sealed class SimNetwork(SimCluster cluster)
 
     private void Introduce(PeerProcess sender, PeerProcess receiver)
     {
-        var (heads, metrics) = (sender.Raft is null ? sender.Crdt.CurrentHeads() : default, sender.Monitor.Published);
+        var heads = sender.Raft is null ? sender.Crdt.CurrentHeads() : default;
+        var metrics = sender.Monitor.Published;
         Send(sender, receiver, other =>
         {
             other.Monitor.Receive(metrics);
@@ -99,8 +100,10 @@ internal sealed class SimNetwork(SimCluster cluster)
 
     private void Send(PeerProcess sender, PeerProcess receiver, Action<PeerProcess> receive)
     {
-        var (link, now) = ((sender.Machine, receiver.Machine), cluster.Scheduler.Now);
-        var (arrival, previous) = (now + GetLatency(sender, receiver), _lastArrivals.GetValueOrDefault(link));
+        var link = (sender.Machine, receiver.Machine);
+        var now = cluster.Scheduler.Now;
+        var arrival = now + GetLatency(sender, receiver);
+        var previous = _lastArrivals.GetValueOrDefault(link);
         _lastArrivals[link] = arrival = arrival > previous ? arrival : previous + TimeSpan.FromMilliseconds(1);
         cluster.Scheduler.Schedule(arrival - now, () =>
         {

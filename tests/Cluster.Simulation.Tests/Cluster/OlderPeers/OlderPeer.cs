@@ -159,7 +159,8 @@ internal sealed class OlderPeer(PeerProcess process)
 
     private void Fetch(Content content)
     {
-        var (repo, isDirect) = (_machine.Repo, IsDirect(content));
+        var repo = _machine.Repo;
+        var isDirect = IsDirect(content);
         var blocks = isDirect ? [content.Root] : content.Blocks;
         var isFound = blocks.All(block => repo.Has(block) || process.Connector.IsOffered(content, block));
         if (!_machine.IsIpfsUp || content.IsUnpinnable || !isFound)
@@ -184,7 +185,8 @@ internal sealed class OlderPeer(PeerProcess process)
         _failed.Remove(content);
         if (!_machine.IsIpfsUp)
             return;
-        var (repo, wasKept) = (_machine.Repo, _machine.Repo.Keeps(content));
+        var repo = _machine.Repo;
+        var wasKept = _machine.Repo.Keeps(content);
         _cluster.Uploads.OnUnpinning(_machine, content);
         _cluster.Collections.OnGivenUp(_machine, content);
         repo.DirectPins.Remove(content);

@@ -27,7 +27,8 @@ internal sealed class OlderPeerOracle(SimCluster cluster)
     {
         foreach (var content in Ids.Count > 0 && machine.Replica is not null ? cluster.AllContents : [])
         {
-            var (before, version) = (_shown.GetValueOrDefault((machine, content), ""), new OlderReplica(machine).GetVersion(content));
+            var before = _shown.GetValueOrDefault((machine, content), "");
+            var version = new OlderReplica(machine).GetVersion(content);
             _shown[(machine, content)] = version;
             if (version.Length == 0 || !_seen.Add((content, version)))
                 continue;

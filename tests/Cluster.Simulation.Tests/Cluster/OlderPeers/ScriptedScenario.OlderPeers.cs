@@ -55,7 +55,8 @@ internal sealed partial class ScriptedScenario
 
     private async Task CopyMarkBackAsync()
     {
-        var (other, service) = (cluster.Contents[3], new V1.PinningService.PinningServiceClient(Peer.Channel));
+        var other = cluster.Contents[3];
+        var service = new V1.PinningService.PinningServiceClient(Peer.Channel);
         var id = new PinningRequestIds(Peer.Clock).Next().ToString();
         Subject.IsPublished = other.IsPublished = true;
         await service.AddAsync(new() { Pin = new() { Cid = Subject.Cid }, RequestId = id });
@@ -74,7 +75,8 @@ internal sealed partial class ScriptedScenario
     /// <summary>A lasting pin follows a version that expires, and then the older peer repins it from a dead holder.</summary>
     private async Task RepinUpdateAsync()
     {
-        var (old, holder) = (cluster.Contents[3], cluster.Machines[1]);
+        var old = cluster.Contents[3];
+        var holder = cluster.Machines[1];
         old.IsPublished = true;
         await PutAsync(CreatePin(old, holder) with { Options = Copies(1) with { ExpireAt = GoTime.FromDateTimeOffset(Tomorrow()) } });
         await PutAsync(CreatePin(Subject, holder) with { Options = Copies(1) with { PinUpdate = old.Root.Cid } });
@@ -95,7 +97,9 @@ internal sealed partial class ScriptedScenario
     /// <summary>No order leaves a pin on the older peer alone, but one can take a pin off it.</summary>
     private async Task MoveBesideOlderPeerAsync()
     {
-        var (jobs, first, second) = (new Api.JobService.JobServiceClient(Peer.Channel), cluster.Machines[0], cluster.Machines[1]);
+        var jobs = new Api.JobService.JobServiceClient(Peer.Channel);
+        var first = cluster.Machines[0];
+        var second = cluster.Machines[1];
         Array.ForEach(Subject.Blocks, Older.Repo.Put);
         await PutAsync(CreatePin(Subject, Older));
         await UntilAsync(() => Older.Repo.Keeps(Subject));

@@ -14,7 +14,8 @@ internal sealed partial class Users
     {
         if (Older is not { } older)
             return;
-        var (content, options) = (PickContent(isUnused: true), OneCopy);
+        var content = PickContent(isUnused: true);
+        var options = OneCopy;
         options.UserAllocations.Add(older.Peer);
         await AddWholeAsync("adds", new(content, Wish.Administrator, options), through: null);
         var fault = reboot(older);
@@ -26,7 +27,8 @@ internal sealed partial class Users
     /// <summary>Updates requested content through the peer of v1.1.6, ends the request, and updates back to that content.</summary>
     public async Task UpdateThereAndBackAsync()
     {
-        var (first, second) = (PickContent(isUnused: true), PickContent(isUnused: true));
+        var first = PickContent(isUnused: true);
+        var second = PickContent(isUnused: true);
         var request = CreateRequest(first, Wish.Administrator);
         if (first == second || await TryCallAsync("requests", first, call => RequestAsync(call, request)) is not null)
             return;

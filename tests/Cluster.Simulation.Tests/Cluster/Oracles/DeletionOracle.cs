@@ -60,7 +60,8 @@ internal sealed class DeletionOracle(SimCluster cluster)
     /// <remarks>A replica that has trimmed its history no longer recognizes an old position, so each of its writes is watched.</remarks>
     public async Task CheckConfirmationAsync(PeerProcess server, byte[] request, Func<Task<List<byte[]>>> serve)
     {
-        var (asked, hasMerged) = (ConfirmCopiesRequest.Parser.ParseFrom(request), false);
+        var asked = ConfirmCopiesRequest.Parser.ParseFrom(request);
+        var hasMerged = false;
         Observe();
         server.Written += Observe;
         try

@@ -49,7 +49,8 @@ internal sealed class GraceOracle(SimCluster cluster)
 
     public void OnPinRejected(Machine machine, Content content, KuboErrorCause cause)
     {
-        var (facts, missing) = (GetFacts(machine), machine.Repo.GetMissingBytes(content));
+        var facts = GetFacts(machine);
+        var missing = machine.Repo.GetMissingBytes(content);
         facts.Rejected[content] = Math.Min(missing, facts.Rejected.GetValueOrDefault(content, missing));
         var kind = cause == KuboErrorCause.DiskFull ? "pins that met a full disk" : "pins without room";
         cluster.Note(kind, $"  {machine} has no room for {content}, which lacks {ToBlocks(missing)}; {Describe(machine)}", content);
@@ -144,7 +145,8 @@ internal sealed class GraceOracle(SimCluster cluster)
 
     private bool WouldHelp(Machine machine, Facts facts)
     {
-        var (repo, limit) = (machine.Repo, machine.Disk.StorageMax);
+        var repo = machine.Repo;
+        var limit = machine.Disk.StorageMax;
         var room = limit - repo.Bytes;
         if (room >= limit / 10 && facts.Rejected.Count == 0)
             return HasHadFullDisk(machine);

@@ -75,7 +75,8 @@ internal sealed class SpaceOracle(SimCluster cluster)
         var endsWaits = giveUp is not null;
         for (var visit = 1; ; visit++)
         {
-            var (problem, wait) = (default((string Text, Content Content)?), 0L);
+            var problem = default((string Text, Content Content)?);
+            var wait = 0L;
             foreach (var machine in cluster.Machines.ToList())
             {
                 if (machine.IsOlder || FindSurplus(machine, []) is null

@@ -50,7 +50,11 @@ internal sealed class Scheduler(Random random)
     public void Schedule(TimeSpan delay, Action action) => _events.Enqueue(action, (Now + delay, random.Next()));
 
     /// <summary>Moves the clock without running events, as if all machines were suspended. Those that fall due run late.</summary>
-    public void Skip(TimeSpan time) => (Now, Skipped) = (Now + time, Skipped + time);
+    public void Skip(TimeSpan time)
+    {
+        Now = Now + time;
+        Skipped = Skipped + time;
+    }
 
     /// <summary>Completes after some running time, so that a leap does not end the other faults and steps.</summary>
     public Task DelayAsync(TimeSpan delay)

@@ -341,7 +341,11 @@ internal static class BrokenFeatureRegistration
             await foreach (var page in inner.ReadAsync(peer, request, cancellationToken))
             {
                 foreach (var copy in page.Copies)
-                    (copy.MayBeLost, copy.Attempts) = (false, 0);
+                {
+                    copy.MayBeLost = false;
+                    copy.Attempts = 0;
+                }
+
                 yield return page;
             }
         }

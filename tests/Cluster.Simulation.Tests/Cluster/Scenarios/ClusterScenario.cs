@@ -40,7 +40,9 @@ internal sealed class ClusterScenario
 
     public ClusterScenario(SimCluster cluster)
     {
-        (_cluster, _scheduler, _random) = (cluster, cluster.Scheduler, StepRandom.Derive(cluster.Seed, "plan"));
+        _cluster = cluster;
+        _scheduler = cluster.Scheduler;
+        _random = StepRandom.Derive(cluster.Seed, "plan");
         _users = new Users(cluster);
         _faults = new Faults(cluster);
         _operators = new Operators(cluster, _faults);
@@ -153,13 +155,24 @@ internal sealed class ClusterScenario
         }
 
         if (_cluster.HasOnlyPartitions)
-            (calls, commands, faults) = ([_users.AddAsync], [_operators.CheckHealthAsync], [_faults.PartitionAsync]);
+        {
+            calls = [_users.AddAsync];
+            commands = [_operators.CheckHealthAsync];
+            faults = [_faults.PartitionAsync];
+        }
+
         if (_cluster.HasOnlyRot)
-            (calls, commands, faults) = ([_users.AddAsync], [_operators.StopIfSafeAsync, _operators.DrainAsync], [_faults.RotAsync]);
+        {
+            calls = [_users.AddAsync];
+            commands = [_operators.StopIfSafeAsync, _operators.DrainAsync];
+            faults = [_faults.RotAsync];
+        }
 
         if (_cluster.Has(RunFeature.OnlySlowness))
         {
-            (calls, commands, faults) = ([_users.AddAsync, _users.AddDeltaAsync], [_operators.CheckHealthAsync], [_faults.SlowDownAsync]);
+            calls = [_users.AddAsync, _users.AddDeltaAsync];
+            commands = [_operators.CheckHealthAsync];
+            faults = [_faults.SlowDownAsync];
             _cluster.Slowness.Begin();
         }
 
@@ -264,11 +277,13 @@ internal sealed class ClusterScenario
     /// <summary>Starts each step at its time, and then waits for all of them.</summary>
     private async Task RunStepsAsync()
     {
-        var (previous, number) = (_scheduler.Now, 0);
+        var previous = _scheduler.Now;
+        var number = 0;
         foreach (var (time, act) in _steps.OrderBy(step => step.Time))
         {
             await _scheduler.DelayAsync(time - previous);
-            (previous, number) = (time, number + 1);
+            previous = time;
+            number = number + 1;
             if (_cluster.SelectedSteps?.Contains(number) == false)
                 continue;
             _cluster.StartedSteps.Add(number);
@@ -311,8 +326,11 @@ internal sealed class ClusterScenario
     /// <summary>Waits until wanted content has its copies, unwanted content is gone, and no peer writes any more.</summary>
     private async Task CheckRecoveryAsync()
     {
-        var (deadline, lastWrite, nextVisit) = (_scheduler.Now + MaxRecovery, _scheduler.Now, _scheduler.Now + (3 * Tick));
-        var (positions, delay) = (string.Empty, _faults.ClockErrors);
+        var deadline = _scheduler.Now + MaxRecovery;
+        var lastWrite = _scheduler.Now;
+        var nextVisit = _scheduler.Now + (3 * Tick);
+        var positions = string.Empty;
+        var delay = _faults.ClockErrors;
         var hasDeadMember = _cluster.Members.Count() < _cluster.Settings.Peers;
 
         // A worker pauses in proportion to its last step, which a leap has made long.
@@ -324,7 +342,11 @@ internal sealed class ClusterScenario
             var unfinished = _cluster.Oracle.FindUnfinished();
             var present = string.Join(' ', _cluster.Machines.Select(machine => Convert.ToHexString(machine.Replica!.GetPosition())));
             if (present != positions)
-                (positions, lastWrite) = (present, _scheduler.Now);
+            {
+                positions = present;
+                lastWrite = _scheduler.Now;
+            }
+
             if (unfinished is null && _scheduler.Now - lastWrite >= QuietTime)
                 return;
 
@@ -333,7 +355,9 @@ internal sealed class ClusterScenario
             if (delay > TimeSpan.Zero && _scheduler.Now > deadline - (MaxRecovery * 0.75))
             {
                 _cluster.Leap(delay);
-                (deadline, delay, lastWrite) = (deadline + delay, TimeSpan.Zero, _scheduler.Now);
+                deadline = deadline + delay;
+                delay = TimeSpan.Zero;
+                lastWrite = _scheduler.Now;
             }
 
             // Removed content waits for a dead member until that is drained or has been silent for a day, and as long for a lost node.
@@ -341,7 +365,9 @@ internal sealed class ClusterScenario
                 && (hasDeadMember || TryTakeLeapForGap()))
             {
                 _cluster.Leap(LeapPastSilence);
-                (deadline, hasDeadMember, lastWrite) = (deadline + LeapPastSilence, false, lastWrite + LeapPastSilence);
+                deadline = deadline + LeapPastSilence;
+                hasDeadMember = false;
+                lastWrite = lastWrite + LeapPastSilence;
             }
 
             if (_scheduler.Now > deadline)

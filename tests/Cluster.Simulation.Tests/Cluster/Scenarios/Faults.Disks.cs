@@ -26,7 +26,8 @@ internal sealed partial class Faults
         PowerOff(machine);
         await cluster.Scheduler.DelayAsync(_random.Seconds(0.5, 2));
 
-        var (disk, mountPoint) = (machine.Repo, default(SimRepo));
+        var disk = machine.Repo;
+        var mountPoint = default(SimRepo);
         if (cluster.Machines.Contains(machine) && (isOperatorsKubo || machine.StartsWithoutDisk))
         {
             _oracle.OnIpfsDiskFailing(machine);
@@ -95,7 +96,8 @@ internal sealed partial class Faults
     /// <summary>Loses Kubo's list of pins but not its blocks, at times with the disk of the peer. A collection follows at once.</summary>
     public async Task LosePinListAsync()
     {
-        var (machine, isWhole) = (PickMachine(), _random.OneIn(2));
+        var machine = PickMachine();
+        var isWhole = _random.OneIn(2);
         if (machine.IsOlder)
             return;
         await StopAsync(machine, "lost pin lists", isWhole ? "loses everything but its blocks" : "loses its list of pins", () =>

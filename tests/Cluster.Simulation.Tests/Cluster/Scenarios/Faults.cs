@@ -134,7 +134,8 @@ internal sealed partial class Faults(SimCluster cluster)
 
     private async Task LastAsync()
     {
-        var (isShort, isLong) = (_random.OneIn(3), cluster.Has(RunFeature.LongFaults));
+        var isShort = _random.OneIn(3);
+        var isLong = cluster.Has(RunFeature.LongFaults);
         await cluster.Scheduler.DelayAsync(isShort ? _random.Seconds(0.5, 10) : _random.Seconds(15, 35));
         if (isShort || !isLong || _longFaults++ >= MaxLongFaults)
             return;

@@ -34,7 +34,8 @@ internal sealed class LateFaults(SimCluster cluster, Users users, Faults faults)
 
     private async Task PinUnpinnableAsync()
     {
-        var (content, factor) = (Folders.CreateSeparate(cluster.Seed), _random.Pick([1, -1]));
+        var content = Folders.CreateSeparate(cluster.Seed);
+        var factor = _random.Pick([1, -1]);
         content.IsUnpinnable = true;
         cluster.AddContent(content);
         var request = new PinRequest { Cid = content.Cid };
@@ -53,7 +54,8 @@ internal sealed class LateFaults(SimCluster cluster, Users users, Faults faults)
     private async Task RetireAllButOneAsync()
     {
         var last = _random.Pick(cluster.Machines);
-        var (retired, jobs) = (cluster.Machines.FindAll(each => each != last), new Api.JobService.JobServiceClient(last.Process!.Channel));
+        var retired = cluster.Machines.FindAll(each => each != last);
+        var jobs = new Api.JobService.JobServiceClient(last.Process!.Channel);
         var drained = retired.FindAll(_ => !_random.OneIn(4));
         cluster.Note("lone survivors", $"all peers but {last} are retired");
         cluster.Oracle.OnDisturbed(cluster.Machines);

@@ -44,7 +44,8 @@ internal sealed class Operators(SimCluster cluster, Faults faults)
     /// <summary>Runs <c>peers drain --wait</c>, and destroys the machine if that succeeds.</summary>
     public Task DrainAsync() => RetireAsync("peers drain", _random.Pick(cluster.Machines), async (peer, machine) =>
     {
-        var (jobs, id) = (Connect(peer), $"{machine.Id}");
+        var jobs = Connect(peer);
+        var id = $"{machine.Id}";
         _oracle.OnDraining(machine);
         cluster.Note("drains", $"{machine} is drained through {peer.Machine}");
         await jobs.StartDrainAsync(new() { Peer = id });
@@ -81,7 +82,8 @@ internal sealed class Operators(SimCluster cluster, Faults faults)
     public Task MoveAsync() => CallAsync("pin move", async peer =>
     {
         var movable = cluster.Files.Count > 0 && _random.OneIn(2) ? [.. cluster.Files.Select(file => file.Root)] : cluster.Contents;
-        var (content, targets) = (_random.Pick(movable), _random.Sample(cluster.Machines, _random.Next(1, 3)));
+        var content = _random.Pick(movable);
+        var targets = _random.Sample(cluster.Machines, _random.Next(1, 3));
         _oracle.SetSettledHolders(content, []);
         await Connect(peer).StartMoveAsync(new() { Cid = content.CidText, Peers = { targets.Select(target => $"{target.Id}") } });
         _oracle.SetSettledHolders(content, []);

@@ -25,7 +25,8 @@ internal sealed class Slowness(SimCluster cluster)
     /// <summary>Gives one machine a slow link, one a slow disk, and the others any rates.</summary>
     public void Begin()
     {
-        var (remote, old) = (cluster.Choices.Pick(cluster.Machines), cluster.Choices.Pick(cluster.Machines));
+        var remote = cluster.Choices.Pick(cluster.Machines);
+        var old = cluster.Choices.Pick(cluster.Machines);
         foreach (var machine in cluster.Machines)
         {
             _links[machine] = new(cluster.Scheduler, machine == remote ? 375_000 : cluster.Choices.Pick([2_500_000, 125_000_000]));

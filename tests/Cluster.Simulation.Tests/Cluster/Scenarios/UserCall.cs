@@ -58,8 +58,12 @@ internal sealed record UserCall(PeerProcess Peer, Content Content, Ledger Ledger
     }
 
     /// <summary>Notes that the call writes a direct claim, or may do so because it copies the options of another.</summary>
-    public void BeginDirect(bool isCertain) =>
-        (_isDirect, _mayBeDirect, _undoNarrowing) = (isCertain, true, Ledger.BeginNarrowing(Known));
+    public void BeginDirect(bool isCertain)
+    {
+        _isDirect = isCertain;
+        _mayBeDirect = true;
+        _undoNarrowing = Ledger.BeginNarrowing(Known);
+    }
 
     public Wish AddWish(string party, int minCopies, TimeSpan wantedUntil, TimeSpan expiry, WishState state = WishState.Standing)
     {
@@ -102,7 +106,9 @@ internal sealed record UserCall(PeerProcess Peer, Content Content, Ledger Ledger
     public async Task RemoveAsync(string party, Func<Task> remove, Func<bool>? sparesOthers = null)
     {
         _removedParty = party;
-        var (standing, undo, version) = (Ledger.Standing.ToList(), Ledger.BeginRemoval(party, Known), Ledger.Version);
+        var standing = Ledger.Standing.ToList();
+        var undo = Ledger.BeginRemoval(party, Known);
+        var version = Ledger.Version;
         try
         {
             await remove();

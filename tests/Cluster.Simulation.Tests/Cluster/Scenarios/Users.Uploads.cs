@@ -48,7 +48,8 @@ internal sealed partial class Users
 
     private async Task AddWholeAsync(UserCall call, Sending upload)
     {
-        var (content, isFirst) = (call.Content, call.Ledger.IsUnused);
+        var content = call.Content;
+        var isFirst = call.Ledger.IsUnused;
         call.Text = $"{upload.Party} adds {content} with {Describe(upload.Options)}";
         var earlier = upload.Base?.Root.Cid ?? default;
         await SendRootAsync(
@@ -79,7 +80,8 @@ internal sealed partial class Users
     /// <summary>Sends some new leaves as pieces, and the rest with the root. Returns the cause of a failure, or null.</summary>
     private async Task<ErrorCause?> TrySendDeltaAsync(Sending upload)
     {
-        var (content, rest) = (upload.Content, new List<SimBlock> { upload.Content.Root });
+        var content = upload.Content;
+        var rest = new List<SimBlock> { upload.Content.Root };
         var parameters = new AddParameters
         {
             Options = upload.Options.ToModel(),
@@ -106,7 +108,8 @@ internal sealed partial class Users
 
     private async Task SendPiecesAsync(Sending upload, AddParameters parameters, List<SimBlock> rest)
     {
-        var (content, caller) = (upload.Content, CreateCaller(upload.Party));
+        var content = upload.Content;
+        var caller = CreateCaller(upload.Party);
         var known = await new SimGateway(PickPeerOrThrow(), caller).ListKnownBlocksAsync(parameters);
         if (known.Any(sources => sources.Any(source => source != upload.Base?.Cid)))
             cluster.Count("uploads continued");

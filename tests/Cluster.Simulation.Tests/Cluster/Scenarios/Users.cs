@@ -104,7 +104,8 @@ internal sealed partial class Users(SimCluster cluster)
         call.Text = "a user replaces a request";
         var old = _random.PickOrNull(_requests.Where(request => !_oracle.GetLedger(request.Content).IsBusy))
             ?? throw new RpcException(new Status(StatusCode.NotFound, "there is no request to replace"));
-        var (request, removal) = (CreateRequest(call.Content, old.User), Begin(call.Peer, old.Content));
+        var request = CreateRequest(call.Content, old.User);
+        var removal = Begin(call.Peer, old.Content);
         call.Text = $"{old.User} replaces {old} for {old.Content} by {request} for {call.Content}";
         cluster.Note("replacements begun", call.Text, old.Content);
         PublishIfUnused(call.Content);

@@ -62,7 +62,8 @@ internal sealed partial class ScriptedScenario
     /// <summary>The only holder dies, and a new peer gets its blocks. The pin stays allocated to the dead identity.</summary>
     private async Task StartBesideOldBlocksAsync()
     {
-        var (holder, garbage) = (Peer.Machine, cluster.Contents[1]);
+        var holder = Peer.Machine;
+        var garbage = cluster.Contents[1];
         Array.ForEach([.. Subject.Blocks, .. garbage.Blocks], holder.Repo.Put);
         await PutAsync(CreatePin(Subject, holder));
         await PassAsync(5);
@@ -117,7 +118,10 @@ internal sealed partial class ScriptedScenario
     /// <summary>Three pins are made by hand: of unlisted content, over a direct pin, and of a pin that another peer lacks.</summary>
     private async Task ListLeftoversAsync()
     {
-        var (holder, unlisted, direct, remote) = (Peer.Machine, cluster.Contents[1], cluster.Contents[2], cluster.Contents[3]);
+        var holder = Peer.Machine;
+        var unlisted = cluster.Contents[1];
+        var direct = cluster.Contents[2];
+        var remote = cluster.Contents[3];
         holder.Repo.Put(direct.Root);
         var pin = CreatePin(direct, holder);
         await PutAsync(pin with { MaxDepth = 0, Options = pin.Options with { Mode = Model.PinMode.Direct } });
@@ -153,7 +157,8 @@ internal sealed partial class ScriptedScenario
     /// <summary>The retired peers never answer again, although the last one still has their addresses.</summary>
     private async Task RetireAllButOneAsync()
     {
-        var (last, retired) = (Peer.Machine, cluster.Machines[1..]);
+        var last = Peer.Machine;
+        var retired = cluster.Machines[1..];
         await HoldAndWaitAsync(last);
         var jobs = new Api.JobService.JobServiceClient(Peer.Channel);
         foreach (var machine in retired)
@@ -174,7 +179,9 @@ internal sealed partial class ScriptedScenario
     /// <summary>A holder waits for a dead member, and the operator runs the advised drain on a peer that has never met that one.</summary>
     private async Task DrainUnknownMemberAsync()
     {
-        var (blank, holder, dead) = (Peer.Machine, cluster.Machines[1], cluster.Machines[2]);
+        var blank = Peer.Machine;
+        var holder = cluster.Machines[1];
+        var dead = cluster.Machines[2];
         await HoldAndWaitAsync(holder);
         dead.KillPeer();
         await Peer.Consensus.CommitAsync([StateOperation.Remove(Subject.Root.Cid)], default);
@@ -215,7 +222,8 @@ internal sealed partial class ScriptedScenario
     /// <summary>A full peer cannot collect, because it awaits a change whose author is cut off. It tries again soon afterwards.</summary>
     private async Task CollectAfterLostHeadAsync()
     {
-        var (holder, writer) = (Peer.Machine, cluster.Machines[2]);
+        var holder = Peer.Machine;
+        var writer = cluster.Machines[2];
         holder.Disk = new(Subject.Bytes, long.MaxValue);
         await RestartAsync(holder);
         writer.Side = 1;
@@ -233,7 +241,8 @@ internal sealed partial class ScriptedScenario
     /// <summary>No peer has a certain older change, so the first catching up after a start waits for it until its timeout.</summary>
     private async Task CollectBesideGapAsync()
     {
-        var (holder, garbage) = (Peer.Machine, cluster.Contents[3]);
+        var holder = Peer.Machine;
+        var garbage = cluster.Contents[3];
         await ShareGapAsync(WriteTwiceAsync);
         await RestartAsync(holder);
         Array.ForEach(garbage.Blocks, holder.Repo.Put);
@@ -246,7 +255,8 @@ internal sealed partial class ScriptedScenario
     /// <summary>A new peer with old blocks gets a pinset that lacks an older change, so only <c>--force</c> lets it collect.</summary>
     private async Task AllowCollectionBesideGapAsync()
     {
-        var (holder, garbage) = (Peer.Machine, cluster.Contents[3]);
+        var holder = Peer.Machine;
+        var garbage = cluster.Contents[3];
         await ShareGapAsync(WriteTwiceAsync);
         Array.ForEach(garbage.Blocks, holder.Repo.Put);
         await new Faults(cluster).StartNewIdentityAsync(holder);
@@ -269,7 +279,8 @@ internal sealed partial class ScriptedScenario
 
     private async Task CollectBesideUnpinnableAsync()
     {
-        var (holder, garbage) = (Peer.Machine, cluster.Contents[1]);
+        var holder = Peer.Machine;
+        var garbage = cluster.Contents[1];
         Subject.IsUnpinnable = true;
         Array.ForEach([.. Subject.Blocks, .. garbage.Blocks], holder.Repo.Put);
         await PutAsync(CreatePin(Subject, holder));

@@ -16,20 +16,26 @@ internal sealed partial class ScriptedScenario
     private async Task LeaveGapOnFollowerAsync()
     {
         await StoreOnFollowerAsync([Subject]);
-        var (writer, first, second) = (cluster.Machines[1], cluster.Contents[1], cluster.Contents[2]);
-        var (written, following) = (writer.Process!.Crdt, Follower.Process!.Crdt);
+        var writer = cluster.Machines[1];
+        var first = cluster.Contents[1];
+        var second = cluster.Contents[2];
+        var written = writer.Process!.Crdt;
+        var following = Follower.Process!.Crdt;
         writer.Side = 1;
         await written.CommitAsync([StateOperation.Put(CreatePin(first, writer))], default);
         await written.CommitAsync([StateOperation.Put(CreatePin(second, writer))], default);
         await PassAsync(1);
 
         // The slow link lets the writer die while the second node is on its way.
-        (Follower.Side, writer.IsSlow) = (1, true);
+        Follower.Side = 1;
+        writer.IsSlow = true;
         following.HeadsAnnounced(writer.Id, written.CurrentHeads());
         await PassAsync(0.09);
         writer.KillPeer();
         writer.ErasePeerDisk();
-        (Follower.Side, writer.Side, writer.IsSlow) = (0, 0, false);
+        Follower.Side = 0;
+        writer.Side = 0;
+        writer.IsSlow = false;
         writer.StartPeer();
         await PassAsync(150);
         Assert.True(following.State.Contains(second.Root.Cid));
@@ -191,7 +197,8 @@ internal sealed partial class ScriptedScenario
         writer.Side = 1;
         await writeAsync(writer.Process!);
         await PassAsync(1);
-        (writer.Side, writer.IsSlow) = (0, true);
+        writer.Side = 0;
+        writer.IsSlow = true;
         Peer.Crdt.HeadsAnnounced(writer.Id, writer.Process!.Crdt.CurrentHeads());
         await PassAsync(0.09);
         writer.KillPeer();

@@ -21,7 +21,9 @@ internal sealed partial class ScriptedScenario
     /// </summary>
     private async Task HandOverAcrossCrashAsync()
     {
-        var (first, second, parted) = (cluster.Machines[0], cluster.Machines[1], cluster.Machines[2]);
+        var first = cluster.Machines[0];
+        var second = cluster.Machines[1];
+        var parted = cluster.Machines[2];
         Content[] contents = [Subject, cluster.Contents[1], cluster.Contents[2], cluster.Contents[4]];
         await ProvideAliceAsync(folder: contents[1], site: contents[2], shared: contents[3]);
         parted.Side = 1;
@@ -67,7 +69,8 @@ internal sealed partial class ScriptedScenario
     /// </summary>
     private async Task HandOverTwiceAsync(Script script)
     {
-        var (near, far) = (cluster.Machines[0], cluster.Machines[2]);
+        var near = cluster.Machines[0];
+        var far = cluster.Machines[2];
         await AddUsersAsync(Alice, Ann);
         Subject.IsPublished = true;
         await PinAsUserAsync(Alice, Subject, copies: 2);
@@ -84,7 +87,10 @@ internal sealed partial class ScriptedScenario
             near.Process!.Written += () =>
             {
                 if (!isCutOff)
-                    (isCutOff, far.Side) = (true, 1);
+                {
+                    isCutOff = true;
+                    far.Side = 1;
+                }
             };
             Assert.Contains("do not answer", Assert.Single((await HandOverAsync(near, caller: Operator)).Warnings));
             await PassAsync(60);
@@ -118,9 +124,11 @@ internal sealed partial class ScriptedScenario
     /// </summary>
     private async Task HandOverWhileSuspendedAsync()
     {
-        var (parted, late) = (cluster.Machines[2], cluster.Contents[1]);
+        var parted = cluster.Machines[2];
+        var late = cluster.Contents[1];
         await AddUsersAsync(Alice);
-        var (users, key) = (Peer.Get<UserAdministration>(), await CreateKeyAsync(Alice));
+        var users = Peer.Get<UserAdministration>();
+        var key = await CreateKeyAsync(Alice);
         Subject.IsPublished = late.IsPublished = true;
         await PinAsUserAsync(Alice, Subject, copies: 2);
         await PassAsync(60);
@@ -130,7 +138,8 @@ internal sealed partial class ScriptedScenario
         await Peer.Get<Suspender>().SuspendAsync(Operator, new() { Name = Alice.User, Force = true }, default);
         Assert.Equal(1, (await HandOverAsync(Peer.Machine, caller: Operator)).After.UsedPins);
         await users.DeleteUserAsync(Operator, new() { Name = Alice.User }, default);
-        var (pins, scope) = (parted.Process!.Get<PinOperations>(), PinScope.FromCaller(new(Alice) { KeyId = key }));
+        var pins = parted.Process!.Get<PinOperations>();
+        var scope = PinScope.FromCaller(new(Alice) { KeyId = key });
         await pins.UnpinAsync(scope, Subject.Root.Cid, default);
         await pins.PinAsync(scope, Pin.WithOptions(late.Root.Cid, Copies(1)), default);
         var refusal = await Assert.ThrowsAsync<ClusterException>(
@@ -195,7 +204,8 @@ internal sealed partial class ScriptedScenario
     /// <summary>Gives Alice the subject, a folder, a site, and a content of which Bob has one copy for an hour.</summary>
     private async Task ProvideAliceAsync(Content folder, Content site, Content shared)
     {
-        var (users, sites) = (new Api.UserService.UserServiceClient(Peer.Channel), new Api.SiteService.SiteServiceClient(Peer.Channel));
+        var users = new Api.UserService.UserServiceClient(Peer.Channel);
+        var sites = new Api.SiteService.SiteServiceClient(Peer.Channel);
         await users.CreateUserAsync(new() { Name = Alice.User });
         await sites.CreateSiteAsync(new() { Name = "www", Owner = Alice.User, ReplicationMin = 2, ReplicationMax = 2 });
         Content[] contents = [Subject, folder, site, shared];

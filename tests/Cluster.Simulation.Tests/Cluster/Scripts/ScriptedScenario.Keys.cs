@@ -14,7 +14,8 @@ internal sealed partial class ScriptedScenario
 
     private async Task ChangeKeysInPartitionAsync()
     {
-        var (near, far) = (Peer.Get<UserAdministration>(), cluster.Machines[^1].Process!.Get<UserAdministration>());
+        var near = Peer.Get<UserAdministration>();
+        var far = cluster.Machines[^1].Process!.Get<UserAdministration>();
         var stolen = (await near.CreateKeyAsync(Operator, new() { User = Bob.User }, default)).Key.Id;
         await UntilAsync(() => cluster.Machines.TrueForAll(machine => machine.Replica!.State.Access.Current.Keys.Count == 1));
         cluster.Machines[2..].ForEach(machine => machine.Side = 1);
@@ -72,7 +73,8 @@ internal sealed partial class ScriptedScenario
     /// <summary>A member of v1.1.6 checks no keys, so a suspension needs force. It delays no restart, and makes no handover.</summary>
     private async Task SuspendBesideOlderMemberAsync()
     {
-        var (restarted, older) = (cluster.Machines[1], cluster.Machines[2]);
+        var restarted = cluster.Machines[1];
+        var older = cluster.Machines[2];
         await AddUsersAsync(Alice);
         await CreateKeyAsync(Alice);
         Subject.IsPublished = true;
@@ -100,10 +102,12 @@ internal sealed partial class ScriptedScenario
     /// <summary>A member of v1.1.6 imports its own older export, which writes every record in it again.</summary>
     private async Task ImportOlderExportAsync()
     {
-        var (users, older) = (Peer.Get<UserAdministration>(), cluster.Machines[2]);
+        var users = Peer.Get<UserAdministration>();
+        var older = cluster.Machines[2];
         await AddUsersAsync(Alice);
         await CreateKeyAsync(Alice);
-        var (revoked, rotated) = (await CreateKeyAsync(Bob), await CreateKeyAsync(Bob));
+        var revoked = await CreateKeyAsync(Bob);
+        var rotated = await CreateKeyAsync(Bob);
         older.LacksProtocols = true;
         using var export = new MemoryStream();
         await StateExport.RunAsync(older.Replica!.State, export, default);

@@ -13,7 +13,8 @@ internal sealed partial class ScriptedScenario
     /// <summary>Of two requests without a copy, only the one that has had a copy is a loss, on every peer and after a restart.</summary>
     private async Task FailFirstFetchAsync()
     {
-        var (lost, late) = (cluster.Contents[1], cluster.Machines[2]);
+        var lost = cluster.Contents[1];
+        var late = cluster.Machines[2];
         late.KillPeer();
         await PassAsync(60);
         lost.IsPublished = true;
@@ -45,7 +46,9 @@ internal sealed partial class ScriptedScenario
     /// <summary>A drain hands two requests without a copy to a late peer. Only the one that has had a copy is a loss.</summary>
     private async Task DrainFirstFetchAsync()
     {
-        var (lost, drained, late) = (cluster.Contents[1], cluster.Machines[1], cluster.Machines[2]);
+        var lost = cluster.Contents[1];
+        var drained = cluster.Machines[1];
+        var late = cluster.Machines[2];
         late.KillPeer();
         await PassAsync(90);
         lost.IsPublished = true;
@@ -124,7 +127,8 @@ internal sealed partial class ScriptedScenario
     /// <summary>The first leaf passes the quota. The rest is not fetched while a member is off, until the quota is raised.</summary>
     private async Task PauseBeyondQuotaAsync()
     {
-        var (users, holders) = (new Api.UserService.UserServiceClient(Peer.Channel), cluster.Machines[..2]);
+        var users = new Api.UserService.UserServiceClient(Peer.Channel);
+        var holders = cluster.Machines[..2];
         var last = new SimBlock("last leaf");
         var file = new Content("large", new("root of large"), new("first leaf"), last);
         cluster.AddContent(file);

@@ -11,8 +11,11 @@ internal sealed partial class ScriptedScenario
     /// </summary>
     private async Task ForkRaftLogAsync()
     {
-        var (first, restored, lagging) = (cluster.Machines[0], cluster.Machines[1], cluster.Machines[2]);
-        var (earlier, later) = (cluster.Contents[1], cluster.Contents[2]);
+        var first = cluster.Machines[0];
+        var restored = cluster.Machines[1];
+        var lagging = cluster.Machines[2];
+        var earlier = cluster.Contents[1];
+        var later = cluster.Contents[2];
         await AddAsync(first, Subject);
         await PassAsync(2);
         var copy = restored.CopyRaftFolder();

@@ -75,7 +75,8 @@ internal sealed partial class ScriptedScenario
     /// <summary>A backup is taken while only a running upload keeps its base, and is restored after the root was unpinned.</summary>
     private async Task RestoreBaseAsync()
     {
-        var (pins, next) = (Peer.Get<PinOperations>(), cluster.Contents[1]);
+        var pins = Peer.Get<PinOperations>();
+        var next = cluster.Contents[1];
         await new SimGateway(Peer, Bob).AddAsync(new() { Options = Copies(2) }, Subject, Subject.Blocks);
         var delta = new V1.CommitRequest { Pin = CreatePin(next, Peer.Machine).ToMessage() };
         delta.Delta = new() { Base = Subject.Cid, Upload = "key" };
@@ -100,7 +101,8 @@ internal sealed partial class ScriptedScenario
         var next = cluster.Contents[8];
         await new SimGateway(Peer, caller: null).AddAsync(new() { Options = Copies(2) }, Subject, Subject.Blocks);
         await PassAsync(15);
-        var (holders, request) = (Recorded!.Allocations!, Save());
+        var holders = Recorded!.Allocations!;
+        var request = Save();
         var lines = request.Lines.ToStringUtf8().Replace($"{Subject.Root.Cid}", $"{next.Root.Cid}", StringComparison.Ordinal);
         request = new() { Lines = ByteString.CopyFromUtf8(lines), Base = Subject.Cid };
         request.Blocks.Add(new Api.RestoredBlock { Cid = next.Cid, Data = next.Root.Bytes });

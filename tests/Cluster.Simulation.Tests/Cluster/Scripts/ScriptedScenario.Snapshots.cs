@@ -65,7 +65,8 @@ internal sealed partial class ScriptedScenario
     private async Task RestorePinListAsync()
     {
         var holder = Peer.Machine;
-        var (removed, byHand) = (cluster.Contents[1], cluster.Contents[2]);
+        var removed = cluster.Contents[1];
+        var byHand = cluster.Contents[2];
         Array.ForEach([.. removed.Blocks, .. byHand.Blocks], holder.Repo.Put);
         holder.Repo.Pins.Add(byHand);
         await PutAsync(CreatePin(removed, holder));
@@ -88,7 +89,8 @@ internal sealed partial class ScriptedScenario
     private async Task LoseSparePinAsync()
     {
         cluster.Network.IsGossipReliable = true;
-        var (holder, receiver) = (Peer.Machine, cluster.Machines[1]);
+        var holder = Peer.Machine;
+        var receiver = cluster.Machines[1];
         await HoldAndWaitAsync(holder);
         receiver.KillPeer();
         await PutAsync(CreatePin(Subject, receiver));

@@ -12,8 +12,10 @@ internal sealed partial class ScriptedScenario
     /// <summary>An old version is in its grace when its peer runs short of space. It must stay only if the update is unfinished.</summary>
     private async Task NeedSpaceOfOldVersionAsync(bool isUpdateWhole)
     {
-        var (holder, update) = (Peer.Machine, cluster.Contents[3]);
-        (Subject.IsPublished, update.IsPublished) = (true, isUpdateWhole);
+        var holder = Peer.Machine;
+        var update = cluster.Contents[3];
+        Subject.IsPublished = true;
+        update.IsPublished = isUpdateWhole;
         await PutAsync(CreatePin(Subject, holder));
         await UntilAsync(() => holder.Repo.Keeps(Subject));
         await PutAsync(CreatePin(update, cluster.Machines[1]) with { Options = Copies(1) with { PinUpdate = Subject.Root.Cid } });
@@ -39,7 +41,8 @@ internal sealed partial class ScriptedScenario
     private async Task ChargeReplacedVersionAsync()
     {
         cluster.Network.IsGossipReliable = true;
-        var (bob, update) = (PinScope.FromCaller(Bob), cluster.Contents[3]);
+        var bob = PinScope.FromCaller(Bob);
+        var update = cluster.Contents[3];
         var pins = Peer.Get<PinOperations>();
         Subject.IsPublished = true;
         await pins.PinAsync(bob, Pin.WithOptions(Subject.Root.Cid, Copies(-1)), default);

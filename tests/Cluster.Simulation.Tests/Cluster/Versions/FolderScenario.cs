@@ -93,7 +93,8 @@ internal sealed class FolderScenario(SimCluster cluster)
 
     private async Task CreateFoldersAsync(GoTime expiry)
     {
-        var (peer, quota) = (AnyPeer, new Api.UserLimits { MaxBytes = 1 << 30 });
+        var peer = AnyPeer;
+        var quota = new Api.UserLimits { MaxBytes = 1 << 30 };
         await new Api.UserService.UserServiceClient(peer.Channel).CreateUserAsync(new() { Name = Bob.User, Limits = quota });
         var options = new PinOptions { Name = "docs", Replication = new(1, 2) };
         var ruled = options with { ExpireAt = expiry, Metadata = Model.Metadata.From([new(PlacementKeys.Only, "zone=eu")]) };
@@ -187,7 +188,8 @@ internal sealed class FolderScenario(SimCluster cluster)
         while (HasFaults && IsActive)
         {
             await PassAsync(_random.NextDouble() * 10);
-            var (struck, isPartition) = (_random.Sample(cluster.Machines, _random.Next(1, 3)), _random.OneIn(2));
+            var struck = _random.Sample(cluster.Machines, _random.Next(1, 3));
+            var isPartition = _random.OneIn(2);
             cluster.Note(isPartition ? "partitions" : "absent peers", $"{string.Join<Machine>(" and ", struck)} go away");
             cluster.Oracle.OnDisturbed(isPartition ? cluster.Machines : struck.AsEnumerable());
             Array.ForEach(struck, machine => machine.Side = isPartition ? 1 : 0);
@@ -260,7 +262,8 @@ internal sealed class FolderScenario(SimCluster cluster)
     /// <summary>Restores the records of the last backup, and the pins that the contacted peer lacks.</summary>
     private async Task RestoreBackupAsync(Api.RestoreOptions options)
     {
-        var (peer, backup) = (AnyPeer, _backup!);
+        var peer = AnyPeer;
+        var backup = _backup!;
         cluster.Note("restores of backups", $"the backup is restored through {peer.Machine}");
         var records = ByteString.CopyFromUtf8(string.Join('\n', backup.Records));
         await new Api.BackupService.BackupServiceClient(peer.Channel).RestoreRecordsAsync(new() { Options = options, Lines = records });

@@ -177,7 +177,8 @@ public sealed class AccessState
 
     private void Publish(ApiKey[] touched)
     {
-        var (before, replaced) = (_current, _replaced);
+        var before = _current;
+        var replaced = _replaced;
         var isClosed = _validKeys.Count > 0 || _voidKeys.Count > 0 || _closingRecords.Count > 0;
         _replaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
         _current = new(_users.ToImmutable(), _validKeys.ToImmutable(), isClosed, before.Version + 1, _replaced.Task)

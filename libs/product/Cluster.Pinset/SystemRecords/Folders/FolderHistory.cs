@@ -62,7 +62,8 @@ public sealed record FolderHistory(FolderKey Key)
 
     private FolderHistory CountAsChild(FolderVersion child, int step)
     {
-        var (counts, heads) = (ChildCounts, Heads);
+        var counts = ChildCounts;
+        var heads = Heads;
         foreach (var id in child.Parents)
         {
             var count = counts.GetValueOrDefault(id) + step;

@@ -20,7 +20,9 @@ public static class StrengtheningRule
             return present ?? wanted;
         var pin = PostponeExpiry(present);
         var factors = Max(pin.Options.Replication, wanted.Options.Replication);
-        var (holders, candidates, origins) = (pin.Allocations ?? [], wanted.Allocations ?? [], pin.Options.Origins ?? []);
+        var holders = pin.Allocations ?? [];
+        var candidates = wanted.Allocations ?? [];
+        var origins = pin.Options.Origins ?? [];
         var missing = candidates.Count - wanted.LeavingPeers.Count - (holders.Count - pin.LeavingPeers.Count);
         var takesUpdate = RequestedContent.IsOwned(pin) && !pin.Options.PinUpdate.IsDefined;
         return pin with

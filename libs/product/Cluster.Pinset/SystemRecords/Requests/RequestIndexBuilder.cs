@@ -31,7 +31,9 @@ internal sealed class RequestIndexBuilder(Database database, WriteBatch batch, b
     private RequestTotals WriteTallies()
     {
         batch.DeletePrefix(_key.Begin(generation, RequestKeys.ByParent).Span);
-        var (totals, content, tally) = (default(RequestTotals), default(Cid), RequestTally.Empty);
+        var totals = default(RequestTotals);
+        var content = default(Cid);
+        var tally = RequestTally.Empty;
         foreach (var request in ListByContent())
         {
             if (request.HeldCid != content)

@@ -70,11 +70,16 @@ public sealed class PeerReport(PeerId peer)
         HasAnswered = true;
         if (page.Header is { } header)
         {
-            (Presence, Error, IpfsId) = (header.Presence, header.Error, header.IpfsPeerId);
-            (_mayRetainMore, _listsGood) = (header.MayRetainMore, header.ListsGood);
+            Presence = header.Presence;
+            Error = header.Error;
+            IpfsId = header.IpfsPeerId;
+            _mayRetainMore = header.MayRetainMore;
+            _listsGood = header.ListsGood;
         }
 
-        (_page, _next, _isComplete) = ([.. page.Copies], 0, page.Complete);
+        _page = [.. page.Copies];
+        _next = 0;
+        _isComplete = page.Complete;
         var isValid = Presence != PeerPresence.Unspecified && Enum.IsDefined(Presence);
         foreach (var copy in _page)
         {
@@ -89,10 +94,21 @@ public sealed class PeerReport(PeerId peer)
     }
 
     /// <summary>Drops the first page, so that the first page of another report can follow.</summary>
-    public void Reset() => (Presence, _page, _lastCid) = (PeerPresence.Unspecified, [], default);
+    public void Reset()
+    {
+        Presence = PeerPresence.Unspecified;
+        _page = [];
+        _lastCid = default;
+    }
 
     /// <summary>Ends the report: no further copy of the peer counts.</summary>
-    public void Fail(PeerPresence presence, string error) => (Presence, Error, _page, _isComplete) = (presence, error, [], true);
+    public void Fail(PeerPresence presence, string error)
+    {
+        Presence = presence;
+        Error = error;
+        _page = [];
+        _isComplete = true;
+    }
 
     /// <summary>Returns whether the present page lists a copy that is good for a pin. The cursor does not move.</summary>
     public bool ListsGoodCopy(Pin pin) => Array.Exists(_page, copy => copy.State.IsReportedWhole()

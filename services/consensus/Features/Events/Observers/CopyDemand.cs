@@ -43,7 +43,10 @@ internal sealed class CopyDemand(PinStore state, TimeProvider timeProvider)
     private void Release()
     {
         lock (_lock)
-            (_readers, _until) = (_readers - 1, timeProvider.GetUtcNow() + InterestTtl);
+        {
+            _readers = _readers - 1;
+            _until = timeProvider.GetUtcNow() + InterestTtl;
+        }
     }
 
     private sealed class Interest(CopyDemand demand) : IDisposable

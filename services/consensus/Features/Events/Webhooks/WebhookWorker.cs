@@ -86,7 +86,8 @@ internal sealed class WebhookWorker(Webhook webhook, WebhookDependencies depende
         _new.Clear();
         _retries.Clear();
         _running.Clear();
-        (_webhook, _position) = (_store.Read(), dependencies.Feed.Locate(_store.ReadCursor()));
+        _webhook = _store.Read();
+        _position = dependencies.Feed.Locate(_store.ReadCursor());
         foreach (var queued in _store.ListQueued())
         {
             if (queued.Failures == 0)
@@ -127,7 +128,8 @@ internal sealed class WebhookWorker(Webhook webhook, WebhookDependencies depende
         foreach (var attempt in _running.FindAll(attempt => attempt.Error.IsCompleted))
         {
             _running.Remove(attempt);
-            var (error, failures) = (attempt.Error.GetAwaiter().GetResult(), attempt.Failures + 1);
+            var error = attempt.Error.GetAwaiter().GetResult();
+            var failures = attempt.Failures + 1;
             if (error is { IsGone: true } || _webhook.Disabled)
             {
                 Disable();
@@ -176,7 +178,8 @@ internal sealed class WebhookWorker(Webhook webhook, WebhookDependencies depende
         _retries.Clear();
         _webhook.Disabled = true;
         _webhook.LastError = "the receiver responded with status 410, so it gets no further events. Remove the webhook and add it again";
-        (_webhook.AbandonedCount, _webhook.QueuedCount) = (_webhook.AbandonedCount + _webhook.QueuedCount, 0);
+        _webhook.AbandonedCount = _webhook.AbandonedCount + _webhook.QueuedCount;
+        _webhook.QueuedCount = 0;
         _store.Disable(_webhook);
         Interlocked.Exchange(ref _interest, null)?.Dispose();
         EventsLog.WebhookDisabled(_logger, _webhook.Name, _webhook.LastError);

@@ -119,7 +119,8 @@ internal sealed class OverviewBuilder(
             scrub.Remaining > 0 ? (Pins: scrub.Remaining, Bytes: scrub.RemainingBytes, Total: scrub.PassBytes)
             : scrub.DueBytes >= MinShownPassBytes ? (Pins: scrub.Due, Bytes: scrub.DueBytes, Total: scrub.DuePassBytes)
             : default);
-        var (waiting, toScrub) = (overview.Counts.Waiting + overview.Counts.Pinning, passes.Sum(pass => pass.Pins.ToApi()));
+        var waiting = overview.Counts.Waiting + overview.Counts.Pinning;
+        var toScrub = passes.Sum(pass => pass.Pins.ToApi());
 
         // After a pause the work may be another one.
         if (waiting == 0 || now - _builtAt > MaxPause)
@@ -152,7 +153,8 @@ internal sealed class OverviewBuilder(
 
     private SharedResult<Survey> CreateSurvey(Job job)
     {
-        var (estimator, request) = (new ProgressEstimator(), new V1.SurveyMovesRequest { Order = JobMapper.ToOrder(job.Type, job.Peer) });
+        var estimator = new ProgressEstimator();
+        var request = new V1.SurveyMovesRequest { Order = JobMapper.ToOrder(job.Type, job.Peer) };
         return new(SurveyAsync, RecentCount.TtlFactor, timeProvider) { GetMaxTtl = () => _census.MaxTtl };
 
         async Task<Survey> SurveyAsync()

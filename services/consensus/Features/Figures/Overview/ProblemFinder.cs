@@ -165,7 +165,8 @@ internal static class ProblemFinder
             yield return Create(ProblemType.TooFewPeers, null, plan.Needed, $"{plan.Reason}");
         foreach (var job in overview.Jobs.Where(job => job is { Automatic: false, Progress.BlockedPins: > 0 }))
         {
-            var (peer, blocked) = (overview.Peers.FirstOrDefault(peer => peer.Id == job.Peer), job.Progress.BlockedPins);
+            var peer = overview.Peers.FirstOrDefault(peer => peer.Id == job.Peer);
+            var blocked = job.Progress.BlockedPins;
             var subject = job.Type.ToString().ToLowerInvariant() + (peer is null ? string.Empty : " of " + GetName(peer));
             yield return Create(ProblemType.JobBlocked, peer, blocked, $"The {subject} cannot move {Pins(blocked)}.");
         }
@@ -174,7 +175,8 @@ internal static class ProblemFinder
     private static IEnumerable<Problem> FindOnPeer(Overview overview, Peer peer, PeerCopies? copies)
     {
         // The count may be older than the outage.
-        var (name, held) = (GetName(peer), copies is null ? 0 : copies.Absent + copies.Good + copies.Retained);
+        var name = GetName(peer);
+        var held = copies is null ? 0 : copies.Absent + copies.Good + copies.Retained;
 
         // A volunteer comes and goes, and only the pins that are allocated to it count on its copies.
         if (UsableSpace.IsVolunteer(peer) && copies is not { Absent: > 0 }

@@ -49,7 +49,8 @@ public static class ShardRule
     /// <summary>Returns the pins that an add would have made for the selected parts of a root, without holders.</summary>
     public static IEnumerable<Pin> Describe(Pin root, ShardList list, Func<Cid, bool> isSelected)
     {
-        var (name, options) = (root.Options.Name, root.Options with { Mode = PinMode.Recursive, ShardSize = 0, PinUpdate = default });
+        var name = root.Options.Name;
+        var options = root.Options with { Mode = PinMode.Recursive, ShardSize = 0, PinUpdate = default };
         foreach (var (index, cid) in list.Shards.Index().DistinctBy(each => each.Item).Where(each => isSelected(each.Item)))
             yield return CreateShard(cid, options with { Name = $"{name}-shard-{index}" }, index > 0 ? list.Shards[index - 1] : default);
         foreach (var (index, cid) in list.Pages.Index().Where(each => isSelected(each.Item)))

@@ -78,7 +78,9 @@ public sealed class MoveStarter(
         {
             if (!keepsPlans && _scan is not null)
             {
-                (_scan, _pending, _ipfsDown) = (null, [], []);
+                _scan = null;
+                _pending = [];
+                _ipfsDown = [];
                 _queue.Clear();
                 rebalancer.Interrupt();
             }
@@ -103,7 +105,8 @@ public sealed class MoveStarter(
     {
         using var snapshot = consensus.State.CreateSnapshot();
         using var moving = snapshot.Moving();
-        var (now, hasMoves) = (timeProvider.GetUtcNow(), moving.MoveNext());
+        var now = timeProvider.GetUtcNow();
+        var hasMoves = moving.MoveNext();
         ClusterJob[] jobs = [.. consensus.State.Jobs.All.Where(job => job.IsActive(now))];
         if (options is { DisableRepinning: true, AutoRebalance: false } && jobs.Length == 0 && !hasMoves)
         {
@@ -111,7 +114,8 @@ public sealed class MoveStarter(
             return null;
         }
 
-        var (holders, live) = (snapshot.GetAllocatedPeers(), placement.GetLivePeers());
+        var holders = snapshot.GetAllocatedPeers();
+        var live = placement.GetLivePeers();
         var missing = holders.Except(live).ToList();
 
         // A follower that has failed a sample is replaced like a holder whose IPFS daemon is dead.
@@ -195,7 +199,9 @@ public sealed class MoveStarter(
         var elapsed = timeProvider.GetElapsedTime(_scannedAt);
         if (hasChanged || (elapsed >= interval && elapsed >= MinScanInterval))
         {
-            (_scan, _scanned, _scannedAt) = (new RepairScan(census), situation, timeProvider.GetTimestamp());
+            _scan = new RepairScan(census);
+            _scanned = situation;
+            _scannedAt = timeProvider.GetTimestamp();
             _queue.Clear();
             faults.ForgetCopies((regular + MinScanInterval) * 4);
         }

@@ -53,13 +53,15 @@ internal sealed class RebalancePass(IConsensus consensus, ICopyCensus census, Pl
         {
             if (_phase == Phase.Measuring)
                 await CreatePlannerAsync(view, cancellationToken);
-            (_phase, _after) = (_phase + 1, default);
+            _phase = _phase + 1;
+            _after = default;
         }
 
         if (_phase == Phase.Regions && !view.Metrics.HasSharedMachines
             && view.Metrics.CountRegions(Usage.Select(static peer => peer.Peer)) < 2)
         {
-            (_phase, _after) = (Phase.Shares, default);
+            _phase = Phase.Shares;
+            _after = default;
         }
 
         if (_phase == Phase.Shares && Planner.IsBalanced)

@@ -111,7 +111,8 @@ public static class ReplicaPlanner
     private static int CountWantedHolders(PinCensus census, PeerId[] sound, PlacementView view)
     {
         // A move keeps the number of holders.
-        var (pin, minimum) = (census.Pin, census.Count.Needed);
+        var pin = census.Pin;
+        var minimum = census.Count.Needed;
         var maximum = pin.Options.Replication.Maximum;
         if (IsMoving(pin, view))
             return Math.Clamp(pin.GetStayingPeers().Length, minimum, maximum);

@@ -61,7 +61,8 @@ internal sealed partial class CrdtWriter
     /// <summary>Carries out conditional operations in order. They share a node until one depends on the result of another.</summary>
     private void Decide(List<StateOperation> operations, LocalWrite write)
     {
-        var (unprojected, hasFailures) = (new HashSet<Cid>(), false);
+        var unprojected = new HashSet<Cid>();
+        var hasFailures = false;
         foreach (var operation in operations)
         {
             // The failure of a request can leave its content without a claim.

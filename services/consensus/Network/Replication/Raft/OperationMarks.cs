@@ -49,7 +49,8 @@ internal static class OperationMarks
         var count = 0;
         for (var i = 0; i < operations.Count; i++)
         {
-            var (operation, text) = (operations[i], ReadMark(operations[i]));
+            var operation = operations[i];
+            var text = ReadMark(operations[i]);
             if (text is null)
             {
                 if (previous == Relabel && operation.Kind == StateOperationKind.Strengthen)
