@@ -1,4 +1,5 @@
 using Cluster.CommandLine;
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Hosting;
 using Cluster.Service.Doctor;
@@ -33,7 +34,7 @@ internal static class ConfirmClockCommand
         try
         {
             var response = await new SetupService.SetupServiceClient(peer.Channels.For(ServiceName.Consensus))
-                .ConfirmClockAsync(new(), deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellationToken);
+                .ConfirmClockAsync(new(), deadline: CallDeadline.After(CallTimeout), cancellationToken: cancellationToken);
             await invocation.Output.PrintAsync(response.HadJumped ? "Expiry follows the clock again.\n" : "The clock was not in doubt.\n");
             return 0;
         }

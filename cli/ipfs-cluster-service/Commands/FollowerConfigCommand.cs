@@ -1,4 +1,5 @@
 using Cluster.CommandLine;
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Hosting;
 using Cluster.Model.Configuration;
@@ -48,7 +49,7 @@ internal static class FollowerConfigCommand
         try
         {
             var client = new FiguresService.FiguresServiceClient(peer.Channels.For(ServiceName.Consensus));
-            return (await client.GetFiguresAsync(new(), null, DateTime.UtcNow + CallTimeout, cancellationToken)).Peers;
+            return (await client.GetFiguresAsync(new(), null, CallDeadline.After(CallTimeout), cancellationToken)).Peers;
         }
         catch (RpcException error)
         {

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Cluster.CommandLine;
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
@@ -78,7 +79,7 @@ internal static class InviteCommand
         {
             var request = new DraftInviteRequest { SecretDigest = ByteString.CopyFrom(SHA256.HashData(secret.Span)) };
             var invite = await new SetupService.SetupServiceClient(peer.Channels.For(ServiceName.Consensus))
-                .DraftInviteAsync(request, null, DateTime.UtcNow + CallTimeout, cancellationToken);
+                .DraftInviteAsync(request, null, CallDeadline.After(CallTimeout), cancellationToken);
             invite.Secret = ByteString.CopyFrom(secret.Span);
             return invite;
         }
@@ -98,7 +99,7 @@ internal static class InviteCommand
         try
         {
             self = await new Contracts.V1.Cluster.ClusterClient(peer.Channels.For(ServiceName.Consensus))
-                .IdAsync(new(), null, DateTime.UtcNow + CallTimeout, cancellationToken);
+                .IdAsync(new(), null, CallDeadline.After(CallTimeout), cancellationToken);
         }
         catch (RpcException error)
         {

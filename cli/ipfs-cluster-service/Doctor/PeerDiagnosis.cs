@@ -71,7 +71,7 @@ internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector
         return string.Join(" or ", ports.Distinct().Order(StringComparer.Ordinal).DefaultIfEmpty("the swarm port (4001 by default)"));
     }
 
-    private static CallOptions Limit(CancellationToken cancellationToken) => new(null, DateTime.UtcNow + CallTimeout, cancellationToken);
+    private static CallOptions Limit(CancellationToken cancellationToken) => new(null, CallDeadline.After(CallTimeout), cancellationToken);
 
     private async Task<IpfsId> IdentifyAsync(CancellationToken cancellationToken)
     {

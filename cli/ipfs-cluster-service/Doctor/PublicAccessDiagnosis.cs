@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Hosting.Configuration;
 using Grpc.Core;
@@ -18,7 +19,7 @@ internal static class PublicAccessDiagnosis
         try
         {
             var access = await new PublicAccessService.PublicAccessServiceClient(consensus).CheckPublicAccessAsync(
-                new() { Local = true }, deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellationToken);
+                new() { Local = true }, deadline: CallDeadline.After(CallTimeout), cancellationToken: cancellationToken);
 
             // An IPFS daemon that does not respond has a finding already, and a private network needs no cure.
             var notes = access.Holders

@@ -88,7 +88,7 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
     {
         try
         {
-            var options = new CallOptions(null, DateTime.UtcNow + CallTimeout, cancellationToken);
+            var options = new CallOptions(null, CallDeadline.After(CallTimeout), cancellationToken);
             return await _content.VerifyContentAsync(request, options) is { Damage.Length: 0, Unpinned: false };
         }
         catch (RpcException error)
@@ -169,7 +169,7 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
         try
         {
             var (cid, direct) = (pin.Cid.ToByteString(), pin.MaxDepth == 0);
-            var options = new CallOptions(null, DateTime.UtcNow + CallTimeout, cancellationToken);
+            var options = new CallOptions(null, CallDeadline.After(CallTimeout), cancellationToken);
             var obstacle = pin.IsDamaged && Begin() is { } healing
                 ? (await _healing.HealContentAsync(new() { Cid = cid, Direct = direct, Terms = healing.Plan.Terms }, options)).Obstacle
                 : string.Empty;

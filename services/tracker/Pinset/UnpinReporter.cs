@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Clients;
 
@@ -21,7 +22,7 @@ public sealed class UnpinReporter(PinTracker tracker, State.StateClient client, 
             if (tracker.Position is { Run: not 0, Confirmed: not 0 } position)
             {
                 var request = new StateConfirmUnpinsRequest { Sequence = position.Confirmed, Run = position.Run };
-                await client.ConfirmUnpinsAsync(request, deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellationToken);
+                await client.ConfirmUnpinsAsync(request, deadline: CallDeadline.After(CallTimeout), cancellationToken: cancellationToken);
                 connected();
                 await Task.Delay(MinInterval, timeProvider, cancellationToken);
             }

@@ -117,7 +117,7 @@ public sealed class CopyFinder(
             }
 
             // A pin that was removed before its lookup must still count as unchecked when that removal arrives.
-            var pinset = await state.InfoAsync(new Empty(), null, DateTime.UtcNow + CallTimeout, cancellationToken);
+            var pinset = await state.InfoAsync(new Empty(), null, CallDeadline.After(CallTimeout), cancellationToken);
             var handled = tracker.Sequence.WaitAsync(pinset.Sequence, cancellationToken).AsTask();
             await handled.WaitAsync(CallTimeout, timeProvider, cancellationToken);
             return tracker.Apply(static (core, _) => core.Omitted.TryCompleteSearch());
@@ -155,7 +155,7 @@ public sealed class CopyFinder(
         try
         {
             var request = new StateGetRequest { Cids = { cids }, MinSequence = from };
-            var response = await state.GetAsync(request, null, DateTime.UtcNow + CallTimeout, cancellationToken);
+            var response = await state.GetAsync(request, null, CallDeadline.After(CallTimeout), cancellationToken);
             var remote = response.Pins.Where(pin => pin.IsRemote(peer.Id.Span, tracker.IsVolunteer));
             var entries = remote.Select(pin => pin.ToPinsetEntry(pin.Cid.ToCid(), peer.Id.Span, tracker.IsVolunteer)).ToList();
             tracker.Apply((core, now) => entries.ForEach(entry => core.Found(entry, now)));

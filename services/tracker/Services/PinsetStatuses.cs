@@ -34,7 +34,7 @@ public sealed class PinsetStatuses(PinTracker tracker, State.StateClient state, 
         if (progress.Length == 0 && (row is not null || !tracker.Omissions.HasAny))
             return null;
         var request = new StateGetRequest { Cids = { cid.ToByteString() } };
-        var response = await state.GetAsync(request, null, DateTime.UtcNow + CallTimeout, cancellationToken);
+        var response = await state.GetAsync(request, null, CallDeadline.After(CallTimeout), cancellationToken);
         return response.Pins is [var pin] && (row is null || RequiresMore(pin, row)) ? Describe(pin, progress) : null;
     }
 

@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Model.Configuration;
 using Grpc.Core;
@@ -72,7 +73,7 @@ public sealed class IpfsNetworkProbe(string? ownNetwork, CallInvoker connector, 
         try
         {
             var response = await new ExposureService.ExposureServiceClient(connector)
-                .ReadExposureAsync(new() { NetworkOnly = true }, deadline: DateTime.UtcNow + CallTimeout);
+                .ReadExposureAsync(new() { NetworkOnly = true }, deadline: CallDeadline.After(CallTimeout));
             _last = response.Exposure switch
             {
                 { Network: ExposedNetwork.Unspecified } => _last,

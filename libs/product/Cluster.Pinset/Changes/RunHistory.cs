@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Security.Cryptography;
 using Cluster.Pinset.Keys;
 using Cluster.Storage;
 
@@ -21,7 +22,8 @@ public sealed class RunHistory
         // Run 0 stands for all that releases without runs have written.
         ReadOnlySpan<byte> earlier = database.GetBytes(StateKeys.Runs) ?? new byte[RunBytes];
         Span<byte> bytes = [.. earlier[(earlier.Length < MaxRuns * RunBytes ? 0 : RunBytes)..], .. new byte[RunBytes]];
-        BinaryPrimitives.WriteInt64LittleEndian(bytes[^RunBytes..], Random.Shared.NextInt64(1, long.MaxValue));
+        var run = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(RunBytes)) & long.MaxValue;
+        BinaryPrimitives.WriteInt64LittleEndian(bytes[^RunBytes..], Math.Max(1, run));
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[^sizeof(ulong)..], sequence);
         if (!database.IsReadOnly)
             database.Put(StateKeys.Runs, bytes, Durability.Synced);

@@ -14,7 +14,7 @@ namespace Cluster.Consensus.Figures;
 /// <summary>Reads the figures of the cluster, and previews the allocation of a new pin.</summary>
 public sealed class ClusterFigures(
     IConsensus consensus, IPinAllocator allocator, PlacementReader placement, PeerFiguresReader reader, PinPlanner planner,
-    PinOperations pins, PeersetService peerset, ExpiryDiagnosis expiry, ListIndexWorker listIndex)
+    PinOperations pins, PeersetService peerset, ExpiryDiagnosis expiry, ListIndexWorker listIndex, Random random)
 {
     public async Task<V1.GetFiguresResponse> ReadAsync(CancellationToken cancellationToken)
     {
@@ -95,6 +95,6 @@ public sealed class ClusterFigures(
             Rule = rule,
         };
         var hasCandidate = metrics.Peers.Any(peer => view.CanReceive(peer) && rule.Admits(peer, []));
-        return hasCandidate ? Allocator.Allocate(request, metrics, Random.Shared) : [];
+        return hasCandidate ? Allocator.Allocate(request, metrics, random) : [];
     }
 }

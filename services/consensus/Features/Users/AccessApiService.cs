@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Pinset;
@@ -21,7 +22,7 @@ public sealed class AccessApiService(
     private static readonly TimeSpan ContactTimeout = TimeSpan.FromSeconds(5);
 
     private readonly long _started = timeProvider.GetTimestamp();
-    private readonly long _run = Random.Shared.NextInt64();
+    private readonly long _run = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & long.MaxValue;
     private readonly Lock _lock = new();
     private Task? _catchingUp;
 

@@ -130,7 +130,7 @@ internal sealed class HolderFinder
         {
             var request = new CheckHolderRequest { Peer = holder.Peer, Cid = root, AcceptStatus = acceptsStatus, DescribeStore = true };
             request.WantsCar = wantsCar;
-            response = await _serving.CheckHolderAsync(request, null, DateTime.UtcNow + CheckTimeout, cancellationToken);
+            response = await _serving.CheckHolderAsync(request, null, CallDeadline.After(CheckTimeout), cancellationToken);
         }
         catch (RpcException error)
         {
@@ -186,7 +186,7 @@ internal sealed class HolderFinder
         _ = ScrubAsync(holder, root);
     }
 
-    private static CallOptions Limit(CancellationToken cancellationToken) => new(null, DateTime.UtcNow + CallTimeout, cancellationToken);
+    private static CallOptions Limit(CancellationToken cancellationToken) => new(null, CallDeadline.After(CallTimeout), cancellationToken);
 
     /// <summary>Reads the denials after the previous read has ended, so that an older list never replaces a newer one.</summary>
     private async Task ReadDenialsAsync(Task previous, ulong revision)

@@ -75,7 +75,7 @@ internal sealed class ReaderGate(CallInvoker consensus, KeyRing keys, TimeProvid
         return owner.Keeps;
     }
 
-    private static CallOptions Limit(RequestContext context) => new(null, DateTime.UtcNow + CallTimeout, context.Aborted);
+    private static CallOptions Limit(RequestContext context) => new(null, CallDeadline.After(CallTimeout), context.Aborted);
 
     private async ValueTask WaitForKeysAsync(RequestContext context)
     {

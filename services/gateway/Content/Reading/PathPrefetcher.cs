@@ -74,7 +74,7 @@ internal sealed class PathPrefetcher(
     {
         try
         {
-            var response = await _cluster.FetchPathsAsync(request, null, DateTime.UtcNow + CallTimeout, cancellationToken);
+            var response = await _cluster.FetchPathsAsync(request, null, CallDeadline.After(CallTimeout), cancellationToken);
 
             // A trusted holder has asked its Kubo for each block by its CID, which is what the denylist needs.
             foreach (var block in request.Peer.IsEmpty ? [] : response.Blocks)

@@ -146,7 +146,7 @@ internal sealed class WebhookWorker(Webhook webhook, WebhookDependencies depende
             }
             else if (isRepeated)
             {
-                var due = dependencies.Time.GetUtcNow() + (backoff * (1 + (Random.Shared.NextDouble() / 10)));
+                var due = dependencies.Time.GetUtcNow() + (backoff * (1 + (dependencies.Random.NextDouble() / 10)));
                 _retries.Enqueue((attempt.Event.Id, failures), due);
                 if (_webhook.LastError.Length == 0)
                     EventsLog.DeliveryFailed(_logger, _webhook.Name, error.Reason);

@@ -47,7 +47,7 @@ public sealed partial class CrdtConsensus
     {
         _exchange = exchange;
         _legacyPeers = legacyPeers;
-        var dependencies = new HistoryDependencies(State, _writer, legacyPeers, _settings, _logger);
+        var dependencies = new HistoryDependencies(State, _writer, legacyPeers, _settings, _random, _logger);
         _states = new StateFetcher(dependencies, exchange, _fetcher!);
         var trimmer = new HistoryTrimmer(dependencies, exchange);
         _loops = Task.WhenAll(_loops, Workers.RunAsync(_states, _stop.Token), Workers.RunAsync(trimmer, _stop.Token));

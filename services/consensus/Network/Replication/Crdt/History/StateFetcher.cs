@@ -79,7 +79,7 @@ internal sealed class StateFetcher(HistoryDependencies dependencies, IStateExcha
     private async Task<bool> TryMergeAsync(PeerId[] sources, CancellationToken cancellationToken)
     {
         _writer.SetStateDue(sources.Length > 0);
-        Random.Shared.Shuffle(sources);
+        dependencies.Random.Shuffle(sources);
         foreach (var peer in sources)
         {
             var hasBegun = await TryBeginAsync(peer, cancellationToken);
