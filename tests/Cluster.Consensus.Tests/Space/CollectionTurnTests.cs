@@ -59,7 +59,7 @@ public sealed class CollectionTurnTests : IAsyncLifetime
     public async Task An_urgent_collection_does_not_wait_for_the_turn()
     {
         var end = new TaskCompletionSource();
-        var running = _turns[_ids[1]].TryRunAsync(() => end.Task, default);
+        var running = await BeginSecondAsync(end.Task);
 
         Assert.False(await TryFirstAsync());
         Assert.True(await _turns[_ids[0]].TryRunAsync(static () => Task.CompletedTask, isUrgent: true, default));
@@ -72,7 +72,7 @@ public sealed class CollectionTurnTests : IAsyncLifetime
     public async Task The_turn_is_free_again_after_a_failure_and_an_untrusted_peer_cannot_keep_it()
     {
         var end = new TaskCompletionSource();
-        var running = _turns[_ids[1]].TryRunAsync(() => end.Task, default);
+        var running = await BeginSecondAsync(end.Task);
         Assert.False(await TryFirstAsync());
         Consensus.Trusted.Remove(_ids[1]);
         Assert.True(await TryFirstAsync());
@@ -92,6 +92,21 @@ public sealed class CollectionTurnTests : IAsyncLifetime
     {
         _failures[_ids[2]] = failure;
         Assert.Equal(collects, await TryFirstAsync());
+    }
+
+    /// <summary>Returns once the second peer collects. If the first one asked sooner, both could see each other and give up.</summary>
+    private async Task<Task<bool>> BeginSecondAsync(Task end)
+    {
+        var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var running = _turns[_ids[1]].TryRunAsync(CollectAsync, default);
+        await begun.Task;
+        return running;
+
+        Task CollectAsync()
+        {
+            begun.SetResult();
+            return end;
+        }
     }
 
     private Task<bool> TryFirstAsync() => _turns[_ids[0]].TryRunAsync(static () => Task.CompletedTask, default);
