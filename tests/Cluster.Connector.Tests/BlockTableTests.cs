@@ -74,14 +74,20 @@ public sealed class BlockTableTests : IBlockHasher, IDisposable
     [Fact]
     public async Task A_hash_counts_only_while_some_copy_has_held_its_block_ever_since()
     {
-        await CheckAsync(_first, Terms(1));
-        await CheckAsync(_second, Terms(2));
-        _held.Remove(1);
-        Assert.Equal(1, await CountReadsAsync(Put(_shared), Terms(3)));
+        await CheckAsync(_first, Terms(copy: 1));
+        await CheckAsync(_second, Terms(copy: 2));
 
+        // The second copy still holds the shared blocks, so a third one reads only its own root.
+        _held.Remove(1);
+        var third = Put(_shared);
+        Assert.Equal(1, await CountReadsAsync(third, Terms(copy: 3)));
+
+        // While no copy holds a block, a collection can delete it, so the next copy reads it again.
+        var collected = _leaves[3];
         _held.Clear();
-        _blocks.Remove(_leaves[3]);
-        Assert.Contains($"{_leaves[3]} is missing", (await CheckAsync(_second, Terms(4))).Damage);
+        _blocks.Remove(collected);
+        var result = await CheckAsync(_second, Terms(copy: 4));
+        Assert.Contains($"{collected} is missing", result.Damage);
     }
 
     [Fact]

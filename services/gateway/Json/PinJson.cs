@@ -1,6 +1,7 @@
 using System.Buffers;
 using Cluster.Contracts.V1;
 using Cluster.Model;
+using Google.Protobuf.Collections;
 using Pin = Cluster.Contracts.V1.Pin;
 using PinMode = Cluster.Contracts.V1.PinMode;
 using PinType = Cluster.Contracts.V1.PinType;
@@ -74,7 +75,7 @@ public static class PinJson
         json.Flush();
     }
 
-    private static void WriteNames(ref GoJsonWriter json, ReadOnlySpan<byte> start, IReadOnlyList<string> names)
+    private static void WriteNames(ref GoJsonWriter json, ReadOnlySpan<byte> start, RepeatedField<string> names)
     {
         json.Raw(start);
         for (var i = 0; i < names.Count; i++)

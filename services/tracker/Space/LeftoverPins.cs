@@ -14,8 +14,8 @@ namespace Cluster.Tracker.Space;
 /// missed because their disk was absent. Only an operator can tell which, so they are reported and never marked as spare. Thread-safe.
 /// </summary>
 public sealed class LeftoverPins(
-    PinTracker tracker, UntrackedBlocks untrackedBlocks, FindingsReader reader, V1.Connector.ConnectorClient connector, TimeProvider timeProvider,
-    CancellationToken stopping)
+    PinTracker tracker, UntrackedBlocks untrackedBlocks, FindingsReader reader, V1.Connector.ConnectorClient connector,
+    TimeProvider timeProvider, CancellationToken stopping)
 {
     private const int MaxListed = 10_000;
     private const int CidsPerLookup = 512;

@@ -115,7 +115,11 @@ public sealed class UntrackedBlocks(
             // A peer that names others may stand beside the surviving disk of a member, with the last copies of their pins.
             if (pinset is { Source: not PinsetSource.Cluster, StandsAlone: false })
                 return;
-            spaceUses.Update(static record => (record.Origin.IsOrdered, record.Origin.OfferAfter) = (true, ByteString.Empty));
+            spaceUses.Update(static record =>
+            {
+                record.Origin.IsOrdered = true;
+                record.Origin.OfferAfter = ByteString.Empty;
+            });
         }
 
         OfferError = null;
@@ -149,7 +153,11 @@ public sealed class UntrackedBlocks(
                 + "shows all that you need, as on a single peer, repeat the command with --force";
         }
 
-        spaceUses.Update(static record => (record.Origin.IsAllowed, record.Origin.OfferAfter) = (true, ByteString.Empty));
+        spaceUses.Update(static record =>
+        {
+            record.Origin.IsAllowed = true;
+            record.Origin.OfferAfter = ByteString.Empty;
+        });
         Changed.Set();
         return null;
     }

@@ -170,7 +170,8 @@ public sealed class WebhookTests : IAsyncLifetime
         var demand = new CopyDemand(_peer.State, _peer.Clock);
         var feed = new EventFeed(_peer.State, demand, _peer.Get<OwnerEventIndex>(), _peer.Clock);
         var workers = _peer.Get<WorkerRunner>();
-        _webhooks = new(new(_peer.State, feed, demand, _sender, workers, _peer.Clock, NullLoggerFactory.Instance, _peer.Metrics));
+        _webhooks = new(new(
+            _peer.State, feed, demand, _sender, workers, _peer.Clock, NullLoggerFactory.Instance, _peer.Metrics, new Random(1)));
         return _webhooks.StartAsync(default);
     }
 

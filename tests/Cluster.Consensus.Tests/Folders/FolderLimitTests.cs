@@ -147,7 +147,8 @@ public sealed class FolderLimitTests : IAsyncLifetime
 
         var error = await Record.ExceptionAsync(() => _folders.ChangeAsync(folder, 3, bytes: 100));
 
-        Assert.Equal<ErrorCause?>(fits ? null : ErrorCause.QuotaExceeded, error is null ? null : Assert.IsType<ClusterException>(error).Cause);
+        Assert.Equal<ErrorCause?>(
+            fits ? null : ErrorCause.QuotaExceeded, error is null ? null : Assert.IsType<ClusterException>(error).Cause);
     }
 
     [Fact]

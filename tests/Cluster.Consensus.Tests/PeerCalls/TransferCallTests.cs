@@ -51,7 +51,8 @@ public sealed class TransferCallTests : IAsyncLifetime
         });
     }
 
-    public async ValueTask DisposeAsync() => await PassAsync(Task.WhenAll(_caller.DisposeAsync().AsTask(), _callee.DisposeAsync().AsTask()));
+    public async ValueTask DisposeAsync() =>
+        await PassAsync(Task.WhenAll(_caller.DisposeAsync().AsTask(), _callee.DisposeAsync().AsTask()));
 
     [Fact]
     public async Task A_response_that_keeps_arriving_is_awaited_beyond_the_timeout()

@@ -20,7 +20,7 @@ internal sealed class PartCursor(IAsyncEnumerator<ImportPart> parts)
                 _next = parts.Current;
                 if (_next.Path.AsSpan().Count('/') > ImportPath.MaxDepth)
                 {
-                    throw new ImportException($"the path {GoQuote.Quote(_next.Path[1..65])}... is more than {ImportPath.MaxDepth} levels deep");
+                    throw new ImportException($"the path {GoQuote.Quote(_next.Path.AsSpan(1, 64))}... is more than {ImportPath.MaxDepth} levels deep");
                 }
             }
             else

@@ -97,7 +97,11 @@ public static class ClaimRule
             return planned;
         var present = WithoutBasis(shown);
         if (present.Type == PinType.Shard && planned.Type == PinType.Shard)
-            return StrengtheningRule.Merge(present with { Type = PinType.Data }, planned) with { Type = PinType.Shard, MaxDepth = present.MaxDepth };
+        {
+            var asData = StrengtheningRule.Merge(present with { Type = PinType.Data }, planned);
+            return asData with { Type = PinType.Shard, MaxDepth = present.MaxDepth };
+        }
+
         var merged = StrengtheningRule.Merge(present, planned);
 
         // As in v1.1.6, the newest request names the pin, unless that request comes from the role pin or the pin from an administrator.

@@ -67,8 +67,8 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
         // Nodes arrive out of order. Until its base is merged, an automatic write is all that is known of that base.
         if (BasedOnCodec.Read(visible) is { } basedOn && _additions.IsAwaited(key, basedOn))
             return ReadOwn(key, visible);
-        return _additions.Read(key).Where(each => IsByUser(each) && !StrengtheningCodec.IsStrengthening(each.Value)).OrderDescending(Addition.Rank)
-            .Select(each => ReadOwn(key, each.Value)).FirstOrDefault(own => own is not null);
+        return _additions.Read(key).Where(each => IsByUser(each) && !StrengtheningCodec.IsStrengthening(each.Value))
+            .OrderDescending(Addition.Rank).Select(each => ReadOwn(key, each.Value)).FirstOrDefault(own => own is not null);
     }
 
     /// <summary>Turns changes of the set, from an index on, into changes of the visible values.</summary>
@@ -193,7 +193,8 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
     }
 
     /// <summary>Returns whether a value is a strengthening or an automatic write.</summary>
-    internal static bool MayBeHidden(ReadOnlySpan<byte> winner) => StrengtheningCodec.IsStrengthening(winner) || BasedOnCodec.Read(winner) is not null;
+    internal static bool MayBeHidden(ReadOnlySpan<byte> winner) =>
+        StrengtheningCodec.IsStrengthening(winner) || BasedOnCodec.Read(winner) is not null;
 
     private static Pin? ReadOwn(string key, ReadOnlySpan<byte> value) =>
         CrdtPinEntry.TryRead(key, value, out _, out var pin, out _) ? ClaimRule.ReadOwn(pin!) : null;

@@ -29,7 +29,8 @@ internal sealed class SpooledCar(MemoryStream header, Queue<CarSpool> spools, Fu
 
     public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
-    public static async Task<SpooledCar> OpenAsync(Cid root, CarSpool[] spools, Func<long, bool>? isFull, CancellationToken cancellationToken)
+    public static async Task<SpooledCar> OpenAsync(
+        Cid root, CarSpool[] spools, Func<long, bool>? isFull, CancellationToken cancellationToken)
     {
         var header = new MemoryStream();
         await CarWriter.WriteHeaderAsync(header, [root], cancellationToken);

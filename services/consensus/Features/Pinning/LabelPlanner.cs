@@ -30,7 +30,8 @@ internal static class LabelPlanner
     /// <summary>Returns the operations of a commit together with the changes of labels that follow from them.</summary>
     public static async ValueTask<IReadOnlyList<StateOperation>> AppendAsync(
         IConsensus consensus, IReadOnlyList<StateOperation> operations, CancellationToken cancellationToken) =>
-        Plan(consensus.State, operations) is [_, ..] labels && await consensus.SupportsAsync(StateOperationKind.Strengthen, cancellationToken)
+        Plan(consensus.State, operations) is [_, ..] labels
+        && await consensus.SupportsAsync(StateOperationKind.Strengthen, cancellationToken)
             ? [.. operations, .. labels]
             : operations;
 

@@ -143,7 +143,9 @@ public sealed class UserWriteBatch
             return;
         foreach (var (kind, cid, _) in operations)
         {
-            if (cid == content && (kind == StateOperationKind.Strengthen || (kind == StateOperationKind.Pin && !_consensus.State.Contains(cid))))
+            if (cid != content)
+                continue;
+            if (kind == StateOperationKind.Strengthen || (kind == StateOperationKind.Pin && !_consensus.State.Contains(cid)))
             {
                 var text = $"{Denials.Forbidden}an administrator has denied the CID {cid}";
                 throw new ClusterException(ClusterErrorKind.Denied, ErrorCause.CidDenied, text);
@@ -227,7 +229,11 @@ public sealed class UserWriteBatch
         {
             var (kind, cid, pin) = _operations[i];
             if (kind == StateOperationKind.Strengthen)
-                _operations[i] = StateOperation.Put(StrengtheningRule.Merge(written.GetValueOrDefault(cid, _consensus.State.Find(cid)), pin!));
+            {
+                var present = written.GetValueOrDefault(cid, _consensus.State.Find(cid));
+                _operations[i] = StateOperation.Put(StrengtheningRule.Merge(present, pin!));
+            }
+
             if (kind != StateOperationKind.Review)
                 written[cid] = _operations[i].Pin;
         }

@@ -88,8 +88,8 @@ internal sealed class DagWalks(HolderFinder holders, HolderClient client, BlockR
         {
             if (needsCar)
             {
-                needsCar = false;
                 car = await OpenAsync(download, top, scope, cancellationToken);
+                needsCar = false;
             }
 
             if (car is null)

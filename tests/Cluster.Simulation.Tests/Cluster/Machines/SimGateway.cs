@@ -23,7 +23,6 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
     private readonly PeerProcess _process;
     private readonly SimCluster _cluster;
     private readonly Caller? _caller;
-    private readonly SimLogger _logger;
     private readonly ServiceClients _clients;
     private readonly FolderChanger _folders;
     private readonly ResumableUploads _resumables;
@@ -35,16 +34,17 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
         _process = process;
         _cluster = process.Machine.Cluster;
         _caller = caller;
-        _logger = new(process);
         var channel = process.CreateGatewayChannel().Intercept(this);
-        _clients = new(_ => channel, _ => channel, this, process.Clock, _logger)
+        _clients = new(_ => channel, _ => channel, this, process.Clock, Logger)
         {
             CreateId = _cluster.Random.NextGuid,
             OpenUploads = process.Connector.OpenUploads,
         };
-        _folders = new(_clients, _logger);
-        _resumables = new(_clients, new(_clients, _logger), _logger, process.Killed);
+        _folders = new(_clients, Logger);
+        _resumables = new(_clients, new(_clients, Logger), Logger, process.Killed);
     }
+
+    private SimLogger Logger => new(_process);
 
     /// <summary>The options of a restore with the factor -1.</summary>
     public static Api.RestoreOptions OnAllPeers => new() { MinCopies = -1, MaxCopies = -1 };
@@ -72,9 +72,9 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
         Committed += _ => checkRule();
         await using IBlockProducer session = parameters.Delta switch
         {
-            DeltaPart.Root => new DeltaProducer(_clients, parameters, _logger),
-            DeltaPart.Piece => new PieceProducer(_clients, parameters, _logger),
-            _ => new DagProducer(_clients, parameters, _logger),
+            DeltaPart.Root => new DeltaProducer(_clients, parameters, Logger),
+            DeltaPart.Piece => new PieceProducer(_clients, parameters, Logger),
+            _ => new DagProducer(_clients, parameters, Logger),
         };
 
         // A CAR file names its root first, but the root of a file is known only at its end.
@@ -92,7 +92,7 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
     /// <summary>Returns each block that a delta may leave out, with the base or the piece that has it.</summary>
     public Task<ILookup<Cid, ByteString>> ListKnownBlocksAsync(AddParameters parameters) => RunAsync(async cancellationToken =>
     {
-        var sources = new DeltaSources(_clients, _logger);
+        var sources = new DeltaSources(_clients, Logger);
         var request = new PlanDeltaRequest { Base = parameters.Base.ToByteString(), Upload = parameters.UploadKey, Run = parameters.Run };
         var plan = await sources.PlanAsync(request, cancellationToken);
         var pages = await sources.ListAsync(plan, cancellationToken).ToListAsync(cancellationToken);
@@ -104,7 +104,7 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
         RunAsync(cancellationToken => _folders.ChangeAsync(request, cancellationToken));
 
     public Task<Api.MergeFolderResponse> MergeFolderAsync(Api.MergeFolderRequest request) =>
-        RunAsync(token => FolderInput.RunAsync(() => new FolderMerger(_clients, request, _logger).MergeAsync(token)));
+        RunAsync(token => FolderInput.RunAsync(() => new FolderMerger(_clients, request, Logger).MergeAsync(token)));
 
     public Task<Api.ResumableUpload> CreateResumableAsync(Api.CreateResumableUploadRequest request) =>
         RunUploadAsync(cancellationToken => _resumables.CreateAsync(request, tusMetadata: "", cancellationToken));
@@ -123,7 +123,7 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
     public Task<Api.RestoreResult> RestoreAsync(Api.RestoreContentRequest request, Api.RestoreOptions? options = null) =>
         RunAsync(async cancellationToken =>
         {
-            var upload = new PinUpload(_clients, new(_clients.Consensus), options ?? new(), request.Lines, _logger);
+            var upload = new PinUpload(_clients, new(_clients.Consensus), options ?? new(), request.Lines, Logger);
             await upload.AddAsync(request, cancellationToken);
             var result = await upload.FinishAsync(cancellationToken);
             return result.Outcome == Api.RestoreOutcome.Failed ? throw new AddException(result.Reason) : result;

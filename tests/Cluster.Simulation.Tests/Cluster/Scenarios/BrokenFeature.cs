@@ -223,7 +223,8 @@ internal static class BrokenFeatureRegistration
     private static object? TurnHoldsIntoPins(IConsensus inner, MethodInfo method, object?[]? arguments)
     {
         if (arguments is [IReadOnlyList<StateOperation> operations, ..])
-            arguments[0] = operations.Select(each => each.Kind == StateOperationKind.Strengthen ? StateOperation.Put(each.Pin!) : each).ToArray();
+            arguments[0] = operations
+                .Select(each => each.Kind == StateOperationKind.Strengthen ? StateOperation.Put(each.Pin!) : each).ToArray();
         return method.Invoke(inner, arguments);
     }
 

@@ -1,5 +1,6 @@
 using Cluster.Consensus.Census;
 using Cluster.Contracts;
+using Ipld;
 
 namespace Cluster.Consensus.Placement;
 
@@ -11,7 +12,7 @@ namespace Cluster.Consensus.Placement;
 /// <param name="add">Takes each pin with its final status.</param>
 internal sealed class MoveSizer(ICopyCensus census, Action<PinCensus, MoveStatus, StopRisk> add)
 {
-    private readonly List<(PinCensus Pin, Func<PinCensus, MoveStatus> GetStatus, StopRisk Risk)> _page = [];
+    private readonly List<WaitingPin> _page = [];
     private bool _hasFoundMove;
 
     /// <summary>Passes a pin on, now or with a later page. Returns true, as the visitor of a census that goes on.</summary>
@@ -19,10 +20,11 @@ internal sealed class MoveSizer(ICopyCensus census, Action<PinCensus, MoveStatus
         PinCensus pin, Func<PinCensus, MoveStatus> getStatus, StopRisk risk, CancellationToken cancellationToken)
     {
         var status = getStatus(pin);
-        if (_hasFoundMove || status.Move is not { Receivers.Count: > 0, Size: 0 })
-            add(pin, status, risk);
+        var needsSize = !_hasFoundMove && status.Move is { Receivers.Count: > 0, Size: 0 };
+        if (needsSize)
+            _page.Add(new(pin, getStatus, risk));
         else
-            _page.Add((pin, getStatus, risk));
+            add(pin, status, risk);
         if (_page.Count == CopyLimits.MaxCids)
             await FlushAsync(cancellationToken);
         return true;
@@ -31,16 +33,29 @@ internal sealed class MoveSizer(ICopyCensus census, Action<PinCensus, MoveStatus
     /// <summary>Passes on the pins that still wait for their sizes.</summary>
     public async Task FlushAsync(CancellationToken cancellationToken)
     {
-        var counted = await census.CountAsync(_page.Select(static each => each.Pin.Pin.Cid), cancellationToken);
-        foreach (var (pin, getStatus, risk) in _page)
+        var counted = await census.CountAsync(_page.Select(static waiting => waiting.Cid), cancellationToken);
+        foreach (var waiting in _page)
         {
-            var size = (ulong)(counted.GetValueOrDefault(pin.Pin.Cid)?.GetSize() ?? 0);
-            var sized = pin with { Copies = [.. pin.Copies.Select(copy => copy with { Size = size })] };
-            var status = getStatus(sized);
-            _hasFoundMove |= status.Move is { Receivers.Count: > 0 };
-            add(sized, status, risk);
+            var size = counted.GetValueOrDefault(waiting.Cid)?.GetSize() ?? 0;
+            var sized = WithSize(waiting.Census, (ulong)size);
+            var status = waiting.GetStatus(sized);
+            if (status.Move is { Receivers.Count: > 0 })
+                _hasFoundMove = true;
+            add(sized, status, waiting.Risk);
         }
 
         _page.Clear();
+    }
+
+    private static PinCensus WithSize(PinCensus pin, ulong size) =>
+        pin with { Copies = [.. pin.Copies.Select(copy => copy with { Size = size })] };
+
+    /// <summary>A pin that waits for its size.</summary>
+    /// <param name="Census">Its copies, so far without sizes.</param>
+    /// <param name="GetStatus">Plans its move again.</param>
+    /// <param name="Risk">The risk of a stop, which is passed on unchanged.</param>
+    private readonly record struct WaitingPin(PinCensus Census, Func<PinCensus, MoveStatus> GetStatus, StopRisk Risk)
+    {
+        public Cid Cid => Census.Pin.Cid;
     }
 }
