@@ -1,3 +1,4 @@
+using Cluster.Consensus.Commits;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Adder;
@@ -51,6 +52,9 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
 
     /// <summary>Is called with the response to the commit, which stands even if the request then lacks its copies.</summary>
     public Action<IMessage>? Committed { get; set; }
+
+    /// <summary>Changes the pinset as if between the write of an upload and the reading of its record, which are one call.</summary>
+    public Action? AfterWrite { get; init; }
 
     /// <summary>Runs between the last block of an upload and its commit.</summary>
     public Func<Task>? BeforeFinish { get; set; }
@@ -160,18 +164,24 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
         if (request is CommitRequest { Delta: { Base.IsEmpty: false, HasResentBytes: false } delta } commit)
             UsedBase = delta.Base == commit.Pin.Cid ? UsedBase : _cluster.FindContent(delta.Base);
         var call = continuation(request, context);
-        return request is CommitRequest { Piece: null, Version: null }
-            ? new(WatchCommitAsync(call.ResponseAsync), call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose)
+        return request is CommitRequest { Piece: null, Version: null } watched
+            ? new(WatchCommitAsync(watched, call.ResponseAsync), call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose)
             : call;
     }
 
-    private async Task<T> WatchCommitAsync<T>(Task<T> commit)
+    private async Task<T> WatchCommitAsync<T>(CommitRequest request, Task<T> commit)
     {
         _isCommitOpen = true;
         try
         {
             var response = await commit;
             var result = (CommitResponse)(object)response!;
+            if (AfterWrite is not null)
+            {
+                AfterWrite();
+                _process.Get<UploadConfirmer>().Review(new(request, requiresMinimum: true), result);
+            }
+
             if (result.UnreachableCopies == 0)
                 Committed?.Invoke((IMessage?)result.Restored ?? result.Pin);
             if (_cluster.BrokenFeature == BrokenFeature.UploadsKeepOldHolders)

@@ -53,13 +53,13 @@ internal sealed partial class ScriptedScenario
         Assert.Equal(2, cluster.Machines.Count(machine => Recorded!.IsAllocatedTo(machine.Id) && machine.Repo.Secures(Subject)));
     }
 
-    /// <summary>A peer that is catching up shows a higher write instead of its own, and that write names a dead holder.</summary>
+    /// <summary>A peer that is catching up shows a higher write instead of its own, and that write insists on a dead holder.</summary>
     private async Task AddBelowHigherWriteAsync()
     {
         var dead = cluster.Machines[2];
         dead.KillPeer();
         await PassAsync(60);
-        var gateway = new SimGateway(Peer, Bob) { Committed = _ => ShowHigherWrite() };
+        var gateway = new SimGateway(Peer, Bob) { AfterWrite = ShowHigherWrite };
 
         var error = await Assert.ThrowsAsync<RpcException>(() => gateway.AddAsync(new() { Options = Copies(2) }, Subject, Subject.Blocks));
         Assert.StartsWith("stored 1 of 2 copies", error.Status.Detail);
@@ -67,7 +67,7 @@ internal sealed partial class ScriptedScenario
         void ShowHigherWrite()
         {
             using var transaction = Peer.Consensus.State.Begin();
-            transaction.Put(CreatePin(Subject, dead, Peer.Machine));
+            transaction.Put(CreatePin(Subject, dead, Peer.Machine) with { HasUserAllocations = true });
             transaction.Commit(Durability.Buffered);
         }
     }
