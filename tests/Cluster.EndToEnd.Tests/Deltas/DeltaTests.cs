@@ -109,18 +109,19 @@ public sealed class DeltaTests(BalancedCluster peers) : IClassFixture<BalancedCl
     }
 
     [NginxFact]
-    public async Task A_delta_beyond_the_quota_is_sent_whole_only_if_its_true_size_fits()
+    public async Task A_delta_needs_quota_for_its_new_blocks_and_is_not_sent_whole_in_vain()
     {
         var key = await peers.AddUserAsync("--max-bytes 1MB saver");
         var first = peers.Write("log", CreateFile());
         var add = $"add -Q --base {await peers.RunAsync(key, "add -Q log")} log";
 
-        peers.Write("log", [.. first, 1]);
+        peers.Write("log", [.. first, .. CreateFile()]);
         var (code, output) = await peers.TryRunAsync(key, add);
         Assert.True(code == 2 && output.Contains("quota exceeded") && !output.Contains("sending everything"), output);
 
-        var shorter = peers.Write("log", first[..300_000]);
-        Assert.Equal(3, await peers.CountCopiesAsync(ReadCid(await peers.RunAsync(key, add)), shorter));
+        // The two whole sizes exceed the quota.
+        var longer = peers.Write("log", [.. first, 1]);
+        Assert.Equal(3, await peers.CountCopiesAsync(ReadCid(await peers.RunAsync(key, add)), longer));
     }
 
     [NginxFact]
