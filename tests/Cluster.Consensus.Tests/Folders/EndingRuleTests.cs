@@ -75,6 +75,23 @@ public sealed class EndingRuleTests : IAsyncLifetime
         Assert.Equal([1, 2], _folders.ListKept());
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("alice")]
+    public async Task A_version_that_was_unpinned_does_not_keep_a_later_pin_of_its_CID(string owner)
+    {
+        var folder = Docs with { Owner = owner };
+        await _folders.AddAsync(folder, 1);
+        await _folders.ChangeAsync(folder, 2);
+        await UnpinAsync(folder, 2);
+        _folders.Peer.Clock.Advance(TimeSpan.FromSeconds(2));
+        await _folders.AddAsync(folder with { Name = "export" }, 2);
+
+        await UnpinAsync(folder, 2);
+
+        Assert.Equal([1], _folders.ListKept(owner));
+    }
+
     [Fact]
     public async Task A_pin_of_two_folders_ends_with_the_last_of_them_whichever_has_labeled_it()
     {

@@ -76,13 +76,13 @@ public sealed partial class FolderTests
         await ExpectFailureAsync(peers.AdminKey, "folder rm tidy@4/first", "version");
 
         Assert.Equal(first, await RunAsync("folder rollback --to 1 tidy"));
+        await ExpectFailureAsync(peers.AdminKey, $"pin rm {first}", "also the newest version");
         Assert.Contains("Would unpin 4 versions", await RunAsync("folder set --keep 2 --keep-age 2w --dry-run tidy"));
         Assert.Contains("Unpinned 4 versions", await RunAsync("folder set --keep 2 tidy"));
         var versions = JsonNode.Parse(await RunAsync("--enc json folder versions tidy"))!["versions"]!.AsArray();
         Assert.Equal([true, true, false, false, false, true], versions.Select(version => (bool?)version!["pinned"] == true));
         Assert.Matches($@"\ntidy +6 +{first} +\S+ +2\b", await RunAsync("folder ls"));
         Assert.Matches(@"\n5 +\w{16} +kept ", await RunAsync("folder versions tidy"));
-        await ExpectFailureAsync(peers.AdminKey, $"pin rm {first}", "also the newest version");
         Assert.Equal("Version 5 is not marked as kept.", await RunAsync("folder keep --clear tidy@5"));
         Assert.Equal("Version 5 has ended.", await RunAsync("folder forget tidy@5"));
         await ExpectFailureAsync(peers.AdminKey, "ls tidy@5", "no longer pinned");

@@ -36,22 +36,20 @@ internal static class EndingRule
     /// </summary>
     public static List<FolderVersion> ListEndangered(StateSnapshot snapshot, string owner, Cid cid)
     {
-        List<FolderVersion> versions =
-        [
-            .. snapshot.Folders.ListKeepers(owner, cid).OrderByDescending(version => IsHead(snapshot, version))
-                .ThenByDescending(static version => version.Number).DistinctBy(static version => version.Folder),
-        ];
-        return versions.Count > 0 && DescribeOtherName(snapshot, versions) is not null ? versions : [];
+        var versions = ListNeeding(snapshot, owner, cid);
+        return versions.Count > 0 && DescribeOtherName(snapshot, versions) is not null
+            ? [.. versions.DistinctBy(static version => version.Folder)]
+            : [];
     }
 
     /// <summary>Refuses an unpin that is not forced, if it would take a version from a folder that the caller may not mean.</summary>
     /// <exception cref="ClusterException">It would.</exception>
     public static void ThrowIfEndangering(StateSnapshot snapshot, string owner, Cid cid)
     {
-        if (ListEndangered(snapshot, owner, cid) is not [var version, ..] versions)
+        if (ListNeeding(snapshot, owner, cid) is not [var version, ..] versions || DescribeOtherName(snapshot, versions) is not { } other)
             return;
         var place = IsHead(snapshot, version) ? "the newest version" : $"version {version.Number}";
-        var text = $"{cid} is {DescribeOtherName(snapshot, versions)}, but also {place} of the folder \"{version.Folder.Name}\", "
+        var text = $"{cid} is {other}, but also {place} of the folder \"{version.Folder.Name}\", "
             + "so nothing was unpinned. End a single version with 'folder forget NAME@VERSION'. To unpin it under all its names, use "
             + "'pin rm --force', or force=true in the API";
         throw new ClusterException(ClusterErrorKind.FailedPrecondition, text)
@@ -73,16 +71,29 @@ internal static class EndingRule
     private static bool IsHead(StateSnapshot snapshot, FolderVersion version) =>
         snapshot.Folders.Histories[version.Folder].Heads.Contains(version);
 
-    /// <summary>Returns what else a CID is besides the first of its versions in different folders; null if nothing.</summary>
+    /// <summary>
+    /// Lists the versions that need a pin, the heads first. An unpin or an expiry leaves the records as they are, so a version that is
+    /// older than the pin has lost its own. It has no part in the later pin, unless that has the name of its folder, as after a restore.
+    /// </summary>
+    private static List<FolderVersion> ListNeeding(StateSnapshot snapshot, string owner, Cid cid)
+    {
+        if (FolderNames.FindClaim(snapshot, owner, cid) is not { } claim)
+            return [];
+        var since = owner.Length == 0 ? claim.KeptSince.UnixSeconds : snapshot.Owned.FindNewest(owner, cid)!.KeptSince / 1_000_000;
+        return
+        [
+            .. snapshot.Folders.ListKeepers(owner, cid)
+                .Where(version => version.Created.ToUnixTimeSeconds() >= since || version.Folder.Name == claim.Options.Name)
+                .OrderByDescending(version => IsHead(snapshot, version)).ThenByDescending(static version => version.Number),
+        ];
+    }
+
+    /// <summary>Returns what else a CID is besides the first of the versions that need it; null if nothing.</summary>
     private static string? DescribeOtherName(StateSnapshot snapshot, List<FolderVersion> versions)
     {
         var first = versions[0];
-        if (FolderNames.FindClaim(snapshot, first) is not { Options.Name: var label })
-            return null;
-
-        // An older version that has ended is still listed with its CID, so a caller may mean it too.
-        var history = IsHead(snapshot, first) ? snapshot.Folders.Histories[first.Folder].Versions : [];
-        var other = versions.ElementAtOrDefault(1) ?? history.LastOrDefault(each => each.Cid == first.Cid && each.Id != first.Id);
+        var label = FolderNames.FindClaim(snapshot, first)!.Options.Name;
+        var other = versions.Skip(1).LastOrDefault(each => each.Folder != first.Folder || IsHead(snapshot, first));
         return other is not null ? $"version {other.Number} of \"{other.Folder.Name}\""
             : label == first.Folder.Name ? null
             : label.Length > 0 ? $"the pin \"{label}\""
