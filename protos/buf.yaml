@@ -16,5 +16,21 @@ breaking:
     - FILE
   # What was changed on purpose since the last release. The changelog names each successor, and a release empties this list.
   ignore_only:
-    RPC_SAME_RESPONSE_TYPE:
+    FIELD_NO_DELETE:
+      - ipfscluster/v1/cluster.proto
+      - ipfscluster/v1/connector.proto
+      - ipfscluster/v1/types.proto
+    MESSAGE_NO_DELETE:
+      - ipfscluster/v1/cluster.proto
       - ipfscluster/v1/deltas.proto
+      - ipfscluster/v1/folder_changes.proto
+      - ipfscluster/v1/monitor.proto
+      - ipfscluster/v1/network.proto
+    RPC_NO_DELETE:
+      - ipfscluster/v1/backup.proto
+      - ipfscluster/v1/cluster.proto
+      - ipfscluster/v1/connector.proto
+      - ipfscluster/v1/deltas.proto
+      - ipfscluster/v1/folder_changes.proto
+      - ipfscluster/v1/monitor.proto
+      - ipfscluster/v1/network.proto
