@@ -28,6 +28,9 @@ internal sealed partial class ScriptedScenario
     private async Task LoseAllBlocksAsync()
     {
         await StoreOnFollowerAsync(cluster.Contents);
+
+        // Any trusted peer may be the one that counts, and it can have missed the announcement of the last pin.
+        await UntilAsync(() => cluster.Members.All(Acknowledgement.From(Peer.Machine).IsKnownTo));
         Follower.Repo.DeleteLeaves();
 
         // Each trusted peer takes its own samples, and any of them can be the first to miss a block.
