@@ -30,18 +30,18 @@ public sealed partial class UserTests(UsersFixture fixture) : IClassFixture<User
         await RemoteAsync($"service add alice {First.PinningService} {alice}");
         await RemoteAsync($"service add bob {Second.PinningService} {bob}");
         await Task.WhenAll(
-            RemoteAsync($"add --service=alice --name=hers {shared}"),
-            RemoteAsync($"add --service=alice --name=hers {own}"),
-            RemoteAsync($"add --service=bob --name=his {shared}"));
-        await WaitAsync(Root, $"{Second.PinningService}pins?name=hers", "\"count\":2");
-        Assert.Equal($"{shared}\tpinned\this\n", await RemoteAsync("ls --service=bob"));
+            RemoteAsync($"add --service=alice --name=alices {shared}"),
+            RemoteAsync($"add --service=alice --name=alices {own}"),
+            RemoteAsync($"add --service=bob --name=bobs {shared}"));
+        await WaitAsync(Root, $"{Second.PinningService}pins?name=alices", "\"count\":2");
+        Assert.Equal($"{shared}\tpinned\tbobs\n", await RemoteAsync("ls --service=bob"));
 
         string[] lists = ["pins", "pins?local=true", "allocations", $"pins/{shared}", $"allocations/{shared}", "api/v1/pins"];
         foreach (var url in lists.Select(path => Second.Rest + path).Append($"{Second.Proxy}api/v0/pin/ls?names=true"))
         {
             var list = await SendAsync(bob, "GET", url);
             Assert.Contains(shared, list);
-            Assert.DoesNotMatch($"\"hers|\"alice|{own}", list);
+            Assert.DoesNotMatch($"\"alice|{own}", list);
         }
 
         Assert.DoesNotContain("pinning-service", await SendAsync(Root, "GET", $"{Second.Rest}api/v1/pins"));
@@ -49,8 +49,8 @@ public sealed partial class UserTests(UsersFixture fixture) : IClassFixture<User
         Assert.StartsWith("404", await SendAsync(bob, "DELETE", $"{Second.PinningService}pins/{own}"));
         Assert.StartsWith("403", await SendAsync(bob, "POST", $"{Second.Proxy}api/v0/refs/local"));
         await RemoteAsync("rm --service=bob --force");
-        await WaitAsync(Root, $"{First.PinningService}pins?name=his", "\"count\":0");
-        Assert.Contains($"{shared}\tpinned\thers\n", await RemoteAsync("ls --service=alice"));
+        await WaitAsync(Root, $"{First.PinningService}pins?name=bobs", "\"count\":0");
+        Assert.Contains($"{shared}\tpinned\talices\n", await RemoteAsync("ls --service=alice"));
         await WaitAsync(alice, $"{Second.Rest}api/v1/caller", "usedBytes\": ?\"120\\d{4}\"");
 
         Assert.Contains("Pins removed: 2", await First.RunAsAsync(Root, "users rm --unpin alice"));
