@@ -13,6 +13,7 @@ namespace Cluster.Ctl.Folders;
 internal sealed class FolderUploader(Invocation invocation, CtlContext context, UploadSources sources) : IAsyncDisposable
 {
     private static readonly TimeSpan UnpinTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ArrivalInterval = TimeSpan.FromMilliseconds(250);
 
     private Cid _root;
 
@@ -66,12 +67,26 @@ internal sealed class FolderUploader(Invocation invocation, CtlContext context, 
         using var timeout = new CancellationTokenSource(UnpinTimeout, context.Clock);
         try
         {
-            await context.Client.CallAsync<Contracts.Api.V1.Pin>(new DeletePinRequest { Cid = $"{_root}" }, timeout.Token);
+            // Behind a load balancer, the request can reach a peer before the record of the upload does.
+            while (!await TryUnpinAsync(timeout.Token))
+                await Task.Delay(ArrivalInterval, context.Clock, timeout.Token);
         }
         catch (Exception error) when (error is ClusterApiException or OperationCanceledException)
         {
-            if (error.GetCause() != ErrorCause.NotPinned)
-                await FolderChange.NoteAsync(invocation, $"the upload stays pinned for seven days, unless you run \"pin rm {_root}\".");
+            await FolderChange.NoteAsync(invocation, $"the upload may stay pinned for seven days, unless you run \"pin rm {_root}\".");
+        }
+    }
+
+    private async Task<bool> TryUnpinAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await context.Client.CallAsync<Contracts.Api.V1.Pin>(new DeletePinRequest { Cid = $"{_root}" }, cancellationToken);
+            return true;
+        }
+        catch (ClusterApiException error) when (error.Cause == ErrorCause.NotPinned)
+        {
+            return false;
         }
     }
 }

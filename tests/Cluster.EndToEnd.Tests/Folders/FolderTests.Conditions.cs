@@ -42,6 +42,7 @@ public sealed partial class FolderTests
         foreach (var command in (string[])["put -n second", "cp -n guarded/first", "mv -n guarded/first", "cp -n guarded@1/first"])
             await ExpectFailureAsync(peers.AdminKey, $"folder {command} guarded/sub/file", "\"sub/file\" is a file");
         await ExpectFailureAsync(peers.AdminKey, "folder put -n -r bulky/sub guarded/", "\"sub/file\" is a file");
+        await peers.UntilAsync(async () => !(await RunAsync("pin ls")).Contains("files for a folder"));
         await ExpectFailureAsync(peers.AdminKey, "folder rollback --expect 1 guarded", "another newest version");
         await RunAsync("folder put -n second guarded/sub/");
         await RunAsync("folder rollback --expect 3 guarded");

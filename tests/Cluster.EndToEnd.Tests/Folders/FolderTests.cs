@@ -99,14 +99,17 @@ public sealed partial class FolderTests(BalancedCluster peers) : IClassFixture<B
         peers.Write("typo/sub/first", [1]);
         var root = await AddAsync(peers.AdminKey, "typo");
         peers.Write("typo/copy", [1]);
-        await RunAsync("add -r -Q --name twin typo");
+        var twin = await RunAsync("add -r -Q --name twin typo");
 
         await ExpectFailureAsync(peers.AdminKey, "folder put typo/first tpyo/", "you have no pin \"tpyo/\"");
         await ExpectFailureAsync(peers.AdminKey, "folder put typo/first typo/sub/first typo/", "two sources");
-        await ExpectFailureAsync(peers.AdminKey, "folder put typo/copy typo/", "with the name \"twin\"");
         await ExpectFailureAsync(peers.AdminKey, "folder rm typo/first typo/sub", "add -r");
         await ExpectFailureAsync(peers.AdminKey, "folder rm --profile unixfs-v1-2025 typo/first", "not added with this profile");
         await ExpectOnlyVersionAsync(peers.AdminKey, "typo", root);
+
+        // A result that equals another pin is no mistake. It borrows that pin.
+        Assert.Contains("its name \"twin\"", await RunAsync("folder put typo/copy typo/"));
+        await ExpectOnlyVersionAsync(peers.AdminKey, "twin", twin);
     }
 
     [NginxFact]
