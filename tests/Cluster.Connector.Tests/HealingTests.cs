@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Security.Cryptography;
+using System.Text.Json.Nodes;
 using Cluster.Connector.Blocks;
 using Cluster.Connector.Healing;
 using Cluster.Connector.HostedServices;
@@ -38,6 +39,7 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
 
     public async ValueTask DisposeAsync()
     {
+        await RemoveAllPinsAsync();
         await _kubo.DisposeAsync();
         _parts.Blocks.Table.Dispose();
         Directory.Delete(_folder, recursive: true);
@@ -435,6 +437,18 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
         var cid = CidPrefix.V1.Sum(codec, data);
         await _kubo.PutBlockAsync(new KuboBlock(cid, _blocks[cid] = data));
         return cid;
+    }
+
+    /// <summary>The tests share one Kubo, in which a single damaged pin fails every later collection.</summary>
+    private async Task RemoveAllPinsAsync()
+    {
+        using var list = await Http.PostAsync(new Uri(ipfs.Daemon.ApiUri, "pin/ls?type=recursive"), null);
+        var pins = JsonNode.Parse(await list.EnsureSuccessStatusCode().Content.ReadAsStringAsync())!["Keys"]?.AsObject() ?? [];
+        foreach (var (cid, _) in pins)
+        {
+            using var removal = await Http.PostAsync(new Uri(ipfs.Daemon.ApiUri, $"pin/rm?arg={cid}"), null);
+            removal.EnsureSuccessStatusCode();
+        }
     }
 
     private async Task<Cid> PinAsync(ulong codec, params Cid[] links)
