@@ -74,6 +74,23 @@ public sealed class CommitTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_old_holder_does_not_stand_in_for_a_peer_of_v1_1_6_without_a_hash()
+    {
+        var upload = CreateUpload(pinned: [0]);
+        await CommitAsync(upload);
+        await _peer.ForceAsync(_peer.State.Find(TestPeer.Cid(1))! with { Allocations = [TestPeer.Id(0), TestPeer.Id(1), TestPeer.Id(2)] });
+        _peer.Copies.States[TestPeer.Id(1)] = CopyState.Waiting;
+        ((TrustingProver)_peer.Get<ICopyProver>()).Stage = ProofStage.Working;
+
+        var waiting = _peer.AwaitCopiesAsync(PinScope.All, upload);
+        await PassUntilAsync(() => waiting.IsCompleted || _peer.Copies.Counted > 2);
+        Assert.False(waiting.IsCompleted);
+        _peer.Copies.States.Clear();
+        await PassUntilAsync(() => waiting.IsCompleted);
+        await waiting;
+    }
+
+    [Fact]
     public async Task An_upload_is_sent_to_peers_that_are_connected_if_it_needs_them()
     {
         _links.Cut.Add(TestPeer.Id(1));

@@ -103,6 +103,7 @@ internal sealed class UploadConfirmer(
         return new(cid, terms.AwaitsHashes ? ProofKind.Hashed : ProofKind.Pinned, rule)
         {
             Sources = upload.Request.Sources is { } sources ? closer.FindHashed(scope, cid, sources) : null,
+            Supplied = delivery.Coverage == V1.Coverage.Whole ? [.. upload.Receivers.Select(IdentifierMapper.ToPeerId)] : null,
             Failed = failed,
             SubstituteAsync = upload.Promise!.CanWait ? substitutes.Begin(cid, failed) : null,
         };

@@ -26,6 +26,12 @@ internal sealed record CopyGoal(Cid Root, ProofKind Evidence, CopyRule Rule)
     /// <summary>The base and the pieces that the holders have been hashing during the upload; null if they have not.</summary>
     public V1.RunSources? Sources { get; init; }
 
+    /// <summary>
+    /// With <see cref="ProofKind.Pinned"/>, the only peers whose pin is enough; null for all. The others must hash, because a holder that
+    /// has received nothing may report an old, damaged copy as pinned.
+    /// </summary>
+    public IReadOnlyList<PeerId>? Supplied { get; init; }
+
     /// <summary>The peers that have just failed. They are asked only if the other holders are too few.</summary>
     public IReadOnlyList<PeerId> Failed { get; init; } = [];
 

@@ -82,7 +82,8 @@ internal sealed class CopyWatch(CopyGoal goal, ICopyProver prover, Func<PeerId, 
     {
         if (draining.Contains(copy.Peer))
             return new(ProofStage.Waiting, "it is being drained");
-        if (goal.Evidence == ProofKind.Hashed && copy.State is CopyState.Good or CopyState.Damaged)
+        var mustHash = goal.Evidence == ProofKind.Hashed || goal.Supplied?.Contains(copy.Peer) == false;
+        if (mustHash && copy.State is CopyState.Good or CopyState.Damaged)
             return await prover.CheckAsync(copy, goal.Root, goal.Sources, _proofs.GetValueOrDefault(copy.Peer), cancellationToken);
         if (copy.State == CopyState.Good)
             return new(ProofStage.Proven);
