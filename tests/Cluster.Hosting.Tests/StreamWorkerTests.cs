@@ -26,8 +26,7 @@ public sealed class StreamWorkerTests : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync();
-        await _running;
+        await StopAsync();
         _stop.Dispose();
     }
 
@@ -62,8 +61,14 @@ public sealed class StreamWorkerTests : IAsyncLifetime
     [Fact]
     public async Task The_stream_has_ended_when_the_worker_has()
     {
-        await DisposeAsync();
+        await StopAsync();
         Assert.False(_isOpen);
+    }
+
+    private async Task StopAsync()
+    {
+        await _stop.CancelAsync();
+        await _running;
     }
 
     private Task BreakAsync(Exception error)
