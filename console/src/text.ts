@@ -786,6 +786,7 @@ export const text = {
       newest: 'newest',
       unpinned: 'unpinned',
       kept: 'kept',
+      ended: 'ended',
       kinds: {
         FOLDER_VERSION_KIND_FIRST: 'First version',
         FOLDER_VERSION_KIND_ADD: 'Uploaded as a whole',

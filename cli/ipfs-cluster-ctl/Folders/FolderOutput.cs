@@ -43,7 +43,7 @@ internal static class FolderOutput
         [
             $"{version.Number}",
             OrDash(version.Id),
-            !version.Pinned ? "unpinned" : isHead(version) ? "head" : version.Kept ? "kept" : "pinned",
+            !version.Pinned ? "unpinned" : isHead(version) ? "head" : version.Ended ? "ended" : version.Kept ? "kept" : "pinned",
             version.Cid,
             FormatDate(version),
             OrDash(version.Author),

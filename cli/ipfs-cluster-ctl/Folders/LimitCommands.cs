@@ -129,7 +129,7 @@ internal static class LimitCommands
         if (result.SparedCount > 0)
         {
             await FolderChange.NoteAsync(invocation, $"the limits spare {HumanReadable.Count(result.SparedCount, "version")} beyond them, "
-                + "which are marked as kept or wait for the copies of a newer one. See \"folder versions\" and \"folder keep --clear\".");
+                + "which are marked as kept, outlast the newest one or wait for its copies. See \"folder versions\" and \"folder keep\".");
         }
 
         if (result.Folder.Heads.Count > 1)

@@ -29,6 +29,7 @@ function Title({ folder, version }: { folder: Folder; version: FolderVersion }) 
       {pinned ? <a href={href}>{words.number(number)}</a> : words.number(number)}{' '}
       {folder.heads.some(({ id }) => id === version.id) && <span class="tag">{words.newest}</span>}
       {version.kept && <span class="tag">{words.kept}</span>}
+      {pinned && version.ended && <span class="tag">{words.ended}</span>}
       {!pinned && <span class="tag">{words.unpinned}</span>}
     </>
   );

@@ -94,6 +94,34 @@ public sealed class FolderLimitTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_head_that_expires_does_not_displace_the_last_lasting_version()
+    {
+        await CreateAsync(Docs, 2);
+        var expiry = Model.GoTime.FromDateTimeOffset(_folders.Peer.Clock.GetUtcNow().AddHours(1));
+        await _folders.AddAsync(Docs, 3, new() { ExpireAt = expiry });
+        var added = new Contracts.V1.NewVersion { Id = FolderRecordCodec.CreateId("add"), Root = TestPeer.Cid(3).ToByteString() };
+        await _folders.ActAsync(Docs, new() { Add = added });
+
+        await SetAsync(Docs, new() { KeepVersions = 1 });
+
+        Assert.Equal(TestPeer.Cid(3), _folders.GetHistory(Docs).Heads[0].Cid);
+        Assert.Equal([2, 3], _folders.ListKept());
+    }
+
+    [Fact]
+    public async Task A_rollback_passes_over_a_forgotten_version_that_another_name_keeps_pinned()
+    {
+        await CreateAsync(Docs, 3);
+        await _folders.Peer.PinAsync(TestPeer.Request(2, new() { Name = "snap" }));
+
+        var forgotten = await Calls.ForgetAsync(Docs, PinScope.All, new() { Version = "2" }, default);
+        await _folders.ActAsync(Docs, new() { Rollback = new() { Id = FolderRecordCodec.CreateId("back") } });
+
+        Assert.True(forgotten.Version is { Pinned: true, Ended: true });
+        Assert.Equal(TestPeer.Cid(1), _folders.GetHistory(Docs).Heads[0].Cid);
+    }
+
+    [Fact]
     public async Task Calendar_rules_keep_versions_beyond_the_number()
     {
         await CreateAsync(Docs, 1);

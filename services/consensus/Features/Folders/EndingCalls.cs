@@ -82,7 +82,7 @@ internal sealed class EndingCalls(FolderFinder finder, FolderRecorder coordinato
             snapshot =>
             {
                 var beyond = LimitRule.ListBeyond(snapshot, limits, facts.Now);
-                var ending = LimitRule.SelectEnding(beyond, facts.Safest).ToList();
+                var ending = LimitRule.SelectEnding(snapshot, beyond, facts.Safest).ToList();
                 return new Api.UpdateFolderResponse
                 {
                     Folder = FolderNames.GetHistory(snapshot, limits.Folder).ToMessage(snapshot, limits),

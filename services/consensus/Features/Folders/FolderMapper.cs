@@ -22,6 +22,7 @@ internal static class FolderMapper
         Message = version.Message,
         Pinned = isPinned,
         Kept = isPinned && version is { IsKept: true, IsDropped: false },
+        Ended = version.IsDropped,
     };
 
     /// <inheritdoc cref="ToMessage(FolderVersion, bool)"/>

@@ -2,6 +2,7 @@ using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model;
+using Cluster.Pinset;
 using Cluster.Pinset.SystemRecords;
 using Ipld;
 using Api = Cluster.Contracts.Api.V1;
@@ -21,15 +22,15 @@ internal sealed partial class VersionCommitter
             async snapshot =>
             {
                 var write = new FolderWrite(snapshot, folder);
-                return DropSurplus(write, LimitRule.ListBeyond(snapshot, snapshot.GetLimits(folder), facts.Now), facts) > 0
-                    && await permit.TryCommitAsync(write.Plan(), CancellationToken.None);
+                var beyond = LimitRule.ListBeyond(snapshot, snapshot.GetLimits(folder), facts.Now);
+                return DropSurplus(snapshot, write, beyond, facts) > 0 && await permit.TryCommitAsync(write.Plan(), CancellationToken.None);
             },
             cancellationToken);
     }
 
-    private static int DropSurplus(FolderWrite write, List<FolderVersion> beyond, LimitFacts facts)
+    private static int DropSurplus(StateSnapshot snapshot, FolderWrite write, List<FolderVersion> beyond, LimitFacts facts)
     {
-        var surplus = LimitRule.SelectEnding(beyond, facts.Safest).TakeLast(PageSize).ToList();
+        var surplus = LimitRule.SelectEnding(snapshot, beyond, facts.Safest).TakeLast(PageSize).ToList();
         surplus.ForEach(write.Drop);
         return surplus.Count;
     }
@@ -124,7 +125,7 @@ internal sealed partial class VersionCommitter
         var limits = step.Snapshot.GetLimits(step.Folder).With(request);
         step.Limits = limits.IsSet ? StateOperation.Put(limits.ToPin(GoTime.Now(timeProvider))) : StateOperation.Remove(limits.RecordCid);
         var beyond = LimitRule.ListBeyond(step.Snapshot, limits, facts.Now);
-        var dropped = DropSurplus(step.Write, beyond, facts);
+        var dropped = DropSurplus(step.Snapshot, step.Write, beyond, facts);
         return new() { DroppedCount = dropped, SparedCount = beyond.Count - dropped, Again = dropped == PageSize };
     }
 }

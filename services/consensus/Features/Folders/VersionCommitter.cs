@@ -158,7 +158,7 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
             return new() { Result = made };
         var target = request.Version.Length > 0 ? FolderNames.GetVersion(history, request.Version)
             : history.Heads.Count > 1 ? throw FolderErrors.Diverged(history)
-            : HistoryRule.FindPrevious(history, version => FolderNames.FindClaim(snapshot, version) is not null)
+            : HistoryRule.FindPrevious(history, version => !version.IsDropped && FolderNames.FindClaim(snapshot, version) is not null)
                 ?? throw new ClusterException(
                     ClusterErrorKind.FailedPrecondition, $"\"{step.Folder.Name}\" has no earlier version that is pinned");
         var claim = FolderNames.FindClaim(snapshot, target) ?? throw FolderNames.CreateUnpinnedError(target);

@@ -65,4 +65,20 @@ internal static class LimitRule
     /// <param name="safest">The newest version that has its copies; null if none has a copy, so that all stay.</param>
     public static IEnumerable<FolderVersion> SelectEnding(IEnumerable<FolderVersion> beyond, FolderVersion? safest) =>
         safest is null ? [] : beyond.Where(version => !version.IsKept && version.Id != safest.Id);
+
+    /// <summary>Does the same, but also spares what the folder needs once its head has expired.</summary>
+    public static IEnumerable<FolderVersion> SelectEnding(StateSnapshot snapshot, List<FolderVersion> beyond, FolderVersion? safest) =>
+        beyond is [var any, ..] ? SelectEnding(beyond, safest).Except(ListOutlasting(snapshot, snapshot.Folders.Find(any.Folder)!)) : [];
+
+    /// <summary>Lists the newest version that outlasts the head, and the one that lasts longest; none if no version outlasts it.</summary>
+    private static FolderVersion[] ListOutlasting(StateSnapshot snapshot, FolderHistory history)
+    {
+        var end = GetEnd(history.Heads[0]);
+        var later = end == long.MaxValue ? [] : ListLive(snapshot, history).Where(version => GetEnd(version) > end).ToList();
+        return later is [var newest, ..] ? [newest, later.MaxBy(GetEnd)!] : [];
+
+        long GetEnd(FolderVersion version) => FolderNames.FindClaim(snapshot, version)?.Options is not { } options ? long.MinValue
+            : options.HasExpiry ? options.ExpireAt.UnixSeconds
+            : long.MaxValue;
+    }
 }
