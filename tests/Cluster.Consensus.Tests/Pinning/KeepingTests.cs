@@ -171,6 +171,37 @@ public sealed class KeepingTests : IAsyncLifetime
         Assert.Equal(Directory, _folders.GetHistory(folder).Heads[0].Cid);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("alice")]
+    public async Task A_folder_and_the_pin_that_it_borrows_get_none_of_each_others_metadata(string owner)
+    {
+        var folder = new FolderKey(owner, "docs");
+        await WriteAsync(owner, 2, new() { Name = "secret", Metadata = Label("customer", "acme") });
+        await _folders.AddAsync(folder, 1, new() { Metadata = Label("team", "web") });
+
+        await _folders.ChangeAsync(folder, 2);
+        await _folders.ChangeAsync(folder, 3);
+
+        Assert.Equal([new("customer", "acme")], KeepingRule.ListLabels(FindClaim(owner, TestPeer.Cid(2)).Options));
+        Assert.Equal([new("team", "web")], KeepingRule.ListLabels(FindClaim(owner, TestPeer.Cid(3)).Options));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("alice")]
+    public async Task A_second_name_for_a_version_does_not_report_the_folder_as_lost(string owner)
+    {
+        var folder = new FolderKey(owner, "docs");
+        await _folders.AddAsync(folder, 1);
+        await _folders.ChangeAsync(folder, 2);
+
+        var write = await WriteAsync(owner, 2, new() { Name = "january" }, isUpload: true);
+
+        Assert.Equal("january", write.Pin.Options.Name);
+        Assert.True(write.Existing is { Name: "docs", ReplacedName: "", Dropped: [] });
+    }
+
     [Fact]
     public void The_header_carries_the_answer_through_a_proxy_that_joins_its_values()
     {

@@ -115,7 +115,7 @@ internal sealed class ChangeStarter(
             Cid = pin.Cid.ToByteString(),
             Head = head?.ToMessage(isPinned: true),
             ByName = !isCid,
-            Options = VersionPins.Inherit(model, name).ToMessage(),
+            Options = VersionPins.Inherit(snapshot, new(owner, name), model).ToMessage(),
             Holders = { holders.Select(static peer => peer.ToByteString()) },
             SeparatePinNote = OtherOwners.DescribeSeparatePin(snapshot, scope, pin.Cid, name),
             HeadCount = history?.Heads.Count ?? 0,

@@ -186,7 +186,7 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
     /// </summary>
     private async Task RenewPinAsync(Step step, Pin claim, Pin model, CancellationToken cancellationToken)
     {
-        var options = VersionPins.Inherit(model, step.Folder.Name);
+        var options = VersionPins.Inherit(step.Snapshot, step.Folder, model);
         var intent = new PinIntent(step.Scope, Pin.WithOptions(claim.Cid, options), new IntentPurpose.Renewal());
         step.Pin = await pins.PlanAsync(intent, cancellationToken);
     }

@@ -33,17 +33,33 @@ internal static class VersionPins
         FolderNames.FindClaim(snapshot, owner, cid) ?? (owner.Length == 0 ? snapshot.Find(cid) : null);
 
     /// <summary>Returns the options of a version that follows a pin: its copies, rule, metadata and expiry.</summary>
-    public static PinOptions Inherit(Pin earlier, string name) => new()
+    public static PinOptions Inherit(StateSnapshot snapshot, FolderKey folder, Pin earlier) => new()
     {
-        Name = name,
+        Name = folder.Name,
         Replication = earlier.Options.Replication,
         ShardSize = earlier.Options.ShardSize,
         ExpireAt = earlier.Options.ExpireAt,
-        Metadata = RequestedContent.Unmark(earlier).Options.Metadata,
+        Metadata = earlier.Options.Name == folder.Name
+            ? RequestedContent.Unmark(earlier).Options.Metadata
+            : FindOwnMetadata(snapshot, folder, earlier),
         Base = earlier.Cid,
     };
 
     /// <summary>Returns the head of a history if it has no record yet; otherwise null.</summary>
     public static FolderVersion? FindUnrecorded(StateSnapshot snapshot, FolderHistory history) =>
         snapshot.Folders.Find(history.Key)?.FindById(history.Heads[0].Id) is null ? history.Heads[0] : null;
+
+    /// <summary>
+    /// The labels of a borrowed pin belong to its name. Returns those of the newest version that has the folder's name instead, with the
+    /// rule of the borrowed pin.
+    /// </summary>
+    private static Metadata? FindOwnMetadata(StateSnapshot snapshot, FolderKey folder, Pin borrowed)
+    {
+        var own = snapshot.Folders.Find(folder)?.Versions.Where(static version => !version.IsDropped)
+            .Select(version => FolderNames.FindClaim(snapshot, version))
+            .FirstOrDefault(claim => claim?.Options.Name == folder.Name);
+        var rule = (borrowed.Options.Metadata ?? Metadata.Empty).Where(PlacementKeys.IsRuleEntry);
+        var metadata = Metadata.From(KeepingRule.ListLabels(own?.Options ?? PinOptions.Default).Concat(rule));
+        return metadata.Count > 0 ? metadata : null;
+    }
 }

@@ -29,7 +29,7 @@ internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHa
         if (version.Parents.Except(history?.Heads.Select(static head => head.Id) ?? []).Any())
             throw FolderErrors.Conflict(folder.Name);
         var model = VersionPins.FindModel(snapshot, folder.Owner, earlier) ?? throw ClusterException.NotPinned();
-        var pin = Pin.WithOptions(root, VersionPins.Inherit(model, folder.Name)) with { Allocations = receivers };
+        var pin = Pin.WithOptions(root, VersionPins.Inherit(snapshot, folder, model)) with { Allocations = receivers };
         var existing = FolderNames.FindClaim(snapshot, folder.Owner, root);
 
         // Without the record of the first version, the name would select the new pin before it has its copies.

@@ -137,6 +137,7 @@ internal sealed class IntentPlanner(
         var isUpload = GetUploadedBytes(intent.Purpose) is not null;
         var overwrite = GetOverwrite(intent);
         var plan = pins.PlanClaim(intent.Root, overwrite, isUpload);
+        OmitFolderName("", intent.Root.Cid, plan.Existing);
         var claim = plan.Claim;
         if (overwrite is Overwrite.Upload or Overwrite.Version && claim.Options.Name != intent.Root.Options.Name)
         {
@@ -166,6 +167,7 @@ internal sealed class IntentPlanner(
         var overwrite = GetOverwrite(intent);
         var takesName = overwrite != Overwrite.Version && intent.Purpose is not IntentPurpose.Edit;
         var write = owned.PlanPin(owner, intent.Root, bytes, derivation.Charge, followsBase, overwrite, takesName);
+        OmitFolderName(owner, intent.Root.Cid, write.Existing);
         if (bytes is not null)
             write = KeepReceivers(write, intent.Root.Allocations);
         if (derivation.PinUpdate.IsDefined)
@@ -176,6 +178,17 @@ internal sealed class IntentPlanner(
 
         static Pin MarkAsUpdate(Pin pin, Cid source) =>
             RequestedContent.Mark(pin with { Options = pin.Options with { PinUpdate = source } });
+    }
+
+    /// <summary>A folder finds its versions by their CIDs, so its name is not lost with the label of one.</summary>
+    private void OmitFolderName(string owner, Cid content, Contracts.Api.V1.ExistingPin? existing)
+    {
+        if (existing is { ReplacedName: { Length: > 0 } name }
+            && state.Folders.Current.ListKeepers(owner, content).Any(version => version.Folder.Name == name))
+        {
+            existing.ReplacedName = "";
+            existing.Dropped.Remove(Contracts.Api.V1.PinTerm.Name);
+        }
     }
 
     /// <summary>Plans a request that no list shows. With an empty owner nobody is charged for it.</summary>

@@ -29,13 +29,15 @@ public static class KeepingRule
         if (overwrite == Overwrite.Replace)
             return wanted;
 
+        var isBorrowed = overwrite == Overwrite.Version && wanted.Name != own.Name;
+
         // A pin that outlives the upload also keeps its labels. A lasting pin named "preview" would invite its removal.
-        var yields = overwrite != Overwrite.Update && wanted.EndsBefore(own);
+        var yields = isBorrowed || (overwrite != Overwrite.Update && wanted.EndsBefore(own));
         var labelled = KeepLabels(yields ? wanted with { Metadata = null } : wanted, own);
         var metadata = Metadata.From([.. labelled.Metadata?.Where(IsLabel) ?? [], .. JoinRules(wanted, own)]);
         return KeepStrength(labelled, own) with
         {
-            Name = yields || overwrite == Overwrite.Version ? own.Name : labelled.Name,
+            Name = yields ? own.Name : labelled.Name,
             Metadata = metadata.Count > 0 ? metadata : null,
         };
 

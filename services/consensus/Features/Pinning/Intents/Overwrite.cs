@@ -12,6 +12,6 @@ public enum Overwrite
     /// <summary>It only strengthens the pin, and sets its labels unless the pin outlives it.</summary>
     Upload,
 
-    /// <summary>Like an upload, but it leaves the name alone, because a version is found by its record.</summary>
+    /// <summary>Like an upload, but it leaves the labels of another name alone, because a version is found by its record.</summary>
     Version,
 }
