@@ -224,12 +224,19 @@ internal sealed class SpaceOracle(SimCluster cluster)
     private void RemoveLeftover(Machine machine, Ipld.Cid cid)
     {
         var repo = machine.Repo;
-        if (!repo.LeftoverAnchors.Contains(cid) && !repo.Leftovers.Any(content => content.Root.Cid == cid))
+        if (!repo.LeftoverAnchors.Contains(cid) && !repo.Leftovers.Any(content => content.Root.Cid == cid)
+            && !cluster.Excuses.Apply(Excuse.ShardWithoutJournal, cid, repo.Uploads.Any(IsShardOfFailedAdd)))
+        {
             cluster.Fail($"check 32: {machine} lists its pin of {cid} as left over, although that was on no absent disk");
+        }
+
         cluster.Note("leftover pins removed", $"the operator removes the pin of {cid} from the IPFS daemon of {machine}");
         repo.Anchors.Remove(cid);
         foreach (var pins in new[] { repo.Pins, repo.DirectPins, repo.Uploads })
             pins.RemoveWhere(content => content.Root.Cid == cid);
+
+        bool IsShardOfFailedAdd(Content content) => content.Root.Cid == cid && cluster.Files.Any(file => file.Parts.Contains(content))
+            && cluster.Oracle.GetLedger(content).IsUncertain;
     }
 
     private async Task TryAsync(Machine machine, string command, Func<PeerProcess, Task> run)
