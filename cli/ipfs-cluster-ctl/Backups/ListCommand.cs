@@ -1,4 +1,3 @@
-using System.Globalization;
 using Cluster.Backup;
 using Cluster.Ctl.Output;
 using Cluster.Model;

@@ -1,7 +1,5 @@
-using System.Globalization;
 using Cluster.CommandLine;
 using Cluster.Contracts.Api.V1;
-using Google.Protobuf.WellKnownTypes;
 
 namespace Cluster.Ctl.Output;
 

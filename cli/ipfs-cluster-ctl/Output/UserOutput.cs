@@ -1,8 +1,6 @@
-using System.Globalization;
 using Cluster.CommandLine;
 using Cluster.Contracts.Api.V1;
 using Cluster.Model;
-using Google.Protobuf.WellKnownTypes;
 
 namespace Cluster.Ctl.Output;
 

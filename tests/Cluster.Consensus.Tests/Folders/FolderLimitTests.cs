@@ -1,4 +1,3 @@
-using Cluster.Consensus.Census;
 using Cluster.Consensus.Folders;
 using Cluster.Contracts;
 using Cluster.Pinset.SystemRecords;

@@ -13,7 +13,6 @@ using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Records;
 using Cluster.Pinset.SystemRecords;
-using Cluster.Testing;
 using Libp2p;
 using Microsoft.Extensions.DependencyInjection;
 using V1 = Cluster.Contracts.V1;

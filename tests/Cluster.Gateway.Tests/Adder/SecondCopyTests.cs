@@ -1,5 +1,4 @@
 using Cluster.Contracts;
-using Cluster.Contracts.V1;
 using Cluster.Gateway.Tests.Rest;
 using Google.Protobuf;
 

@@ -2,7 +2,6 @@ using Cluster.Consensus.Backup;
 using Cluster.Consensus.Deltas;
 using Cluster.Consensus.Folders;
 using Cluster.Consensus.Pinning;
-using Cluster.Contracts;
 using Purpose = Cluster.Contracts.V1.CommitRequest.PurposeOneofCase;
 using V1 = Cluster.Contracts.V1;
 

@@ -6,7 +6,6 @@ using Cluster.Model;
 using Cluster.Pinset;
 using Cluster.Pinset.SystemRecords;
 using Ipld;
-using Api = Cluster.Contracts.Api.V1;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Folders;

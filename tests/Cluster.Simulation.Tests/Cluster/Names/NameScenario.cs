@@ -1,4 +1,3 @@
-using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Google.Protobuf;
 using Grpc.Core;
