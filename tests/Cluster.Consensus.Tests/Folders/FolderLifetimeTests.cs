@@ -143,6 +143,27 @@ public sealed class FolderLifetimeTests : IAsyncLifetime
         Assert.Equal(20, snapshot.Owned.GetCharge("alice", TestPeer.Cid(3)).Bytes);
     }
 
+    [Fact]
+    public async Task The_deletion_of_one_version_is_refused_with_the_right_command()
+    {
+        await AddAsync(Docs, 1, V1.AddEffect.BeginsHistory);
+
+        var error = await Assert.ThrowsAsync<ClusterException>(() => DeleteAsync(Docs with { Name = "docs@1" }));
+
+        Assert.Contains("'folder forget'", error.Message);
+        Assert.Equal([1], _folders.ListKept());
+    }
+
+    [Fact]
+    public void An_unknown_user_cannot_be_given_a_folder()
+    {
+        OtherOwners.ThrowIfCannotOwn(_folders.Peer.State, "alice");
+
+        var error = Assert.Throws<ClusterException>(() => OtherOwners.ThrowIfCannotOwn(_folders.Peer.State, "nobody"));
+
+        Assert.Equal(ErrorCause.UserNotFound, error.Cause);
+    }
+
     private async Task<V1.FolderAnswer> AddAsync(FolderKey folder, int content, V1.AddEffect effect)
     {
         await _folders.AddAsync(folder, content);

@@ -13,7 +13,7 @@ namespace Cluster.Consensus.Folders;
 
 /// <summary>The methods of the public <c>FolderService</c> that read no blocks.</summary>
 internal sealed class FolderApiService(
-    FolderFinder finder, FolderRecorder coordinator, EndingCalls endings, FolderDeleter deleter, Random random)
+    FolderFinder finder, FolderRecorder coordinator, EndingCalls endings, FolderDeleter deleter, PinStore state, Random random)
     : Api.FolderService.FolderServiceBase
 {
     private const int DefaultPageSize = 100;
@@ -24,6 +24,10 @@ internal sealed class FolderApiService(
         (snapshot, mayLag) =>
         {
             var owner = GetOwner(request.Owner, context);
+
+            // The creation of a folder for a user begins with this lookup.
+            if (context.GetScope().IsDelegated)
+                OtherOwners.ThrowIfCannotOwn(state, owner);
             var found = OtherOwners.Explain(
                 snapshot, context.GetScope(), owner, request.Name, () => FolderNames.Resolve(snapshot, owner, request.Name));
             var history = found.Version is { } version ? snapshot.Folders.Find(version.Folder) : null;

@@ -51,7 +51,7 @@ internal sealed class FolderDeleter(FolderFinder finder, EndingCalls endings, Pi
     private static List<(Cid Cid, string Heir)> ListBorrowed(
         StateSnapshot snapshot, FolderKey folder, PinScope scope, Api.DeleteFolderRequest request)
     {
-        var history = OtherOwners.Explain(snapshot, scope, folder.Owner, folder.Name, () => FolderNames.GetHistory(snapshot, folder));
+        var history = FolderNames.FindHistory(snapshot, folder) ?? throw ExplainMissing(snapshot, folder, scope);
         RepeatRule.ThrowIfOvertaken(history, request.ExpectedHeads);
         return
         [
@@ -60,5 +60,13 @@ internal sealed class FolderDeleter(FolderFinder finder, EndingCalls endings, Pi
                where heir is not null && FolderNames.FindClaim(snapshot, heir)?.Options.Name == folder.Name
                select (cid, heir.Folder.Name),
         ];
+    }
+
+    /// <summary>Returns the error for a text that names a version, a path or a CID. For any other, the lookup throws its own.</summary>
+    private static ClusterException ExplainMissing(StateSnapshot snapshot, FolderKey folder, PinScope scope)
+    {
+        OtherOwners.Explain(snapshot, scope, folder.Owner, folder.Name, () => FolderNames.Resolve(snapshot, folder.Owner, folder.Name));
+        var advice = "End one version with 'folder forget', or remove a path with 'folder rm'";
+        return new(ClusterErrorKind.InvalidArgument, $"\"{folder.Name}\" is not the name of a whole folder. {advice}");
     }
 }

@@ -36,5 +36,6 @@ internal sealed class FolderFinder(IConsensus consensus, SharedCatchUp catchUp, 
 
     // Changes arrive newest first, so a folder seems to have two heads while some are on their way.
     private static bool MayLackChanges(ErrorCause cause) =>
-        cause is ErrorCause.NotPinned or ErrorCause.VersionUnpinned or ErrorCause.VersionConflict or ErrorCause.FolderDiverged;
+        cause is ErrorCause.NotPinned or ErrorCause.VersionUnpinned or ErrorCause.VersionConflict or ErrorCause.FolderDiverged
+            or ErrorCause.UserNotFound;
 }

@@ -1,6 +1,7 @@
 using Cluster.Consensus.Pinning;
 using Cluster.Contracts;
 using Cluster.Pinset;
+using Cluster.Pinset.SystemRecords;
 using Ipld;
 
 namespace Cluster.Consensus.Folders;
@@ -30,6 +31,22 @@ internal static class OtherOwners
             var owners = names.Where(key => key.Name == first.Name).Select(static key => key.Owner).Take(MaxNamedOwners);
             var advice = $"For a user's folder \"{first.Name}\", add --owner {string.Join(" or --owner ", owners)}";
             throw new ClusterException(error.Kind, error.Cause, $"you have no pin \"{text}\". {advice}");
+        }
+    }
+
+    /// <summary>Refuses an administrator who acts for a user that can have no folders.</summary>
+    public static void ThrowIfCannotOwn(PinStore state, string owner)
+    {
+        if (state.Access.Current.Users.GetValueOrDefault(owner) is not { } user)
+        {
+            throw new ClusterException(ClusterErrorKind.NotFound, $"there is no user {owner}: see 'users ls' and 'users add'")
+                .WithCause(ErrorCause.UserNotFound, ("user", owner));
+        }
+
+        if (user.Role != UserRole.Pin)
+        {
+            var text = $"only a user with the role pin has folders of its own, and {owner} has another role. Leave --owner out";
+            throw new ClusterException(ClusterErrorKind.FailedPrecondition, text).WithCause(ErrorCause.UserCannotOwn, ("user", owner));
         }
     }
 
