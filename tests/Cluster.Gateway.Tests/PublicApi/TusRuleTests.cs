@@ -23,6 +23,8 @@ public sealed class TusRuleTests
     [InlineData("relativePath=/trip/monday/1.jpg", "trip/monday/1.jpg")]
     [InlineData("relativePath=trip/before-renaming.jpg", "trip/1.jpg")]
     [InlineData("relativePath=trip/1.jpg path=chosen", "chosen")]
+    [InlineData("path=a/", "a/1.jpg")]
+    [InlineData("relativePath=trip/1.jpg path=a/", "a/trip/1.jpg")]
     public void A_file_keeps_its_place_in_a_dropped_directory(string pairs, string expected) =>
         Assert.Equal(expected, Parse($"folder=inbox filename=1.jpg {pairs}").ToRequest().File.Path);
 

@@ -127,6 +127,8 @@ internal sealed class ResumableFile(ServiceClients peer, FolderApi folders, stri
         if (file.Folder.Length == 0)
             throw ApiStatus.InvalidArgument("folder", "give the name of a folder");
         FolderInput.ParsePath(file.Path, "path");
+        if (file.Path.EndsWith('/'))
+            throw ApiStatus.InvalidArgument("path", "it names a directory: add the name of the file");
         ApiLimits.CheckFolderMessage(file.Message);
     }
 

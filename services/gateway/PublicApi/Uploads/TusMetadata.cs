@@ -56,7 +56,9 @@ internal sealed class TusMetadata
         {
             if (Filename.Length == 0 && !_values.ContainsKey("path"))
                 throw ApiStatus.InvalidArgument(Header, "a file for a folder needs a filename or a path");
-            var path = _values.ContainsKey("path") ? GetText("path") : Directories + Filename;
+            var path = GetText("path");
+            if (!_values.ContainsKey("path") || path.EndsWith('/'))
+                path += Directories + Filename;
             request.File = new() { Folder = GetText("folder"), Path = path, Message = GetText("message"), Format = ParseFormat() };
             request.File.NoReplace = ParseFlag("noReplace");
             return request;
