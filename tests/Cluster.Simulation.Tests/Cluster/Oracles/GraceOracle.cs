@@ -65,6 +65,8 @@ internal sealed class GraceOracle(SimCluster cluster)
         foreach (var content in machine.Repo.Pins.Except(machine.Repo.Uploads))
         {
             var pin = machine.Replica.State.Find(content.Root.Cid);
+            if (pin is not null && IsReplayingRemoval(machine, content))
+                continue;
             var isHeld = pin?.IsRemoteFor(machine.Id) == false && (pin.MaxDepth != 0 || !content.HasMoreThanRoot)
                 && (!machine.IsVolunteer || machine.Process?.HasTaken(content) == true);
 
@@ -91,6 +93,11 @@ internal sealed class GraceOracle(SimCluster cluster)
         if (WouldHelp(machine, facts))
             facts.LastUseful = Now;
     }
+
+    /// <summary>A member with an older copy of its Raft directory lists a pin again whose grace has begun. That grace goes on.</summary>
+    private bool IsReplayingRemoval(Machine machine, Content content) => cluster.Raft is not null
+        && machine.Process?.FindRow(content) is { InPinset: false }
+        && !cluster.Members.Any(other => other != machine && other.Replica?.State.Contains(content.Root.Cid) == true);
 
     /// <summary>The mark of the saboteur has no grace, and a removal may arrive before the peer has taken it back.</summary>
     public void OnSabotaged(Machine machine, Content content)
