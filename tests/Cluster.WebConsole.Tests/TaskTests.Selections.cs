@@ -107,7 +107,8 @@ public sealed partial class TaskTests
         await Peer.WaitAsync("SiteService/GetSite", new { name = "club" }, site => (string?)site["served"]!["cid"] != home);
         await Peer.CallAsync("PinService/DeletePin", new { cid = plain });
         await Tab.ConfirmAsync("Unpin");
-        await Expect(Tray).ToContainTextAsync("Unpinned 1 pin.1 of 2 failed:plain: This is the live content of the site club.");
+        await Expect(Tray).ToContainTextAsync(
+            "Unpinned 1 pin, which also ended the pins of vera.1 of 2 failed:plain: This is the live content of the site club.");
         await Tab.Page.SetViewportSizeAsync(360, 640);
         await SaveViewAsync(Tab, "selection-partly");
         await Tab.Page.SetViewportSizeAsync(1280, 800);
