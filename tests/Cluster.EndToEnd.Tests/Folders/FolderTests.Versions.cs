@@ -123,9 +123,11 @@ public sealed partial class FolderTests
         var (_, output) = await peers.TryRunAsync(peers.AdminKey, "folder purge uploaded/passport");
 
         Assert.Contains($"{stale} is an unfinished upload", output);
-        var pins = await RunAsync("pin ls");
-        Assert.DoesNotContain(stale, pins);
-        Assert.Contains(other, pins);
+        await peers.UntilAsync(async () => !(await RunAsync("pin ls")).Contains(stale));
+        Assert.Contains(other, await RunAsync("pin ls"));
+
+        // Other tests of this cluster expect that no upload is left.
+        await RunAsync($"pin rm {other}");
 
         async Task<string> UploadAsync(string file)
         {
