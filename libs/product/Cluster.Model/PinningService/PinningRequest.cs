@@ -6,7 +6,7 @@ namespace Cluster.Model.PinningService;
 
 /// <summary>
 /// A request of the Pinning Service API. It is stored in the pinset as a pin of its own, so that concurrent requests for the same CID never
-/// overwrite each other. Its type is "meta-pin": v1.1.6 lists such pins but does not pin them in IPFS (docs/internals/requests.md).
+/// overwrite each other. Its type is "meta-pin": v1.1.6 lists such pins but does not pin them in IPFS.
 /// </summary>
 public sealed record PinningRequest
 {

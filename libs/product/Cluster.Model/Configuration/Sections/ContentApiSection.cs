@@ -48,7 +48,7 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
     private static readonly Declaration<ServedContent?> ServeKey = Table.Add(
         "serve", Choice<ServedContent>(), null,
         "What readers may request. Each value includes the ones before it. `sites` serves only sites. `pins` adds every pin. `blocks` "
-        + "adds single blocks and [routing](routing-and-names.md#routing). `stored` adds [whatever the IPFS daemons "
+        + "adds single blocks and [routing](../share/ipfs-clients.md). `stored` adds [whatever the IPFS daemons "
         + "store](content-gateway.md#content-that-is-not-a-pin).",
         OmitWhen.WhenEmpty, "`pins`, or `blocks` if the peer runs its own Kubo in the public network");
 
@@ -76,7 +76,7 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
 
     private static readonly Declaration<long> CacheBytesKey = Table.Add(
         "cache_bytes", AtLeast(1 << 20) with { IgnoresEmpty = true }, 64 << 20,
-        "The memory for [the cache](content-gateway.md#the-cache) of directories and small files.",
+        "The memory for the cache of directories and small files.",
         OmitWhen.WhenDefault);
 
     public long CacheBytes { get => Values.Get(CacheBytesKey); init => Values = Values.With(CacheBytesKey, value); }
@@ -97,7 +97,7 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
 
     private static readonly Declaration<IReadOnlyDictionary<PeerId, Uri>> PeerGatewaysKey = Table.Add(
         "peer_gateways", UrlsByPeer, new Dictionary<PeerId, Uri>(),
-        "The URLs of the Kubo gateways of [older peers](content-gateway.md#older-peers-and-followers), by cluster peer ID.",
+        "The URLs of the Kubo gateways of [IPFS Cluster's peers](coming-from-ipfs-cluster.md), by cluster peer ID.",
         OmitWhen.WhenEmpty);
 
     public IReadOnlyDictionary<PeerId, Uri> PeerGateways
@@ -108,7 +108,7 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
 
     private static readonly Declaration<string> NamesSecretFileKey = Table.Add(
         "names_secret_file", FilePath, "",
-        "The secret from which the [IPNS keys of sites](routing-and-names.md#a-sites-own-name) are derived.",
+        "The secret from which the [IPNS keys of sites](../share/ipns.md) are derived.",
         OmitWhen.WhenEmpty);
 
     public string NamesSecretFile { get => Values.Get(NamesSecretFileKey); init => Values = Values.With(NamesSecretFileKey, value); }

@@ -55,7 +55,7 @@ public sealed record KuboSection : ISection<KuboSection>
 
     private static readonly Declaration<string> CollectorKey = Table.Add(
         "collector", Choice(PeerCollector, "kubo"), PeerCollector,
-        "Who [deletes unpinned blocks](../internals/collector.md). Kubo reads all pinned content for that, and takes no uploads meanwhile.",
+        "Who deletes unpinned blocks. Kubo reads all pinned content for that, and takes no uploads meanwhile.",
         OmitWhen.WhenDefault);
 
     public string Collector { get => Values.Get(CollectorKey); init => Values = Values.With(CollectorKey, value); }

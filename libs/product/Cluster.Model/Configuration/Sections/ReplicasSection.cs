@@ -60,7 +60,7 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
 
     private static readonly Declaration<GoDuration> ScrubIntervalKey = Table.Add(
         "scrub_interval", Duration, GoDuration.FromHours(720),
-        "How often each copy is [hashed again](../internals/healing.md). With `0s` that happens only after restarts and on request.");
+        "How often each copy is hashed again. With `0s` that happens only after restarts and on request.");
 
     public GoDuration ScrubInterval { get => Values.Get(ScrubIntervalKey); init => Values = Values.With(ScrubIntervalKey, value); }
 
@@ -95,7 +95,7 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
 
     private static readonly Declaration<GoDuration> GcIntervalKey = Table.Add(
         "gc_interval", Duration, GoDuration.Zero,
-        "The uptime after which the peer [collects garbage](../internals/space.md) in its IPFS daemon; 0s for never. With any "
+        "The uptime after which the peer [collects garbage](../content/remove.md) in its IPFS daemon; 0s for never. With any "
         + "other value it also collects when space is short, and ends `unpin_grace` early if that is not enough. `daemon --init "
         + "--with-ipfs` writes 24h if it [creates the repository](peer.md#the-peers-own-kubo).");
 
