@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Cluster.Connector.Blocks;
+using Cluster.Connector.BlockStores;
 using Cluster.Connector.Clients;
 using Cluster.Connector.Deletion;
 using Cluster.Connector.Healing;
@@ -82,6 +83,7 @@ internal static class ConnectorRegistration
             parts.GetRequiredService<PinKeeper>(),
             new InformerTrigger(parts.GetRequiredService<ConnectorObserver>(), new MonitorClient(channels.For(ServiceName.Monitor)), logger),
             logger));
+        service.AddBlockStore();
         service.AddHealing(logger);
         service.AddStallGuard(options.PinTimeout, logger);
         service.AddVersionPinner(options.PinTimeout);

@@ -9,7 +9,7 @@ public sealed class DeclaredSettingTests
     [Theory]
     [InlineData("replicas", "concurrent_moves", "0", "replicas.concurrent_moves is out of range; use 1 to 1024")]
     [InlineData("replicas", "concurrent_moves", "4294967300", "replicas.concurrent_moves is out of range; use 1 to 1024")]
-    [InlineData("replicas", "scrub_bytes_per_second", "0", "replicas.scrub_bytes_per_second is out of range; use 1 or more")]
+    [InlineData("replicas", "scrub_bytes_per_second", "-1", "replicas.scrub_bytes_per_second is out of range; use 0 or more")]
     [InlineData("replicas", "unpin_grace", "\"-1s\"", "replicas.unpin_grace is negative; use 0s or more")]
     [InlineData("replicas", "unpin_grace", "\"soon\"", "error parsing replicas.unpin_grace: time: invalid duration \"soon\"")]
     [InlineData("kubo", "network", "\"Public\"", "kubo.network: \"Public\" is unknown; use public, private or local")]

@@ -53,6 +53,7 @@ public sealed class SettingReachTests
         Reads("machine.memory_bytes", 7, "libs/product/Cluster.Hosting/", p => p.File.Machine.MemoryBytes, 7),
 
         Reads("kubo.binary", "other", Supervisor, p => p.File.Kubo.Binary, "other"),
+        Reads("kubo.block_access", "api", Connector, p => p.File.Kubo.BlockAccess, "api"),
         Reads("kubo.collector", "kubo", Connector, p => p.File.Kubo.Collector, "kubo"),
         Reads("kubo.folder", "other", Supervisor, p => p.File.Kubo.Folder, "other"),
         Reads("kubo.folder", "other", Connector, p => p.File.Kubo.Folder, "other"),

@@ -38,6 +38,9 @@ public sealed class ServiceOptions
     /// <summary>Set by a supervisor that runs the IPFS daemon: the directory of its blocks if that is a flatfs, and otherwise empty.</summary>
     public const string BlockFolderVariable = "CLUSTER_SUPERVISED_BLOCKS";
 
+    /// <summary>Set by a supervisor that runs the IPFS daemon: the directories from which that loads denylists, one on each line.</summary>
+    public const string DenylistFoldersVariable = "CLUSTER_SUPERVISED_DENYLISTS";
+
     /// <summary>Set to 1: no other peer, trusted or not, may have this peer's IPFS daemon collect garbage.</summary>
     public const string RepoGcClosedVariable = "CLUSTER_REPOGC_CLOSED";
 

@@ -98,6 +98,7 @@ public sealed class KuboSetup(
             notify($"Kubo runs in the {network} network, with its repository in {_repository.Root}");
             serviceEnvironment[ServiceOptions.IpfsNetworkVariable] = network;
             serviceEnvironment[ServiceOptions.BlockFolderVariable] = _repository.FlatBlocksPath ?? "";
+            serviceEnvironment[ServiceOptions.DenylistFoldersVariable] = string.Join('\n', ListDenylistFolders());
             sockets?.Clear();
             return start with
             {
@@ -233,6 +234,14 @@ public sealed class KuboSetup(
                 $"the key of the private network is missing: start with an invite, or copy a member's swarm.key to {_repository.Root}. "
                 + $"If no member is left, delete {Path.GetFullPath(configuration.Cluster.PeerstorePath)}");
         }
+    }
+
+    private string[] ListDenylistFolders()
+    {
+        var settings = environment.GetValueOrDefault("XDG_CONFIG_HOME") is { Length: > 0 } named
+            ? named
+            : environment.GetValueOrDefault("HOME") + "/.config";
+        return [Path.Join(_repository.Root, "denylists"), Path.GetFullPath(Path.Join(settings, "ipfs/denylists")), "/etc/ipfs/denylists"];
     }
 
     private Dictionary<string, string> CreateEnvironment(string network)

@@ -9,6 +9,9 @@ public sealed record KuboSection : ISection<KuboSection>
     /// <summary>The <see cref="Collector"/> with which the peer deletes the files of blocks itself.</summary>
     public const string PeerCollector = "peer";
 
+    /// <summary>The <see cref="BlockAccess"/> with which the peer reads and writes the files of blocks itself.</summary>
+    public const string FileAccess = "files";
+
     internal static readonly SettingTable Table = new("kubo");
 
     private static readonly Schema Keys = new("kubo", "kubo", "CLUSTER_KUBO", "kubo", Table.Settings);
@@ -59,6 +62,13 @@ public sealed record KuboSection : ISection<KuboSection>
         OmitWhen.WhenDefault);
 
     public string Collector { get => Values.Get(CollectorKey); init => Values = Values.With(CollectorKey, value); }
+
+    private static readonly Declaration<string> BlockAccessKey = Table.Add(
+        "block_access", Choice(FileAccess, "api"), FileAccess,
+        "Whether the peer reads and writes the files of blocks itself where that is safe, or always uses Kubo's API, which is slower.",
+        OmitWhen.WhenDefault);
+
+    public string BlockAccess { get => Values.Get(BlockAccessKey); init => Values = Values.With(BlockAccessKey, value); }
 
     static Schema ISection<KuboSection>.Schema => Keys;
 

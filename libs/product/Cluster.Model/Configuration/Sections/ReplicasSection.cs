@@ -65,8 +65,9 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
     public GoDuration ScrubInterval { get => Values.Get(ScrubIntervalKey); init => Values = Values.With(ScrubIntervalKey, value); }
 
     private static readonly Declaration<long> ScrubBytesPerSecondKey = Table.Add(
-        "scrub_bytes_per_second", AtLeast(1), 20_000_000,
-        "The highest rate at which scrubs read from the IPFS daemon. Each block counts as at least 250 kB.");
+        "scrub_bytes_per_second", AtLeast(0), 0,
+        "A fixed rate for scrubs, in which each block counts as at least 250 kB. With 0 they take a share of the disk's time instead.",
+        OmitWhen.WhenDefault);
 
     public long ScrubBytesPerSecond
     {

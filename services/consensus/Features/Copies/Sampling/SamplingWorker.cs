@@ -19,6 +19,9 @@ internal sealed class SamplingWorker(
     /// <summary>As in a scrub, a small copy counts as this much, because its requests cost more than its bytes.</summary>
     private const long MinBytesPerCopy = 500_000;
 
+    /// <summary>The rate while <c>scrub_bytes_per_second</c> is not set, because the time of a follower's disk is unknown here.</summary>
+    private const long DefaultBytesPerSecond = 20_000_000;
+
     private const int MaxConcurrentFollowers = 16;
 
     /// <summary>Ratio of the pause after a page to the time that it took to read the page from the database.</summary>
@@ -78,7 +81,8 @@ internal sealed class SamplingWorker(
         (_after, _isLastPage) = (default, false);
 
         // Every trusted peer takes its own samples, and together they keep to the rate of one scrub.
-        _bytesPerSecond = (double)options.ScrubBytesPerSecond / Math.Max(1, members.Count - _round.Length);
+        var rate = options.ScrubBytesPerSecond > 0 ? options.ScrubBytesPerSecond : DefaultBytesPerSecond;
+        _bytesPerSecond = (double)rate / Math.Max(1, members.Count - _round.Length);
         return _round.Length > 0;
     }
 
