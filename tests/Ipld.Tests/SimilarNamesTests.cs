@@ -40,9 +40,13 @@ public sealed class SimilarNamesTests
     [Theory]
     [InlineData("\u00fcBER", "Gru\u0308ber.jpg", true)]
     [InlineData("gr?ber.*", "Gru\u0308ber.jpg", true)]
-    [InlineData("uber", "Gru\u0308ber.jpg", false)]
+    [InlineData("uber", "Gru\u0308ber.jpg", true)]
+    [InlineData("m\u00fcller", "Muller", true)]
+    [InlineData("what?", "what?.txt", true)]
+    [InlineData("what?", "whats.txt", false)]
+    [InlineData("?\uae00", "\ud55c\uae00", true)]
     [InlineData("*.jpg", "a.jpg.txt", false)]
     [InlineData("", "anything", true)]
-    public void A_filter_ignores_case_and_normalization(string pattern, string name, bool matches) =>
+    public void A_filter_ignores_case_and_accents(string pattern, string name, bool matches) =>
         Assert.Equal(matches, SimilarNames.CreateFilter(pattern)(name));
 }

@@ -18,6 +18,9 @@ public static class AuditTypes
     /// <summary>A suspension has ended, because its user was resumed or removed.</summary>
     public const string SuspensionEnded = "audit.user.suspension_ended";
 
+    /// <summary>The pins, folders and sites of a user were handed over to another.</summary>
+    public const string HandedOver = "audit.user.handed_over";
+
     /// <summary>A key was created, also by a rotation.</summary>
     public const string KeyCreated = "audit.key.created";
 
@@ -51,7 +54,7 @@ public static class AuditTypes
     /// <summary>All types of the group.</summary>
     public static IReadOnlyList<string> All { get; } =
     [
-        UserAdded, UserChanged, UserRemoved, UserSuspended, SuspensionEnded, KeyCreated, KeyRevoked, ApisClosed, ApisOpened,
+        UserAdded, UserChanged, UserRemoved, UserSuspended, SuspensionEnded, HandedOver, KeyCreated, KeyRevoked, ApisClosed, ApisOpened,
         SiteAdded, SiteChanged, SiteRemoved, VersionRemoved, DenialAdded, DenialRemoved,
     ];
 }

@@ -32,11 +32,23 @@ public static class EventTypes
     /// <summary>The pins that lacked a copy because a peer is away have enough copies again, without that peer.</summary>
     public const string PeerReplaced = "peer.replaced";
 
+    /// <summary>The local peer has started again. It cannot record its own outage in any other way.</summary>
+    public const string PeerRestarted = "peer.restarted";
+
+    /// <summary>A trusted peer has become a member.</summary>
+    public const string PeerJoined = "peer.joined";
+
+    /// <summary>A member was removed, or has left after its drain.</summary>
+    public const string PeerRemoved = "peer.removed";
+
     /// <summary>A maintenance of a peer has begun, or has got another end.</summary>
     public const string MaintenanceStarted = "peer.maintenance_started";
 
     /// <summary>It has expired or was cancelled.</summary>
     public const string MaintenanceEnded = "peer.maintenance_ended";
+
+    /// <summary>An operator has started a long job.</summary>
+    public const string JobStarted = "job.started";
 
     /// <summary>A long job has ended.</summary>
     public const string JobEnded = "job.ended";
@@ -61,8 +73,9 @@ public static class EventTypes
 
     private static readonly string[] All =
     [
-        PinAdded, PinRemoved, PinReplicated, PinFailed, PinDegraded, PinHealed, PeerAway, PeerBack, PeerReplaced, MaintenanceStarted,
-        MaintenanceEnded, JobEnded, RequestAdded, RequestRemoved, RequestFailed, SitePublished, SiteFailed, Reset,
+        PinAdded, PinRemoved, PinReplicated, PinFailed, PinDegraded, PinHealed, PeerAway, PeerBack, PeerReplaced, PeerRestarted, PeerJoined,
+        PeerRemoved, MaintenanceStarted, MaintenanceEnded, JobStarted, JobEnded, RequestAdded, RequestRemoved, RequestFailed,
+        SitePublished, SiteFailed, Reset,
     ];
 
     /// <summary>

@@ -83,6 +83,18 @@ public sealed class ClusterException : Exception, IHasErrorCause
     /// <summary>Returns the error for a CID that is not in the pinset, or not among the caller's pins.</summary>
     public static ClusterException NotPinned() => new(ClusterErrorKind.NotFound, ErrorCause.NotPinned, Model.PinValidation.NotInPinset);
 
+    /// <summary>Returns one refusal with the reasons of all, or null without any. The first gives it its kind and its cause.</summary>
+    public static ClusterException? Join(params IEnumerable<ClusterException?> refusals)
+    {
+        var all = refusals.OfType<ClusterException>().ToList();
+        if (all.Count < 2)
+            return all.FirstOrDefault();
+        var facts = all.SelectMany(static each => each.Facts).DistinctBy(static fact => fact.Key).ToDictionary();
+        var causes = all.Select(static each => each.Cause).Except([all[0].Cause, ErrorCause.Unspecified]);
+        facts["also"] = string.Join(',', causes.Select(static cause => cause.ToName()));
+        return new(all[0].Kind, all[0].Cause, string.Join(". Also, ", all.Select(static each => each.Message))) { Facts = facts };
+    }
+
     /// <summary>Returns this error with a cause, and with the facts that the comment of the cause lists.</summary>
     public ClusterException WithCause(ErrorCause cause, params (string Name, object Value)[] facts) =>
         new(Kind, cause, Message, InnerException)

@@ -73,13 +73,16 @@ public static class SimilarNames
         return key.Append(rest).ToString();
     }
 
-    /// <summary>Returns a test of whole names if the pattern has the wildcard * or ?, and otherwise of any part of a name.</summary>
+    /// <summary>Returns a text that is equal for names which sort alike. A search compares these, so it ignores case and accents.</summary>
+    public static string GetSearchKey(string name) => Ascii.IsValid(name) ? name.ToUpperInvariant() : Fold(GetSortKey(name));
+
+    /// <summary>Returns a test for names that contain the pattern, or that match it as a whole with the wildcards * and ?.</summary>
     public static Predicate<string> CreateFilter(string pattern)
     {
-        var folded = Fold(pattern);
-        return folded.AsSpan().ContainsAny('*', '?')
-            ? name => FileSystemName.MatchesSimpleExpression(folded, Fold(name), ignoreCase: false)
-            : name => Fold(name).Contains(folded, StringComparison.Ordinal);
+        var wanted = GetSearchKey(pattern);
+        var hasWildcard = wanted.AsSpan().ContainsAny('*', '?');
+        return name => GetSearchKey(name) is var key && (key.Contains(wanted, StringComparison.Ordinal)
+            || (hasWildcard && FileSystemName.MatchesSimpleExpression(wanted, key, ignoreCase: false)));
     }
 
     private static void AppendSortKey(StringBuilder key, char letter)

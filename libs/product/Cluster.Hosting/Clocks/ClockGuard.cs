@@ -15,6 +15,9 @@ public sealed class ClockGuard(TimeProvider timeProvider, ClockRecord? last = nu
     /// <summary>Keeps a record for the next run; null if none is kept.</summary>
     public Action<ClockRecord>? Save { get; init; }
 
+    /// <summary>The last time that the previous run has recorded; null at the first start.</summary>
+    public DateTimeOffset? LastRunTime { get; } = last?.Time;
+
     /// <summary>Whether a jump forward is in doubt.</summary>
     public bool MayBeAhead => Read().Jump > TimeSpan.Zero;
 

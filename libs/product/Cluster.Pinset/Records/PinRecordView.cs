@@ -8,6 +8,7 @@ namespace Cluster.Pinset.Records;
 public readonly ref struct PinRecordView
 {
     private readonly ReadOnlySpan<byte> _record;
+    private readonly ReadOnlySpan<byte> _options;
 
     /// <summary>Parses a record.</summary>
     public PinRecordView(ReadOnlySpan<byte> record)
@@ -32,6 +33,7 @@ public readonly ref struct PinRecordView
             }
         }
 
+        _options = options;
         reader = new ProtobufReader(options, PinRecord.Name);
         int minimum = 0, maximum = 0;
         while (reader.Next())
@@ -101,6 +103,32 @@ public readonly ref struct PinRecordView
     /// <summary>Returns whether a record has the mark of an <see cref="UploadPiece"/>, nearly always without decoding it.</summary>
     public static bool IsPiece(ReadOnlySpan<byte> record) =>
         UploadPiece.MayBeIn(record) && UploadPiece.IsPiece(PinRecord.Read(record).Options.Metadata);
+
+    /// <summary>Returns whether an entry of the metadata passes a test, which gets its key and its value in UTF-8.</summary>
+    public bool HasEntry(Func<ReadOnlySpan<byte>, ReadOnlySpan<byte>, bool> test)
+    {
+        var options = new ProtobufReader(_options, PinRecord.Name);
+        while (options.Next())
+        {
+            if (options.Field != 8)
+                continue;
+            ReadOnlySpan<byte> key = default;
+            ReadOnlySpan<byte> value = default;
+            var entry = new ProtobufReader(options.Content, PinRecord.Name);
+            while (entry.Next())
+            {
+                if (entry.Field == 1)
+                    key = entry.Content;
+                else if (entry.Field == 2)
+                    value = entry.Content;
+            }
+
+            if (test(key, value))
+                return true;
+        }
+
+        return false;
+    }
 
     /// <summary>Whether a peer is named.</summary>
     public bool IsAllocatedTo(in PeerId peer) => Names(peer.Bytes);

@@ -59,6 +59,9 @@ public static class AccessRecordCodec
         ("user", removal.User),
         ("user-since", removal.UserCreated.ToUnixTimeMilliseconds()));
 
+    public static Pin ToPin(this LastHandover handover) =>
+        Create('h', "last handover", handover.Created, ("giver", handover.Giver), ("receiver", handover.Receiver));
+
     /// <summary>Returns null if the pin is no valid record of a user.</summary>
     public static User? ReadUser(Pin pin) =>
         IsType(pin, 'u') && pin.Options.Name.Length > 0 && ReadTime(pin, "since") is { } since
@@ -109,6 +112,10 @@ public static class AccessRecordCodec
         IsType(pin, 'd') && ReadTime(pin, "user-since") is { } userSince && ReadTime(pin, "since") is { } since
             ? new(ReadText(pin, "user"), userSince, since)
             : null;
+
+    /// <summary>Returns null if the pin is no valid record of a handover.</summary>
+    public static LastHandover? ReadHandover(Pin pin) =>
+        IsType(pin, 'h') && ReadTime(pin, "since") is { } since ? new(ReadText(pin, "giver"), ReadText(pin, "receiver"), since) : null;
 
     /// <summary>Returns whether a pin is the record that closes the APIs.</summary>
     public static bool IsClosing(Pin pin) => IsType(pin, 'c');
