@@ -88,6 +88,8 @@ public static class ExistingPins
             Add("kept", TermNames.GetValueOrDefault(term, ""));
         foreach (var term in pin.Dropped)
             Add("dropped", TermNames.GetValueOrDefault(term, ""));
+        foreach (var term in pin.Raised)
+            Add("raised", TermNames.GetValueOrDefault(term, ""));
         return $"{query}";
 
         void Add(string name, string value)
@@ -118,6 +120,7 @@ public static class ExistingPins
             Rule = query.Get("rule"),
             Kept = { ReadTerms("kept") },
             Dropped = { dropped },
+            Raised = { ReadTerms("raised") },
             DroppedKeys = { query.Get("dropped-keys").Split(',', StringSplitOptions.RemoveEmptyEntries) },
             ReplacedName = dropped.Contains(PinTerm.Name) ? query.Get("name") : "",
         };

@@ -67,7 +67,11 @@ internal sealed class FolderApi(ServiceClients peer, ILogger logger) : FolderSer
 
             // The draft is never written, so an empty file only tries the path.
             if (file is not null)
-                await draft.ApplyAsync(new() { Put = new() { Path = file.Path, NoReplace = file.NoReplace } }, cancellationToken);
+            {
+                var put = new PutStep { Path = file.Path, NoReplace = file.NoReplace };
+                await draft.ApplyAsync(new() { Put = put, Conditions = { file.Conditions } }, cancellationToken);
+            }
+
             return new FolderUpload
             {
                 Base = ApiFields.FormatCid(start.Cid),

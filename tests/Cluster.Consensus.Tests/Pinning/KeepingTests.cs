@@ -202,6 +202,28 @@ public sealed class KeepingTests : IAsyncLifetime
         Assert.True(write.Existing is { Name: "docs", ReplacedName: "", Dropped: [] });
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("alice")]
+    public async Task A_pin_by_CID_that_only_strengthens_says_what_it_has_kept_and_raised(string owner)
+    {
+        await WriteAsync(owner, 1, new() { Name = "draft", ExpireAt = InHours(2) });
+
+        var earlier = await StrengthenAsync(new() { Name = "preview", ExpireAt = InHours(1) });
+        var lasting = await StrengthenAsync(new());
+
+        Assert.True(earlier.Existing is { Kept: [PinTerm.Expiry, PinTerm.Name], Dropped: [], Raised: [] }, $"{earlier.Existing}");
+        Assert.True(lasting.Existing is { Name: "draft", Kept: [], Dropped: [], Raised: [PinTerm.Expiry] }, $"{lasting.Existing}");
+        Assert.True(FindClaim(owner, lasting.Pin.Cid).Options is { Name: "draft", HasExpiry: false });
+
+        async Task<PlannedWrite> StrengthenAsync(PinOptions options)
+        {
+            var purpose = new IntentPurpose.ByCid { OnlyStrengthens = true };
+            var intent = new PinIntent(FolderPeer.GetScope(new(owner, "")), TestPeer.Request(1, options), purpose);
+            return await Peer.Operations.WriteAsync(intent, default);
+        }
+    }
+
     [Fact]
     public void The_header_carries_the_answer_through_a_proxy_that_joins_its_values()
     {
@@ -210,6 +232,7 @@ public sealed class KeepingTests : IAsyncLifetime
         pin.Kept.Add([PinTerm.Expiry, PinTerm.Copies]);
         pin.Dropped.Add([PinTerm.Name, PinTerm.Metadata]);
         pin.DroppedKeys.Add(["k", "l"]);
+        pin.Raised.Add(PinTerm.Copies);
         var plain = new ExistingPin { Cid = "b" };
 
         Assert.Equal([pin, plain], ExistingPins.FromHeaders([string.Join(", ", ExistingPins.ToHeaders([plain, pin]))]));

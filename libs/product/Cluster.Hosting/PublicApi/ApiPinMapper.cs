@@ -37,6 +37,7 @@ public static class ApiPinMapper
         pin.Owners.Add(found.Owners);
         pin.Editable = found.Editable;
         pin.Folder = found.Folder;
+        pin.OwnOptions = found.OwnOptions is { } own ? ToApi(own) : null;
         return pin;
     }
 
@@ -86,6 +87,17 @@ public static class ApiPinMapper
         OmitSiteContent = request.OmitSiteContent,
         OmitOldVersions = request.OmitOldVersions,
         Health = { request.Health.Distinct().Select(ToMessage) },
+    };
+
+    private static PinOptions ToApi(V1.PinOptions options) => new()
+    {
+        Name = options.Name,
+        Metadata = { Model.PinningService.MarkCodec.Omit(options.Metadata).ToDictionary() },
+        MinCopies = options.ReplicationFactorMin,
+        MaxCopies = options.ReplicationFactorMax,
+        ExpireTime = ToStored(options.ExpireAt),
+        Origins = { options.Origins.Select(origin => origin.ToMultiaddr().ToString()) },
+        Direct = options.Mode == V1.PinMode.Direct,
     };
 
     private static PinCopy ToApi(V1.CountedPin.Types.Holder holder) => new()

@@ -112,7 +112,9 @@ internal sealed class PinApiService(
 
         // Paths and invalid CIDs are left to their own plans, which can fail alone.
         CreatePinRequest MergeCid(CreatePinRequest item) =>
-            item.Merge is not null && Cid.TryParse(item.Cid, out var cid, out _) ? planner.Merge(scope, item, cid) : item;
+            item is { Merge: not null, OnlyStrengthen: false } && Cid.TryParse(item.Cid, out var cid, out _)
+                ? planner.Merge(scope, item, cid)
+                : item;
 
         PinBatchRunner.Write CreateWrite(CreatePinRequest item) =>
             new(item.Cid, item.CalculateSize(), token => planner.PlanPinAsync(scope, item, request.Wait, token), pin => new()

@@ -29,6 +29,8 @@ internal sealed class PinWritePlanner(PinOperations operations, IConsensus conse
     public async Task<PlannedWrite> PlanPinAsync(
         PinScope scope, CreatePinRequest request, PinWait? wait, CancellationToken cancellationToken)
     {
+        if (request is { Merge: not null, OnlyStrengthen: true })
+            throw ApiStatus.InvalidArgument("only_strengthen", "it excludes merge, so leave one of them out");
         if (request.Merge is not null)
         {
             // A path is resolved only once, so that the pin that was read is the one that is written.
@@ -40,7 +42,11 @@ internal sealed class PinWritePlanner(PinOperations operations, IConsensus conse
         var options = ApiPinMapper.ToMessage(request.Options);
         ApiLimits.ValidateWait(wait, options);
         var pin = new V1.PinRequest { Cid = (await ResolveAsync(request.Cid, cancellationToken)).ToByteString(), Options = options };
-        return await operations.PlanPinAsync(scope, pin.ToModel(), uploadedBytes: null, cancellationToken);
+        if (!request.OnlyStrengthen)
+            return await operations.PlanPinAsync(scope, pin.ToModel(), uploadedBytes: null, cancellationToken);
+        await SynchronizeAsync(cancellationToken);
+        var purpose = new IntentPurpose.ByCid { OnlyStrengthens = true };
+        return await operations.PlanAsync(new PinIntent(scope, pin.ToModel(), purpose), cancellationToken);
     }
 
     /// <summary>Plans the unpin of exactly this CID. If only its other version is pinned, the error names that.</summary>

@@ -179,6 +179,8 @@ public sealed class PinSearch(
             var found = new V1.FoundPin { Pin = WithExpiry(pin).ToMessage(), Owners = { owners } };
             found.Editable = HasOwner || Pinning.PinEditor.IsEditable(pin);
             found.Folder = _versions.Describe(pin);
+            if (!HasOwner && Pinning.EndingRule.IsShared(snapshot, pin))
+                found.OwnOptions = Pinset.Claims.ClaimRule.GetOwn(pin)!.Options.ToMessage();
             bytes += found.CalculateSize() + (TextBytesPerIdentifier * (found.Pin.Allocations.Count + found.Pin.Options.Origins.Count));
             if (pins.Count == _query.PageSize || (pins.Count > 0 && bytes > MaxPageBytes))
             {

@@ -29,7 +29,7 @@ public static class RestoreRule
     /// <param name="now">The current time.</param>
     public static RestorePlan Plan(Pin removed, IReadOnlyList<PinningRequest> requests, bool isRequested, bool isNamed, GoTime now)
     {
-        var own = ClaimRule.GetOwn(removed) is { } claim ? Redate(claim, now, keptSince: now) : null;
+        var own = ClaimRule.GetOwn(removed) is { } claim ? Redate(claim, GetDate(claim, now), keptSince: now) : null;
         var live = Select(requests, now);
         var isKept = isRequested || live.Length > 0;
         if (own is not null && (isNamed || !HasExpired(own.Options.ExpireAt, now)))
@@ -39,7 +39,7 @@ public static class RestoreRule
         }
 
         if (isKept)
-            return new RestorePlan(ClaimRule.MarkAsRequested(removed) with { Timestamp = now }, IsClaim: false, live);
+            return new RestorePlan(ClaimRule.MarkAsRequested(removed) with { Timestamp = GetDate(removed, now) }, IsClaim: false, live);
         if (isNamed)
         {
             var named = RequestedContent.Unmark(removed) with { Timestamp = now, FirstTimestamp = default, Basis = null };
@@ -72,7 +72,7 @@ public static class RestoreRule
         var live = isNamed
             ? [.. requests.Select(request => HasExpired(request.ExpireAt, now) ? request with { ExpireAt = GoTime.Zero } : request)]
             : Select(requests, now);
-        var strengthening = ClaimRule.MarkAsRequested(content) with { Timestamp = now, RemovedBy = string.Empty };
+        var strengthening = ClaimRule.MarkAsRequested(content) with { Timestamp = GetDate(content, now), RemovedBy = string.Empty };
         var dropsExpiry = isNamed && requests.Any(request => HasExpired(request.ExpireAt, now));
         return new(strengthening, IsClaim: false, live) { Skipped = live.Length == 0 ? Expired : null, DropsExpiry = dropsExpiry };
     }
@@ -85,6 +85,14 @@ public static class RestoreRule
     public static bool MayUndo(User? user, RemovedRequest removed) =>
         user is not null && removed.RemovedBy == user.Name && removed.RemovedAt >= user.Created
         && (!user.FollowsNamesake || removed.Request.Id.Created.ToDateTimeOffset() >= user.Created);
+
+    /// <summary>
+    /// Returns the timestamp after an undo. The pin keeps its date and its place in lists, but for the second that <see cref="Redate"/>
+    /// explains. Sharded content gets the present time, because its parts are renewed by the date of its root. So does a direct pin, from
+    /// whose date the holders of an earlier recursive pin keep the other blocks.
+    /// </summary>
+    private static GoTime GetDate(Pin removed, GoTime now) =>
+        removed is { Type: PinType.Data, MaxDepth: not 0, Timestamp.UnixSeconds: > 1 and var seconds } ? GoTime.FromUnix(seconds - 1) : now;
 
     private static PinningRequest[] Select(IReadOnlyList<PinningRequest> requests, GoTime now) =>
         [.. requests.Where(request => !HasExpired(request.ExpireAt, now))];

@@ -100,8 +100,8 @@ internal sealed class ResumableFile(ServiceClients peer, FolderApi folders, stri
         {
             result.Cid = (await StoredPieces.FetchAsync(peer, root, [root], cancellationToken))[0].Links[0].Cid.ToByteString();
             var link = new LinkStep { Path = file.Path, Source = $"{root}/{id}", UnpinSource = true, NoReplace = file.NoReplace };
-            var change = new ChangeFolderRequest { Folder = file.Folder, Message = file.Message, Format = file.Format };
-            change.Steps.Add(new FolderStep { Link = link });
+            var change = new ChangeFolderRequest { Folder = file.Folder, Message = file.Message, Format = file.Format, RequestId = id };
+            change.Steps.Add(new FolderStep { Link = link, Conditions = { file.Conditions } });
             var changed = await folders.ChangeAsync(change, cancellationToken);
             result.Folder = Cid.Parse(changed.Cid).ToByteString();
             result.SingleCopy = changed.SingleCopy;

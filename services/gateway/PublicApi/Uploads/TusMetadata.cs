@@ -61,6 +61,8 @@ internal sealed class TusMetadata
                 path += Directories + Filename;
             request.File = new() { Folder = GetText("folder"), Path = path, Message = GetText("message"), Format = ParseFormat() };
             request.File.NoReplace = ParseFlag("noReplace");
+            if (_values.TryGetValue("conditions", out var json))
+                request.File.MergeFrom((FolderFile)JsonRequestParser.ParseBody(FolderFile.Descriptor, "conditions", json));
             return request;
         }
 

@@ -40,6 +40,8 @@ internal static class ExistingPinRule
         Note(existing.Dropped, PinTerm.Rule, KeepingRule.ListConditions(before).Except(KeepingRule.ListConditions(after)).Any());
         Note(existing.Dropped, PinTerm.Name, existing.ReplacedName.Length > 0);
         Note(existing.Dropped, PinTerm.Metadata, existing.DroppedKeys.Count > 0);
+        Note(existing.Raised, PinTerm.Expiry, before.EndsBefore(after));
+        Note(existing.Raised, PinTerm.Copies, after.Replication != before.Replication && !existing.Dropped.Contains(PinTerm.Copies));
         return existing;
     }
 

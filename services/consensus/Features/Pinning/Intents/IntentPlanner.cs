@@ -79,6 +79,8 @@ internal sealed class IntentPlanner(
         var options = intent.Root.Options;
         return intent.Purpose switch
         {
+            IntentPurpose.ByCid { OnlyStrengthens: true } => WouldEndWithVersion(intent) ? Overwrite.Update : Overwrite.Upload,
+
             // An update of a CID to itself is the way of v1.1.6 to edit its name and its expiry.
             IntentPurpose.ByCid when !options.PinUpdate.IsDefined || options.PinUpdate == intent.Root.Cid => Overwrite.Replace,
             IntentPurpose.ByCid => IsUpdateOfHead(intent) ? Overwrite.Version : Overwrite.Update,

@@ -12,6 +12,9 @@ public closed record IntentPurpose
     public sealed record ByCid : IntentPurpose
     {
         public static ByCid Instance { get; } = new();
+
+        /// <summary>Whether a pin that exists is treated as by an upload, instead of getting the new options.</summary>
+        public bool OnlyStrengthens { get; init; }
     }
 
     /// <summary>A change of some options of the party's pin.</summary>
