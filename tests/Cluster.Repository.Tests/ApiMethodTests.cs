@@ -9,12 +9,13 @@ public sealed class ApiMethodTests
         // These carry content, manage a stream or need the HTTP request. Only such methods may be added here.
         .. In("BackupService", "ReadBlocks", "RestoreContent"),
         .. In("ContentService", "Add", "ReadContent", "ListDirectory", "GetContentInfo", "CreateContentLink", "ListKnownBlocks"),
-        .. In("ContentService", "SearchFiles"),
+        .. In("ContentService", "SearchFiles", "ReadNodes"),
         .. In("EventService", "WatchEvents"),
         .. In("UploadService", "CreateUploadUrl", "CreateResumableUpload", "GetResumableUpload"),
 
         // They read or make blocks. Consensus decides on the versions and the unpins, and the simulated cluster runs changes and merges.
         .. In("FolderService", "ChangeFolder", "CreateFolder", "DiffFolder", "MergeFolder", "PlanFolderUpload", "PurgeFolderPaths"),
+        .. In("FolderService", "ListPathVersions"),
 
         // It only waits, which must outlast a restart of consensus.
         .. In("PinService", "BatchWaitPins"),

@@ -3,7 +3,7 @@ using Google.Protobuf.Reflection;
 
 namespace Cluster.Contracts;
 
-/// <summary>The streams of the Connect protocol, in which the methods of <c>BackupService</c> travel over HTTP/1.1.</summary>
+/// <summary>The streams of the Connect protocol, in which the methods that carry blocks travel over HTTP/1.1.</summary>
 public static class ConnectEnvelope
 {
     /// <summary>The content type of both bodies.</summary>

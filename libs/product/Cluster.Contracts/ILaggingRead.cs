@@ -36,6 +36,8 @@ public sealed partial class ListSiteVersionsResponse : ILaggingRead;
 
 public sealed partial class ListSitesResponse : ILaggingRead;
 
+public sealed partial class PathVersion : ILaggingRead;
+
 public sealed partial class RemovedPin : ILaggingRead;
 
 public sealed partial class ResolvedName : ILaggingRead;

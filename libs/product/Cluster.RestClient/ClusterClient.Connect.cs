@@ -8,10 +8,10 @@ using Google.Protobuf;
 
 namespace Cluster.RestClient;
 
-// Calls of BackupService in the Connect protocol, because its messages are mostly blocks.
+// Calls in the Connect protocol, for BackupService and ReadNodes, whose messages are mostly blocks.
 public sealed partial class ClusterClient
 {
-    /// <summary>Calls the method of <c>BackupService</c> that takes this request and returns a stream. Skips empty messages.</summary>
+    /// <summary>Calls the method that takes this request and returns a stream. Skips empty messages.</summary>
     /// <exception cref="ClusterApiException">The call has failed, or the response has broken off.</exception>
     public IAsyncEnumerable<TResponse> ReadFramesAsync<TResponse>(IMessage request, CancellationToken cancellationToken)
         where TResponse : IMessage, new()

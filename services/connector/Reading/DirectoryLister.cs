@@ -18,6 +18,7 @@ internal sealed class DirectoryLister(
     private const int FirstBatch = 128;
     private const int MaxBatch = 512;
     private const int MaxPending = 100_000;
+    private const uint ModeBits = 0b111_111_111_111;
 
     /// <summary>What is left to do, with the next item on top.</summary>
     private readonly Stack<Item> _pending = new();
@@ -102,6 +103,20 @@ internal sealed class DirectoryLister(
     private static Item Describe(Item item, UnixFsType type, ulong size) =>
         item with { Result = new() { Name = item.Entry!.Link.Name, Cid = item.Cid.ToByteString(), Type = (uint)type, Size = size } };
 
+    private Item Describe(Item item, FileNode? node)
+    {
+        var described = Describe(item, node?.Fields.Type ?? UnixFsType.File, node is { IsDirectory: false } ? (ulong)node.Size : 0);
+        if (query.Attributes && node?.Fields.Mode is { } mode)
+            described.Result!.Mode = mode & ModeBits;
+        if (query.Attributes && node?.Fields.Mtime is var (seconds, nanoseconds))
+        {
+            described.Result!.ModifySeconds = seconds;
+            described.Result.ModifyNanos = nanoseconds ?? 0;
+        }
+
+        return described;
+    }
+
     private void Push(IEnumerable<Item> items)
     {
         foreach (var item in items.Reverse())
@@ -138,7 +153,7 @@ internal sealed class DirectoryLister(
             }
 
             if (item.IsListed)
-                replaced.Add(Describe(item, node?.Fields.Type ?? UnixFsType.File, node is { IsDirectory: false } ? (ulong)node.Size : 0));
+                replaced.Add(Describe(item, node));
             if (opens && (item.IsTable || await MayEnterAsync(item.Entry!.Path, cancellationToken)))
                 replaced.AddRange(Open(item, node!));
         }

@@ -23,6 +23,7 @@ internal sealed record UploadOutcome(CommitResponse Commit, Api.ChangeFolderResp
 /// </summary>
 internal sealed class UploadSession(ServiceClients peer, AddParameters parameters, ILogger logger) : IAsyncDisposable
 {
+    private readonly RecordAddRequest _added = new();
     private BlockStreamer? _destinations;
     private BlockRoute _route = new();
     private Coverage _coverage;
@@ -43,6 +44,9 @@ internal sealed class UploadSession(ServiceClients peer, AddParameters parameter
 
     /// <summary>The bytes of all blocks so far.</summary>
     public long Bytes { get; private set; }
+
+    /// <summary>The bytes of the pieces of which the root has blocks.</summary>
+    public long PieceBytes { get; set; }
 
     /// <summary>Whether a committed root lacks the second copy that the factor -1 promises.</summary>
     public bool HasSingleCopy { get; private set; }
@@ -145,6 +149,7 @@ internal sealed class UploadSession(ServiceClients peer, AddParameters parameter
     {
         Meter?.Release();
         request.Delivery = IsOpen ? DescribeDelivery() : null;
+        CountAddedBytes(request);
         var response = await SendAsync(request, cancellationToken);
         if (response.UnreachableCopies > 0)
         {
@@ -169,7 +174,7 @@ internal sealed class UploadSession(ServiceClients peer, AddParameters parameter
     public Task RecordVersionAsync(Cid root, CancellationToken cancellationToken) =>
         (Allocation.IsNameUsed || Parameters.Effect != AddEffect.Unspecified) && root.Codec == Multicodec.DagPb
             ? new Folders.FolderCalls(peer).RecordAddAsync(
-                new() { Name = Parameters.Options.Name, Root = root.ToByteString(), Effect = Parameters.Effect }, cancellationToken)
+                new(_added) { Name = Parameters.Options.Name, Root = root.ToByteString(), Effect = Parameters.Effect }, cancellationToken)
             : Task.CompletedTask;
 
     /// <summary>Ends the streams, and has the peers remove the blocks unless they were committed.</summary>
@@ -179,6 +184,16 @@ internal sealed class UploadSession(ServiceClients peer, AddParameters parameter
         var destinations = _destinations;
         _destinations = null;
         return destinations?.DisposeAsync() ?? ValueTask.CompletedTask;
+    }
+
+    /// <summary>Notes what the upload has brought, for the version that it becomes or that will link it.</summary>
+    private void CountAddedBytes(CommitRequest request)
+    {
+        _added.AddedBytes = request.Delta is { } delta ? request.Size - delta.ResentBytes + PieceBytes : Bytes;
+        _added.Base = request.Delta is null ? ByteString.Empty
+            : request.Delta.Base.IsEmpty ? Parameters.Base.ToByteString() : request.Delta.Base;
+        if (request is { Pin.Options.Name: Model.FolderUploads.PinName, Piece: null, Version: null, Restore: null })
+            request.Pin.Options.Metadata[Model.FolderUploads.AddedBytesKey] = FormattableString.Invariant($"{_added.AddedBytes}");
     }
 
     private void ThrowIfNotAllowed(string? owner)

@@ -96,42 +96,22 @@ internal sealed class FolderApi(ServiceClients peer, ILogger logger) : FolderSer
             var (old, _) = await FindDirectoryAsync(blocks, isParent ? request.To : request.From, isParent, token);
             if (!old.IsDefined && !current.IsDefined)
                 throw ApiStatus.Create(StatusCode.NotFound, ErrorCause.PathNotFound, "neither version has that directory");
-            await WriteDifferencesAsync(blocks.Reader, [], old, current, WriteAsync, token);
+            await new VersionComparer(blocks, WriteAsync).CompareAsync([], old, current, token);
             return true;
 
             Task WriteAsync(FolderDifference difference) => responseStream.WriteAsync(difference.WithLag(mayLag), token);
         });
 
-    private static async Task WriteDifferencesAsync(
-        FolderReader reader, string[] directory, Cid old, Cid current, Func<FolderDifference, Task> output,
-        CancellationToken token)
-    {
-        foreach (var (name, before, after) in await reader.CompareAsync(old, current, token))
+    public override Task ListPathVersions(
+        ListPathVersionsRequest request, IServerStreamWriter<PathVersion> responseStream, ServerCallContext context) =>
+        FolderInput.RunAsync(async () =>
         {
-            string[] path = [.. directory, name];
-            var type = await GetTypeAsync(reader, (after ?? before)!.Value.Cid, token);
-            if (type == EntryType.Directory && after is not null && path.Length < ImportPath.MaxDepth
-                && await reader.IsDirectoryAsync(before, token))
-            {
-                await WriteDifferencesAsync(reader, path, before!.Value.Cid, after.Value.Cid, output, token);
-                continue;
-            }
-
-            var kind = before is null ? DifferenceKind.Added : after is null ? DifferenceKind.Removed : DifferenceKind.Changed;
-            var difference = new FolderDifference { Path = string.Join('/', path), Kind = kind, Type = type };
-            difference.OldCid = $"{before?.Cid}";
-            difference.NewCid = $"{after?.Cid}";
-            await output(difference);
-        }
-    }
-
-    private static async Task<EntryType> GetTypeAsync(FolderReader reader, Cid cid, CancellationToken cancellationToken) =>
-        await reader.GetTypeAsync(cid, cancellationToken) switch
-        {
-            UnixFsType.Directory => EntryType.Directory,
-            UnixFsType.Symlink => EntryType.Symlink,
-            _ => EntryType.File,
-        };
+            await context.GetRequest().BeginListAsync();
+            CurrentCaller.Value = GetCaller(request.Owner);
+            await foreach (var version in new PathHistory(peer, request).ListAsync(context.CancellationToken))
+                await responseStream.WriteAsync(version, context.CancellationToken);
+            return true;
+        });
 
     /// <summary>Returns the caller for the rest of a request. An administrator who names an owner acts with that user's pins.</summary>
     private static V1.Caller? GetCaller(string owner)

@@ -33,6 +33,9 @@ internal sealed class FolderDraft(FolderCalls calls, FolderBlocks blocks, Folder
 
     public HashSet<Cid> UnpinnedSources { get; } = [];
 
+    /// <summary>The bytes that the uploads in <see cref="UnpinnedSources"/> have brought.</summary>
+    public long UploadedBytes { get; private set; }
+
     public bool OnlyRemoves { get; private set; } = true;
 
     public static async Task<FolderDraft> OpenAsync(
@@ -167,8 +170,8 @@ internal sealed class FolderDraft(FolderCalls calls, FolderBlocks blocks, Folder
             ?? throw ApiStatus.Create(StatusCode.NotFound, ErrorCause.PathNotFound, $"{pin} has no entry \"{found.Path}\"");
         if (pin != earlier)
             Sources.Add(pin);
-        if (step.UnpinSource)
-            UnpinnedSources.Add(pin);
+        if (step.UnpinSource && UnpinnedSources.Add(pin))
+            UploadedBytes = long.CreateSaturating((UInt128)UploadedBytes + (found.HasAddedBytes ? (ulong)found.AddedBytes : entry.Size));
         await MergeAsync(path, entry, step.NoReplace, cancellationToken);
     }
 

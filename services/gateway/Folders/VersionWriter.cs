@@ -101,6 +101,7 @@ internal sealed partial class VersionWriter(ServiceClients peer, ILogger logger)
         if (blocks.Count == 0)
             blocks.Add(new(root, await draft.Blocks.Fetch([root], cancellationToken)[0], 0));
 
+        version.AddedBytes = long.CreateSaturating((Int128)draft.UploadedBytes + blocks.Sum(static block => (long)block.Data.Length));
         var request = new StageVersionRequest
         {
             Version = version,

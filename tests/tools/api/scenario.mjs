@@ -25,6 +25,13 @@ export async function callAll(call) {
   await callUsers(call, each);
 }
 
+/** Returns the bytes of a CID of version 0, in base64. */
+function decodeVersion0(cid) {
+  const digits = '123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz';
+  const number = [...cid].reduce((sum, digit) => sum * 58n + BigInt(digits.indexOf(digit)), 0n);
+  return Uint8Array.fromHex(number.toString(16)).toBase64();
+}
+
 async function callPins(call, each) {
   const [options, wait] = [{ name: 'notes', metadata: { team: 'a' }, minCopies: 1, maxCopies: 1 }, { copies: 1 }];
 
@@ -32,6 +39,7 @@ async function callPins(call, each) {
   for (let left = 300; left > 0 && !(await call('PlanPin', { minCopies: 1, maxCopies: 1 })).possible; left--) await setTimeout(200);
   const [{ cid }] = (await call('Add', { options: { pin: options, wait }, path: 'notes/a.txt', data: btoa('text') })).roots;
   await call('ReadContent', { cid, path: 'a.txt' });
+  await call('ReadNodes', { cid, nodes: [{ cid: decodeVersion0(cid), form: 'NODE_FORM_OUTLINE' }] });
   await each('GetContentInfo CreateContentLink', { cid, path: 'a.txt' });
   await call('UpdatePin', { cid, options: { name: 'renamed' }, updateMask: 'name' });
   await call('ListPins', { metadata: options.metadata, pageSize: 5 });
@@ -92,6 +100,7 @@ async function callFolders(call, each) {
   await call('ChangeFolder', { folder, steps: [{ put: { path: 'new/b.txt', data: btoa('second') } }], message: 'one more' });
   await call('ResolveName', { name: 'letters@1/a.txt' });
   await call('DiffFolder', { to: folder });
+  await call('ListPathVersions', { folder, path: 'a.txt' });
   await call('ListFolders');
   await each('CreateFolder DeleteFolder', { folder: 'drafts' });
   await call('SearchFiles', { filter: 'b.txt' });

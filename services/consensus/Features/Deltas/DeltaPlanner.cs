@@ -6,6 +6,7 @@ using Cluster.Consensus.Serving;
 using Cluster.Contracts;
 using Cluster.Hosting.Workers;
 using Cluster.Model;
+using Cluster.Model.PinningService;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
@@ -39,6 +40,7 @@ internal sealed class DeltaPlanner(
         var counted = await census.CountAsync(sent.Select(static piece => piece.Cid), cancellationToken);
         sent.RemoveAll(piece => counted.GetValueOrDefault(piece.Cid)?.Copies.Any(static copy => copy.State == CopyState.Damaged) == true);
         var plan = new V1.DeltaPlan { Pieces = { sent.Select(static piece => piece.Cid.ToByteString()) } };
+        plan.PieceBytes.Add(sent.Select(UploadPiece.GetSize));
 
         // A client that has missed the response repeats its request, and by then its pieces are gone.
         var root = BaseRule.Find(snapshot, scope, request.Root.ToOptionalCid());

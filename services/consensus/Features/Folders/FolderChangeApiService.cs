@@ -1,3 +1,4 @@
+using System.Globalization;
 using Cluster.Consensus.Copies;
 using Cluster.Consensus.Pinning;
 using Cluster.Contracts;
@@ -47,6 +48,8 @@ internal sealed class FolderChangeApiService(
         if (hasHistory && await IsDirectoryAsync(request.Root.ToCid(), context.CancellationToken))
         {
             var version = new V1.NewVersion { Id = FolderRecordCodec.CreateId($"{random.NextInt64()}"), Root = request.Root };
+            version.Base = request.Base;
+            version.AddedBytes = request.AddedBytes;
             if ((await CallAsync(request.Name, new() { Add = version, AddEffect = request.Effect }, context)).IsNameTaken)
             {
                 var text = $"the name \"{request.Name}\" is in use. See 'folder versions', or choose another name";
@@ -79,7 +82,11 @@ internal sealed class FolderChangeApiService(
         if (scope.IsDelegated && named.Version is null && FolderNames.FindClaim(snapshot, "", named.Cid) is not null)
             scope = scope.ForCheckedRecord();
         var pin = VersionPins.GetWhole(state, snapshot, scope, request.Parent ? GetParent(snapshot, named.Version) : named.Cid);
-        return new() { Cid = pin.Cid.ToByteString(), Path = named.Path, MayLag = mayLag };
+        var found = new V1.FoundContent { Cid = pin.Cid.ToByteString(), Path = named.Path, MayLag = mayLag };
+        var counted = pin.Options.Metadata?.GetValueOrDefault(Model.FolderUploads.AddedBytesKey);
+        if (long.TryParse(counted, NumberStyles.None, CultureInfo.InvariantCulture, out var addedBytes))
+            found.AddedBytes = addedBytes;
+        return found;
     }
 
     private Task<V1.FolderAnswer> CallAsync(string name, V1.FolderCall call, ServerCallContext context)

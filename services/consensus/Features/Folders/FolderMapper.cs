@@ -10,7 +10,15 @@ namespace Cluster.Consensus.Folders;
 internal static class FolderMapper
 {
     /// <summary>Returns a version without its paths.</summary>
-    public static Api.FolderVersion ToMessage(this FolderVersion version, bool isPinned) => new()
+    public static Api.FolderVersion ToMessage(this FolderVersion version, bool isPinned)
+    {
+        var message = Describe(version, isPinned);
+        if (version.AddedBytes is { } addedBytes)
+            message.AddedBytes = addedBytes;
+        return message;
+    }
+
+    private static Api.FolderVersion Describe(FolderVersion version, bool isPinned) => new()
     {
         Number = version.Number,
         Id = version.Id,

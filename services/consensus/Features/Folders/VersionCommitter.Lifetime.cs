@@ -54,10 +54,13 @@ internal sealed partial class VersionCommitter
         }
 
         var parent = history?.Heads[0] ?? FolderNames.CreateFirstVersion(folder, earlier ?? added, parents: []);
+
+        // An upload that was compared with nothing may have sent again what the parent has.
+        long? addedBytes = request.HasAddedBytes && (parent.Cid == root || !request.Base.IsEmpty) ? request.AddedBytes : null;
         if (history is null)
-            write.Put(parent);
+            write.Put(parent.Cid == root ? parent with { AddedBytes = addedBytes } : parent);
         if (parent.Cid != root)
-            write.Put(Create(step, request.Id, root, FolderVersionKind.Add, [parent]));
+            write.Put(Create(step, request.Id, root, FolderVersionKind.Add, [parent]) with { AddedBytes = addedBytes });
         return new();
     }
 }

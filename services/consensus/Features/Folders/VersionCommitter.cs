@@ -117,6 +117,7 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
         var version = Create(step, request.Id, root, parents.Length > 1 ? FolderVersionKind.Merge : FolderVersionKind.Change, parents) with
         {
             Paths = [.. request.Paths],
+            AddedBytes = !request.HasAddedBytes ? null : request.IsStaged ? request.AddedBytes : 0,
             Requests = [.. request.RequestKeys],
             Message = request.Message,
             IsKept = !request.IsStaged && EndingRule.NeedsMark(snapshot, folder, root),
@@ -170,6 +171,7 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
         {
             Message = request.Message,
             Requests = request.RequestKey.Length > 0 ? [request.RequestKey] : [],
+            AddedBytes = 0,
         };
         step.Write.Put(version);
         KeepFormerHeads(step, history.Heads.Where(each => each.Cid != target.Cid));

@@ -68,6 +68,8 @@ internal sealed class DeltaProducer : IBlockProducer
             await FindOmittedBlocksAsync(delta, cancellationToken);
 
         await Session.StoreAsync(Roots, hasAllBlocks ? Coverage.Whole : Coverage.Delta, UploadKind.Unspecified, cancellationToken);
+        Session.PieceBytes = _plan.Pieces.Zip(_plan.PieceBytes).Where(piece => delta.Pieces.Contains(piece.First))
+            .Sum(static piece => piece.Second);
         var sources = new UploadSources { Upload = delta.Upload, Base = delta.Base, Run = delta.Run };
         await Session.CommitAsync(new() { Pin = pin, Size = Session.Bytes, Sources = sources, Delta = delta }, cancellationToken);
         await Session.RecordVersionAsync(Roots[0], cancellationToken);

@@ -22,9 +22,10 @@ internal sealed class ConnectCall(RequestContext context, ApiMethod method)
 
     public WriteOptions? WriteOptions { get; set; }
 
-    /// <summary>Returns the routes of the streaming methods of <c>BackupService</c>.</summary>
+    /// <summary>Returns the routes of the streaming methods of <c>BackupService</c>, and that of <c>ReadNodes</c>.</summary>
     public static IEnumerable<Route> CreateRoutes(IEnumerable<ApiMethod> methods, TimeProvider timeProvider) => methods
-        .Where(method => method.Descriptor.Service == Contracts.Api.V1.BackupService.Descriptor)
+        .Where(method => method.Descriptor.Service == Contracts.Api.V1.BackupService.Descriptor
+            || method.Descriptor.InputType == Contracts.Api.V1.ReadNodesRequest.Descriptor)
         .Where(method => method.Descriptor.IsClientStreaming || method.Descriptor.IsServerStreaming)
         .Select(method => new Route("POST", ConnectEnvelope.GetPath(method.Descriptor), method.Permission, async context =>
         {

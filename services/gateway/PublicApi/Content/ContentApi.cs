@@ -58,6 +58,16 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
             await responseStream.WriteAsync(new() { Data = part.Data }, context.CancellationToken);
     }
 
+    public override async Task ReadNodes(
+        ReadNodesRequest request, IServerStreamWriter<ReadNodesResponse> responseStream, ServerCallContext context)
+    {
+        var wanted = NodeReader.Parse(request);
+        var target = await _reader.FindAsync(request.Cid, path: "", context.CancellationToken);
+        await context.GetRequest().BeginReadAsync();
+        await foreach (var nodes in new NodeReader(peer).ReadAsync(target.Root, wanted, context.CancellationToken))
+            await responseStream.WriteAsync(nodes, context.CancellationToken);
+    }
+
     public override async Task ListDirectory(
         ListDirectoryRequest request, IServerStreamWriter<ContentEntry> responseStream, ServerCallContext context)
     {

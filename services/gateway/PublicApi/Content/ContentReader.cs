@@ -18,6 +18,10 @@ internal sealed class ContentReader(ServiceClients peer)
     // A holder that has not reported its copy may be behind a full link, so the wait is repeated for it.
     private const int MaxFirstCopyWaits = 5;
 
+    // The years 1 and 9999.
+    private const long MinSeconds = -62_135_596_800;
+    private const long MaxSeconds = 253_402_300_799;
+
     private readonly PinStatusReader _statuses = new(peer);
 
     /// <summary>Rejects a request whose fields contradict each other.</summary>
@@ -105,7 +109,17 @@ internal sealed class ContentReader(ServiceClients peer)
     {
         var request = new V1.ListFilesRequest { Cid = target.Root.ToByteString(), Path = target.Path, Query = query };
         return ReadPartsAsync(target, new() { List = request }, cancellationToken)
-            .Where(static part => !part.List.Cid.IsEmpty).Select(part => ToEntry(target, part.List));
+            .Where(static part => !part.List.Cid.IsEmpty).Select(part => AddAttributes(ToEntry(target, part.List), part.List));
+    }
+
+    /// <summary>Leaves out a date that a <c>Timestamp</c> cannot have, because it could not be written as JSON.</summary>
+    private static ContentEntry AddAttributes(ContentEntry entry, V1.ListFilesResponse listed)
+    {
+        if (listed.HasMode)
+            entry.Mode = listed.Mode;
+        if (listed is { HasModifySeconds: true, ModifySeconds: >= MinSeconds and <= MaxSeconds, ModifyNanos: < 1_000_000_000 })
+            entry.ModifyTime = new() { Seconds = listed.ModifySeconds, Nanos = (int)listed.ModifyNanos };
+        return entry;
     }
 
     private static ContentEntry ToEntry(ContentTarget target, V1.ListFilesResponse entry) => new()

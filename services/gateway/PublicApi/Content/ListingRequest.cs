@@ -27,6 +27,7 @@ internal sealed record ListingRequest(string Content, string Path, V1.ListingQue
             NaturalOrder = request.NaturalOrder,
             Filter = CheckFilter(request.Filter, mayBeEmpty: true),
             Limit = request.PageSize,
+            Attributes = request.Attributes,
         };
         if (request.PageToken.Length == 0)
             return new(request.Cid, request.Path, query.CalculateSize() > 0 ? query : null);

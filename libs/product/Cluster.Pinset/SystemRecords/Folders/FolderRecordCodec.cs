@@ -51,6 +51,7 @@ public static class FolderRecordCodec
             ("dropped", version.IsDropped ? 1 : 0),
             ("waspinned", version.IsKept ? 1 : 0),
             ("kept", version.IsKept ? 1 : 0),
+            .. ListSizeFields(version),
         ]);
 
     /// <summary>A peer of 2.5.0 would end what the calendar rules keep, so it sees no limit at all in a record that has them.</summary>
@@ -82,6 +83,7 @@ public static class FolderRecordCodec
                 Message = ReadText(pin, "message"),
                 IsDropped = ReadText(pin, "dropped") == "1",
                 IsKept = ReadMark(pin),
+                AddedBytes = ReadNumber(pin, "added", 0, long.MaxValue),
             }
             : null;
 
@@ -106,6 +108,9 @@ public static class FolderRecordCodec
         ("unpurged", FormatPaths(version.Paths)),
         ("purged", string.Join(PathSeparator, version.PurgedDirectories.Select(static directory => $".{directory}"))),
     ];
+
+    private static (string, IConvertible)[] ListSizeFields(FolderVersion version) =>
+        version.AddedBytes is { } bytes ? [("added", bytes)] : [];
 
     private static (string, IConvertible)[] ListCalendarFields(FolderLimits limits) => !limits.Calendar.IsSet ? [] :
     [

@@ -54,6 +54,9 @@ public sealed record FolderVersion(FolderKey Folder, string Id, Cid Cid, FolderV
     /// <summary>Whether it is marked as kept, so that no limit ends it.</summary>
     public bool IsKept { get; init; }
 
+    /// <summary>The bytes of the blocks that it has brought beyond those of its base; null if they were not counted.</summary>
+    public long? AddedBytes { get; init; }
+
     public Cid RecordCid => FolderRecordCodec.GetVersionCid(Folder, Id);
 
     /// <summary>Returns this version as the successor of others.</summary>
